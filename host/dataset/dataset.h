@@ -11,6 +11,12 @@
 #define DATASET_OPEN_MAX  8
 #define DATASET_PATH_SIZE 4096
 
+/* Parts of two notices, by which the command recognises them. */
+#define DATASET_TYPE_REMEDY                                                    \
+    ", so it is read as text; cast it, or use `qres compress --join` on the "  \
+    "original files"
+#define DATASET_CASE_WARNING "differs only in case from"
+
 /* The statistics of one column over a whole file. */
 struct column_summary {
     struct qres_statistics statistics;
@@ -43,6 +49,10 @@ struct qres_dataset {
     struct qres_file reporter;
     struct qres_text_hints hints;
     uint8_t date_order;
+    /* The first timestamp column with a zone other than UTC; or NULL. */
+    const char *zoned_column;
+    const char *zone;
+    atomic_bool has_reported_zone;
     char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
     struct qres_buffer paths;          /* char * */
     struct qres_buffer groups;         /* struct qres_row_group */
@@ -52,8 +62,11 @@ struct qres_dataset {
 };
 
 /* dataset_paths.c: appends allocated paths to an array of char *. */
-int dataset_list_paths(const char *pattern, struct qres_buffer *paths,
-                       struct fault *fault);
+int dataset_list_paths(const char *pattern, const struct qres_options *options,
+                       struct qres_buffer *paths, struct fault *fault);
+/* Warns if the paths of several patterns include two copies of a table. */
+int dataset_check_paths(struct qres_buffer *paths,
+                        const struct qres_options *options);
 
 /* dataset_schema.c: adds the columns of a file, and widens known ones. */
 int dataset_schema_add(struct dataset_schema *schema,

@@ -10,6 +10,7 @@
 
 #include "batch_cast.h"
 #include "dataset.h"
+#include "dataset_times.h"
 #include "date_order.h"
 #include "files_dates.h"
 #include "qres/hash.h"
@@ -179,6 +180,22 @@ static int list_file_groups(struct qres_dataset *dataset, uint64_t file,
     return fault_code(fault, result);
 }
 
+static void note_time_zone(struct qres_dataset *dataset,
+                           const struct qres_file *file) {
+    const struct qres_field *field = dataset_time_field(file);
+    struct batch_schema *strings = &dataset->schema.strings;
+
+    if (dataset->zone == NULL && field != NULL &&
+        dataset_zone_is_named(field->zone)) {
+        dataset->zoned_column =
+            batch_schema_keep(strings, field->name, strlen(field->name));
+        dataset->zone =
+            dataset->zoned_column != NULL
+                ? batch_schema_keep(strings, field->zone, strlen(field->zone))
+                : NULL;
+    }
+}
+
 static int examine_file(struct qres_dataset *dataset, uint64_t index,
                         struct files_dates *dates, struct fault *fault) {
     struct dataset_file *file = &dataset->files[index];
@@ -197,6 +214,7 @@ static int examine_file(struct qres_dataset *dataset, uint64_t index,
                QRES_ORDER_NONE) {
         file->has_ambiguous_dates = files_dates_add(dates, file->open);
     }
+    note_time_zone(dataset, file->open);
     file->names_checksum = checksum_names(file->open);
     mute_callbacks(&file->open->options);
     /* The last files stay open, because a recorder may change them. */
@@ -270,6 +288,7 @@ static int keep_dataset_options(struct qres_dataset *dataset,
 
 static int load_dataset(struct qres_dataset *dataset, const char *const *paths,
                         const char **culprit, struct fault *fault) {
+    const struct qres_options *options = &dataset->reporter.options;
     int result = keep_dataset_options(dataset, fault);
 
     if (paths == NULL || paths[0] == NULL) {
@@ -277,7 +296,11 @@ static int load_dataset(struct qres_dataset *dataset, const char *const *paths,
     }
     for (size_t i = 0; paths[i] != NULL && result == QRES_OK; i++) {
         *culprit = paths[i];
-        result = dataset_list_paths(paths[i], &dataset->paths, fault);
+        result = dataset_list_paths(paths[i], options, &dataset->paths, fault);
+    }
+    if (result == QRES_OK && paths[1] != NULL) {
+        result =
+            fault_code(fault, dataset_check_paths(&dataset->paths, options));
     }
     dataset->info.paths = (void *)dataset->paths.data;
     dataset->info.file_count = dataset->paths.size / sizeof(char *);
@@ -304,6 +327,7 @@ int qres_dataset_open(struct qres_dataset **dataset, const char *const *paths,
         return files_fail_early(options, error);
     }
     atomic_init(&made->users, 1);
+    atomic_init(&made->has_reported_zone, false);
     made->self = made;
     if (getcwd(made->directory, sizeof made->directory) == NULL) {
         made->directory[0] = '\0';

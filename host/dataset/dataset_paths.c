@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "dataset.h"
+#include "dataset_select.h"
 #include "recorded_names.h"
 
 #define PATTERN_SIZE 8192
@@ -66,7 +67,7 @@ static int match_below(const char *directory, const char *rest,
 
 /* Logs are listed first, because a log becomes a file and never the reverse. */
 static int add_matches(const char *directory, const char *rest,
-                       struct qres_buffer *paths) {
+                       bool takes_directories, struct qres_buffer *paths) {
     int result = QRES_OK;
 
     for (unsigned pass = 0; pass < 2 && result == QRES_OK; pass++) {
@@ -77,7 +78,7 @@ static int add_matches(const char *directory, const char *rest,
             const char *path = found.gl_pathv[i];
 
             if (pass == 0 ? recorded_name_size(path) < strlen(path)
-                          : !names_directory(path)) {
+                          : takes_directories || !names_directory(path)) {
                 result = add_table_path(path, paths);
             }
         }
@@ -106,11 +107,15 @@ static int add_directories(const char *directory, const char *rest,
     return result;
 }
 
+/* A pattern that ends in ** stands for directories. */
+static bool ends_at_stars(const char *stars) {
+    return stars[2] == '\0' || stars[3] == '\0';
+}
+
 static int add_recursively(const char *pattern, const char *stars,
                            struct qres_buffer *paths) {
     char *roots = strndup(pattern, (size_t)(stars - pattern));
-    const char *rest =
-        stars[2] != '\0' && stars[3] != '\0' ? stars + 3 : "*.qres";
+    const char *rest = ends_at_stars(stars) ? "*" : stars + 3;
     struct qres_buffer queue = {0};
     int result = roots == NULL      ? QRES_E_MEMORY
                  : stars == pattern ? qres_buffer_put(&queue, "", 1)
@@ -120,7 +125,7 @@ static int add_recursively(const char *pattern, const char *stars,
         const char *directory = (const char *)queue.data + at;
 
         at += strlen(directory) + 1;
-        result = add_matches(directory, rest, paths);
+        result = add_matches(directory, rest, false, paths);
         if (result == QRES_OK) {
             result = add_directories(directory, "*", false, &queue);
         }
@@ -150,15 +155,64 @@ static size_t settle_paths(char **list, size_t count) {
     return kept;
 }
 
-int dataset_list_paths(const char *pattern, struct qres_buffer *paths,
-                       struct fault *fault) {
+static void warn_of_listing(const char *name,
+                            const struct qres_options *options,
+                            const char *text) {
+    char own[DATASET_PATH_SIZE];
+    const struct qres_file reporter = {.options = *options, .name = own};
+
+    if (text[0] != '\0') {
+        (void)snprintf(own, sizeof own, "%s", name);
+        files_notice(&reporter, text);
+    }
+}
+
+/* Drops the paths after the first `before` bytes that are not to be read. */
+static int select_paths(struct qres_buffer *paths, size_t before,
+                        enum dataset_origin origin, const char *prior,
+                        struct dataset_omissions *omissions) {
+    char **list = (void *)(paths->data + before);
+    const struct dataset_listing listing = {
+        (const char *const *)list, (paths->size - before) / sizeof *list,
+        origin, false, prior};
+    bool *is_read = calloc(listing.count + 1, sizeof *is_read);
+    int result = is_read != NULL ? dataset_select(&listing, is_read, omissions)
+                                 : QRES_E_MEMORY;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < listing.count; i++) {
+        if (result != QRES_OK || is_read[i]) {
+            list[kept++] = list[i];
+        } else {
+            free(list[i]);
+        }
+    }
+    paths->size = before + kept * sizeof *list;
+    free(is_read);
+    return result;
+}
+
+int dataset_check_paths(struct qres_buffer *paths,
+                        const struct qres_options *options) {
+    struct dataset_omissions omissions;
+
+    RETURN_IF_ERROR(select_paths(paths, 0, DATASET_LIST, NULL, &omissions));
+    warn_of_listing("dataset", options, omissions.copies);
+    return QRES_OK;
+}
+
+int dataset_list_paths(const char *pattern, const struct qres_options *options,
+                       struct qres_buffer *paths, struct fault *fault) {
     const char *stars = strstr(pattern, "**");
+    enum dataset_origin origin = DATASET_PATTERN;
+    struct dataset_omissions omissions = {0};
     size_t before = paths->size;
     struct stat status;
     int result;
 
     if (names_directory(pattern)) {
-        result = add_matches(pattern, "*.qres", paths);
+        origin = DATASET_DIRECTORY;
+        result = add_matches(pattern, "*", true, paths);
     } else if (strpbrk(pattern, "*?[") == NULL || stat(pattern, &status) == 0) {
         return fault_code(fault, add_table_path(pattern, paths));
     } else if (stars != NULL && (stars == pattern || stars[-1] == '/') &&
@@ -167,9 +221,10 @@ int dataset_list_paths(const char *pattern, struct qres_buffer *paths,
             return fault_set(fault, QRES_E_ARG,
                              "a pattern may contain ** only once");
         }
+        origin = ends_at_stars(stars) ? DATASET_DIRECTORY : DATASET_PATTERN;
         result = add_recursively(pattern, stars, paths);
     } else {
-        result = add_matches("", pattern, paths);
+        result = add_matches("", pattern, false, paths);
     }
     if (result != QRES_OK) {
         return fault_set(
@@ -183,9 +238,15 @@ int dataset_list_paths(const char *pattern, struct qres_buffer *paths,
             before + sizeof(char *) *
                          settle_paths((void *)(paths->data + before),
                                       (paths->size - before) / sizeof(char *));
+        result =
+            select_paths(paths, before, origin, options->prior, &omissions);
     }
-    return paths->size != before
-               ? QRES_OK
-               : fault_set(fault, QRES_E_FOUND,
-                           "no matching files found; check the path");
+    if (paths->size == before) {
+        return fault_set(fault, QRES_E_FOUND, "no matching files found; %s",
+                         omissions.skipped[0] != '\0' ? omissions.skipped
+                                                      : "check the path");
+    }
+    warn_of_listing(pattern, options, omissions.skipped);
+    warn_of_listing(pattern, options, omissions.copies);
+    return fault_code(fault, result);
 }

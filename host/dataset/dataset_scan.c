@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "dataset.h"
+#include "dataset_times.h"
 
 struct qres_scan {
     struct qres_dataset *dataset;
@@ -74,6 +75,18 @@ static int plan_query(struct scan_plan *plan, const struct qres_query *query,
     return fault->result;
 }
 
+/* Once for the dataset, because an engine opens a scan for each thread. */
+static void report_time_zone(struct qres_dataset *dataset,
+                             const struct qres_selection *selection) {
+    char text[DATASET_TIMES_TEXT_SIZE];
+
+    if (dataset_zone_warning(dataset->zoned_column, dataset->zone,
+                             selection->start, selection->stop, text) &&
+        !atomic_exchange(&dataset->has_reported_zone, true)) {
+        files_notice(&dataset->reporter, text);
+    }
+}
+
 int qres_scan_open(const struct qres_dataset *dataset,
                    const struct qres_query *query, struct qres_scan **scan,
                    struct qres_error *error) {
@@ -94,6 +107,7 @@ int qres_scan_open(const struct qres_dataset *dataset,
         qres_scan_close(made);
         return fault.result;
     }
+    report_time_zone(made->dataset, &made->groups.plan.selection);
     *scan = made;
     return QRES_OK;
 }

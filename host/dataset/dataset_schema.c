@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "dataset.h"
 #include "number_text.h"
@@ -115,6 +116,32 @@ static void compare_column_units(struct merged_column column,
     column.traits->cell_unit = known != 0 ? known : cell_unit;
 }
 
+static const char *name_values(uint64_t kind, const struct qres_logical *type) {
+    return kind == QRES_TEXT                     ? "text"
+           : batch_is_time(kind)                 ? "timestamps"
+           : type->type == QRES_LOGICAL_DURATION ? "durations"
+           : type->type == QRES_LOGICAL_CLOCK    ? "times of day"
+                                                 : "numbers";
+}
+
+/* One word among the numbers of a short file is enough to make them text. */
+static void compare_column_values(struct merged_column column,
+                                  const struct qres_file *file,
+                                  uint32_t index) {
+    const char *known = name_values(column.field->kind, column.type);
+    const char *own =
+        name_values(file->fields[index].kind, &file->types[index]);
+    char problem[200];
+
+    if (strcmp(known, own) != 0) {
+        (void)snprintf(
+            problem, sizeof problem,
+            "has %s in this file but %s in earlier files" DATASET_TYPE_REMEDY,
+            own, known);
+        report_column(column, file, problem);
+    }
+}
+
 static void merge_column(struct dataset_schema *schema,
                          struct merged_column column,
                          const struct qres_file *file, uint32_t index,
@@ -137,6 +164,8 @@ static void merge_column(struct dataset_schema *schema,
         report_column(column, file,
                       "has a time zone in only some files; timestamps without "
                       "one are assumed to be UTC");
+    } else {
+        compare_column_values(column, file, index);
     }
     column.traits->has_values = has_values;
     widen_column_type(column, field->kind, &file->types[index]);
@@ -163,6 +192,29 @@ static bool append_column(struct dataset_schema *schema, const char *name) {
            qres_buffer_put(&schema->fields, &field, sizeof field) == QRES_OK &&
            qres_buffer_put(&schema->types, &type, sizeof type) == QRES_OK &&
            qres_buffer_put(&schema->traits, &traits, sizeof traits) == QRES_OK;
+}
+
+/* For a new column. A file that has both spellings means two columns. */
+static void compare_column_case(const struct dataset_schema *schema,
+                                const struct qres_file *file,
+                                const char *name) {
+    const struct qres_field *fields = (const void *)schema->fields.data;
+    uint32_t count = (uint32_t)file->info.field_count;
+    char text[400];
+
+    for (uint32_t i = 0; i < schema->count; i++) {
+        if (strcasecmp(fields[i].name, name) == 0 &&
+            scan_find_field(file->fields, count, fields[i].name, i) == count) {
+            (void)snprintf(text, sizeof text,
+                           "column \"%.80s\" " DATASET_CASE_WARNING
+                           " \"%.80s\" in earlier files, so they are two "
+                           "columns with part of the values each; combine "
+                           "them, or rename one",
+                           name, fields[i].name);
+            files_notice(file, text);
+            return;
+        }
+    }
 }
 
 /* Whether the file would set or change the type of any column. */
@@ -239,6 +291,9 @@ int dataset_schema_add(struct dataset_schema *schema,
                                       schema->count, name, i);
         struct merged_column column;
 
+        if (at == schema->count && !is_alone) {
+            compare_column_case(schema, file, name);
+        }
         if (at == schema->count && !append_column(schema, name)) {
             return fault_code(fault, QRES_E_MEMORY);
         }

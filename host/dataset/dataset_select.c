@@ -1,0 +1,390 @@
+/*
+ * dataset_select.c: which entries of a listing are read, and which get a
+ * warning.
+ *
+ * Module: dataset. The rules are in docs/guides/dataframes.md.
+ */
+#include "dataset_select.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "dir_list.h"
+#include "packed_input.h"
+#include "qres-files.h"
+
+#define NAMES_SHOWN_MAX  3
+#define NAME_SHOWN_SIZE  64
+#define SEARCH_COUNT_MAX 256 /* directories; links can form a cycle */
+#define COMPARED_SIZE    16384
+
+/* The first copy of a table in this order is the one that is read. */
+enum copy_rank { RANK_QRES, RANK_PLAIN, RANK_GZIP, RANK_BACKUP };
+
+struct listed_entry {
+    const char *path;
+    size_t index;
+    size_t stem_size; /* equal stems are copies of one table */
+    enum copy_rank rank;
+    bool is_readable; /* its extension is .qres, .csv, .csv.gz or .npy */
+};
+
+ARRAY_STRUCT(entry_array, struct listed_entry);
+
+/* The names for a warning. */
+struct shown_names {
+    char text[NAMES_SHOWN_MAX * (NAME_SHOWN_SIZE + 2) + 32];
+    size_t count;
+};
+
+/* ---- names -------------------------------------------------------------- */
+
+static bool strip_extension(const char *path, size_t *size,
+                            const char *extension) {
+    size_t own = strlen(extension);
+
+    if (*size <= own || strncasecmp(path + *size - own, extension, own) != 0) {
+        return false;
+    }
+    *size -= own;
+    return true;
+}
+
+/* The last component, with its trailing slash if it has one. */
+static const char *last_component(const char *path) {
+    size_t size = strlen(path);
+
+    size -= size != 0;
+    while (size != 0 && path[size - 1] != '/') {
+        size--;
+    }
+    return path + size;
+}
+
+/* `qres compress` makes a.qres of a.csv.gz, and a.tsv.qres of a.tsv. */
+static struct listed_entry describe_entry(const char *path, size_t index) {
+    struct listed_entry entry = {path, index, strlen(path), RANK_PLAIN, false};
+    size_t *size = &entry.stem_size;
+    bool is_backup = strip_extension(path, size, "~") ||
+                     strip_extension(path, size, ".bak") ||
+                     strip_extension(path, size, ".tmp") ||
+                     strip_extension(path, size, ".part");
+
+    if (strip_extension(path, size, ".qres")) {
+        entry.rank = RANK_QRES;
+    } else if (strip_extension(path, size, ".gz")) {
+        entry.rank = RANK_GZIP;
+    }
+    entry.is_readable = strip_extension(path, size, ".csv") ||
+                        strip_extension(path, size, ".npy") ||
+                        entry.rank == RANK_QRES;
+    entry.rank = is_backup ? RANK_BACKUP : entry.rank;
+    return entry;
+}
+
+/* Loggers use any extension, so only those of other content are listed. */
+static bool may_name_table(const char *name) {
+    static const char *const others[] = {
+        "~",    ".bak",  ".tmp", ".temp", ".part",   ".lock",   ".qres-tail",
+        ".md",  ".rst",  ".pdf", ".png",  ".jpg",    ".jpeg",   ".svg",
+        ".py",  ".pyc",  ".sh",  ".sql",  ".ipynb",  ".html",   ".qprior",
+        ".ini", ".conf", ".cfg", ".toml", ".yaml",   ".yml",    ".md5",
+        ".crc", ".swp",  ".r",   ".docx", ".sha256", ".duckdb", ".crdownload"};
+    size_t size = strlen(name);
+
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        if (strip_extension(name, &size, others[i])) {
+            return false;
+        }
+    }
+    return describe_entry(name, 0).is_readable ||
+           (strchr(name, '.') != NULL && strchr("~#_", name[0]) == NULL &&
+            strncasecmp(name, "README", 6) != 0 &&
+            strncasecmp(name, "LICENSE", 7) != 0);
+}
+
+static void show_name(struct shown_names *names, const char *path,
+                      const char *suffix) {
+    size_t used = strlen(names->text);
+
+    if (names->count++ < NAMES_SHOWN_MAX) {
+        (void)snprintf(names->text + used, sizeof names->text - used,
+                       "%s%.*s%s", used != 0 ? ", " : "", NAME_SHOWN_SIZE - 1,
+                       last_component(path), suffix);
+    }
+}
+
+static const char *finish_names(struct shown_names *names) {
+    size_t used = strlen(names->text);
+
+    if (names->count > NAMES_SHOWN_MAX) {
+        (void)snprintf(names->text + used, sizeof names->text - used,
+                       " and %zu more", names->count - NAMES_SHOWN_MAX);
+    }
+    return names->text;
+}
+
+/* ---- subdirectories ----------------------------------------------------- */
+
+static bool has_component_at(const char *name, const char *wanted) {
+    return strncmp(name, wanted, strlen(wanted)) == 0 &&
+           (name[strlen(wanted)] == '/' || name[strlen(wanted)] == '\0');
+}
+
+/* A recorder keeps these beside the daily files in STATE/archive/STREAM. */
+static bool belongs_to_recorder(const char *path, bool is_remote) {
+    const char *name = last_component(path);
+    struct stat archive;
+    struct stat above;
+    char *paths[2];
+    bool is_found;
+
+    if (!has_component_at(name, "series")) {
+        return has_component_at(name, "hours-cache");
+    }
+    if (is_remote) {
+        return strstr(path, "/archive/") != NULL;
+    }
+    paths[0] = path_join(path, "../..");
+    paths[1] = path_join(path, "../../../archive");
+    is_found = paths[0] != NULL && paths[1] != NULL &&
+               stat(paths[0], &above) == 0 && stat(paths[1], &archive) == 0 &&
+               above.st_dev == archive.st_dev && above.st_ino == archive.st_ino;
+    free(paths[0]);
+    free(paths[1]);
+    return is_found;
+}
+
+/* Appends the subdirectories to `queue`. True also if it cannot tell. */
+static bool lists_table(const char *path, struct string_array *queue) {
+    struct dir_list list;
+    const char *name;
+    bool is_found = false;
+
+    if (!dir_list_open(&list, path)) {
+        return strcmp(last_component(path), "lost+found") != 0;
+    }
+    while (!is_found && (name = dir_list_next(&list)) != NULL) {
+        struct stat status;
+        char *below;
+
+        if (name[0] == '.' || !dir_list_stat(&list, name, &status)) {
+            continue;
+        }
+        if (!S_ISDIR(status.st_mode)) {
+            is_found = may_name_table(name);
+            continue;
+        }
+        below = path_join(path, name);
+        is_found = below == NULL || string_array_add(queue, below) != QRES_OK;
+        free(below);
+    }
+    dir_list_close(&list);
+    return is_found;
+}
+
+static bool may_contain_tables(const char *path) {
+    struct string_array queue = {0};
+    bool is_found = lists_table(path, &queue);
+
+    for (size_t i = 0; i < queue.count && !is_found; i++) {
+        is_found = i == SEARCH_COUNT_MAX || lists_table(queue.items[i], &queue);
+    }
+    string_array_free(&queue);
+    return is_found;
+}
+
+/* ---- copies ------------------------------------------------------------- */
+
+struct text_comparison {
+    struct input text;
+    struct fault fault;
+    bool differs;
+};
+
+/* Stops at the first difference, and at the end of the text. */
+static int compare_restored(void *context, const void *bytes, size_t size) {
+    struct text_comparison *comparison = context;
+    uint8_t own[COMPARED_SIZE];
+
+    for (size_t at = 0; at < size; at += sizeof own) {
+        size_t wanted = size - at < sizeof own ? size - at : sizeof own;
+        size_t got = 0;
+
+        comparison->differs =
+            input_read(&comparison->text, own, wanted, &got,
+                       &comparison->fault) != QRES_OK ||
+            memcmp(own, (const uint8_t *)bytes + at, got) != 0;
+        if (comparison->differs || got < wanted) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
+/* Rows may have been appended to the .qres file since it was compressed. */
+static bool starts_with_file(const char *compressed, const char *source,
+                             const char *prior) {
+    const struct qres_options options = {.prior = prior, .only_qres = 1};
+    struct text_comparison comparison = {.text = {.fd = -1}};
+    struct qres_file *file = NULL;
+    bool is_contained = false;
+
+    if (input_open(&comparison.text, source, &comparison.fault) == QRES_OK &&
+        input_unpack(&comparison.text, &comparison.fault) == QRES_OK &&
+        qres_open(&file, compressed, &options, NULL) == QRES_OK) {
+        uint8_t next;
+        size_t got = 1;
+
+        (void)qres_file_export(file, NULL, QRES_ORIGINAL, compare_restored,
+                               &comparison, NULL);
+        is_contained = !comparison.differs &&
+                       input_read(&comparison.text, &next, 1, &got,
+                                  &comparison.fault) == QRES_OK &&
+                       got == 0;
+    }
+    qres_file_close(file);
+    input_close(&comparison.text);
+    return is_contained;
+}
+
+/*
+ * `qres compress` gives its output the modification time of its input. If that
+ * has not been touched since, the contents need not be compared.
+ */
+static bool contains_source(const struct dataset_listing *listing,
+                            const struct listed_entry *kept,
+                            const struct listed_entry *copy) {
+    struct stat compressed;
+    struct stat source;
+
+    if (listing->is_remote || kept->rank != RANK_QRES ||
+        stat(kept->path, &compressed) != 0 || stat(copy->path, &source) != 0 ||
+        !S_ISREG(compressed.st_mode) || !S_ISREG(source.st_mode)) {
+        return false;
+    }
+    return (source.st_mtime == compressed.st_mtime &&
+            source.st_ctime < compressed.st_ctime) ||
+           starts_with_file(kept->path, copy->path, listing->prior);
+}
+
+static int compare_stems(const struct listed_entry *a,
+                         const struct listed_entry *b) {
+    return a->stem_size != b->stem_size
+               ? (a->stem_size > b->stem_size ? 1 : -1)
+               : memcmp(a->path, b->path, a->stem_size);
+}
+
+static int compare_listed_entries(const void *left, const void *right) {
+    const struct listed_entry *a = left;
+    const struct listed_entry *b = right;
+    int order = compare_stems(a, b);
+
+    return order != 0           ? order
+           : a->rank != b->rank ? (int)a->rank - (int)b->rank
+                                : strcmp(a->path, b->path);
+}
+
+static void describe_copies(const struct dataset_listing *listing,
+                            struct shown_names *copies, const char *kept,
+                            char out[DATASET_WARNING_SIZE]) {
+    const char *like = copies->count > 1 ? "files such as " : "";
+
+    if (listing->origin == DATASET_LIST) {
+        (void)snprintf(out, DATASET_WARNING_SIZE,
+                       "the list has %s as well as %s%.60s, so rows may be "
+                       "read twice; list one copy of each table",
+                       finish_names(copies), like, last_component(kept));
+    } else {
+        (void)snprintf(out, DATASET_WARNING_SIZE,
+                       "skipped %s in favour of %s%.60s, which may lack some "
+                       "of the rows; compress again, or rename or remove one "
+                       "copy",
+                       finish_names(copies), like, last_component(kept));
+    }
+}
+
+/* ---- the selection ------------------------------------------------------ */
+
+/* Leaves in `entries` the files that may be tables. */
+static int collect_entries(const struct dataset_listing *listing,
+                           struct entry_array *entries,
+                           struct shown_names *skipped) {
+    for (size_t i = 0; i < listing->count; i++) {
+        const char *path = listing->paths[i];
+        const char *name = last_component(path);
+        bool is_filtered = listing->origin >= DATASET_DIRECTORY;
+        struct stat status;
+
+        if (is_filtered && name[0] == '.') {
+            continue;
+        }
+        if (is_filtered && (listing->is_remote ? strchr(name, '/') != NULL
+                                               : stat(path, &status) == 0 &&
+                                                     S_ISDIR(status.st_mode))) {
+            if (!belongs_to_recorder(path, listing->is_remote) &&
+                (listing->is_remote || may_contain_tables(path))) {
+                show_name(skipped, path, listing->is_remote ? "" : "/");
+            }
+        } else if (!is_filtered || may_name_table(name)) {
+            RETURN_IF_ERROR(ARRAY_PUSH(entries, describe_entry(path, i)));
+        }
+    }
+    return QRES_OK;
+}
+
+static bool accepts_entry(enum dataset_origin origin,
+                          const struct listed_entry *entry) {
+    return origin == DATASET_DIRECTORY        ? entry->rank == RANK_QRES
+           : origin == DATASET_DIRECTORY_TEXT ? entry->is_readable
+                                              : true;
+}
+
+int dataset_select(const struct dataset_listing *listing, bool *is_read,
+                   struct dataset_omissions *omissions) {
+    struct entry_array entries = {0};
+    struct shown_names skipped = {0};
+    struct shown_names copies = {0};
+    const struct listed_entry *first = NULL;
+    const char *kept = NULL;
+    bool is_list = listing->origin == DATASET_LIST;
+    int result = collect_entries(listing, &entries, &skipped);
+
+    memset(is_read, 0, listing->count * sizeof *is_read);
+    memset(omissions, 0, sizeof *omissions);
+    ARRAY_SORT(&entries, compare_listed_entries);
+    for (size_t i = 0; i < entries.count; i++) {
+        const struct listed_entry *entry = &entries.items[i];
+
+        if (first == NULL || compare_stems(first, entry) != 0) {
+            first = entry;
+        }
+        if (entry->rank == first->rank || !is_read[first->index]) {
+            is_read[entry->index] = accepts_entry(listing->origin, entry);
+            if (!is_read[entry->index]) {
+                show_name(&skipped, entry->path, "");
+            }
+        } else if (is_list || !contains_source(listing, first, entry)) {
+            is_read[entry->index] = is_list;
+            kept = kept != NULL ? kept : first->path;
+            show_name(&copies, entry->path, "");
+        }
+    }
+    if (kept != NULL) {
+        describe_copies(listing, &copies, kept, omissions->copies);
+    }
+    if (skipped.count != 0) {
+        (void)snprintf(
+            omissions->skipped, DATASET_WARNING_SIZE,
+            "skipped %s, because only the %s files directly in a directory are "
+            "read; compress other tables, and use a pattern such as **/*.qres "
+            "for subdirectories",
+            finish_names(&skipped),
+            listing->origin == DATASET_DIRECTORY ? ".qres"
+                                                 : ".qres, .csv and .npy");
+    }
+    ARRAY_FREE(&entries);
+    return result;
+}
