@@ -15,6 +15,8 @@
 #include "table_encoding.h"
 #include "table_head.h"
 
+#define APPEND_NAME_SIZE 64
+
 /* A file to which rows are to be added; zeroed before it is opened. */
 struct append_job {
     struct table_head head; /* its `choice` is the caller's */
@@ -27,6 +29,12 @@ struct append_job {
     bool by_name;    /* the caller's: a typed table matches columns by name */
     bool is_logged;  /* the caller's: a program wrote the text for this file */
     bool has_lanes;  /* pages of level archive, in the last group */
+    /*
+     * The caller's: [APPEND_NAME_SIZE], initially ""; or NULL. If set, a column
+     * without values may take any type, and its name is stored here. The output
+     * is then closed, and opened again as a replacement of the whole file.
+     */
+    char *retyped;
 };
 
 /* Two appends at a time would write over each other: *lock is to be closed. */

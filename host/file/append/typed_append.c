@@ -5,11 +5,14 @@
  */
 #include "typed_append.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "batch_text.h"
+#include "native_only.h"
+#include "typed_stored.h"
 #include "typed_table.h"
 
 #define ABSENT_COLUMN   UINT32_MAX
@@ -142,58 +145,6 @@ static size_t list_wider_types(const struct batch_type *type,
     return count;
 }
 
-/* Decodes a column of the whole file; QRES_E_RANGE if a value does not fit. */
-static int check_stored_values(const struct append_job *job, uint32_t column,
-                               const struct batch_type *type,
-                               struct fault *fault) {
-    struct input in = *job->reader.in;
-    struct typed_table table = {0};
-    struct batch_column stored = {0};
-    struct batch_column cast = {0};
-    struct file_reader reader;
-    struct file_chunk chunk;
-    int result;
-
-    in.size = job->index.end;
-    input_seek(&in, 0);
-    result = file_reader_open(&reader, &in, &job->reader.own_prior, fault);
-    while (result == QRES_OK && reader.offset + reader.current < in.size) {
-        struct qres_cells cells;
-        struct batch_view view = {.cells = &cells};
-        size_t row;
-
-        result = file_reader_next(&reader, &chunk, fault);
-        if (result == QRES_OK && chunk.view.type == QRES_CHUNK_SCHEMA) {
-            result = typed_table_schema(&table, &reader, fault);
-        }
-        if (result != QRES_OK || chunk.view.type != QRES_CHUNK_GROUP) {
-            continue;
-        }
-        result = typed_table_group(&table, &reader, &chunk, fault);
-        if (result == QRES_OK) {
-            view.type = table.storage[column].type;
-            view.count = table.rows;
-            result = batch_column_reset(&stored, view.type.kind);
-        }
-        if (result == QRES_OK) {
-            result =
-                typed_table_read(&table, &reader, column, NULL, &stored, fault);
-        }
-        if (result == QRES_OK &&
-            (batch_column_lend(&stored, view.count, &cells) != QRES_OK ||
-             batch_column_reset(&cast, type->kind) != QRES_OK)) {
-            result = QRES_E_MEMORY;
-        }
-        result =
-            result == QRES_OK ? batch_cast(&view, type, &cast, &row) : result;
-    }
-    batch_column_free(&stored);
-    batch_column_free(&cast);
-    typed_table_close(&table);
-    file_reader_close(&reader);
-    return result;
-}
-
 static int widen_column(const struct append_job *job,
                         struct batch_schema *schema, uint32_t column,
                         const struct batch_view *view, struct batch_column *out,
@@ -211,13 +162,51 @@ static int widen_column(const struct append_job *job,
             result = batch_cast(view, &wider[i], out, &row);
         }
         if (result == QRES_OK) {
-            result = check_stored_values(job, column, &wider[i], fault);
+            result = typed_stored_fit(job, column, &wider[i], fault);
         }
         if (result == QRES_OK) {
             schema->fields[column].kind = wider[i].kind;
             schema->types[column].time_unit = wider[i].time_unit;
             schema->types[column].origin = NULL;
         }
+    }
+    return result;
+}
+
+/*
+ * Gives a column of numbers without values the first type that holds the new
+ * cells. A file without rows has declared its types, and a timestamp column
+ * must keep rejecting timestamps that are ambiguous.
+ */
+static int retype_column(const struct append_job *job,
+                         struct batch_schema *schema, uint32_t column,
+                         const struct batch_view *view,
+                         struct batch_column *out, struct fault *fault) {
+    static const struct qres_field choices[] = {
+        {.kind = QRES_F64},
+        {.kind = QRES_TIME_US},
+        {.kind = QRES_TIME_US, .zone = "UTC"},
+        {.kind = QRES_TEXT}};
+    struct qres_field *field = &schema->fields[column];
+    int result = QRES_E_RANGE;
+
+    if (job->index.rows == 0 || batch_is_time(field->kind)) {
+        return QRES_E_RANGE;
+    }
+    RETURN_IF_ERROR(typed_stored_are_null(job, column, fault));
+    (void)snprintf(job->retyped, APPEND_NAME_SIZE, "%s", field->name);
+    for (size_t i = 0; result == QRES_E_RANGE; i++) { /* text holds anything */
+        const struct qres_logical logical = {
+            .time_unit = batch_is_time(choices[i].kind) ? QRES_TIME_UNIT_US
+                                                        : QRES_TIME_UNIT_NONE};
+        const struct batch_type type = batch_type_of(&choices[i], &logical);
+        size_t row;
+
+        RETURN_IF_ERROR(batch_column_reset(out, type.kind));
+        result = batch_cast(view, &type, out, &row);
+        field->kind = choices[i].kind;
+        field->zone = choices[i].zone;
+        schema->types[column] = logical;
     }
     return result;
 }
@@ -285,6 +274,10 @@ int typed_append_conform(const struct append_job *job,
         result = batch_cast(view, &type, &out->of[i], &row);
         if (result == QRES_E_RANGE && job != NULL) {
             result = widen_column(job, schema, i, view, &out->of[i], fault);
+        }
+        if (NATIVE_ONLY(result == QRES_E_RANGE && job != NULL &&
+                        job->retyped != NULL)) {
+            result = retype_column(job, schema, i, view, &out->of[i], fault);
         }
         if (result == QRES_E_RANGE) {
             (void)reject_value(schema, i, view, row, rows->first_row, fault);
