@@ -18,7 +18,8 @@ if(APPLE)
   check_linker_flag(C LINKER:-exported_symbol,_main QRES_HAVE_EXPORTED_SYMBOL)
   if(QRES_HAVE_EXPORTED_SYMBOL)
     target_link_options(qres_duckdb PRIVATE
-      LINKER:-exported_symbol,_qres_init_c_api_v2)
+      LINKER:-exported_symbol,_qres_init_c_api_v2
+      LINKER:-exported_symbol,_qres_duckdb_set_warning_handler)
   endif()
   target_link_options(qres_duckdb PRIVATE LINKER:-dead_strip)
 else()

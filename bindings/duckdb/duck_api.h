@@ -15,6 +15,7 @@
 typedef struct duck_arena *duck_arena;
 typedef struct duck_config *duck_config;
 typedef struct duck_context *duck_context;
+typedef struct duck_copy_function *duck_copy_function;
 typedef struct duck_data_chunk *duck_data_chunk;
 typedef struct duck_error *duck_error;
 typedef struct duck_expression *duck_expression;
@@ -238,6 +239,17 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
       duck_callback, duck_error *)                                             \
     X(348, replacement_scan_set_function_name, duck_info, duck_qname,          \
       duck_error *)                                                            \
+    X(400, copy_function_create, duck_factory, duck_copy_function *,           \
+      duck_error *)                                                            \
+    X(401, copy_function_destroy, duck_copy_function *)                        \
+    X(402, copy_function_set_name, duck_copy_function,                         \
+      const struct duck_str *, duck_error *)                                   \
+    X(432, copy_to_set_batch_callback, duck_copy_function, duck_callback,      \
+      duck_error *)                                                            \
+    X(434, copy_to_set_bind_callback, duck_copy_function, duck_callback,       \
+      duck_error *)                                                            \
+    X(436, copy_to_set_flush_callback, duck_copy_function, duck_callback,      \
+      duck_error *)                                                            \
     X(439, expression_column_ref_get_index, duck_expression, uint64_t *,       \
       duck_error *)                                                            \
     X(440, expression_constant_get_value, duck_expression, duck_value *,       \
@@ -247,6 +259,8 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
     X(444, expression_get_child_count, duck_expression, uint64_t *,            \
       duck_error *)                                                            \
     X(446, expression_get_type, duck_expression, uint32_t *, duck_error *)     \
+    X(447, extension_register_copy_function, duck_extension,                   \
+      duck_copy_function, duck_error *)                                        \
     X(461, filter_pushdown_get_bind_data, duck_info, void **, duck_error *)    \
     X(463, filter_pushdown_get_column_index, duck_info, uint64_t, uint64_t *,  \
       duck_error *)                                                            \

@@ -249,6 +249,23 @@ static void declare_columns(struct duck_table *table, struct duck_call call,
     duck.bind_set_cardinality(result, info->row_count, false, call.error);
 }
 
+/* Opening a scan reports doubts about the range. Errors are left to later. */
+static void check_time_range(const struct duck_table *table,
+                             struct duck_call call) {
+    static const char *const no_names[] = {NULL};
+    const struct qres_query query = {.names = no_names,
+                                     .start = table->texts[PARAMETER_START],
+                                     .stop = table->texts[PARAMETER_STOP]};
+    struct qres_scan *scan = NULL;
+
+    if (query.start != NULL || query.stop != NULL) {
+        duck_notices_route(&call);
+        (void)qres_scan_open(table->dataset, &query, &scan, NULL);
+        duck_notices_route(NULL);
+        qres_scan_close(scan);
+    }
+}
+
 void duck_on_bind(duck_info arguments, duck_info result, duck_context context,
                   duck_error *error) {
     const struct duck_call call = {context, error};
@@ -265,5 +282,7 @@ void duck_on_bind(duck_info arguments, duck_info result, duck_context context,
     }
     if (table->dataset != NULL) {
         declare_columns(table, call, result);
+        check_time_range(table, call);
     }
+    table->is_bound = true;
 }

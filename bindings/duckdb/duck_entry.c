@@ -163,6 +163,7 @@ void qres_init_c_api_v2(const struct duck_extension_input *input) {
     copy_functions(table);
     duck.context_get_factory(input->context, &factory, input->error);
     register_function(input->extension, factory, input->error);
+    duck_copy_register(input->extension, factory, input->error);
     duck.replacement_scan_create(factory, &scan, input->error);
     duck.replacement_scan_set_callback(scan, on_unknown_table, input->error);
     duck.extension_register_replacement_scan(input->extension, scan,

@@ -75,6 +75,7 @@ struct duck_table {
     struct duck_filters filters;
     struct qres_dataset *_Atomic dataset; /* until the first execution */
     _Atomic uint64_t warning_count;
+    bool is_bound; /* later warnings may come from any thread */
 };
 
 /* ---- duck_messages.c ----------------------------------------------------- */
@@ -93,6 +94,17 @@ char *duck_strdup(struct duck_call call, struct duck_str text);
 /* Directs this thread's library notices to `call`; NULL discards them. */
 void duck_notices_route(const struct duck_call *call);
 void duck_on_notice(void *table, const struct qres_error *notice);
+/* Whether a setting, cast to text, equals `text`. False after any error. */
+bool duck_setting_is(duck_context context, const char *name, const char *text);
+
+/*
+ * Sets the function that shows the warnings of binding, for all databases of
+ * the process. It runs on the thread that submits the statement, and returns
+ * non-zero to make that fail. The Python package calls this.
+ */
+typedef int duck_warning_handler(const char *text);
+__attribute__((visibility("default"))) void
+qres_duckdb_set_warning_handler(duck_warning_handler *handler);
 
 /* ---- duck_files.c -------------------------------------------------------- */
 
@@ -140,6 +152,11 @@ uint32_t duck_value_type(duck_value value);
 bool duck_constant_convert(const struct duck_column *column,
                            duck_context context, duck_value value, bool is_cast,
                            struct duck_constant *constant);
+
+/* ---- duck_copy.c --------------------------------------------------------- */
+
+void duck_copy_register(duck_extension extension, duck_factory factory,
+                        duck_error *error);
 
 /* ---- callbacks: duck_bind.c, duck_filters.c and duck_scan.c -------------- */
 

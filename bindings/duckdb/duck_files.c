@@ -60,17 +60,7 @@ static bool check_access(struct duck_call call, const char *path,
 }
 
 static bool allows_external_access(struct duck_call call) {
-    struct duck_str name = duck_str_of("enable_external_access");
-    duck_config config = NULL;
-    duck_value value = NULL;
-    bool is_allowed = false;
-    uint32_t scope;
-
-    duck.context_get_config(call.context, &config, NULL);
-    duck.config_get_option_value(config, &name, &value, &scope, NULL);
-    duck.value_get_bool(value, &is_allowed, NULL);
-    duck.value_destroy(&value);
-    return is_allowed;
+    return duck_setting_is(call.context, "enable_external_access", "true");
 }
 
 /* Whether a pattern may reach ".." in a way that DuckDB does not see: ".*". */

@@ -16,6 +16,7 @@
 
 /* Threads share a dataset's callback, but each has its own DuckDB context. */
 static _Thread_local const struct duck_call *notice_target;
+static duck_warning_handler *_Atomic warning_handler;
 
 struct duck_str duck_str_of(const char *text) {
     return (struct duck_str){text, strlen(text)};
@@ -116,6 +117,56 @@ void duck_notices_route(const struct duck_call *call) {
     notice_target = call;
 }
 
+bool duck_setting_is(duck_context context, const char *name, const char *text) {
+    struct duck_str key = duck_str_of(name);
+    struct duck_str found = {NULL, 0};
+    duck_factory factory = NULL;
+    duck_logical_type type = NULL;
+    duck_config config = NULL;
+    duck_value value = NULL;
+    duck_value cast = NULL;
+    uint32_t scope;
+    bool is_equal;
+
+    duck.context_get_config(context, &config, NULL);
+    duck.config_get_option_value(config, &key, &value, &scope, NULL);
+    duck.context_get_factory(context, &factory, NULL);
+    duck.factory_create_type_from_id(factory, DUCK_TYPE_VARCHAR, NULL, NULL, 0,
+                                     &type, NULL);
+    is_equal = duck.value_cast(factory, value, type, &cast, NULL) == 0 &&
+               duck.value_get_varchar(cast, &found, NULL) == 0 &&
+               found.size == strlen(text) &&
+               memcmp(found.text, text, strlen(text)) == 0;
+    duck.value_destroy(&cast);
+    duck.value_destroy(&value);
+    duck.logical_type_destroy(&type);
+    return is_equal;
+}
+
+void qres_duckdb_set_warning_handler(duck_warning_handler *handler) {
+    warning_handler = handler;
+}
+
+/* DuckDB's log is off or in memory by default, where nobody would see it. */
+static void show_warning(struct duck_call call, bool is_bound, char *text) {
+    duck_warning_handler *handler = warning_handler;
+
+    if (duck_has_failed(call) ||
+        !duck_setting_is(call.context, "logging_sink", "memory")) {
+        return;
+    }
+    if (handler != NULL && !is_bound) {
+        if (handler(text) != 0) {
+            duck_fail(call, DUCK_ERROR_INPUT_INVALID, "%s", text);
+        }
+        return;
+    }
+    for (char *at = text; *at != '\0'; at++) {
+        *at = (unsigned char)*at < ' ' || *at == 0x7f ? '?' : *at;
+    }
+    (void)fprintf(stderr, "read_qres: warning: %s\n", text);
+}
+
 void duck_on_notice(void *table, const struct qres_error *notice) {
     struct duck_table *bound = table;
     struct qres_error own = *notice;
@@ -131,10 +182,13 @@ void duck_on_notice(void *table, const struct qres_error *notice) {
         return;
     }
     rename_options(own.text);
-    message = count < WARNINGS_MAX
-                  ? duck_str_repair(own.text)
-                  : duck_str_of("read_qres: further warnings are omitted");
+    if (count == WARNINGS_MAX) {
+        (void)snprintf(own.text, sizeof own.text, "%s",
+                       "read_qres: further warnings are omitted");
+    }
+    message = duck_str_repair(own.text);
     /* With warnings_as_errors, this fails the query. */
     duck.context_log(notice_target->context, DUCK_LOG_LEVEL_WARNING, &type,
                      &message, notice_target->error);
+    show_warning(*notice_target, bound->is_bound, own.text);
 }

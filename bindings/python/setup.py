@@ -24,7 +24,7 @@ DUCKDB_EXTENSION = "qres.duckdb_extension"
 COLD_SOURCES = (
     r"base/cli/\w+", r"base/io/\w+", r"dataset/\w+", r"file/wal/\w+",
     r"arrow/arrow_(origin|plan|type)", r"batch/batch_schema",
-    r"file/append/(append_job|joined\w*|typed_append)",
+    r"file/append/(append_job|joined\w*|typed_(append|stored))",
     r"file/container/(chunks|describe|file_\w+|group_\w+|page_\w+|prior_file"
     r"|source_format|table_\w+)",
     r"file/restore/verify", r"file/scan/(field_names|printer)",
@@ -33,7 +33,7 @@ COLD_SOURCES = (
     r"file/write/(bound|compress_job|json_columns|layout_packer|schema_builder"
     r"|table_(head|limits|packer))",
     r"library/(appender\w*|scan_plan|files_(compress|dates|details|errors|export"
-    r"|fields|hints|open|preamble|statistics))",
+    r"|fields|hints|open|preamble|retype|statistics))",
     r"series/store/(segment_(list|summary)|series_(checkpoint|claim))",
     r"text/csv/(append_head|data_run|dialect|header|input_encoding|preamble\w*"
     r"|table_names|upper_lines)",
@@ -75,12 +75,12 @@ def split_source(source: str) -> "list[str]":
     return list(parts)
 
 
-def link_options(entry: str, directory: str) -> "list[str]":
-    """Omits unreachable code and, except on macOS, exports only one function."""
+def link_options(entries: "list[str]", directory: str) -> "list[str]":
+    """Omits unreachable code and, except on macOS, exports only these functions."""
     if sys.platform == "darwin":  # binds symbols per library, so exports cannot clash
         return ["-Wl,-dead_strip"]
-    script = Path(directory, f"{entry}.map")
-    script.write_text(f"{{ global: {entry}; local: *; }};\n")
+    script = Path(directory, f"{entries[0]}.map")
+    script.write_text(f"{{ global: {'; '.join(entries)}; local: *; }};\n")
     return [f"-Wl,--gc-sections,--version-script={script}"]
 
 
@@ -107,7 +107,7 @@ class ParallelBuild(build_ext):
         if sys.platform == "linux":  # no exception passes through the library
             native.extra_compile_args.append("-fno-asynchronous-unwind-tables")
         common = list(native.extra_link_args)
-        native.extra_link_args += link_options("PyInit__native", self.build_temp)
+        native.extra_link_args += link_options(["PyInit__native"], self.build_temp)
         super().build_extensions()
         self.build_duckdb(native, common)  # type: ignore
 
@@ -121,7 +121,8 @@ class ParallelBuild(build_ext):
             extra_postargs=native.extra_compile_args)
         objects += self.compiler.object_filenames(native.sources[1:],
                                                   output_dir=self.build_temp)
-        exports = link_options("qres_init_c_api_v2", self.build_temp)
+        exports = link_options(
+            ["qres_init_c_api_v2", "qres_duckdb_set_warning_handler"], self.build_temp)
         self.compiler.link_shared_object(
             objects, str(target), libraries=native.libraries,
             extra_postargs=link_arguments + exports)
