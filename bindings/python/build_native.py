@@ -57,6 +57,32 @@ int files_arrow(const struct qres_file *, const struct qres_selection *,
 size_t recorded_name_size(const char *path);
 int recorded_name_compare(const char *left, const char *right);
 _Bool recorded_is_absent(const char *path);
+enum dataset_origin { DATASET_LIST, DATASET_PATTERN, DATASET_DIRECTORY_TEXT, ... };
+struct dataset_listing {
+    const char *const *paths;
+    size_t count;
+    enum dataset_origin origin;
+    _Bool is_remote;
+    const char *prior;
+};
+struct dataset_omissions { char skipped[...]; char copies[...]; };
+int dataset_select(const struct dataset_listing *, _Bool *is_read,
+                   struct dataset_omissions *);
+#define DATASET_TIMES_TEXT_SIZE ...
+struct append_warnings { char timeless[...]; char overlap[...]; };
+void dataset_check_append(const char *path, const char *prior, uint64_t first_row,
+                          struct append_warnings *);
+const struct qres_field *dataset_time_field(const struct qres_file *);
+_Bool dataset_zone_is_named(const char *zone);
+_Bool dataset_zone_warning(const char *column, const char *zone, const char *start,
+                           const char *stop, char *out);
+struct files_retype;
+int files_retype_open(struct files_retype **, const char *path,
+                      const struct qres_plan *, const struct qres_logical *,
+                      struct qres_error *);
+const char *files_retype_path(const struct files_retype *);
+int files_retype_commit(struct files_retype *, struct qres_error *);
+void files_retype_close(struct files_retype *);
 _Bool files_is_typed(const struct qres_file *file);
 struct files_numbers {
     uint8_t unit;
@@ -131,9 +157,12 @@ CODE = """
 #include <stdlib.h>
 #include "anomaly_scan.h"
 #include "arrow_abi.h"
+#include "dataset_select.h"
+#include "dataset_times.h"
 #include "files_arrow.h"
 #include "files_dates.h"
 #include "files_door.h"
+#include "files_retype.h"
 #include "number_text.h"
 #include "qres-scan.h"
 #include "qres-sensors.h"

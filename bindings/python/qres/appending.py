@@ -199,11 +199,50 @@ def fit_counts(column: Column, target: Target) -> None:
     column.logical, column.categories = target.field.logical, None
 
 
-def fit_columns(columns: list[Column], note: Note,
-                file: File) -> dict[str, "np.dtype[Any]"]:
-    """Gives the columns the stored names of the file's. Returns their types there."""
+def is_untyped(file: File, place: int) -> bool:
+    """Whether it has a type that pandas and Arrow give to nulls alone."""
+    field, flavor = file.fields[place], file.note.flavors[place]
+    return field.logical.type == "plain" and (
+        field.dtype == "f8" or field.dtype.kind == "M" and field.zone is None
+        or flavor.startswith("object")
+        or field.dtype.kind == "O" and file.note.is_python and not flavor)
+
+
+def takes_new_type(column: Column, target: Target) -> bool:
+    """A column without values does, unless its declared type holds the new ones."""
+    file, field = target.file, target.field
+    has = class_of(target.dtype, field.logical)
+    gets = class_of(column.dtype, column.logical)
+    if not file.is_typed:  # its types are inferred from the cells
+        return file.is_null[target.place] and has != gets and not target.spec
+    if is_untyped(file, target.place):
+        differs = has != gets or column.logical.type != "plain" or bool(column.zone)
+    else:
+        differs = has not in (gets, "strings")
+    is_fixed = field.dtype == "?" or field.dtype == "f8" and column.dtype.kind in "iu"
+    if has == gets == "numbers" and is_fixed:
+        differs |= cast_exactly(column.values[~column.nulls()], field.dtype) is None
+    return differs and not file.has_values(field.name)
+
+
+def check_index(file: File, names: list[str]) -> None:
+    """Warns of absent elapsed times. The library checks timestamps."""
+    for name in file.stored[:file.note.index] or file.arrow_index:
+        place = file.places.get(name)
+        if (place is not None and name not in names
+                and file.fields[place].dtype.kind == "m"):
+            notify(f"{file.path}: the new rows lack the index column {name}, which "
+                   "will be null; include it")
+
+
+def fit_columns(columns: list[Column], note: Note, file: File
+                ) -> tuple[dict[str, "np.dtype[Any]"], dict[int, Column]]:
+    """Gives the columns the stored names of the file's.
+
+    Returns their types there, and by place those whose type the file must take.
+    """
     names = listed_names([column.name.encode() for column in columns], note.names)
-    dtypes = {}
+    dtypes, retyped = {}, {}
     for column, name in zip(columns, names):
         spellings = [name, column.name]
         if not file.is_typed:  # a header row has single spaces
@@ -214,10 +253,15 @@ def fit_columns(columns: list[Column], note: Note,
             column.name, dtypes[file.stored[place]] = file.stored[place], target.dtype
             column.is_exact |= (place < file.note.index
                                 or target.field.categories is not None)
-            if not column.nulls().all():
+            if column.nulls().all():
+                pass
+            elif takes_new_type(column, target):
+                retyped[place], dtypes[column.name] = column, column.dtype
+            else:
                 fit_column(column, target)
         if not file.is_typed:
             column.logical, column.categories = Logical(), None
             if column.zone and not OFFSET.fullmatch(column.zone):
                 column.zone = "UTC"
-    return dtypes
+    check_index(file, [column.name for column in columns])
+    return dtypes, retyped

@@ -5,7 +5,7 @@ import re
 from typing import Any, Optional
 
 from ._native import ffi, lib
-from .appending import class_of
+from .appending import check_index, class_of, is_untyped
 from .arrow import ArrowField, list_fields, stream_in
 from .arrow_pandas import index_names
 from .bounds import Bound, bound_sizes, general_bound, join_bounds
@@ -98,6 +98,10 @@ def matches(name: str, field: ArrowField, file: File) -> bool:
     if field.format == "n":
         return True
     target = file.fields[place]
+    may_change = (field.format != "b" if target.dtype.kind == "b" else is_untyped(
+        file, place) and re.fullmatch(r"[belL]|d:.*|td.", field.format))
+    if may_change and not file.has_values(target.name):
+        return False  # see takes_new_type
     has_zone = re.fullmatch(r"ts.:.+", field.format) is not None
     return (re.fullmatch(CLASSES[class_of(target.dtype, target.logical)], field.format)
             is not None and has_zone == (target.zone is not None)
@@ -118,6 +122,7 @@ def append_directly(path: PathLike, source: Source, max_error: Bound,
         file.look("kept")
         if not all(matches(*pair, file) for pair in zip(source.names, source.fields)):
             return False
+        check_index(file, source.names)
         bounds = source.bounds(max_error, file)
     finally:
         ffi.release(file.file)

@@ -14,6 +14,7 @@ from .errors import ColumnError, UsageError
 from .sources import UrlSource
 from .table_files import Choice, File
 from .tables import Rows, Table, open_table, time_text
+from .time_warnings import check_range
 
 Part = Union[FilePart, SeriesPart, None]  # None: no rows
 
@@ -137,5 +138,6 @@ def read_dask(source: Any, columns: Union[str, Sequence[str], None] = None, *,
                              stored_index(files[0]), filters or [])
     choice = Choice([], time_text(start), time_text(stop),
                     clauses=reader.filters.clauses)
+    check_range(files, choice.start, choice.stop)
     parts = [one for file in files for one in split_file(file, choice, partition_rows)]
     return make_frame(reader, parts, columns)

@@ -1,10 +1,15 @@
 """duckdb_connection.py: DuckDB connections that can query .qres files."""
 
+import ctypes
+import functools
 import importlib
 import os
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Optional, Union
+
+from .duckdb_guard import guard_connections
+from .errors import notify
 
 VERSION_FIELD = -352  # from the end of the file; see bindings/duckdb/add_trailer.sh
 FIELD_SIZE = 32
@@ -35,6 +40,23 @@ def import_duckdb() -> Any:
     return duckdb
 
 
+def show_warning(text: bytes) -> int:
+    """An exception cannot pass through DuckDB, so the statement fails instead."""
+    try:
+        notify(text.decode("utf-8", "replace"))
+    except BaseException:
+        return 1
+    return 0
+
+
+@functools.cache
+def route_warnings() -> None:
+    """DuckDB has loaded the same file, so both share the handler."""
+    handler = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_char_p)(show_warning)
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(handler))  # never freed
+    ctypes.CDLL(str(duckdb_extension())).qres_duckdb_set_warning_handler(handler)
+
+
 def connect_duckdb(database: Union[str, os.PathLike[str]] = ":memory:",
                    read_only: bool = False,
                    config: Optional[Mapping[str, Any]] = None) -> Any:
@@ -42,7 +64,11 @@ def connect_duckdb(database: Union[str, os.PathLike[str]] = ":memory:",
 
     The extension is unsigned, so the connection has `allow_unsigned_extensions` set:
     its SQL can load any native code unless `enable_external_access` is false.
-    Warnings, such as skipped rows, are collected in the view `duckdb_logs`.
+    Warnings about the files of a query are issued as `Notice`, and those about its rows
+    go to standard error. Both are also collected in the view `duckdb_logs`.
+
+    From the first call on, the methods of every DuckDB connection in the process refuse
+    to write CSV or another format to a file whose name ends in .qres.
 
     Args:
         database: The path of a DuckDB database, or ":memory:".
@@ -58,6 +84,7 @@ def connect_duckdb(database: Union[str, os.PathLike[str]] = ":memory:",
         duckdb.Error: DuckDB cannot open the database or rejects a setting.
     """
     duckdb = import_duckdb()
+    guard_connections(duckdb)
     settings = {"allow_unsigned_extensions": True,
                 **{name.lower(): value for name, value in (config or {}).items()}}
     deferred = {"logging_level": "WARNING", "enable_logging": True}
@@ -66,6 +93,7 @@ def connect_duckdb(database: Union[str, os.PathLike[str]] = ":memory:",
     connection = duckdb.connect(os.fspath(database), read_only, settings)
     try:
         connection.load_extension(str(duckdb_extension()))
+        route_warnings()
         for name, value in deferred.items():
             connection.execute(f"SET {name} = ?", [value])
     except BaseException:

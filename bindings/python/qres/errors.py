@@ -69,9 +69,9 @@ class Notice(UserWarning):
 
 
 def notify(text: str) -> None:
-    """Issues a Notice at the line that called into this package."""
+    """Issues a Notice at the line that called into this package or into DuckDB."""
     frame, level = sys._getframe(), 1
-    while frame.f_back and frame.f_globals.get("__package__") == __package__:
+    while frame.f_back and frame.f_globals.get("__package__") in (__package__, "duckdb"):
         frame, level = frame.f_back, level + 1
     warnings.warn(visible(text), Notice, stacklevel=level)
 

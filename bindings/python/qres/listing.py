@@ -1,20 +1,21 @@
 """listing.py: the files that a path, directory, pattern or list stands for.
 
-The library decides what a write-ahead log belongs to and how the parts of a day are
-ordered (host/file/wal/recorded_names.h).
+The library decides what a write-ahead log belongs to, how the parts of a day are
+ordered (host/file/wal/recorded_names.h), and which entries are skipped
+(host/dataset/dataset_select.h).
 """
 
 import functools
 import glob
 import os
 from collections.abc import Iterable
-from typing import Union
+from typing import Optional, Union
 
-from ._native import lib
-from .errors import MissingFileError
+from ._native import ffi, lib
+from .calls import text_of
+from .errors import MissingFileError, SpaceError, notify
 
 PathLike = Union[str, "os.PathLike[str]"]
-EXTENSIONS = (".qres", ".csv", ".npy")
 
 
 def table_path(path: PathLike) -> str:
@@ -34,10 +35,8 @@ def compare(left: str, right: str) -> int:
 
 
 def list_directory(directory: str) -> list[str]:
-    paths = (table_path(os.path.join(directory, name))
-             for name in os.listdir(directory) if not name.startswith("."))
-    return [path for path in paths
-            if path.endswith(EXTENSIONS) and not os.path.isdir(path)]
+    return [table_path(os.path.join(directory, name))
+            for name in os.listdir(directory) if not name.startswith(".")]
 
 
 def list_pattern(pattern: str) -> list[str]:
@@ -52,17 +51,38 @@ def is_single(path: str) -> bool:
         not glob.has_magic(path) or os.path.exists(path) or not is_absent(path))
 
 
-def find_files(path: PathLike) -> list[str]:
+def select_tables(place: str, paths: list[str], origin: int, is_remote: bool = False,
+                  prior: Optional[PathLike] = None) -> list[str]:
+    """The entries of a listing that are read. Warns of other tables among them."""
+    texts = [ffi.new("char[]", os.fsencode(path)) for path in paths]
+    listed, is_read = ffi.new("char *[]", texts), ffi.new("_Bool[]", len(paths))
+    prior_text = ffi.new("char[]", os.fsencode(prior)) if isinstance(
+        prior, (str, os.PathLike)) else ffi.NULL
+    listing = ffi.new("struct dataset_listing *",
+                      [listed, len(paths), origin, is_remote, prior_text])
+    omitted = ffi.new("struct dataset_omissions *")
+    if lib.dataset_select(listing, is_read, omitted) != 0:
+        raise SpaceError(f"{place}: out of memory")
+    warnings = [*filter(None, map(text_of, (omitted.skipped, omitted.copies)))]
+    if not any(is_read):
+        raise MissingFileError("; ".join(
+            [f"{place}: no .qres, .csv or .npy files found", *warnings]))
+    for text in warnings:
+        notify(f"{place}: {text}" if place else text)
+    return [path for path, is_kept in zip(paths, is_read) if is_kept]
+
+
+def find_files(path: PathLike, prior: Optional[PathLike] = None) -> list[str]:
     """The tables of a path, a directory or a pattern, in the order of their rows."""
     place = os.fspath(path)
     if is_single(place):
         return [table_path(place)]
-    lister = list_directory if os.path.isdir(place) else list_pattern
+    lister, origin = ((list_directory, lib.DATASET_DIRECTORY_TEXT)
+                      if os.path.isdir(place) else (list_pattern, lib.DATASET_PATTERN))
     # A listing can miss both names of a day whose log becomes a file meanwhile.
     found = [one for one in {*lister(place), *lister(place)} if not is_absent(one)]
-    if not found:
-        raise MissingFileError(f"{place}: no .qres, .csv or .npy files found")
-    return sorted(found, key=functools.cmp_to_key(compare))
+    return select_tables(place, sorted(found, key=functools.cmp_to_key(compare)),
+                         origin, prior=prior)
 
 
 def given_files(paths: Iterable[PathLike]) -> list[str]:
@@ -73,4 +93,4 @@ def given_files(paths: Iterable[PathLike]) -> list[str]:
              if table == path or not (table in named or is_absent(table))]
     if not found:
         raise MissingFileError("the list of files is empty")
-    return found
+    return select_tables("", found, lib.DATASET_LIST)

@@ -9,9 +9,9 @@ import re
 import threading
 from typing import Any, Optional
 
-from ._native import ffi
+from ._native import ffi, lib
 from .errors import FileError, MissingFileError, UsageError
-from .listing import EXTENSIONS, compare
+from .listing import compare, select_tables
 
 URL = re.compile(r"(\w+::)*[A-Za-z][\w+.-]*://")
 HEAD_SIZE, TAIL_SIZE = 4096, 8192  # hold the metadata of most files
@@ -123,15 +123,21 @@ def list_remote(system: Any, path: str) -> dict[str, Any]:
     """The details of each file by its path. In HTTP, "?" begins a query."""
     is_http = "http" in system.protocol
     if "*" in path.partition("?")[0] if is_http else re.search(r"[*?[]", path):
-        found = system.glob(path, detail=True)
+        found, origin = system.glob(path, detail=True), lib.DATASET_PATTERN
     elif (details := system.info(path))["type"] == "directory" or path.endswith("/"):
-        found = {one["name"]: one for one in system.ls(path, detail=True)
-                 if one["name"].endswith(EXTENSIONS)
-                 and not os.path.basename(one["name"]).startswith(".")}
+        found = {one["name"].rstrip("/") + "/" * (one["type"] == "directory"): one
+                 for one in system.ls(path, detail=True)
+                 if one["name"].rstrip("/") != path.rstrip("/")}
+        origin = lib.DATASET_DIRECTORY_TEXT
     else:
         return {path: details}
-    return {name: one if one.get("size") else system.info(name)
-            for name, one in found.items() if one["type"] != "directory"}
+    names = sorted(name for name, one in found.items()
+                   if origin != lib.DATASET_PATTERN or one["type"] != "directory")
+    if names:
+        place = display_name(system.unstrip_protocol(path))
+        names = select_tables(place, names, origin, is_remote=True)
+    return {name: found[name] if found[name].get("size") else system.info(name)
+            for name in names}
 
 
 def find_urls(url: str, storage_options: Optional[dict[str, Any]]) -> list[Source]:
@@ -144,6 +150,8 @@ def find_urls(url: str, storage_options: Optional[dict[str, Any]]) -> list[Sourc
     try:
         system, path = fsspec.url_to_fs(url, **storage_options or {})
         found = list_remote(system, path)
+    except MissingFileError:
+        raise
     except ValueError as error:
         raise UsageError(f"{display_name(url)}: {error}") from error
     except FileNotFoundError as error:

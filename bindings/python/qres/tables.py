@@ -30,9 +30,11 @@ from .notes import Note
 from .pandas_frames import to_pandas
 from .polars_frames import to_polars
 from .pyarrow_tables import to_arrow
+from .repeated_rows import check_repeats
 from .sources import ObjectSource, Source, find_urls, is_url
 from .table_files import Choice, File
 from .table_files import reopen as reopen  # named in pickles of earlier releases
+from .time_warnings import check_range
 from .units import reconcile
 
 if TYPE_CHECKING:
@@ -209,6 +211,8 @@ class Table:
     `close`, accessing it raises `UsageError`.
     """
 
+    _is_listed = False  # by a directory or a pattern
+
     def __init__(self, files: list[File]) -> None:
         self._open: Optional[list[File]] = files
         self._is_reconciled = len(files) == 1
@@ -224,6 +228,8 @@ class Table:
         files = [file.look() for file in self._files]
         if not self._is_reconciled:
             reconcile(files)
+            if self._is_listed:
+                check_repeats(files)
             self._is_reconciled = True
         names = {name for file in files if file.row_count for name in file.kinds}
         return [file for file in files
@@ -338,8 +344,9 @@ class Table:
             names: A column name or a list of names. The default is all columns.
             start: Inclusive start of the time range: a string such as `"2025-06-01
                 12:00"`, a `datetime`, a `pandas.Timestamp` or a `numpy.datetime64`. A
-                value without a time zone is compared with the file's own clock time, or
-                with UTC if the column has a named zone such as Europe/Berlin.
+                value without a time zone is compared with the file's own clock time. If
+                the column has a named zone such as Europe/Berlin, it means UTC and
+                causes a `Notice`.
             stop: Exclusive end of the time range, in the same forms as `start`.
             rows: A slice of row numbers with step 1, such as `slice(0, 10)`.
 
@@ -364,6 +371,7 @@ class Table:
         first, end, step = (rows or slice(None)).indices(len(self))
         if step != 1:
             raise UsageError(f"invalid rows {rows!r}: the step must be 1")
+        check_range(files, time_text(start), time_text(stop))
         choices = []
         for file in files:
             own = [name for name in wanted if name in file.kinds]
@@ -451,7 +459,7 @@ def open_listed(path: PathLike, progress: Optional[Progress],
     """Skips files that a recorder deletes between listing and opening."""
     files: list[File] = []
     dates = DateOrder()
-    for one in find_files(path):
+    for one in find_files(path, options["prior"]):
         try:
             add_file(files, File(one, None, progress, options), dates)
         except MissingFileError:
@@ -497,7 +505,8 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
 
     The columns of a .qres file are decoded only when they are requested. A directory or
     pattern includes rows that are still in a recorder's write-ahead logs. A truncated
-    file yields its complete row groups, with a `Notice`.
+    file yields its complete row groups, with a `Notice`. A text file beside its .qres
+    file is not read again; a `Notice` names any other table that is skipped.
 
     Args:
         path: A .qres, CSV or .npy file, a directory, a glob pattern, a list of paths,
@@ -535,7 +544,9 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
         return Table([File("memory", path, progress, options)])
     given: Any = [path] if is_external(path) else path
     if isinstance(given, (str, os.PathLike)):
-        return Table(open_listed(given, progress, options))
+        table = Table(open_listed(given, progress, options))
+        table._is_listed = True
+        return table
     if not hasattr(given, "__iter__"):
         raise UsageError(f"invalid path of type {type(path).__name__}: expected a "
                          "path, a list of paths, bytes or a file object")

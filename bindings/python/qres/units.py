@@ -1,4 +1,4 @@
-"""units.py: compares the units and decimal marks of the files of a table."""
+"""units.py: compares the names, types, units and decimal marks of a table's files."""
 
 from typing import TYPE_CHECKING
 
@@ -7,6 +7,10 @@ from .errors import notify
 
 if TYPE_CHECKING:
     from .table_files import File
+
+# By logical type, or else by the kind of the dtype.
+VALUE_NAMES = {"decimal": "numbers", "clock": "times of day", "O": "text",
+               "M": "timestamps", "m": "durations"}
 
 
 def is_same_unit(name: str, first: "File", second: "File") -> bool:
@@ -50,14 +54,55 @@ def compare_marks(name: str, numeric: "list[File]") -> None:
                "check with Table.text that the points do not separate thousands")
 
 
+def name_values(name: str, file: "File") -> str:
+    field = file.fields[file.places[name]]
+    return VALUE_NAMES.get(field.logical.type) or VALUE_NAMES.get(field.dtype.kind,
+                                                                  "numbers")
+
+
+def compare_values(name: str, files: "list[File]") -> None:
+    """One word among the numbers of a short file is enough to make them text."""
+    kinds: dict[str, list[File]] = {}
+    for file in files:
+        kinds.setdefault(name_values(name, file), []).append(file)
+    if len(kinds) < 2:
+        return
+    firsts = {kind: next((file for file in own if file.has_values(name)), None)
+              for kind, own in kinds.items()}
+    found = [f"{kind} in {file.path}" for kind, file in firsts.items() if file]
+    if len(found) > 1:
+        notify(f"column \"{name}\" has {found[0]}, but {found[1]}, so it is read as "
+               "text or as mixed objects; convert it, or use `qres compress --join` on "
+               "the original files")
+
+
+def compare_case(files: "list[File]") -> None:
+    """A file that has both spellings of a name means two columns."""
+    known: dict[str, dict[str, File]] = {}
+    for file in files:
+        for name in file.kinds:
+            spellings = known.setdefault(name.lower(), {})
+            if name in spellings:
+                continue
+            other = next((one for one in spellings if one not in file.kinds), None)
+            spellings[name] = file
+            if other is not None:
+                notify(f"column \"{name}\" in {file.path} differs only in case from "
+                       f"\"{other}\" in {spellings[other].path}, so they are two "
+                       "columns with part of the values each; combine them, or rename "
+                       "one")
+
+
 def reconcile(files: "list[File]") -> None:
-    """Warns of each column whose numbers are not comparable across the files."""
+    """Warns of each column whose values are not comparable across the files."""
+    compare_case([file for file in files if file.row_count])
     sources: dict[str, list[File]] = {}
     for file in files:
         for name in file.kinds:
             if file.row_count and not file.is_null[file.places[name]]:
                 sources.setdefault(name, []).append(file)
     for name, own in sources.items():
+        compare_values(name, own)
         numeric = [file for file in own if file.kinds[name] < lib.QRES_TEXT]
         if numeric:
             compare_marks(name, numeric)

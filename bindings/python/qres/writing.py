@@ -1,5 +1,6 @@
 """writing.py: frames into .qres files."""
 
+import contextlib
 import os
 import tempfile
 from typing import Any, Optional
@@ -18,8 +19,10 @@ from .frames import columns_of
 from .listing import PathLike, is_absent
 from .names import listed_names
 from .notes import Note
+from .retyping import NewTypes, describe_types, retyped_copy
 from .table_files import File
 from .tables import Rows, Table
+from .time_warnings import check_appended
 
 BATCH = 1 << 16  # rows; a multiple of 8
 OTHERS = (".csv", ".tsv", ".txt", ".json", ".jsonl", ".npy", ".npz", ".parquet",
@@ -36,15 +39,15 @@ def plan_write(columns: list[Column], note: Note, max_error: Bound) -> Optional[
 
 
 def plan_append(path: PathLike, columns: list[Column], note: Note,
-                max_error: Bound) -> Optional[str]:
-    """Converts the columns to those of the file, and returns the bounds."""
+                max_error: Bound) -> tuple[Optional[str], NewTypes]:
+    """Converts the columns to those of the file. Returns the bounds and new types."""
     try:
         file = File(path, None, None, {"only_qres": True}).look("kept")
     except DataError:
-        return None  # who appends is told the reason
+        return None, NewTypes()  # who appends is told the reason
     try:
         name_index(columns[:note.index], file.arrow_index)
-        dtypes = fit_columns(columns, note, file)
+        dtypes, retyped = fit_columns(columns, note, file)
         first = columns[0]
         if (note.index == 1 and note.names.get(0, "") is None and len(columns) > 1
                 and first.name not in file.stored and first.kind == lib.QRES_I64
@@ -52,7 +55,7 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
                                    np.arange(len(first.values)))):
             del columns[0]  # row numbers that continue those of the file
         return bound_text(max_error, columns, file.stored, file.places, dtypes,
-                          file.is_typed)
+                          file.is_typed), describe_types(file, retyped)
     finally:
         ffi.release(file.file)
 
@@ -112,9 +115,9 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
                          + " rows")
     for column in columns[:note.index]:
         column.is_exact = True
-    bounds = (plan_append(path, columns, note, max_error)
-              if mode == lib.QRES_APPEND and max(rows) else
-              plan_write(columns, note, max_error))
+    bounds, types = (plan_append(path, columns, note, max_error)
+                     if mode == lib.QRES_APPEND and max(rows) else
+                     (plan_write(columns, note, max_error), NewTypes()))
     calls = Calls(os.path.basename(os.fspath(path)), progress)
     plan = Plan(calls, columns)
     plan.plan.mode = mode
@@ -122,7 +125,10 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     plan.plan.max_error = calls.text(bounds)
     if mode != lib.QRES_APPEND:
         plan.plan.note = calls.text(note.pack())
-    push(path, calls, plan, columns, rows.pop(), calls.options(threads=threads))
+    options, changes = calls.options(threads=threads), Plan(calls, types.columns)
+    with (retyped_copy(path, calls, changes.plan, types) if types.columns
+          else contextlib.nullcontext(path)) as target:
+        push(target, calls, plan, columns, rows.pop(), options)
 
 
 def declare_types(calls: Calls, appender: Any, columns: list[Column]) -> None:
@@ -200,15 +206,24 @@ def write(path: PathLike, frame: Any, *, max_error: Bound = None,
         max_error, threads, progress)
 
 
+def count_rows(path: PathLike) -> int:
+    try:
+        file = File(path, None, None, {"only_qres": True})
+    except DataError:
+        return 0  # appending reports the reason
+    try:
+        return int(lib.qres_file_info(file.file).row_count)
+    finally:
+        ffi.release(file.file)
+
+
 def is_placeholder(path: PathLike, frame: Any) -> bool:
-    """Whether the file has the frame's column names, but neither rows nor types."""
+    """Whether a file without rows has the frame's column names, but no types."""
     try:
         file = File(path, None, None, {"only_qres": True})
     except DataError:
         return False
     try:
-        if lib.qres_file_info(file.file).row_count != 0:
-            return False
         fields = file.look("kept").fields
         names = frame if isinstance(frame, dict) else getattr(
             frame, "column_names", getattr(frame, "columns", ()))
@@ -225,8 +240,11 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
     """Appends rows to a .qres file, creating the file if it does not exist.
 
     Either all rows are appended or none. Columns are matched by name, and values are
-    converted to the types of the existing columns. A file written from
-    `pandas.DataFrame(columns=names)` gets its types from the first appended rows.
+    converted to the types of the existing columns. A column without values takes the
+    type of the new ones, for which the file is rewritten atomically.
+
+    If the new rows lack timestamps, or stored rows lie within their time range, they
+    are appended, and a `Notice` follows.
 
     Args:
         path: The file to append to.
@@ -246,7 +264,8 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
     if not os.path.exists(path) and is_absent(os.fspath(path)):
         write(path, frame, max_error=max_error, threads=threads,
               progress=progress, replace=False)
-    elif is_placeholder(path, frame):
+    elif not (stored := count_rows(path)) and is_placeholder(path, frame):
         write(path, frame, max_error=max_error, threads=threads, progress=progress)
     else:
         put(path, frame, lib.QRES_APPEND, None, max_error, threads, progress)
+        check_appended(path, stored)

@@ -37,6 +37,14 @@ def noticed(words):
 
 
 @contextlib.contextmanager
+def any_timestamps():
+    """For rows that are appended regardless of their time. Other warnings remain."""
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", ".*appended (timestamps overlap|rows? ha)")
+        yield
+
+
+@contextlib.contextmanager
 def rejected(directory, words):
     """Expects an error with these words that leaves the directory as it was."""
     before = {path: path.read_bytes() for path in directory.iterdir()}

@@ -122,7 +122,8 @@ def test_options(directory):
     for bound in (3, {"v": 3, "u": 3, "on": 3, "took": 3}):
         qres.write(path, table, max_error=bound, level="fast", threads=2,
                    progress=lambda *done: calls.append(done))
-        qres.append(path, table[:999], max_error=bound)
+        with noticed("overlap"):
+            qres.append(path, table[:999], max_error=bound)
         found, expected = qres.open(path).to_arrow(), pa.concat_tables(
             [table, table[:999]])
         assert found.schema == table.schema and calls
@@ -191,7 +192,9 @@ def test_append_to_text_table(directory):
     path = directory / "a.qres"
     shutil.copyfile(STORED / "zones.qres", path)
     before = qres.open(path).to_polars()
-    qres.append(path, before[:3].with_columns(pl.col("took").dt.cast_time_unit("ms")))
+    again = before[:3].with_columns(pl.col("took").dt.cast_time_unit("ms"))
+    with noticed("overlap"):
+        qres.append(path, again)
     assert_frame_equal(qres.open(path).to_polars(), pl.concat([before, before[:3]]))
 
 
@@ -219,7 +222,8 @@ def test_several_files(directory):
         "time": pl.Series([1]).cast(pl.Datetime("ns", "Asia/Tokyo")), "on": [7],
         "n": [.5], "v": ["text"], "state": ["new"], "took": [None]}))
     opened = qres.open(paths)
-    assert opened.to_arrow()["time"].type == pa.timestamp("ns", "Europe/Berlin")
+    with noticed('column "v" has numbers'):
+        assert opened.to_arrow()["time"].type == pa.timestamp("ns", "Europe/Berlin")
     for last in (opened.to_arrow()[100:].drop("time").to_pylist(),
                  opened.to_polars()[100:].drop("time").to_dicts()):
         assert last == [{"on": 7, "n": .5, "v": "text", "took": None, "state": "new"}]

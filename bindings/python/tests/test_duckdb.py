@@ -288,6 +288,52 @@ def test_warnings(directory):
         rows(connection, "FROM 't.qres'")
 
 
+def test_copy_keeps_archives(directory):
+    connection = connect(directory)
+    for name in "k.qres", "K2.QRES":
+        qres.write(name, {"v": np.arange(3)})
+    before = {path: path.read_bytes() for path in directory.iterdir()}
+    relation = connection.sql("FROM 'k.qres'")
+    for target in "k.qres", "K2.QRES", "new.qres":
+        copy = "COPY (SELECT 'é' AS \"to\", * FROM 'k.qres') TO"
+        statements = [f"{copy} '{target}'", f"{copy} '{target}' (FORMAT csv)",
+                      f"SELECT 1; {copy.lower()} /* a */ \"{target}\" (format parquet)",
+                      f"{copy} ('./' || '{target}') (FORMAT csv); SELECT 1",
+                      f"EXPLAIN ANALYZE {copy} $${target}$$ (FORMAT csv)",
+                      f"{copy} {target} (FORMAT csv)"]
+        calls = [*((run, sql) for sql in statements for run in (
+                     connection.sql, connection.execute, connection.cursor().execute)),
+                 *((run, target) for run in (
+                     relation.write_csv, relation.to_csv, relation.to_parquet)),
+                 (connection.execute, f"{copy} ? (FORMAT csv)", [target]),
+                 (connection.execute, "COPY (SELECT ?) TO ? (FORMAT csv)", [1, target]),
+                 (connection.execute, f"{copy} $to (FORMAT csv)", {"to": target}),
+                 (connection.executemany, f"{copy} $1 (FORMAT csv)", [[target]])]
+        for run, *arguments in calls:
+            with raises(duckdb.InvalidInputException, "cannot write .qres"):
+                run(*arguments)
+    assert before == {path: path.read_bytes() for path in directory.iterdir()}
+    variable = pd.DataFrame({"name": ["copy to k.qres"]})
+    connection.execute("COPY (FROM variable, 'k.qres') TO 'k.qres.csv'")
+    assert len(connection.sql("FROM variable")) == len(variable)
+    assert len(pd.read_csv("k.qres.csv")) == 3
+    qres.write("k.qres", connection.sql("FROM 'k.qres' WHERE v > 0"))  # the remedy
+    assert rows(connection, "FROM 'k.qres'") == [(1,), (2,)]
+
+
+def test_plain_extension_refuses_copy(directory):
+    os.chdir(directory)
+    qres.write("k.QRES", {"v": np.arange(3)})
+    script = """import duckdb, sys
+db = duckdb.connect(config={"allow_unsigned_extensions": True})
+db.load_extension(sys.argv[1])
+db.execute("COPY (FROM 'k.QRES') TO 'k.QRES'")"""
+    done = subprocess.run([sys.executable, "-c", script, qres.duckdb_extension()],
+                          check=False, capture_output=True, text=True)
+    assert "COPY cannot write .qres files" in done.stderr
+    assert os.listdir() == ["k.QRES"] and len(qres.open("k.QRES")) == 3
+
+
 def test_damaged_page(directory):
     connection = connect(directory)
     write_sensors(1)

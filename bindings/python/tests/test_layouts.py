@@ -11,6 +11,7 @@ import warnings
 from pathlib import Path
 
 import qres
+from frame_checks import noticed
 
 TREE, QRES = sys.argv[1:3]
 sys.path.insert(0, str(Path(TREE, "tests", "support")))
@@ -42,7 +43,7 @@ CASES = {
 
 
 def check_same(folder, text, clean_text):
-    path, clean, packed = (folder / name for name in ("x.csv", "clean.csv", "x.qres"))
+    path, clean, packed = (folder / name for name in ("x.csv", "clean.csv", "y.qres"))
     path.write_text(text)
     clean.write_text(clean_text)
     subprocess.run([QRES, "compress", "-qf", path, "-o", packed], check=True)
@@ -53,8 +54,9 @@ def check_same(folder, text, clean_text):
     plain = folder / "clean.qres"
     subprocess.run([QRES, "compress", "-qf", clean, "-o", plain], check=True)
     more = qres.open(clean).to_pandas().tail(2).reset_index(drop=True)
-    qres.append(packed, more)
-    qres.append(plain, more)
+    for target in packed, plain:
+        with noticed("overlap"):
+            qres.append(target, more)
     assert qres.open(packed).to_pandas().equals(qres.open(plain).to_pandas())
 
 

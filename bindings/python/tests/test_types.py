@@ -55,7 +55,8 @@ def test_file_without_a_note(directory):
     writing.push(path, calls, writing.Plan(calls, columns), columns, 2, calls.options())
     expected = frame.astype({"day": "M8[s]"})
     identical(read(path), expected)
-    qres.append(path, frame)
+    with noticed("overlap"):
+        qres.append(path, frame)
     identical(read(path), pd.concat([expected, expected], ignore_index=True))
 
 

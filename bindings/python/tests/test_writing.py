@@ -19,7 +19,7 @@ import pandas as pd
 import polars as pl
 import pyarrow
 import qres
-from frame_checks import noticed, read, rejected, run_module, same
+from frame_checks import any_timestamps, noticed, read, rejected, run_module, same
 
 TEXT_ROW_MAX, ROW_MAX = 1 << 20, 1 << 24
 
@@ -50,7 +50,8 @@ def test_file_of_release_0_3(directory):
     path, frame = directory / "a.qres", frozen_frame()
     shutil.copyfile(Path(__file__).parent / "frozen/two-row-groups-0.3.qres", path)
     same(read(path), frame)
-    qres.append(path, frame.iloc[:3])
+    with noticed("overlap"):
+        qres.append(path, frame.iloc[:3])
     same(read(path), pd.concat([frame, frame.iloc[:3]]))
     qres.write(directory / "b.qres", qres.open(path), level="fast")
     same(read(directory / "b.qres"), read(path))
@@ -64,9 +65,10 @@ def test_append_to_file_of_release_0_3(directory):
                        ("f", 1e300), ("v", 2 ** 53 + 1), ("v", decimal.Decimal(1))):
         with rejected(directory, f"column {name} "):
             qres.append(path, row.assign(**{name: cell}))
-    with noticed("float32"):
+    with noticed("float32"), any_timestamps():
         qres.append(path, row.assign(f=.1))
-    qres.append(path, row.astype({"took": "m8[ns]", "id": "category", "on": int}))
+    with noticed("overlap"):
+        qres.append(path, row.astype({"took": "m8[ns]", "id": "category", "on": int}))
     same(read(path).iloc[-2:], pd.concat([row, row]))
 
 
@@ -158,6 +160,7 @@ def test_failed_long_append(directory):
             call(path, {"s": ["x"] * 70000 + ["x" * ROW_MAX]})
 
 
+@any_timestamps()
 def test_rows_that_look_like_something_else(directory):
     rows = [["a", "b"], ["b", "a"], ["degC", "%"], [None, None], ["", ""], ["#", "x"],
             ["1;2;3", "4\t5"], ["\x01", "\x1b\t"], ["\ufeff", "\r"], ["\r\n", '"'],
@@ -177,6 +180,7 @@ def test_append_to_a_compressed_csv(directory):
     assert qres.open(path)["name"][18:].tolist() == ["name", "city", "x y"]
 
 
+@any_timestamps()
 def test_types(directory):
     stamps = pd.date_range("2025-06-01", periods=3, tz="UTC")
     round_trip(directory, pd.DataFrame({
@@ -225,6 +229,7 @@ def test_arrow_values(directory):
 
 # ---- append -----------------------------------------------------------------
 
+@any_timestamps()
 def test_append_units(directory):
     path = directory / "a.qres"
     for kind, old, new in itertools.product("mM", *[("s", "ms", "ns")] * 2):
@@ -245,10 +250,11 @@ def test_append_zones(directory):
     berlin = pd.DataFrame({"t": naive["t"].dt.tz_localize("Europe/Berlin")})
     for old, new in ((naive, berlin), (berlin, naive)):
         qres.write(path, old)
-        with noticed("time zone"):
+        with noticed("time zone"), any_timestamps():
             qres.append(path, new)
     qres.write(path, berlin)
-    qres.append(path, {"t": berlin["t"].dt.tz_convert("+05:30")})
+    with noticed("overlap"):
+        qres.append(path, {"t": berlin["t"].dt.tz_convert("+05:30")})
     same(read(path), pd.concat([berlin, berlin], ignore_index=True))
 
 
@@ -297,6 +303,7 @@ def test_append_continues_row_numbers(directory):
 
 # ---- error bounds -----------------------------------------------------------
 
+@any_timestamps()
 def test_bounds_leave_other_types_exact(directory):
     draw, path = np.random.default_rng(1), directory / "a.qres"
     noise = draw.integers(0, 1000, 3000)

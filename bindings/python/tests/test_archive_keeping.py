@@ -1,0 +1,231 @@
+#!/usr/bin/env python3
+"""test_archive_keeping.py: appends and time ranges in a file that grows for years.
+
+Usage: test_archive_keeping.py TREE QRES.
+"""
+
+import datetime
+import os
+import subprocess
+import sys
+from decimal import Decimal
+from pathlib import Path
+
+import numpy as np
+import pandas as pd
+import polars as pl
+import pyarrow as pa
+import qres
+from frame_checks import noticed, read, rejected, run_module
+
+INPUTS = (lambda frame: frame, pl.from_pandas,
+          lambda frame: pa.Table.from_pandas(frame, preserve_index=False))
+
+
+def command(*arguments, check=True):
+    """Returns the messages."""
+    return subprocess.run([sys.argv[2], *arguments], check=check, capture_output=True,
+                          text=True).stderr
+
+
+def day(number, zone=None):
+    times = pd.date_range(f"2025-06-{number:02}", periods=24, freq="h", tz=zone)
+    return pd.DataFrame({"time": times, "v": np.arange(24) + number / 4})
+
+
+def start_file(is_typed, frame):
+    if is_typed:
+        qres.write("t.qres", frame)
+    else:
+        frame.to_csv("first.csv", index=False)
+        command("compress", "-f", "first.csv", "-o", "t.qres")
+
+
+def append_text(frame, *options):
+    frame.to_csv("new.csv", index=False)
+    return command("append", "t.qres", "new.csv", *options)
+
+
+# ---- rows without timestamps ------------------------------------------------
+
+def test_append_without_the_index(directory):
+    os.chdir(directory)
+    qres.write("t.qres", day(1).set_index("time"))
+    with noticed("1 appended row has no timestamp"):
+        qres.append("t.qres", pd.DataFrame({"v": [3.0]}))
+    qres.append("t.qres", day(2).set_index("time"))
+    qres.write("t.qres", day(1).set_index("time")[:0])
+    with noticed("1 appended row has no timestamp"):
+        qres.append("t.qres", {"v": [3.0]})
+    for convert in INPUTS:
+        qres.write("t.qres", pd.DataFrame({"v": [1.0]}, pd.to_timedelta(["1s"])))
+        with noticed("lack the index"):
+            qres.append("t.qres", convert(pd.DataFrame({"v": [3.0]})))
+
+
+def test_append_without_timestamps(directory):
+    os.chdir(directory)
+    gaps = day(3)
+    gaps.loc[4:5, "time"] = pd.NaT
+    for is_typed in True, False:
+        for rows, count in (day(2)[["v"]], 24), (gaps, 2):
+            words = f'{count} appended rows have no timestamp in column "time"'
+            for convert in INPUTS:
+                start_file(is_typed, day(1))
+                with noticed(words):
+                    qres.append("t.qres", convert(rows))
+            start_file(is_typed, day(1))
+            assert words in append_text(rows, "--join")
+        start_file(is_typed, day(1)[["v"]])
+        qres.append("t.qres", day(1)[["v"]])
+
+
+# ---- overlapping timestamps -------------------------------------------------
+
+def test_older_day_again(directory):
+    os.chdir(directory)
+    words = "overlap 24 stored rows, from 2025-06-01 00:00:00 to 2025-06-01 23:00:00"
+    for is_typed in True, False:
+        for convert in INPUTS:
+            start_file(is_typed, day(1))
+            for number in 3, 2:  # a late day fills a gap
+                qres.append("t.qres", convert(day(number)))
+            with noticed(words):
+                qres.append("t.qres", convert(day(1)))
+            assert len(qres.open("t.qres")) == 96
+        start_file(is_typed, day(1))
+        assert "warning" not in append_text(day(3)) + append_text(day(2))
+        assert words in append_text(day(1))
+        assert "overlap 1 stored row," in append_text(day(3)[7:8], "--join")
+
+
+def test_overlap_in_other_forms_of_time(directory):
+    os.chdir(directory)
+    forms = (lambda time: {"date": time.dt.strftime("%d.%m.%Y"),
+                           "hour": time.dt.strftime("%H:%M")},
+             lambda time: {"timestamp": time.astype("M8[s]").astype("i8")},
+             lambda time: {"time": time.dt.tz_localize("Europe/Berlin")})
+    for form in forms:
+        days = [pd.DataFrame({**form(day(i)["time"]), "v": day(i)["v"]})
+                for i in (13, 14)]
+        for is_typed in True, False:
+            start_file(is_typed, days[0])
+            assert "warning" not in append_text(days[1])
+            assert "overlap 24 stored rows" in append_text(days[0])
+    clock = day(1).assign(time=day(1)["time"].dt.strftime("%H:%M:%S"))
+    start_file(False, clock)
+    assert "warning" not in append_text(clock)
+
+
+# ---- columns without values -------------------------------------------------
+
+def test_empty_column_takes_the_new_type(directory):
+    os.chdir(directory)
+    values = ("battery changed", True, b"\0", Decimal("1.50"), 2.5, 2 ** 60 + 1,
+              pd.Timestamp("2025-06-01", tz="Europe/Berlin"), pd.Timedelta("1h"),
+              datetime.date(2025, 6, 1))
+    for null in np.nan, None, pd.NaT:
+        for value in values:
+            new = pd.DataFrame({"v": [2.0], "note": [value]})
+            qres.write("expected.qres", new)
+            expected = qres.open("expected.qres").fields[1]
+            for convert in INPUTS:
+                qres.write("t.qres", pd.DataFrame({"v": [1.0], "note": [null]}))
+                qres.append("t.qres", convert(new))
+                table = qres.open("t.qres")
+                found = table.fields[1]
+                assert (found.dtype.kind, found.logical.type, found.zone) == (
+                    expected.dtype.kind, expected.logical.type, expected.zone), found
+                assert table.to_arrow()["note"].to_pylist() == [None, value]
+                assert table.to_pandas()["v"].tolist() == [1.0, 2.0]
+    for null in [None], pd.array([None], "boolean"):
+        for convert in INPUTS:
+            qres.write("t.qres", {"note": null})
+            qres.append("t.qres", convert(pd.DataFrame({"note": [2.5]})))
+            assert qres.open("t.qres")["note"].tolist() == [None, 2.5]
+
+
+def test_rewriting_keeps_the_file(directory):
+    os.chdir(directory)
+    count = 70_000
+    frame = pd.DataFrame({
+        "note": np.nan, "time": pd.date_range("2025-06-01", periods=count, freq="s"),
+        "v": np.random.default_rng(0).normal(size=count),
+        "n": np.arange(count, dtype="i4"),
+        "site": pd.Categorical(["b"] * count, ["b", "a"], ordered=True)})
+    qres.write("real.qres", frame, max_error={"v": 0.01}, level="fast")
+    os.symlink("real.qres", "t.qres")
+    os.chmod("real.qres", 0o640)
+    later = pd.Timestamp("2026-01-01")
+    qres.append("t.qres", {"time": [later], "n": [1 << 40]})
+    before, magic = read("t.qres"), Path("t.qres").read_bytes()[:8]
+    with rejected(directory, "t.qres: the new rows have a column \"other\""):
+        qres.append("t.qres", {"note": ["a"], "other": [1]})
+    qres.append("t.qres", {"note": [pd.Timestamp("2020-01-01")],
+                           "time": [later + pd.Timedelta("1D")]})
+    after = read("t.qres")
+    pd.testing.assert_frame_equal(after.iloc[:-1, 1:], before.iloc[:, 1:],
+                                  check_dtype=False, check_exact=True)
+    assert after["note"].count() == 1 and after["site"].dtype == frame["site"].dtype
+    assert len(qres.open("t.qres").read(start="2026-01-01")) == 2
+    assert sorted(os.listdir()) == ["real.qres", "t.qres"] and os.path.islink("t.qres")
+    assert os.stat("t.qres").st_mode & 0o777 == 0o640
+    assert Path("t.qres").read_bytes()[:8] == magic
+    assert "0.01" in subprocess.check_output([sys.argv[2], "info", "t.qres"], text=True)
+    command("verify", "t.qres")
+    with rejected(directory, "column v has numbers"):
+        qres.append("t.qres", {"v": ["text"]})
+
+
+def test_empty_column_receives_text(directory):
+    os.chdir(directory)
+    first, second = day(1).assign(note=np.nan), day(2).assign(note=None)
+    second.loc[3, "note"] = "battery changed"
+    for is_typed in True, False:
+        for append in append_text, lambda rows: qres.append("t.qres", rows):
+            start_file(is_typed, first)
+            append(second)
+            found = read("t.qres")
+            assert found["note"].dropna().to_dict() == {27: "battery changed"}
+            assert found["v"].tolist() == [*first["v"], *second["v"]]
+    for dtype in "Float64", "Int64", "boolean", "double[pyarrow]":
+        qres.write("t.qres", first.astype({"note": dtype}))
+        assert 'column "note" had no values' in append_text(second)
+        assert read("t.qres")["note"][27] == "battery changed"
+    qres.write("t.qres", first)
+    second.assign(v="bad").to_csv("new.csv", index=False)
+    before = Path("t.qres").read_bytes()
+    assert "cannot hold" in command("append", "t.qres", "new.csv", check=False)
+    assert Path("t.qres").read_bytes() == before
+
+
+# ---- time ranges ------------------------------------------------------------
+
+def test_range_without_a_zone(directory):
+    os.chdir(directory)
+    words = "is read as UTC, although column \"time\" is in America/Denver"
+    days = pd.concat([day(i, "America/Denver") for i in (1, 2, 3)], ignore_index=True)
+    qres.write("t.qres", days)
+    table, db = qres.open("t.qres"), qres.connect_duckdb()
+    for start in ("2025-06-02", datetime.date(2025, 6, 2), pd.Timestamp("2025-06-02"),
+                  np.datetime64("2025-06-02")):
+        with noticed(words):
+            first = table.read(start=start).to_pandas()["time"][0]
+        assert first == pd.Timestamp("2025-06-01 18:00", tz="America/Denver")
+    with noticed(words):
+        qres.read_dask("t.qres", stop="2025-06-02")
+    with noticed(words):
+        db.execute("FROM read_qres('t.qres', start='2025-06-02')").fetchall()
+    assert words in command("cat", "t.qres", "--to", "2025-06-02")
+    local = pd.Timestamp("2025-06-03", tz="America/Denver")
+    assert len(table.read(start=local)) == 24
+    db.execute("FROM read_qres('t.qres', start=?)", [local.isoformat()]).fetchall()
+    assert command("cat", "t.qres", "--from", local.isoformat()) == ""
+    for zone in None, "UTC", "Etc/UTC", datetime.timezone(datetime.timedelta(hours=2)):
+        qres.write("t.qres", day(1, zone).assign(other=day(1, "Asia/Tokyo")["time"]))
+        assert len(qres.open("t.qres").read(start="2025-06-01 12:00")) == 12
+        assert command("cat", "t.qres", "--from", "2025-06-01") == ""
+
+
+if __name__ == "__main__":
+    sys.exit(run_module(globals()))
