@@ -14,6 +14,7 @@
 #include "options.h"
 #include "reading.h"
 #include "say_counts.h"
+#include "say_inputs.h"
 #include "watch_layout.h"
 #include "written_files.h"
 
@@ -202,6 +203,8 @@ enum exit_code run_anomalies(const struct options *options) {
         say("%s", error.text);
         return fault_exit_code(result);
     }
+    say_copies(options);
+    say_differences(&scan->tables);
     code = report_scan(scan, options);
     anomaly_scan_close(scan);
     return code;

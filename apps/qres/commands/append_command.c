@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "append_job.h"
+#include "dataset_times.h"
 #include "fold.h"
 #include "foreign_format.h"
 #include "joining.h"
@@ -30,6 +31,7 @@ struct appending {
     struct progress_bar progress;
     struct joined *joined; /* --join; or NULL */
     int lock;
+    char retyped[APPEND_NAME_SIZE];
 };
 
 static int open_file(struct appending *task, const char *path,
@@ -69,6 +71,7 @@ static int add_rows(struct appending *task, const char *path,
                                       fault);
     }
     task->job.by_name = options->join;
+    task->job.retyped = task->retyped;
     next.in = &task->in;
     next.out = &task->out;
     next.progress = progress_bar_hook(&task->progress);
@@ -139,6 +142,31 @@ static void report(const struct appending *task,
     }
 }
 
+static void warn_of_rows(const struct appending *task, const char *path,
+                         const struct pack_counts *counts) {
+    struct append_warnings warnings;
+
+    dataset_check_append(path, task->options->prior, task->job.index.rows,
+                         &warnings);
+    if (task->retyped[0] != '\0') {
+        say("%s: rewrote the file, because column \"%s\" had no values and "
+            "now has another type",
+            path, task->retyped);
+    }
+    if (warnings.timeless[0] != '\0') {
+        say("%s: warning: %s", path, warnings.timeless);
+    }
+    if (counts->repeated != 0) {
+        say("%s: warning: row %" PRIu64
+            " of %s repeats the file's last row, including its timestamp; "
+            "if that input was appended before, the file now contains "
+            "duplicate rows",
+            path, counts->repeated, task->options->operands[1]);
+    } else if (warnings.overlap[0] != '\0') {
+        say("%s: warning: %s", path, warnings.overlap);
+    }
+}
+
 enum exit_code run_append(const struct options *options) {
     struct appending task;
     struct pack_counts counts = {0};
@@ -181,14 +209,8 @@ enum exit_code run_append(const struct options *options) {
     }
     if (result == QRES_OK) {
         report(&task, &counts);
-        if (counts.repeated != 0 && !options->quiet) {
-            say("%s: warning: row %" PRIu64
-                " of %s repeats the file's last row, including its timestamp; "
-                "if that input was appended before, the file now contains "
-                "duplicate rows",
-                path, counts.repeated, about);
-        }
         if (!options->quiet) {
+            warn_of_rows(&task, path, &counts);
             say_unsplit(about, &counts);
         }
         say_mended(path, &counts);

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "choices.h"
+#include "dataset_times.h"
 #include "interrupt.h"
 #include "options.h"
 #include "reading.h"
@@ -39,6 +40,18 @@ static void say_times(const struct qres_counts *counts, const char *path) {
         say("%s: no rows in the requested time range (timestamp column "
             "\"%s\"); check --from and --to",
             path, name);
+    }
+}
+
+static void say_zone(const struct qres_file *file,
+                     const struct options *options, const char *path) {
+    const struct qres_field *field = dataset_time_field(file);
+    char text[DATASET_TIMES_TEXT_SIZE];
+
+    if (field != NULL &&
+        dataset_zone_warning(field->name, field->zone, options->from,
+                             options->to, text)) {
+        say("%s: warning: %s", path, text);
     }
 }
 
@@ -120,6 +133,7 @@ static enum exit_code say_result(const struct cat *cat,
     }
     if (!options->quiet && (options->from != NULL || options->to != NULL)) {
         say_times(counts, name);
+        say_zone(cat->from.file, options, name);
     } else if (!options->quiet && options->rows != NULL && counts->rows == 0) {
         say("%s: no rows in the range %s; `qres info` shows the row count",
             name, options->rows);

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "say_inputs.h"
 #include "table_head.h"
 
 /* ---- the report --------------------------------------------------------- */
@@ -218,6 +219,8 @@ static enum exit_code settle(struct joined *joined,
     if (!options->quiet) {
         tell_titles(joined);
         tell_conversions(joined);
+        say_copies(options);
+        say_split_columns(&joined->table);
     }
     return EXIT_CODE_DONE;
 }

@@ -12,6 +12,7 @@
 #include "options.h"
 #include "reading.h"
 #include "say_counts.h"
+#include "say_inputs.h"
 #include "watch_fill.h"
 #include "watch_layout.h"
 #include "watch_report.h"
@@ -160,6 +161,8 @@ enum exit_code run_watch(const struct options *options) {
     }
     if (result == QRES_OK && !options->quiet) {
         say_reading(&all);
+        say_copies(options);
+        say_differences(&all);
     }
     watch_tables_free(&all);
     if (result != QRES_OK) {
