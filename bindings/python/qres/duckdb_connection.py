@@ -8,7 +8,6 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Optional, Union
 
-from .duckdb_guard import guard_connections
 from .errors import notify
 
 VERSION_FIELD = -352  # from the end of the file; see bindings/duckdb/add_trailer.sh
@@ -67,9 +66,6 @@ def connect_duckdb(database: Union[str, os.PathLike[str]] = ":memory:",
     Warnings about the files of a query are issued as `Notice`, and those about its rows
     go to standard error. Both are also collected in the view `duckdb_logs`.
 
-    From the first call on, the methods of every DuckDB connection in the process refuse
-    to write CSV or another format to a file whose name ends in .qres.
-
     Args:
         database: The path of a DuckDB database, or ":memory:".
         read_only: Whether to open the database for reading only.
@@ -84,7 +80,6 @@ def connect_duckdb(database: Union[str, os.PathLike[str]] = ":memory:",
         duckdb.Error: DuckDB cannot open the database or rejects a setting.
     """
     duckdb = import_duckdb()
-    guard_connections(duckdb)
     settings = {"allow_unsigned_extensions": True,
                 **{name.lower(): value for name, value in (config or {}).items()}}
     deferred = {"logging_level": "WARNING", "enable_logging": True}

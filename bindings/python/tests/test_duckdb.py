@@ -293,29 +293,17 @@ def test_copy_keeps_archives(directory):
     for name in "k.qres", "K2.QRES":
         qres.write(name, {"v": np.arange(3)})
     before = {path: path.read_bytes() for path in directory.iterdir()}
-    relation = connection.sql("FROM 'k.qres'")
     for target in "k.qres", "K2.QRES", "new.qres":
-        copy = "COPY (SELECT 'é' AS \"to\", * FROM 'k.qres') TO"
-        statements = [f"{copy} '{target}'", f"{copy} '{target}' (FORMAT csv)",
-                      f"SELECT 1; {copy.lower()} /* a */ \"{target}\" (format parquet)",
-                      f"{copy} ('./' || '{target}') (FORMAT csv); SELECT 1",
-                      f"EXPLAIN ANALYZE {copy} $${target}$$ (FORMAT csv)",
-                      f"{copy} {target} (FORMAT csv)"]
-        calls = [*((run, sql) for sql in statements for run in (
-                     connection.sql, connection.execute, connection.cursor().execute)),
-                 *((run, target) for run in (
-                     relation.write_csv, relation.to_csv, relation.to_parquet)),
-                 (connection.execute, f"{copy} ? (FORMAT csv)", [target]),
-                 (connection.execute, "COPY (SELECT ?) TO ? (FORMAT csv)", [1, target]),
-                 (connection.execute, f"{copy} $to (FORMAT csv)", {"to": target}),
-                 (connection.executemany, f"{copy} $1 (FORMAT csv)", [[target]])]
-        for run, *arguments in calls:
-            with raises(duckdb.InvalidInputException, "cannot write .qres"):
-                run(*arguments)
+        copy = "COPY (FROM 'k.qres') TO"
+        for sql in (f"{copy} '{target}'", f"{copy} '{target}' (FORMAT qres)",
+                    f"SELECT 1; {copy.lower()} \"{target}\"; SELECT 1",
+                    f"{copy} ('./' || '{target}')",
+                    f"EXPLAIN ANALYZE {copy} $${target}$$"):
+            for run in connection.sql, connection.execute, connection.cursor().execute:
+                with raises(duckdb.InvalidInputException, "cannot write .qres"):
+                    run(sql)
     assert before == {path: path.read_bytes() for path in directory.iterdir()}
-    variable = pd.DataFrame({"name": ["copy to k.qres"]})
-    connection.execute("COPY (FROM variable, 'k.qres') TO 'k.qres.csv'")
-    assert len(connection.sql("FROM variable")) == len(variable)
+    connection.execute("COPY (FROM 'k.qres') TO 'k.qres.csv'")
     assert len(pd.read_csv("k.qres.csv")) == 3
     qres.write("k.qres", connection.sql("FROM 'k.qres' WHERE v > 0"))  # the remedy
     assert rows(connection, "FROM 'k.qres'") == [(1,), (2,)]
