@@ -130,6 +130,10 @@ static enum reading read_pair(struct qres_cell field, size_t at, bool in_word) {
     if (first > 0x98) {
         return READING_RARE;
     }
+    /* In Windows-1252 this is a unit such as [‰] or [–]. */
+    if ((second == ']' || second == '}') && is_byte_in(first, "\x89\x96\x97")) {
+        return READING_NEUTRAL;
+    }
     /* In Windows-1252 these are words such as l’eau and Škoda. */
     return is_letter(second) &&
                    (in_word || is_lower(qres_cell_byte(field, at + 2)))
@@ -166,15 +170,19 @@ static enum reading read_shift_jis(struct qres_cell field) {
 
 static void add_field(struct encoding_survey *survey, struct qres_cell field) {
     enum reading reading;
+    bool may_be_western;
 
     if (text_is_utf8(field)) {
         survey->utf8++;
         return;
     }
     reading = read_shift_jis(field);
+    may_be_western = is_western(field);
     survey->legacy++;
-    survey->not_western += !is_western(field);
+    survey->not_western += !may_be_western;
     survey->japanese += reading == READING_JAPANESE;
+    survey->either += reading == READING_JAPANESE && may_be_western &&
+                      !qres_cell_has(field, '\\');
     survey->katakana += reading == READING_KATAKANA;
     survey->rare_kanji += reading == READING_RARE;
     survey->not_japanese += reading == READING_INVALID;
@@ -213,8 +221,14 @@ struct text_encoding encoding_guess(const struct encoding_survey *survey) {
     }
     if (japanese > survey->rare_kanji / 2 &&
         japanese > 4 * survey->not_japanese) {
-        guess.kind = ENCODING_SHIFT_JIS;
-        guess.is_doubtful = survey->japanese <= survey->rare_kanji / 2 ||
+        /* ‰V and 年 are each a symbol and a letter, or one kanji. Other
+         * fields, such as °C, then decide. */
+        guess.kind = survey->not_western == 0 && japanese < survey->legacy &&
+                             japanese == survey->either
+                         ? ENCODING_WINDOWS_1252
+                         : ENCODING_SHIFT_JIS;
+        guess.is_doubtful = japanese == survey->either ||
+                            survey->japanese <= survey->rare_kanji / 2 ||
                             4 * survey->japanese < survey->katakana;
     } else if (survey->utf8 != survey->legacy &&
                (!is_odd || 8 * survey->utf8 < survey->legacy)) {

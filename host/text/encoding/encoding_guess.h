@@ -14,6 +14,7 @@ struct encoding_survey {
     uint64_t legacy;       /* all others, of which: */
     uint64_t not_western;  /* implausible in Windows-1252 */
     uint64_t japanese;     /* typical of Shift-JIS */
+    uint64_t either;       /* those of them that are also plausibly Western */
     uint64_t katakana;     /* half-width katakana, which GBK also resembles */
     uint64_t rare_kanji;   /* valid Shift-JIS, but improbable */
     uint64_t not_japanese; /* invalid in Shift-JIS */
