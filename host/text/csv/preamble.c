@@ -41,6 +41,19 @@ static bool is_status_row(const struct qres_line_facts *line) {
            line->filled == line->cells;
 }
 
+/*
+ * Whether a line of empty cells below the names lacks units, not values. Nulls
+ * are not quoted, and the lines below a title or units are rarely rows.
+ */
+static bool is_empty_description(const struct upper_lines *lines,
+                                 uint32_t names, uint32_t index) {
+    return index <= names + 2 && upper_facts(lines, index).cells > 1 &&
+           (qres_cell_has(upper_line(lines, index), '"') ||
+            (index == names + 2 && lines->profile.has_times) ||
+            (names != 0 && upper_facts(lines, names - 1).cells > 1 &&
+             upper_facts(lines, names - 1).marker == 0));
+}
+
 /* After the last line below the names that describes the columns. */
 static uint32_t skip_descriptions(const struct upper_lines *lines,
                                   uint32_t names, uint32_t first) {
@@ -53,7 +66,7 @@ static uint32_t skip_descriptions(const struct upper_lines *lines,
         bool is_padding =
             i == rows &&
             (line.filled == 0
-                 ? i == names + 2 && line.cells > 1 && lines->profile.has_times
+                 ? is_empty_description(lines, names, i)
                  : names != 0 && line.cells == 1 &&
                        line.key_role == QRES_ROLE_WORD && !line.has_data_word &&
                        lines->profile.columns > 1);
@@ -239,6 +252,28 @@ static void doubt_missing_header(const struct upper_lines *lines,
 
 /* ---- the choice ---------------------------------------------------------- */
 
+/* Below its first line, TOA5 has names, units and statistics, even if empty. */
+static bool choose_toa5_lines(const struct upper_lines *lines) {
+    struct qres_header *header = &lines->choice->header;
+    uint32_t rows = 2;
+
+    if (lines->count < rows || !qres_line_is_toa5(lines->text) ||
+        upper_facts(lines, 1).values != 0) {
+        return false;
+    }
+    while (rows < 4 && rows < lines->count &&
+           upper_facts(lines, rows).key_role != QRES_ROLE_DATE &&
+           upper_facts(lines, rows).matches == 0 &&
+           (upper_facts(lines, rows).filled == 0 ||
+            upper_facts(lines, rows).words != 0)) {
+        rows++;
+    }
+    header->from = upper_start(lines, 1);
+    header->is_there = true;
+    header->rows_from = upper_start(lines, rows);
+    return true;
+}
+
 static void choose_lines(const struct upper_lines *lines) {
     struct qres_header *header = &lines->choice->header;
     uint32_t first = skip_numeric_settings(lines, find_like_data(lines, 0));
@@ -321,7 +356,9 @@ int qres_preamble_find(struct qres_preamble_choice *choice,
     result =
         index_lines(&lines, (size_t)(lines.profile.rows[0].text - text.text));
     if (result == QRES_OK) {
-        choose_lines(&lines);
+        if (!choose_toa5_lines(&lines)) {
+            choose_lines(&lines);
+        }
         choice->is_decided = true;
     }
     if (choice->doubt == QRES_DOUBT_NONE &&

@@ -301,6 +301,14 @@ bool qres_line_is_numeric_title(const struct qres_row_profile *profile,
     return is_title;
 }
 
+bool qres_line_is_toa5(struct qres_cell text) {
+    size_t at = qres_dialect_mark_size(text.text, text.size);
+
+    at += qres_cell_byte(text, at) == '"';
+    return text.size > at + 4 && memcmp(text.text + at, "TOA5", 4) == 0 &&
+           is_byte_in(text.text[at + 4], "\"" QRES_SEPARATORS);
+}
+
 bool qres_cell_is_single_word(struct qres_cell cell) {
     for (size_t i = 0; i < cell.size; i++) {
         if (strchr(" =:" QRES_SEPARATORS, cell.text[i]) != NULL) {

@@ -73,6 +73,8 @@ bool qres_lines_share_names(struct qres_cell first, struct qres_cell line,
 /* Station and channel codes above the rows, at `at`: "94255,2018,1000". */
 bool qres_line_is_numeric_title(const struct qres_row_profile *profile,
                                 struct qres_cell text, size_t at);
+/* Whether a text begins like the files of Campbell Scientific loggers. */
+bool qres_line_is_toa5(struct qres_cell text);
 /* Without spaces, delimiters and the signs of an assignment. */
 bool qres_cell_is_single_word(struct qres_cell cell);
 

@@ -162,6 +162,36 @@ static bool is_complete(const struct upper_lines *lines,
              !lines->profile.has_times));
 }
 
+static bool has_distinct_cells(const struct upper_lines *lines,
+                               uint32_t index) {
+    struct qres_cell rest = upper_line(lines, index);
+    struct qres_cell cell;
+
+    while (qres_line_next_bare(&rest, lines->profile.separator, &cell)) {
+        struct qres_cell others = rest;
+        struct qres_cell other;
+
+        while (qres_line_next_bare(&others, lines->profile.separator, &other)) {
+            if (qres_cell_same(cell, other)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* "U,V,W" is a header row, not the units of a line with more cells. */
+static bool is_wider_title(const struct upper_lines *lines,
+                           const struct qres_line_facts *line, uint32_t below) {
+    struct qres_line_facts names = upper_facts(lines, below);
+
+    return line->width > lines->profile.columns && !line->has_time_name &&
+           line->known * 2 < line->filled && upper_is_regular(lines, &names) &&
+           names.filled == names.cells && names.units != 0 &&
+           names.marker == 0 && !qres_cell_is_unit_label(names.key) &&
+           has_distinct_cells(lines, below);
+}
+
 static uint32_t choose_in_block(const struct upper_lines *lines,
                                 uint32_t last) {
     struct qres_line_facts best = upper_facts(lines, last);
@@ -172,6 +202,7 @@ static uint32_t choose_in_block(const struct upper_lines *lines,
         bool is_candidate = has_labels(lines, i, &line);
 
         if ((!is_candidate && !continues_block(lines, &line)) ||
+            is_wider_title(lines, &line, names) ||
             (lines->profile.columns == 1 &&
              !qres_cell_is_single_word(line.key)) ||
             (line.marker != 0 && best.marker == 0 &&
