@@ -67,7 +67,13 @@ struct qres_text_hints {
     const char *header; /* line of the header row: "3", "none"; NULL: detect */
     uint64_t skip;      /* data rows start after this line; 0: detect */
     const char *encoding; /* such as "windows-1252"; NULL: detect */
-    uint64_t later[5];    /* reserved */
+    uint64_t later[4];    /* reserved */
+    /*
+     * Types of columns, such as "count=integer,id=text": text, integer, real,
+     * time, timestamp or auto. They override those that the file stores, and
+     * qres_compress_file stores them. NULL: none.
+     */
+    const char *column_types;
 };
 
 /*
@@ -229,8 +235,8 @@ struct qres_batch {
  *
  * A .qres file from a pipe is copied to a temporary file on first use, unless
  * that use can stream: qres_file_details, or an export as QRES_ORIGINAL or as
- * QRES_CSV without `names` or a time range. These consume the input, and later
- * calls fail with QRES_E_STATE.
+ * QRES_CSV or QRES_SOURCE_TEXT without `names` or a time range. These consume
+ * the input, and later calls fail with QRES_E_STATE.
  *
  * Returns 0 or one of the general error codes.
  */
@@ -285,9 +291,11 @@ int qres_file_arrow(const struct qres_file *file,
 /* The output format of an export. */
 enum qres_form {
     QRES_ORIGINAL, /* the original input, or CSV for a typed table */
-    QRES_CSV,
-    QRES_JSONL, /* JSON Lines */
-    QRES_NPY    /* NumPy array; text columns are omitted */
+    QRES_CSV,      /* with the delimiter of a CSV input, otherwise commas */
+    QRES_JSONL,    /* JSON Lines */
+    QRES_NPY,      /* NumPy array; text columns are omitted */
+    /* Like QRES_CSV, but JSON and space-aligned input keep their syntax. */
+    QRES_SOURCE_TEXT
 };
 
 /*

@@ -68,7 +68,7 @@ struct qres_logical {
 /*
  * Returns one logical type for each field of qres_file_info, valid until
  * qres_file_close, or NULL if the file cannot be read. Columns of text files
- * and arrays are plain. Thread-safe.
+ * and arrays are plain, except times of day and durations. Thread-safe.
  */
 const struct qres_logical *qres_file_logical(const struct qres_file *file);
 

@@ -5,9 +5,8 @@
  */
 #include "choices.h"
 
+#include "format_table.h"
 #include "say_counts.h"
-
-#include <string.h>
 
 struct input_choice choice_of_input(const struct options *options) {
     return (struct input_choice){options->type, options->channels,
@@ -48,20 +47,20 @@ struct telemetry_choice choice_of_telemetry(const struct options *options) {
                                      .no_install = options->no_install};
 }
 
-static bool ends_in(const char *path, const char *ending) {
-    size_t size = path != NULL ? strlen(path) : 0;
+enum qres_form choice_of_form_or(const struct options *options,
+                                 enum qres_form otherwise) {
+    enum qres_form named = options->output != NULL
+                               ? format_form_of_path(options->output)
+                               : QRES_ORIGINAL;
 
-    return size > strlen(ending) &&
-           strcmp(path + size - strlen(ending), ending) == 0;
-}
-
-enum qres_form choice_of_form(const struct options *options) {
     if (options->csv || options->npy || options->jsonl) {
         return options->npy ? QRES_NPY : options->jsonl ? QRES_JSONL : QRES_CSV;
     }
-    return ends_in(options->output, ".npy")     ? QRES_NPY
-           : ends_in(options->output, ".jsonl") ? QRES_JSONL
-                                                : QRES_CSV;
+    return named != QRES_ORIGINAL ? named : otherwise;
+}
+
+enum qres_form choice_of_form(const struct options *options) {
+    return choice_of_form_or(options, QRES_CSV);
 }
 
 enum exit_code choice_of_prior(struct prior_file *file, const char *path) {

@@ -21,6 +21,9 @@ struct packet_choice choice_of_packets(const struct options *options);
 struct telemetry_choice choice_of_telemetry(const struct options *options);
 /* --csv, --npy or --jsonl; else by the ending of the output. */
 enum qres_form choice_of_form(const struct options *options);
+/* The same with another default than CSV. */
+enum qres_form choice_of_form_or(const struct options *options,
+                                 enum qres_form otherwise);
 /* --prior; what is wrong with it is said. `file` is NULL for who gives the
  * path on. */
 enum exit_code choice_of_prior(struct prior_file *file, const char *path);

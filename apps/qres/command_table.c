@@ -36,9 +36,10 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "Writes each IN to a file in the same directory, with the extension "
          "of the original format. The result is byte-identical to the original "
          "unless it was compressed with an error bound or --join.\n"
-         "If OUT has the extension of another format (.csv, .npy or .raw), the "
-         "data is converted. Floats in CSV have enough digits to be read back "
-         "exactly.",
+         "If OUT has the extension of another format (.csv, .jsonl, .npy or "
+         ".raw), the data is converted, or the command fails if it cannot be. "
+         "CSV includes text that is delimited by semicolons, pipes or tabs. "
+         "Floats in CSV have enough digits to be read back exactly.",
          1, SIZE_MAX,
          "qres decompress weather.qres -o restored.csv\n"
          "# Convert to a NumPy array\n"
@@ -71,6 +72,10 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "Uses the file's index to decode only the row groups that the "
          "selection requires. A file that is truncated or has no index is read "
          "from the start.\n"
+         "Unless an option or the extension of OUT selects a format, the rows "
+         "of a text file are printed as in the original, and others as CSV. "
+         "Selected columns of JSON or space-aligned text are then delimited "
+         "by tabs.\n"
          "The timestamp column is detected automatically unless --time and "
          "--time-format specify it. A TIME with a time zone denotes an "
          "instant; one without is compared with the local time written in each "

@@ -6,6 +6,7 @@
 #include "option_table.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "qres/file.h"
 
@@ -23,6 +24,8 @@
 #define TABLE_READERS                                                          \
     (SAMPLE_READERS | KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(INFO) |    \
      DETECTORS | KNOWN_BY(UPLINK))
+#define TYPE_READERS                                                           \
+    (KNOWN_BY(CAT) | KNOWN_BY(INFO) | KNOWN_BY(FORECAST) | DETECTORS)
 #define WRITERS                                                                \
     (SELECTORS | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS) | KNOWN_BY(BENCH) | \
      KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(NEURON) | KNOWN_BY(GENE) | \
@@ -52,8 +55,8 @@ static const struct cli_option option_table[] = {
      "extension)",
      FIELD(output), KNOWN_BY(DECOMPRESS), 'o', OPTION_TEXT},
     {"output", "OUT", NULL,
-     "write to OUT; the extension .npy or .jsonl selects that format (default: "
-     "standard output)",
+     "write to OUT; the extension .csv, .jsonl or .npy selects that format "
+     "(default: standard output)",
      FIELD(output), SELECTORS, 'o', OPTION_TEXT},
     {"output", "OUT", NULL, "write to OUT, or - for standard output (required)",
      FIELD(output), KNOWN_BY(PACKETS), 'o', OPTION_TEXT},
@@ -156,6 +159,16 @@ static const struct cli_option option_table[] = {
      "character encoding of the text, such as utf-8, utf-16le, windows-1252 or "
      "shift_jis (default: detected)",
      FIELD(encoding), TABLE_READERS, 0, OPTION_TEXT},
+    {"column-types", "A=TYPE,...", NULL,
+     "read columns as text, integer, real, time or timestamp, and store this "
+     "choice in the file; timestamp combines a date column and a time column "
+     "(default: detected)",
+     FIELD(column_types), KNOWN_BY(COMPRESS), 0, OPTION_CUSTOM},
+    {"column-types", "A=TYPE,...", NULL,
+     "read columns as text, integer, real, time, timestamp or auto; timestamp "
+     "combines a date column and a time column (default: as stored in the "
+     "file, or detected)",
+     FIELD(column_types), TYPE_READERS, 0, OPTION_CUSTOM},
     {"join", NULL, NULL, "combine all inputs into one table in OUT",
      FIELD(join), KNOWN_BY(COMPRESS), 0, OPTION_FLAG},
     {"join", NULL, NULL, "match columns by name instead of position",
@@ -203,7 +216,11 @@ static const struct cli_option option_table[] = {
      "timestamp format as for strptime, such as %d/%m/%Y (default: "
      "detected)",
      FIELD(time_format), TABLE_READERS, 0, OPTION_TEXT},
-    {"csv", NULL, NULL, "write CSV (default)", FIELD(csv), SELECTORS, 0,
+    {"csv", NULL, NULL,
+     "write CSV (the default, except for files made from JSON or space-aligned "
+     "text)",
+     FIELD(csv), KNOWN_BY(CAT), 0, OPTION_FLAG},
+    {"csv", NULL, NULL, "write CSV (default)", FIELD(csv), KNOWN_BY(QUERY), 0,
      OPTION_FLAG},
     {"npy", NULL, NULL, "write a NumPy array", FIELD(npy), SELECTORS, 0,
      OPTION_FLAG},
@@ -445,10 +462,30 @@ static const struct cli_option_group last_options = {
 static const struct cli_option_group *const option_groups[] = {&swarm_options,
                                                                &last_options};
 
-static bool store_where(void *target, const struct cli_option *option,
-                        const char *value, char message[CLI_MESSAGE_SIZE]) {
+static bool store_types(struct options *options, const char *value,
+                        char message[CLI_MESSAGE_SIZE]) {
+    size_t used = strlen(options->column_types);
+    size_t room = sizeof options->column_types - used;
+
+    if (value[0] == '\0' ||
+        (size_t)snprintf(options->column_types + used, room, "%s%s",
+                         used != 0 ? "," : "", value) >= room) {
+        (void)snprintf(message, CLI_MESSAGE_SIZE,
+                       "invalid --column-types value: expected COLUMN=TYPE, "
+                       "and fewer than %d bytes in all",
+                       OPTIONS_TYPES_SIZE);
+        return false;
+    }
+    return true;
+}
+
+static bool store_repeated(void *target, const struct cli_option *option,
+                           const char *value, char message[CLI_MESSAGE_SIZE]) {
     struct options *options = target;
 
+    if (option->field == FIELD(column_types)) {
+        return store_types(options, value, message);
+    }
     if (options->where_count == OPTIONS_WHERE_MAX) {
         (void)snprintf(message, CLI_MESSAGE_SIZE,
                        "too many --%s options; use at most %d", option->name,
@@ -467,7 +504,7 @@ const struct cli_program qres_program = {
     .option_count = sizeof option_table / sizeof option_table[0],
     .groups = option_groups,
     .group_count = sizeof option_groups / sizeof option_groups[0],
-    .store = store_where,
+    .store = store_repeated,
     .help_head = "Usage: qres COMMAND [OPTION...] [ARGUMENT...]\n"
                  "\n"
                  "Lossless compression and analysis of sensor time series.\n",

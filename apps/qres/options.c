@@ -49,6 +49,9 @@ enum exit_code options_parse(struct options *options, enum command_id command,
     options->hints = (struct qres_text_hints){.header = options->header,
                                               .skip = options->skip,
                                               .encoding = options->encoding};
+    if (options->column_types[0] != '\0') {
+        options->hints.column_types = options->column_types;
+    }
     options->has_level = options->level != LEVEL_NOT_GIVEN;
     if (!options->has_level) {
         options->level = default_level(options, command);

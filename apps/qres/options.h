@@ -12,7 +12,8 @@
 #include "qres-files.h"
 #include "say.h"
 
-#define OPTIONS_WHERE_MAX 16
+#define OPTIONS_WHERE_MAX  16
+#define OPTIONS_TYPES_SIZE 8192
 
 #define OPTION_NOT_GIVEN UINT32_MAX
 
@@ -62,8 +63,9 @@ struct options {
     const char *device;
     const char *header; /* a line, or none; NULL: to be found */
     const char *encoding;
+    char column_types[OPTIONS_TYPES_SIZE]; /* all occurrences, with commas */
     const char *sensor;           /* columns of sensor names, or none */
-    struct qres_text_hints hints; /* header, skip and encoding, together */
+    struct qres_text_hints hints; /* header, skip, encoding and types */
     const char *source;           /* name of a column; NULL: none */
     const char *state;            /* folder of a recorder; NULL: the default */
     const char *last;             /* span of time */

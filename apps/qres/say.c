@@ -82,6 +82,26 @@ bool say_foreign_output(const char *input, const char *output) {
     return advice != NULL;
 }
 
+void say_other_extension(const char *output, const char *format, bool is_json) {
+    static const char *const extensions[] = {".gz",  ".bz2", ".xz", ".zst",
+                                             ".zip", ".xls", ".ods"};
+    const char *dot = output != NULL ? strrchr(output, '.') : NULL;
+
+    for (size_t i = 0;
+         dot != NULL && i < sizeof extensions / sizeof *extensions; i++) {
+        if (strcmp(dot, extensions[i]) == 0) {
+            say("%s: written uncompressed %s, despite the file extension; "
+                "rename it, or convert it with another tool",
+                output, format);
+        }
+    }
+    if (dot != NULL && strcmp(dot, ".json") == 0 && !is_json) {
+        say("%s: not written as JSON, despite the file extension; use .jsonl "
+            "for JSON Lines",
+            output);
+    }
+}
+
 void say_if_exposed(const char *path, const char *secrets) {
     struct stat status;
 

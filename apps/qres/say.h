@@ -31,6 +31,8 @@ enum exit_code fault_say_input(const struct fault *fault, const char *file,
                                const char *output);
 /* Warns and returns true if `output` is named like Parquet, Arrow or Excel. */
 bool say_foreign_output(const char *input, const char *output);
+/* Warns of other extensions that do not match. `output` may be NULL. */
+void say_other_extension(const char *output, const char *format, bool is_json);
 /* Like say_foreign_output, and also warns about HTML that is named .xls. */
 struct input;
 void say_foreign_files(const struct input *in, const char *output, bool quiet);

@@ -131,7 +131,8 @@ void say_unconverted(void *context, const struct qres_error *notice) {
     if (remedy != NULL && !was_said(notice->text)) {
         say("%.*s; CSV output keeps the original text",
             (int)(remedy - notice->text), notice->text);
-    } else if (strstr(notice->text, TIME_GUESS_WARNING) != NULL &&
+    } else if ((strstr(notice->text, TIME_GUESS_WARNING) != NULL ||
+                strstr(notice->text, UNCONVERTED_PADDED_REMEDY) != NULL) &&
                !was_said(notice->text)) {
         say("%s", notice->text);
     }

@@ -173,8 +173,8 @@ static int copy_text_rows(struct arrival *arrival, const struct qres_rows *rows,
             rows->printer.is_json || rows->printer.table.dialect.quotes_strings;
     }
     count_head_lines(arrival, rows);
-    result =
-        qres_file_export(rows->file, selection, QRES_CSV, take, arrival, error);
+    result = qres_file_export(rows->file, selection, QRES_SOURCE_TEXT, take,
+                              arrival, error);
     return result == QRES_OK ? hand_on(arrival, true) : result;
 }
 

@@ -8,6 +8,7 @@
 
 #include "compress_job.h"
 #include "files_door.h"
+#include "files_types.h"
 #include "preamble_look.h"
 #include "fold_replace.h"
 #include "table_head.h"
@@ -117,6 +118,7 @@ static int look(struct making *making, const struct qres_compression *how,
     job->choice = (struct bound_choice){.absolute = how->max_error,
                                         .relative = how->max_error_rel};
     job->time = making->from->time;
+    job->column_types = making->from->hints.column_types;
     job->prior.bytes = making->from->prior.prior.bytes;
     job->prior.digest =
         how->names_prior != 0 ? making->from->prior.prior.digest : NULL;
@@ -223,6 +225,9 @@ int qres_compress_file(const char *from, const char *to,
         open_output(&making, to, how, &fault) == QRES_OK &&
         write_all(&making, &fault) == QRES_OK) {
         tell(&making, made);
+        if (to != NULL && making.job.pack.column_types != NULL) {
+            files_types_check(to, &making.from->options);
+        }
     }
     row_tail_close(&making.tail);
     output_close(&making.out);

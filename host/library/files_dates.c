@@ -155,7 +155,8 @@ static void notify_column(const struct qres_file *file,
     char text[TIME_WARNING_SIZE];
 
     if (other->count == 0 ||
-        printer->positions[key->columns[0]] == UINT32_MAX) {
+        (printer->positions[key->columns[0]] == UINT32_MAX &&
+         !NATIVE_ONLY(key->count > 1 && printer->combined.decoder != NULL))) {
         return;
     }
     time_key_name(key, &printer->reader.schema, name, sizeof name);
@@ -176,7 +177,7 @@ void files_dates_notify_guess(const struct qres_file *file,
 
     if (known->source.kind != SOURCE_CSV || known->times.key.count != 1 ||
         known->times.is_given || meaning == NULL || !meaning->epoch ||
-        printer->positions[index] == UINT32_MAX) {
+        meaning->is_declared || printer->positions[index] == UINT32_MAX) {
         return;
     }
     column = &known->reader.schema.columns[index];

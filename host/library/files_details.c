@@ -9,8 +9,10 @@
 #include <string.h>
 
 #include "bound.h"
+#include "column_types.h"
 #include "describe.h"
 #include "files_door.h"
+#include "native_only.h"
 #include "pattern_page.h"
 #include "rewrite.h"
 #include "table_remix.h"
@@ -55,6 +57,7 @@ struct walk {
     struct file_reader reader;
     enum source_kind kind;
     struct file_meanings meanings;
+    char *types; /* see column_types.h; or NULL */
     struct table_encoding encoding;
 };
 
@@ -229,6 +232,10 @@ static int take_chunks(struct walk *walk, struct fault *fault) {
             result = take_schema(walk, fault);
         } else if (result == QRES_OK && chunk.view.type == QRES_CHUNK_GROUP) {
             result = take_group(walk, &chunk, fault);
+        } else if (NATIVE_ONLY(result == QRES_OK &&
+                               walk->meanings.count != 0)) {
+            result = column_types_take(&walk->types, walk->meanings.count,
+                                       &chunk.view, fault);
         }
         if (result == QRES_OK) {
             result = file_meanings_take(&walk->meanings, reader, &chunk, fault);
@@ -351,6 +358,10 @@ static const char *say_meaning(const struct walk *walk, uint32_t index,
     const char *meaning = file_meanings_say(
         &walk->meanings, &walk->reader.schema.columns[index], index, unit);
 
+    if (NATIVE_ONLY(index < walk->meanings.count &&
+                    walk->meanings.known.of[index].is_declared)) {
+        return meaning;
+    }
     for (uint64_t i = 0; i < known->time_count; i++) {
         if (known->times[i] == index &&
             (strcmp(meaning, "text") == 0 ||
@@ -461,6 +472,16 @@ static void read_details(const struct qres_file *file,
     if (result == QRES_OK) {
         result = take_chunks(&walk, fault);
     }
+    if (NATIVE_ONLY(result == QRES_OK && file->hints.column_types != NULL)) {
+        result = walk.kind != SOURCE_CSV
+                     ? column_types_refuse(fault)
+                     : column_types_parse(&walk.types, &walk.reader.schema,
+                                          walk.meanings.count,
+                                          file->hints.column_types, fault);
+    }
+    if (NATIVE_ONLY(walk.types != NULL)) {
+        column_types_apply(walk.types, &walk.meanings);
+    }
     if (result == QRES_OK && walk.in.can_seek && walk.kind >= SOURCE_CSV) {
         (void)find_times(&walk, file, fault);
     }
@@ -477,6 +498,7 @@ static void read_details(const struct qres_file *file,
     table_encoding_close(&walk.encoding);
     file_reader_close(&walk.reader);
     file_meanings_close(&walk.meanings);
+    free(walk.types);
 }
 
 void files_details_free(struct files_details *own) {

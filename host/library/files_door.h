@@ -35,6 +35,7 @@ struct qres_file {
     struct files_hints hints;
     pthread_mutex_t lock; /* of what follows, and of `qres` if a pipe */
     bool is_converted;
+    bool keeps_timestamps;         /* see files_types.h */
     bool is_spent;                 /* the bytes of a pipe were handed on */
     bool is_known;                 /* it was tried: see files_know */
     struct fault fault;            /* why it could not be */

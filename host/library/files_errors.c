@@ -28,6 +28,7 @@ static void put_reason(char *out, size_t size, const char *reason) {
         {"--from", "start"},
         {"--to", "stop"},
         {"--columns", "names"},
+        {"--column-types", "column_types"},
         {"--max-error-rel", "max_error_rel"},
         {"--max-error", "max_error"},
         {"--channels", "channels"},

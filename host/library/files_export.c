@@ -287,10 +287,12 @@ static int export_rows(struct export *export,
 
 static int run(struct export *export, const struct qres_selection *selection,
                enum qres_form form) {
-    const struct format_entry *format = format_of_form(form);
+    const struct format_entry *format =
+        format_of_form(form == QRES_SOURCE_TEXT ? QRES_CSV : form);
     struct print_job job;
     int result = files_select(export->file, selection, &job, &export->fault);
 
+    job.converts_syntax = NATIVE_ONLY(form == QRES_CSV);
     if (result == QRES_OK && NATIVE_ONLY(selection->filter_count != 0)) {
         result = fault_set(&export->fault, QRES_E_ARG,
                            "filters do not apply to exports or to copies into "

@@ -11,6 +11,7 @@
 #include "field_names.h"
 #include "fields_note.h"
 #include "files_door.h"
+#include "files_types.h"
 #include "native_only.h"
 #include "time_numbers.h"
 #include "time_span.h"
@@ -86,8 +87,13 @@ static uint64_t kind_of(const struct printer *printer, uint32_t index) {
         return batch_kind_of_page(
             (enum qres_type)printer->reader.schema.columns[index].type);
     }
+    if (NATIVE_ONLY(meaning->is_declared &&
+                    meaning->kind == QRES_MEANING_TIME)) {
+        return QRES_TIME;
+    }
     /* The column's meaning decides for a JSON string, unless it was named. */
     if (printer->time_formats[index][0] != '\0' &&
+        !NATIVE_ONLY(meaning->is_declared) &&
         (!file_meanings_has_digit_strings(&printer->meanings, index) ||
          (printer->times.is_given && printer->times.key.columns[0] == index))) {
         return QRES_TIME;
@@ -118,6 +124,9 @@ static uint64_t kind_as_noted(const struct printer *printer, uint32_t index,
     bool is_number = kind == QRES_I64 || kind == QRES_TIME || meaning == NULL ||
                      meaning->kind == QRES_MEANING_EMPTY;
 
+    if (NATIVE_ONLY(meaning != NULL && meaning->is_declared)) {
+        return kind;
+    }
     if (letter == FIELDS_NOTE_TEXT) {
         return QRES_TEXT;
     }
@@ -174,6 +183,12 @@ static void find_kinds(struct qres_file *file, const char *letters) {
     struct printer *printer = &file->printer;
 
     for (uint32_t i = 0; letters != NULL && i < printer->column_count; i++) {
+        if (NATIVE_ONLY(i < printer->meanings.count)) {
+            printer->meanings.known.of[i].is_padded = false;
+            if (printer->meanings.known.of[i].is_declared) {
+                continue;
+            }
+        }
         if (letters[i] == FIELDS_NOTE_TIME) {
             declare_time(printer, i);
         } else if (letters[i] == FIELDS_NOTE_REAL ||
@@ -247,14 +262,18 @@ static int look_at_times(struct qres_file *file, struct table_groups *groups,
         struct time_key key = {{i}, 1, ""};
         struct time_span span;
 
-        if (file->fields[i].kind != QRES_TIME ||
-            printer->time_formats[i][0] == '\0') {
+        memcpy(key.format, printer->time_formats[i], sizeof key.format);
+        if (NATIVE_ONLY(selection_is_combined(printer, i))) {
+            key = printer->times.key;
+        }
+        if (file->fields[i].kind != QRES_TIME || key.format[0] == '\0') {
             continue;
         }
-        memcpy(key.format, printer->time_formats[i], sizeof key.format);
         result = time_span_find(&span, &key, groups, fault);
-        if (result == QRES_OK) {
-            result = keep_time_type(file, i, span.far != 0,
+        if (result == QRES_OK && NATIVE_ONLY(files_types_lacks_date(file, i))) {
+            files_types_find_clock(file, i, &span);
+        } else if (result == QRES_OK) {
+            result = keep_time_type(file, i, span.far != 0 && key.count == 1,
                                     time_span_zone(&span), places);
         }
     }
@@ -342,13 +361,29 @@ static int look_at_record(struct qres_file *file, struct places *places) {
     for (uint32_t i = 0; i < record->column_count && result == QRES_OK; i++) {
         const struct recorded_column *column = &record->columns[i];
 
-        if (file->fields[i].kind == QRES_TIME &&
-            column->time_format[0] != '\0') {
+        if (column->time_format[0] != '\0' &&
+            NATIVE_ONLY(files_types_lacks_date(file, i))) {
+            files_types_find_clock(file, i, &column->span);
+        } else if (file->fields[i].kind == QRES_TIME &&
+                   column->time_format[0] != '\0') {
             result =
                 keep_time_type(file, i, column->is_far, column->zone, places);
         }
     }
     return result;
+}
+
+/* Whether a type depends on a time span that the schema record lacks. */
+static bool lacks_spans(const struct printer *printer) {
+    for (uint32_t i = 0; i < printer->column_count; i++) {
+        if (selection_is_combined(printer, i) ||
+            (!printer->record.has_state &&
+             qres_moment_parts(printer->time_formats[i]) ==
+                 QRES_MOMENT_CLOCK)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Of a text table or an array. */
@@ -365,7 +400,7 @@ static int infer_fields(struct qres_file *file, struct fault *fault) {
                                      &printer->encoding);
     }
     if (result == QRES_OK && selection_has_recorded_times(printer) &&
-        !lacks_formats(printer)) {
+        !lacks_formats(printer) && !NATIVE_ONLY(lacks_spans(printer))) {
         result = look_at_record(file, places);
     } else if (result == QRES_OK && printer->source.kind == SOURCE_CSV) {
         result = look_at_table(file, places, &note, fault);
@@ -374,6 +409,10 @@ static int infer_fields(struct qres_file *file, struct fault *fault) {
         result = keep_names(file, places, false);
     }
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+        if (NATIVE_ONLY(printer->source.kind == SOURCE_CSV &&
+                        files_types_lacks_date(file, i))) {
+            files_types_find_clock(file, i, NULL); /* 36:30:00 has no format */
+        }
         result = keep_texts(file, &places[i], i);
     }
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
@@ -534,6 +573,7 @@ int files_select(const struct qres_file *file,
     }
     job->known = known(file);
     job->time = file->time;
+    job->column_types = file->hints.column_types;
     job->infer_times = typed_infer_times;
     job->file = file;
     job->prior = &file->prior.prior;

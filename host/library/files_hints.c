@@ -39,7 +39,8 @@ int files_hints_copy(struct files_hints *hints,
     }
     hints->skip = (uint32_t)given->skip;
     return copy_hint(given->header, &hints->header) &&
-                   copy_hint(given->encoding, &hints->encoding)
+                   copy_hint(given->encoding, &hints->encoding) &&
+                   copy_hint(given->column_types, &hints->column_types)
                ? QRES_OK
                : fault_set(fault, QRES_E_MEMORY, "out of memory");
 }
@@ -59,6 +60,7 @@ struct input_choice files_hints_choice(const struct files_hints *hints,
 void files_hints_free(struct files_hints *hints) {
     free(hints->header);
     free(hints->encoding);
+    free(hints->column_types);
 }
 
 void files_notice_markup(const struct qres_file *file) {

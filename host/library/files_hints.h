@@ -13,6 +13,7 @@
 struct files_hints {
     char *header;
     char *encoding;
+    char *column_types;
     uint32_t skip;
 };
 

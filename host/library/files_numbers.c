@@ -121,7 +121,8 @@ int files_rows_columns(void *context, struct printer *printer) {
         rows->gathered[i].is_taken = false;
         if (!is_table) {
             result = take_typed(rows, i);
-        } else if (rows->columns.of[i].width == sizeof(int64_t)) {
+        } else if (rows->columns.of[i].width == sizeof(int64_t) &&
+                   !files_rows_needs_texts(rows, i)) {
             result = take_column(rows, i);
         }
         printer->is_chosen[printer->chosen[i]] = !rows->gathered[i].is_taken;

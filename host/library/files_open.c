@@ -12,6 +12,7 @@
 #include "files_door.h"
 #include "foreign_format.h"
 #include "native_only.h"
+#include "preamble_line.h"
 #include "preamble_look.h"
 #include "recorded.h"
 #include "table_head.h"
@@ -165,6 +166,7 @@ static int convert(struct qres_file *file, struct input *in,
         .pack = {.in = in,
                  .out = &file->kept,
                  .progress = {file->options.progress, file->options.context},
+                 .column_types = file->hints.column_types,
                  .level = QRES_LEVEL_FAST,
                  .no_check = true}};
     struct qres_threads *threads = NULL;
@@ -231,8 +233,32 @@ static int keep_whole(struct qres_file *file, struct fault *fault) {
     return result;
 }
 
+/*
+ * Whether release 0.4 may have taken the first line of a TOA5 file for the
+ * names, or its empty units rows for data, and no option was stored with it.
+ */
+static bool has_misplaced_rows(const struct printer *printer) {
+    const struct qres_dialect *dialect = &printer->table.dialect;
+    struct group_index index = {0};
+    struct fault ignored = {0};
+    bool is_misplaced =
+        dialect->header && dialect->columns != 0 &&
+        qres_line_is_toa5(
+            (struct qres_cell){dialect->head.data, dialect->head.size}) &&
+        (qres_dialect_header(dialect) == 1 ||
+         (qres_dialect_lines(dialect) < 4 &&
+          printer->table.group.column[0].shape.kind != QRES_SHAPE_TIME)) &&
+        group_index_read(&index, printer->job->in, GROUP_INDEX_NO_COLUMN,
+                         &ignored) == QRES_OK &&
+        index.is_complete && index.note_offset == 0 && index.types_offset == 0;
+
+    group_index_free(&index);
+    return is_misplaced;
+}
+
 /* The head is read, so that a file that is none is refused at once. */
-static int check_head(struct qres_file *file, struct fault *fault) {
+static int check_head(struct qres_file *file, bool *is_misplaced,
+                      struct fault *fault) {
     struct print_job job = {.in = &file->qres,
                             .format = &csv_format,
                             .end_row = 1,
@@ -244,10 +270,17 @@ static int check_head(struct qres_file *file, struct fault *fault) {
     int result = printer_open(&printer, &job, &counts, fault);
     bool is_table = printer.source.kind == SOURCE_CSV;
 
+    *is_misplaced = NATIVE_ONLY(result == QRES_OK && is_table &&
+                                has_misplaced_rows(&printer));
+    if (NATIVE_ONLY(result == QRES_OK && !*is_misplaced &&
+                    file->hints.column_types != NULL)) {
+        job.column_types = file->hints.column_types;
+        result = printer_find_types(&printer, fault);
+    }
     printer_close(&printer);
     input_seek(&file->qres, 0);
-    if (result != QRES_OK || !NATIVE_ONLY(file->time.columns != NULL) ||
-        !is_table) {
+    if (result != QRES_OK || *is_misplaced ||
+        !NATIVE_ONLY(file->time.columns != NULL) || !is_table) {
         return result;
     }
     result = table_groups_open(&groups, &file->qres, &file->prior.prior, fault);
@@ -294,6 +327,7 @@ static int find_reader(struct qres_file *file, struct fault *fault) {
     int result = input_peek(&file->in, magic, &got, fault);
     bool is_qres =
         got >= QRES_MAGIC_SIZE && qres_magic_check(magic) != QRES_E_DATA;
+    bool is_misplaced = false;
 
     file->in.encoding = file->hints.encoding;
     file->qres = file->in;
@@ -311,8 +345,12 @@ static int find_reader(struct qres_file *file, struct fault *fault) {
     if (result == QRES_OK && !is_qres) {
         result = foreign_refuse(&file->in, QRES_E_DATA, fault);
     }
-    return result == QRES_OK && file->qres.can_seek ? check_head(file, fault)
-                                                    : result;
+    if (result == QRES_OK && file->qres.can_seek) {
+        result = check_head(file, &is_misplaced, fault);
+    }
+    return result == QRES_OK && NATIVE_ONLY(is_misplaced)
+               ? reinterpret(file, fault)
+               : result;
 }
 
 int files_input(const struct qres_file *file, bool whole, struct input *in,
@@ -345,6 +383,7 @@ static int look(struct qres_file *file, struct fault *fault) {
     file->job.in = &file->qres;
     file->job.take = take_nothing;
     file->job.time = file->time;
+    file->job.column_types = file->hints.column_types;
     file->job.prior = &file->prior.prior;
     if (NATIVE_ONLY(!file->qres.can_seek)) {
         result = keep_whole(file, fault);

@@ -13,6 +13,7 @@
 
 #include "files_dates.h"
 #include "files_rows.h"
+#include "files_types.h"
 #include "json_text.h"
 #include "json_token.h"
 #include "meaning.h"
@@ -118,8 +119,22 @@ static bool is_lost_number(const struct qres_rows *rows, uint32_t index,
     return unconverted_is_notable(&rows->printer, index, cell);
 }
 
+/* A time of day or a duration in a text table. */
+static bool is_clock_field(const struct qres_rows *rows, uint32_t index) {
+    return NATIVE_ONLY(rows->file->types[rows->printer.chosen[index]].type !=
+                       QRES_LOGICAL_PLAIN);
+}
+
 static bool is_time_field(const struct qres_rows *rows, uint32_t index) {
-    return batch_is_time(rows->file->fields[rows->printer.chosen[index]].kind);
+    return batch_is_time(
+               rows->file->fields[rows->printer.chosen[index]].kind) ||
+           is_clock_field(rows, index);
+}
+
+bool files_rows_needs_texts(const struct qres_rows *rows, uint32_t index) {
+    return NATIVE_ONLY(
+        is_clock_field(rows, index) ||
+        selection_is_combined(&rows->printer, rows->printer.chosen[index]));
 }
 
 int files_rows_cell(struct qres_rows *rows, uint32_t index) {
@@ -136,14 +151,18 @@ int files_rows_cell(struct qres_rows *rows, uint32_t index) {
         return put_text(column, cell, printer->is_json,
                         !qres_meaning_is_null(meaning, cell));
     }
-    if (stored == QRES_TIME || stored == QRES_TIME_US) {
-        time = stored == QRES_TIME ? selection_time_ns(printer, index)
-                                   : time_us(printer, index, cell);
+    if (is_time_field(rows, index)) {
+        time = stored != QRES_TIME_US ? selection_time_ns(printer, index)
+                                      : time_us(printer, index, cell);
+        if (is_clock_field(rows, index) && column->kind == QRES_I64) {
+            time = files_types_count(&rows->types[index], time);
+        }
         rows->counts.text_cells +=
             time == INT64_MIN && unconverted_is_notable(printer, index, cell);
         return column->kind != QRES_F64
                    ? put_integer(column, time, time != INT64_MIN)
-                   : put_seconds(column, time, stored == QRES_TIME ? 1e9 : 1e6);
+                   : put_seconds(column, time,
+                                 stored != QRES_TIME_US ? 1e9 : 1e6);
     }
     is_there =
         cell.size != 0 && (meaning->kind == QRES_MEANING_TEXT
@@ -171,6 +190,11 @@ static int take_row(void *context, struct printer *printer, uint32_t row) {
             result =
                 unconverted_add(&rows->unconverted, printer, i,
                                 cell_at(printer, i), is_time_field(rows, i));
+        } else if (result == QRES_OK &&
+                   NATIVE_ONLY(rows->as == QRES_AS_IS &&
+                               rows->columns.of[i].kind == QRES_TEXT)) {
+            result = unconverted_add_text(&rows->unconverted, printer, i,
+                                          cell_at(printer, i));
         }
     }
     rows->count += result == QRES_OK;
@@ -357,8 +381,14 @@ static int open_columns(struct qres_rows *rows) {
 
         rows->fields[i] = rows->file->fields[index];
         rows->fields[i].kind = returned_kind(rows, index);
-        if (rows->as == QRES_AS_IS) {
+        if (rows->as == QRES_AS_IS &&
+            !NATIVE_ONLY(meaning != NULL &&
+                         rows->fields[i].kind == QRES_TEXT)) {
             rows->types[i] = rows->file->types[index];
+        }
+        if (NATIVE_ONLY(rows->is_export && meaning != NULL &&
+                        is_clock_field(rows, i))) {
+            rows->types[i].time_unit = QRES_TIME_UNIT_NS; /* like timestamps */
         }
         /* Strings stay strings, whatever they look like. */
         rows->gathered[i].meaning =

@@ -77,6 +77,8 @@ int files_rows_statistics(struct qres_rows *rows, uint32_t index,
 bool files_rows_are_well_formed(const struct qres_rows *rows,
                                 const struct qres_row_group *part);
 
+/* Whether the values of a chosen column are not its stored numbers. */
+bool files_rows_needs_texts(const struct qres_rows *rows, uint32_t index);
 /* Describes a chosen column of a text table for column_numbers.h. */
 struct column_numbers files_rows_numbers(struct qres_rows *rows,
                                          uint32_t index);

@@ -148,6 +148,7 @@ static bool bound_text_column(struct qres_rows *rows, uint32_t index,
     int64_t bounds[2] = {range.low, range.high};
 
     if (numbers.kind == QRES_TEXT || shape->type == QRES_TYPE_BYTES ||
+        files_rows_needs_texts(rows, index) ||
         (range.may_have_sentinel && may_have_part(group, 0))) {
         return false;
     }

@@ -24,7 +24,7 @@ words=$(bash -c '. "$0"; COMP_WORDS=(qres comp); COMP_CWORD=1; _qres
     COMP_WORDS=(qres compress --level f); COMP_CWORD=3; _qres
     echo "${COMPREPLY[*]}"' "$folder/qres.bash")
 [ "$words" = "compress
---columns
+--column-types --columns
 fast" ] || {
     echo "not ok 3 - completes words: $words"
     exit 1

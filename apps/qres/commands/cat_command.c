@@ -4,6 +4,8 @@
  * Program: qres.
  */
 #include <inttypes.h>
+#include <string.h>
+#include <strings.h>
 
 #include "choices.h"
 #include "dataset_times.h"
@@ -64,11 +66,17 @@ struct cat {
     struct reading from; /* its fault is also that of the output */
     struct output to;
     struct visible_rows visible;
+    bool has_output;
+    bool is_json; /* by its first byte */
 };
 
 static int write_text(void *context, const void *bytes, size_t size) {
     struct cat *cat = context;
 
+    if (size != 0 && !cat->has_output) {
+        cat->has_output = true;
+        cat->is_json = is_byte_in(*(const uint8_t *)bytes, "{[");
+    }
     return visible_rows_write(&cat->visible, &cat->to, bytes, size,
                               &cat->from.fault);
 }
@@ -95,8 +103,9 @@ static int print(struct cat *cat, const struct options *options,
                                         .stop = options->to,
                                         .counts = counts};
     struct fault ignored = {0};
-    int result = qres_file_export(
-        cat->from.file, &wish, choice_of_form(options), write_text, cat, NULL);
+    int result = qres_file_export(cat->from.file, &wish,
+                                  choice_of_form_or(options, QRES_SOURCE_TEXT),
+                                  write_text, cat, NULL);
 
     if (result == QRES_OK) {
         result = write_text(cat, NULL, 0);
@@ -126,10 +135,18 @@ static enum exit_code say_result(const struct cat *cat,
                                      : "; only the rows before this point are "
                                        "recoverable");
     }
-    (void)say_foreign_output(name, options->output);
+    if (!say_foreign_output(name, options->output) && !options->quiet) {
+        say_other_extension(options->output, "as plain rows", cat->is_json);
+    }
     if (!options->quiet) {
         say_left_out(counts, name);
         say_encoding(cat->from.file, name);
+    }
+    if (!options->quiet && options->hints.column_types != NULL &&
+        choice_of_form(options) == QRES_CSV) {
+        say("%s: cells are printed as in the original; --column-types affects "
+            "only --jsonl and --npy",
+            name);
     }
     if (!options->quiet && (options->from != NULL || options->to != NULL)) {
         say_times(counts, name);
@@ -139,6 +156,14 @@ static enum exit_code say_result(const struct cat *cat,
             name, options->rows);
     }
     return is_whole(counts) ? EXIT_CODE_DONE : EXIT_CODE_NO;
+}
+
+static bool asks_for_raw(const struct options *options) {
+    const char *dot =
+        options->output != NULL ? strrchr(options->output, '.') : NULL;
+
+    return dot != NULL && strcasecmp(dot, ".raw") == 0 &&
+           choice_of_form_or(options, QRES_ORIGINAL) == QRES_ORIGINAL;
 }
 
 enum exit_code run_cat(const struct options *options) {
@@ -152,9 +177,14 @@ enum exit_code run_cat(const struct options *options) {
         return say_usage("cat",
                          "--csv, --npy and --jsonl are mutually exclusive");
     }
+    if (asks_for_raw(options)) {
+        return say_usage("cat", "cannot write raw samples; use `qres "
+                                "decompress`, or --csv, --jsonl or --npy");
+    }
     how.notice = options->quiet ? NULL : say_unconverted;
     if (options->from != NULL || options->to != NULL ||
-        choice_of_form(options) == QRES_NPY) {
+        choice_of_form(options) == QRES_NPY ||
+        options->hints.column_types != NULL) {
         how.time = options->time;
         how.time_format = options->time_format;
     }

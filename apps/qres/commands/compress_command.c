@@ -12,6 +12,7 @@
 #include "interrupt.h"
 #include "choices.h"
 #include "compress_job.h"
+#include "files_types.h"
 #include "fold_replace.h"
 #include "say_counts.h"
 #include "joining.h"
@@ -46,6 +47,9 @@ struct task {
     struct joined *joined;   /* --join: instead of `path`; or NULL */
     struct written *written; /* [operand_count] of the inputs before */
     size_t index;            /* of this input */
+    bool is_text;            /* decompress: the original is a text table */
+    bool is_json;            /* decompress: it is JSON, or may be */
+    bool is_incomplete;      /* decompress: a conversion omitted rows */
 };
 
 static const char *plural(uint64_t count) {
@@ -269,6 +273,7 @@ static void fill_job(struct task *task, struct pack_job *job) {
     job->choice.relative = task->options->max_error_rel;
     job->time.columns = task->options->time;
     job->time.format = task->options->time_format;
+    job->column_types = task->options->hints.column_types;
     job->crew = qres_threads_crew(task->threads);
     job->prior = task->prior;
     job->start = task->joined != NULL ? joined_start(task->joined) : NULL;
@@ -300,6 +305,11 @@ static void report_all(const struct task *task, const struct pack_job *job,
             "saved in the file",
             task->path);
     }
+    if (counts->rows == 0 && job->column_types != NULL) {
+        say("%s: the input has no rows, so --column-types is not saved in the "
+            "file",
+            task->path);
+    }
     if (task->joined != NULL) {
         joining_report(task->joined, task->options, task->json, counts,
                        &task->out);
@@ -319,6 +329,12 @@ static void report_all(const struct task *task, const struct pack_job *job,
     say_mended(task->out.name, counts);
     if (!task->options->quiet && task->out.is_named) {
         say_dates(task->out_name, &task->prior, counts);
+    }
+    if (!task->options->quiet && task->out.is_named &&
+        job->column_types != NULL) {
+        files_types_check(task->out_name, &(struct qres_options){
+                                              .notice = say_unconverted,
+                                              .prior = task->options->prior});
     }
 }
 
@@ -410,24 +426,8 @@ static bool has_inner_suffix(const char *path) {
     return dot != NULL && dot != name && dot != strrchr(name, '.');
 }
 
-/* Forms that nothing here is written in: x.csv.gz is plain text, too. */
-static bool has_other_ending(const char *path) {
-    static const char *const endings[] = {".gz",  ".bz2", ".xz", ".zst",
-                                          ".zip", ".xls", ".ods"};
-    size_t size = strlen(path);
-
-    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
-        size_t end = strlen(endings[i]);
-
-        if (size > end && strcmp(path + size - end, endings[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The origin stands in the first chunk; a pipe's bytes cannot be put back. */
-static int look_at_origin(struct task *task, enum source_kind *kind,
+static int look_at_origin(struct task *task, enum qres_form *form,
                           const char **suffix, struct fault *fault) {
     struct file_reader reader;
     struct file_chunk chunk;
@@ -440,8 +440,13 @@ static int look_at_origin(struct task *task, enum source_kind *kind,
     if (result == QRES_OK && reader.has_schema) {
         result = source_format_read(&reader.schema, &source, fault);
     }
-    *kind = (enum source_kind)source.kind;
-    *suffix = source_is_json_array(&source) ? ".json" : source_suffix(*kind);
+    /* A typed table is converted, because its last SCHEMA has its types. */
+    *form = source.kind != SOURCE_TYPED ? source_form(&source) : QRES_ORIGINAL;
+    *suffix = source_is_json_array(&source)
+                  ? ".json"
+                  : source_suffix((enum source_kind)source.kind);
+    task->is_text = source.kind == SOURCE_CSV;
+    task->is_json = source_is_json(&source);
     file_reader_close(&reader);
     input_seek(&task->in, 0);
     if (source.rewrite != NULL && has_inner_suffix(task->path)) {
@@ -503,13 +508,20 @@ static int convert(struct task *task, enum qres_form form, uint64_t *rows,
     }
     qres_file_close(file);
     *rows = counts.rows;
+    task->is_incomplete = form != QRES_NPY && counts.odd_rows != 0;
+    if (result == QRES_OK && !task->options->quiet && task->is_text &&
+        form != QRES_NPY) {
+        say("%s: converted to %s; for the original bytes, omit -o or use "
+            "another extension",
+            task->path, form == QRES_CSV ? "CSV" : "JSON Lines");
+    }
     if (result == QRES_OK && !task->options->quiet) {
         say_left_out(&counts, task->path);
     }
     return result;
 }
 
-static int restore(struct task *task, enum source_kind kind, uint64_t *rows,
+static int restore(struct task *task, enum qres_form origin, uint64_t *rows,
                    struct fault *fault) {
     const char *name = task->options->output;
     enum source_kind wanted =
@@ -519,13 +531,11 @@ static int restore(struct task *task, enum source_kind kind, uint64_t *rows,
     struct unpack_job job = {
         &task->in, &task->out,    progress_bar_hook(&task->progress),
         wanted,    task->threads, &task->prior,
-        false};
+        false,     form};
     struct unpack_counts counts;
     int result;
 
-    /* A text table is restored as it was under any name of a text format. */
-    if (task->in.can_seek && form != QRES_ORIGINAL && wanted != kind &&
-        (kind != SOURCE_CSV || !format_of_form(form)->keeps_text)) {
+    if (task->in.can_seek && form != QRES_ORIGINAL && form != origin) {
         return convert(task, form, rows, fault);
     }
     result = unpack(&job, &counts, fault);
@@ -535,13 +545,14 @@ static int restore(struct task *task, enum source_kind kind, uint64_t *rows,
 
 static enum exit_code decompress_one(struct task *task) {
     struct fault fault = {0};
-    enum source_kind kind = SOURCE_RAW;
-    const char *suffix = source_suffix(kind);
+    enum qres_form origin = QRES_ORIGINAL;
+    const char *suffix = source_suffix(SOURCE_RAW);
     uint64_t rows = 0;
     int result = recorded_open(&task->in, task->path, &fault);
 
+    task->is_json = true;
     if (result == QRES_OK && task->in.can_seek) {
-        result = look_at_origin(task, &kind, &suffix, &fault);
+        result = look_at_origin(task, &origin, &suffix, &fault);
     }
     if (result == QRES_OK) {
         result = choose_name(task, SUFFIX, suffix, &fault);
@@ -552,7 +563,7 @@ static enum exit_code decompress_one(struct task *task) {
     if (result == QRES_OK) {
         progress_bar_begin(&task->progress, task->path, task->in.size,
                            !task->options->quiet);
-        result = restore(task, kind, &rows, &fault);
+        result = restore(task, origin, &rows, &fault);
         progress_bar_end(&task->progress);
     }
     if (result == QRES_OK) {
@@ -569,12 +580,18 @@ static enum exit_code decompress_one(struct task *task) {
                       task->out.name, rows, plural(rows), task->out.size);
     }
     if (!say_foreign_output(task->path, task->out.name) &&
-        !task->options->quiet && has_other_ending(task->out.name)) {
-        say("%s: written uncompressed in the original format, despite the file "
-            "extension; rename it, or convert it with another tool",
+        !task->options->quiet) {
+        say_other_extension(task->out.name, "in the original format",
+                            task->is_json);
+    }
+    if (origin == QRES_JSONL && task->options->output == NULL &&
+        format_form_of_path(task->out.name) == QRES_CSV &&
+        !task->options->quiet) {
+        say("%s: contains the original JSON Lines; for CSV, name the output "
+            "with -o",
             task->out.name);
     }
-    return EXIT_CODE_DONE;
+    return task->is_incomplete ? EXIT_CODE_NO : EXIT_CODE_DONE;
 }
 
 enum exit_code run_decompress(const struct options *options) {

@@ -12,6 +12,7 @@
 
 #include "archive.h"
 #include "files_dates.h"
+#include "files_types.h"
 #include "row_times.h"
 #include "series_values.h"
 #include "stream_name.h"
@@ -309,6 +310,7 @@ static int add_file(struct hourly_reader *reader, const char *path) {
     reader->failure = (struct fault){0};
     result = qres_open(&file, path, &options, NULL);
     if (result == QRES_OK) {
+        files_types_keep_timestamps(file);
         result = add_columns(reader, file);
     }
     if (result == QRES_OK && !is_stream) {

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "files_dates.h"
+#include "files_types.h"
 #include "planner_schema.h"
 
 #define INTERVAL_COUNT 1001 /* that are sampled for their median */
@@ -328,6 +329,7 @@ int planner_table_read(struct planner_table *table, const char *path,
         qres_open(&reader.file, strcmp(path, "-") == 0 ? "/dev/stdin" : path,
                   &options, NULL);
     if (result == QRES_OK) {
+        files_types_keep_timestamps(reader.file);
         /* Unlike qres_file_info, this reports why a file cannot be read. */
         result = qres_file_read(reader.file, NULL, &rows, NULL);
         qres_rows_close(rows);

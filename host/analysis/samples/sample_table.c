@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "buffer.h"
+#include "files_types.h"
 #include "qres-files.h"
 #include "sample_set.h"
 
@@ -360,6 +361,7 @@ int sample_set_read(struct sample_set *set, const char *path, struct input *in,
     }
     result = qres_open(&reader.file, path, &options, NULL);
     if (result == QRES_OK) {
+        files_types_keep_timestamps(reader.file);
         result = load_file(set, &reader, choice->view);
     }
     qres_file_close(reader.file);

@@ -66,6 +66,23 @@ bool chunk_find_end(const struct input *in, uint64_t *index_offset,
            qres_end_unpack(&view, index_offset) == QRES_OK;
 }
 
+bool chunk_has_tag(const struct input *in, uint64_t offset, const char *tag) {
+    struct fault ignored = {0};
+    uint8_t bytes[1 + QRES_VARINT_MAX + 8];
+    struct qres_reader reader;
+    size_t got = 0;
+
+    if (input_read_at(in, offset, bytes, sizeof bytes, &got, &ignored) !=
+        QRES_OK) {
+        return false;
+    }
+    qres_reader_init(&reader, bytes, got);
+    (void)qres_reader_u8(&reader);
+    (void)qres_reader_varint(&reader);
+    return reader.error == QRES_OK && got - reader.position >= strlen(tag) &&
+           memcmp(bytes + reader.position, tag, strlen(tag)) == 0;
+}
+
 int chunk_put_meta(struct qres_buffer *out, const uint8_t *payload,
                    size_t size) {
     size_t before = out->size;

@@ -15,20 +15,7 @@
 #define TAG_SIZE (sizeof TAG - 1)
 
 bool fields_note_is_own(const struct input *in, uint64_t offset) {
-    struct fault ignored = {0};
-    uint8_t bytes[1 + QRES_VARINT_MAX + TAG_SIZE];
-    struct qres_reader reader;
-    size_t got = 0;
-
-    if (input_read_at(in, offset, bytes, sizeof bytes, &got, &ignored) !=
-        QRES_OK) {
-        return false;
-    }
-    qres_reader_init(&reader, bytes, got);
-    (void)qres_reader_u8(&reader);
-    (void)qres_reader_varint(&reader);
-    return reader.error == QRES_OK && got - reader.position >= TAG_SIZE &&
-           memcmp(bytes + reader.position, TAG, TAG_SIZE) == 0;
+    return chunk_has_tag(in, offset, TAG);
 }
 
 int fields_note_read(struct fields_note *note, const struct input *in,

@@ -9,7 +9,9 @@
 #include <string.h>
 
 #include "chunks.h"
+#include "column_types.h"
 #include "fields_note.h"
+#include "native_only.h"
 #include "time_key.h"
 
 static int add(struct group_index *index, const struct group_place *place,
@@ -39,6 +41,10 @@ static int walk_heads(struct group_index *index, const struct input *in,
         } else if (head.type == QRES_CHUNK_META &&
                    fields_note_is_own(in, index->end)) {
             index->fields_offset = index->end;
+        } else if (NATIVE_ONLY(
+                       head.type == QRES_CHUNK_META &&
+                       chunk_has_tag(in, index->end, COLUMN_TYPES_TAG))) {
+            index->types_offset = index->end;
         } else if (head.type == QRES_CHUNK_GROUP) {
             int result;
 

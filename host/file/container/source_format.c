@@ -70,6 +70,23 @@ bool source_is_json_array(const struct source_format *source) {
     return qres_kind_is_array(rewrite_kind_of(source));
 }
 
+bool source_is_delimited(const struct source_format *source) {
+    return !source_is_json(source) &&
+           rewrite_kind_of(source) != QRES_REWRITE_SPACES;
+}
+
+enum qres_form source_form(const struct source_format *source) {
+    if (source->kind != SOURCE_CSV) {
+        return source->kind == SOURCE_NPY     ? QRES_NPY
+               : source->kind == SOURCE_TYPED ? QRES_CSV
+                                              : QRES_ORIGINAL;
+    }
+    return source_is_delimited(source) ? QRES_CSV
+           : source_is_json(source) && !source_is_json_array(source)
+               ? QRES_JSONL
+               : QRES_ORIGINAL;
+}
+
 bool source_has_layouts(const struct source_format *source) {
     return rewrite_kind_of(source) == QRES_REWRITE_LAYOUT;
 }

@@ -11,6 +11,7 @@
 #define QRES_FILE_SOURCE_FORMAT_H
 
 #include "fault.h"
+#include "qres-files.h"
 #include "qres/file.h"
 
 /* The values are the first byte of the note, apart from SOURCE_COUNT. */
@@ -39,6 +40,10 @@ int source_format_read(const struct qres_schema *schema,
 /* Whether the file was made from JSON Lines. */
 bool source_is_json(const struct source_format *source);
 bool source_is_json_array(const struct source_format *source);
+/* False for JSON, and for columns that are aligned with spaces. */
+bool source_is_delimited(const struct source_format *source);
+/* The format in which the file is restored; QRES_ORIGINAL if it has no name. */
+enum qres_form source_form(const struct source_format *source);
 /* For the json_depth of its dialect. */
 uint8_t source_json_depth(const struct source_format *source);
 /* Whether the table's last column stores the layout of rows, and no data. */

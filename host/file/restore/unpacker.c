@@ -193,6 +193,13 @@ static int begin(struct restorer *restorer, struct fault *fault) {
         return result;
     }
     restorer->begun = true;
+    if (NATIVE_ONLY(restorer->job->form != QRES_ORIGINAL &&
+                    restorer->job->form != source_form(&restorer->source))) {
+        return fault_set(fault, QRES_E_ARG,
+                         "cannot convert a file from a pipe to the format of "
+                         "the output's extension; specify the file by name, "
+                         "or use `qres cat`");
+    }
     if (restorer->source.kind == SOURCE_TYPED &&
         (wanted == SOURCE_COUNT || wanted == SOURCE_CSV)) {
         return open_typed(restorer, fault);

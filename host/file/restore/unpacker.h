@@ -24,7 +24,8 @@ struct unpack_job {
     enum source_kind wanted;        /* SOURCE_COUNT: as the origin was */
     struct qres_threads *threads;   /* NULL: none */
     const struct qres_prior *prior; /* for a file that names it; or NULL */
-    bool reserves; /* memory for a whole array, trusting its header */
+    bool reserves;       /* memory for a whole array, trusting its header */
+    enum qres_form form; /* QRES_E_ARG unless the file is restored as this */
 };
 
 struct unpack_counts {

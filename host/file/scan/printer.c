@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "batch_kernels.h"
+#include "column_types.h"
 #include "field_names.h"
 #include "native_only.h"
 
@@ -17,6 +18,7 @@
 static int put_row(struct printer *printer, uint32_t row) {
     const struct print_job *job = printer->job;
 
+    printer->row_index = row;
     return job->format == NULL ? job->take(job->context, printer, row)
                                : form_text_row(printer);
 }
@@ -52,7 +54,8 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
 
 /* Whole rows, and as CSV: they are printed as the table's text. */
 static bool is_text(const struct printer *printer) {
-    return printer->job->format == &csv_format && printer->is_whole;
+    return printer->job->format == &csv_format && printer->is_whole &&
+           !NATIVE_ONLY(printer->is_converted);
 }
 
 static int write_text(void *context, const uint8_t *text, size_t size) {
@@ -122,6 +125,9 @@ static int print_table_group(struct printer *printer, struct fault *fault) {
         return result;
     }
     result = selection_rows(printer, printer->table.group.rows);
+    if (result == QRES_OK && NATIVE_ONLY(printer->combined.decoder != NULL)) {
+        result = time_rows_read(&printer->combined, &printer->table.group);
+    }
     if (result == QRES_OK) {
         result =
             is_text(printer) ? print_text(printer) : print_columns(printer);
@@ -425,6 +431,50 @@ static void read_record(struct printer *printer) {
     }
 }
 
+int printer_find_types(struct printer *printer, struct fault *fault) {
+    const struct print_job *job = printer->job;
+
+    if (job->known != NULL) {
+        printer->types = job->known->types;
+        return QRES_OK;
+    }
+    if (printer->source.kind != SOURCE_CSV) {
+        return job->column_types != NULL ? column_types_refuse(fault) : QRES_OK;
+    }
+    if (job->format != &csv_format && job->in->can_seek &&
+        (printer->record.columns == NULL || printer->record.has_types)) {
+        RETURN_IF_ERROR(column_types_read(
+            &printer->types, printer->column_count, job->in, fault));
+    }
+    return job->column_types == NULL
+               ? QRES_OK
+               : column_types_parse(&printer->types, &printer->reader.schema,
+                                    printer->column_count, job->column_types,
+                                    fault);
+}
+
+static int find_meanings(struct printer *printer, struct fault *fault) {
+    const struct print_job *job = printer->job;
+    int result = QRES_OK;
+
+    if (job->known != NULL) {
+        printer->meanings = job->known->meanings;
+        return QRES_OK;
+    }
+    if (printer->record.columns != NULL) {
+        result = schema_record_meanings(
+            &printer->record, &printer->table.dialect, &printer->meanings);
+    } else if (printer->source.kind == SOURCE_CSV &&
+               job->format != &csv_format) {
+        result =
+            file_meanings_read(&printer->meanings, job->in, job->prior, fault);
+    }
+    if (NATIVE_ONLY(printer->types != NULL)) {
+        column_types_apply(printer->types, &printer->meanings);
+    }
+    return result;
+}
+
 /* The first chunk must be a SCHEMA; all else follows from it. */
 static int begin(struct printer *printer, struct fault *fault) {
     int result = file_reader_open(&printer->reader, printer->job->in,
@@ -447,6 +497,9 @@ static int begin(struct printer *printer, struct fault *fault) {
     if (result == QRES_OK) {
         result = rewritten_open(&printer->spelled, &printer->source, fault);
         printer->is_json = printer->spelled.how.kind == QRES_REWRITE_JSON;
+        printer->is_converted =
+            NATIVE_ONLY(printer->job->converts_syntax &&
+                        !source_is_delimited(&printer->source));
         /* Only whole rows are spelled as they were. */
         printer->spelled.is_open = false;
     }
@@ -455,18 +508,16 @@ static int begin(struct printer *printer, struct fault *fault) {
     }
     if (result == QRES_OK) {
         read_record(printer);
+    }
+    if (NATIVE_ONLY(result == QRES_OK)) {
+        result = printer_find_types(printer, fault);
+    }
+    if (result == QRES_OK) {
         result = selection_begin(printer, fault);
         printer->reader.wanted = printer->is_decoded;
     }
-    if (result == QRES_OK && printer->job->known != NULL) {
-        printer->meanings = printer->job->known->meanings;
-    } else if (result == QRES_OK && printer->record.columns != NULL) {
-        result = schema_record_meanings(
-            &printer->record, &printer->table.dialect, &printer->meanings);
-    } else if (result == QRES_OK && printer->source.kind == SOURCE_CSV &&
-               printer->job->format != &csv_format) {
-        result = file_meanings_read(&printer->meanings, printer->job->in,
-                                    printer->job->prior, fault);
+    if (result == QRES_OK) {
+        result = find_meanings(printer, fault);
     }
     if (result == QRES_OK && printer->source.kind == SOURCE_CSV) {
         result = qres_table_decoder_open(
@@ -501,6 +552,7 @@ void printer_close(struct printer *printer) {
     free(printer->time_formats);
     time_rows_close(&printer->filters[0].rows);
     time_rows_close(&printer->filters[1].rows);
+    time_rows_close(&printer->combined);
     qres_buffer_free(&printer->texts);
     qres_buffer_free(&printer->line);
     qres_buffer_free(&printer->fetched);
@@ -510,6 +562,7 @@ void printer_close(struct printer *printer) {
     rewritten_close(&printer->spelled);
     if (printer->job->known == NULL) {
         file_meanings_close(&printer->meanings);
+        free(printer->types);
     }
     schema_record_close(&printer->record);
     group_index_free(&printer->index);

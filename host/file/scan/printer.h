@@ -52,9 +52,11 @@ struct print_job {
     const char *from;                  /* times; NULL: all */
     const char *to;
     struct time_choice time;        /* zeroed: as the file says, or found */
+    const char *column_types;       /* see column_types_parse; or NULL */
     print_infer_times *infer_times; /* or NULL */
     const struct qres_file *file;   /* for that */
-    bool wants_times; /* they are looked for even if no span needs them */
+    bool converts_syntax; /* CSV output is never JSON or aligned text */
+    bool wants_times;     /* they are looked for even if no span needs them */
     const struct qres_prior *prior; /* for a file that names it; or NULL */
 
     const struct page_directory *directory; /* to read single pages; or NULL */
@@ -86,6 +88,11 @@ int print_rows(const struct print_job *job, struct qres_counts *counts,
  */
 int printer_open(struct printer *printer, const struct print_job *job,
                  struct qres_counts *counts, struct fault *fault);
+/*
+ * A step of printer_open: reads the declared types of the file, unless the
+ * output is CSV, and overrides them with those of the job.
+ */
+int printer_find_types(struct printer *printer, struct fault *fault);
 /* With a format, a typed table needs this before its first row group. */
 int printer_begin_typed(struct printer *printer);
 /* *more becomes false when there was no group left. */
@@ -131,6 +138,8 @@ struct printer {
     struct schema_record record;   /* replaces inference, if it has columns */
     struct file_meanings meanings; /* of a table that becomes JSON or batches */
 
+    char *types; /* declared, see column_types.h; or NULL. As `meanings` */
+
     uint32_t column_count; /* of the file, without side data */
     uint32_t *chosen;      /* [chosen_count] columns in the order asked for */
     uint32_t *positions;   /* [column_count] in chosen, or UINT32_MAX */
@@ -140,6 +149,7 @@ struct printer {
     bool *is_decoded;     /* [column_count] chosen, or the time */
     bool is_whole;        /* all columns in their order */
     bool is_json;         /* cells are values of JSON */
+    bool is_converted;    /* JSON or aligned text becomes CSV */
 
     uint64_t first_row;
     uint64_t end_row;
@@ -147,7 +157,8 @@ struct printer {
     unsigned filter_count;         /* 0: no times asked for */
     struct time_columns times;     /* of a table, if they were looked for */
     struct time_key
-        ambiguous[2]; /* the first other such column: both readings */
+        ambiguous[2];          /* the first other such column: both readings */
+    struct time_rows combined; /* open if selection_is_combined of a column */
     /* [column_count] for batches: how the column's times are read; or "" */
     char (*time_formats)[QRES_MOMENT_FORMAT_SIZE];
 
@@ -157,6 +168,7 @@ struct printer {
     uint8_t *mask;        /* [rows] of the group: 1: print */
     size_t mask_room;
     struct printed_cell *row;  /* [chosen_count] */
+    uint32_t row_index;        /* of that row, in the group */
     struct qres_buffer texts;  /* of one row */
     struct qres_buffer line;   /* as printed */
     struct qres_buffer *names; /* [chosen_count] as JSON strings */
@@ -184,6 +196,10 @@ bool selection_covers_place(const struct printer *printer,
 bool selection_has_place_by_time(const struct printer *printer,
                                  const struct group_place *place);
 
+/* Whether a column is read as the timestamp of a key of several columns. */
+bool selection_is_combined(const struct printer *printer, uint32_t column);
+/* That timestamp for printer->row; NULL: the row has none. */
+const struct qres_moment *selection_combined(const struct printer *printer);
 /* Nanoseconds since 1970 of a cell of printer->row; INT64_MIN: none. */
 int64_t selection_time_ns(const struct printer *printer, uint32_t index);
 

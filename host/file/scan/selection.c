@@ -84,7 +84,8 @@ static bool hides_last_column(const struct printer *printer) {
                job->first_row != 0 || job->end_row != 0 || job->from != NULL ||
                job->to != NULL;
     }
-    return printer->spelled.how.order_count != 0 && job->format != &csv_format;
+    return printer->spelled.how.order_count != 0 &&
+           (job->format != &csv_format || NATIVE_ONLY(printer->is_converted));
 }
 
 static int choose_columns(struct printer *printer, struct fault *fault) {

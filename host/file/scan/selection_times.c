@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_types.h"
 #include "native_only.h"
 #include "printer.h"
 #include "time_span.h"
@@ -253,9 +254,55 @@ static int find_typed_times(struct printer *printer, struct fault *fault) {
     return result;
 }
 
+bool selection_is_combined(const struct printer *printer, uint32_t column) {
+    const struct time_key *key = &printer->times.key;
+
+    if (!NATIVE_ONLY(printer->types != NULL) ||
+        printer->types[column] != COLUMN_TYPE_TIMESTAMP || key->count < 2) {
+        return false;
+    }
+    for (uint32_t i = 0; i < key->count; i++) {
+        if (key->columns[i] == column) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A combined timestamp also needs the other columns of the key. */
+static int open_combined(struct printer *printer, struct fault *fault) {
+    const struct time_key *key = &printer->times.key;
+
+    for (uint32_t i = 0; i < printer->chosen_count; i++) {
+        if (selection_is_combined(printer, printer->chosen[i])) {
+            for (uint32_t k = 0; k < key->count; k++) {
+                printer->is_decoded[key->columns[k]] = true;
+            }
+            return fault_code(fault,
+                              time_rows_open(&printer->combined,
+                                             &printer->table.dialect, key));
+        }
+    }
+    return QRES_OK;
+}
+
+const struct qres_moment *selection_combined(const struct printer *printer) {
+    const struct qres_moment *moment =
+        &printer->combined.moments[printer->row_index];
+
+    return printer->combined.states[printer->row_index] == TIME_KNOWN &&
+                   moment->clock_ns != QRES_MOMENT_FAR &&
+                   moment->clock_ns != -QRES_MOMENT_FAR
+               ? moment
+               : NULL;
+}
+
 int selection_times(struct printer *printer, struct fault *fault) {
     const struct print_job *job = printer->job;
     bool is_span = NATIVE_ONLY(job->from != NULL || job->to != NULL);
+    bool may_combine =
+        NATIVE_ONLY(printer->types != NULL && job->format != &csv_format &&
+                    strchr(printer->types, COLUMN_TYPE_TIMESTAMP) != NULL);
     struct time_columns *times = &printer->times;
     int result;
 
@@ -267,7 +314,7 @@ int selection_times(struct printer *printer, struct fault *fault) {
     if (printer->source.kind == SOURCE_TYPED && job->in->can_seek) {
         return find_typed_times(printer, fault);
     }
-    if (!is_span && (!has_types(job) || !job->in->can_seek ||
+    if (!is_span && (!(has_types(job) || may_combine) || !job->in->can_seek ||
                      printer->source.kind != SOURCE_CSV)) {
         return QRES_OK;
     }
@@ -279,6 +326,9 @@ int selection_times(struct printer *printer, struct fault *fault) {
     result = find_times(printer, times, fault);
     if (result == QRES_OK && times->key.count != 0) {
         note_times(printer, times);
+    }
+    if (result == QRES_OK && may_combine) {
+        result = open_combined(printer, fault);
     }
     return result == QRES_OK && is_span && times->key.count != 0
                ? open_filters(printer, times, fault)
@@ -308,9 +358,20 @@ int64_t selection_time_ns(const struct printer *printer, uint32_t index) {
     struct qres_cell cell = {printer->texts.data + place->from, place->size};
     int64_t time_ns;
 
+    if (NATIVE_ONLY(selection_is_combined(printer, column))) {
+        const struct qres_moment *moment = selection_combined(printer);
+
+        return moment != NULL ? qres_moment_utc(moment) : INT64_MIN;
+    }
     if (printer->time_formats[column][0] != '\0') {
-        return selection_instant(printer, index, &time_ns) ? time_ns
-                                                           : INT64_MIN;
+        if (selection_instant(printer, index, &time_ns)) {
+            return time_ns;
+        }
+        /* A duration outgrows the format of a time of day. */
+        if (!NATIVE_ONLY(qres_moment_parts(printer->time_formats[column]) ==
+                         QRES_MOMENT_CLOCK)) {
+            return INT64_MIN;
+        }
     }
     return place->size != 0 && qres_meaning_time(
                                    file_meanings_of(&printer->meanings, column),

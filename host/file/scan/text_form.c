@@ -5,10 +5,13 @@
  */
 #include <string.h>
 
+#include "csv_format.h"
 #include "field_names.h"
 #include "json_text.h"
+#include "json_token.h"
 #include "cell_form.h"
 #include "layout_tracker.h"
+#include "native_only.h"
 #include "printer.h"
 
 static int put(struct printer *printer, const char *text) {
@@ -28,7 +31,8 @@ static int flush_line(struct printer *printer) {
 }
 
 static char separator_of(const struct printer *printer) {
-    return printer->table.dialect.separator != 0
+    return printer->table.dialect.separator != 0 &&
+                   !NATIVE_ONLY(printer->is_converted)
                ? (char)printer->table.dialect.separator
                : ',';
 }
@@ -94,7 +98,7 @@ int form_begin(struct printer *printer) {
     if (printer->job->format == &jsonl_format) {
         return quote_names(printer);
     }
-    if (printer->is_whole) {
+    if (printer->is_whole && !NATIVE_ONLY(printer->is_converted)) {
         printer->spelled.to_utf8 = &printer->encoding;
         result = put_bytes(printer, dialect->head.data, dialect->head.size);
         /* Without a line of its own the head is a byte order mark. It takes
@@ -157,6 +161,65 @@ static size_t unquote(uint8_t *text, size_t size) {
     return join_quotes(text, size - 2);
 }
 
+/* The text of a JSON value or of an aligned cell, decoded in place. */
+static struct qres_cell decode_cell(const struct printer *printer,
+                                    uint8_t *text, size_t size) {
+    size_t used = 0;
+
+    if (printer->is_json) {
+        bool is_string = text[0] == '"';
+
+        size = unquote(text, size);
+        return (struct qres_cell){
+            text, is_string ? json_token_unescape(
+                                  (struct qres_cell){text, size}, text)
+                            : size};
+    }
+    /* See spec/table.md 8.1. */
+    for (size_t i = 0; i < size; i++) {
+        uint8_t byte = text[i] == '\v' ? '\t' : text[i];
+
+        if (byte != '\f' && (used != 0 || (byte != ' ' && byte != '\t'))) {
+            text[used++] = byte;
+        }
+    }
+    while (used != 0 && is_byte_in(text[used - 1], " \t")) {
+        used--;
+    }
+    return (struct qres_cell){text, unquote(text, used)};
+}
+
+static int put_converted_cell(struct printer *printer, uint32_t index) {
+    const struct printed_cell *place = &printer->row[index];
+    struct qres_cell cell = {NULL, 0};
+    bool is_string = false;
+
+    if (place->size != 0) {
+        uint8_t *text = printer->texts.data + place->from;
+
+        is_string = text[0] == '"';
+        cell = decode_cell(printer, text, place->size);
+    }
+    if (!is_string &&
+        (cell.size == 0 ||
+         (printer->is_json && qres_cell_same(cell, qres_cell_of("null"))))) {
+        /* Readers skip an empty line. */
+        return put(printer, printer->chosen_count == 1 ? "NA" : "");
+    }
+    /* In quotes, a marker such as NA would be a string. */
+    return !is_string && !qres_cell_has(cell, ',') && !qres_cell_has(cell, '"')
+               ? put_bytes(printer, cell.text, cell.size)
+               : csv_put_string(&printer->line, cell.text, cell.size);
+}
+
+static int put_converted_row(struct printer *printer) {
+    for (uint32_t i = 0; i < printer->chosen_count; i++) {
+        RETURN_IF_ERROR(put_bytes(printer, ",", i != 0));
+        RETURN_IF_ERROR(put_converted_cell(printer, i));
+    }
+    return put_ending(printer);
+}
+
 /* A cell in a column of numbers that is written as a string or as null. */
 static int note_unconverted(struct printer *printer, uint32_t index,
                             const struct qres_meaning *meaning,
@@ -164,13 +227,39 @@ static int note_unconverted(struct printer *printer, uint32_t index,
     bool has_numbers = meaning->kind == QRES_MEANING_INTEGER ||
                        meaning->kind == QRES_MEANING_REAL || meaning->epoch;
 
-    if (!has_numbers || printer->job->unconverted == NULL ||
-        !unconverted_is_notable(printer, index, cell)) {
+    if (printer->job->unconverted == NULL) {
+        return QRES_OK;
+    }
+    if (NATIVE_ONLY(meaning->is_padded)) {
+        return unconverted_add_text(printer->job->unconverted, printer, index,
+                                    cell);
+    }
+    if (!has_numbers || !unconverted_is_notable(printer, index, cell)) {
         return QRES_OK;
     }
     printer->counts->text_cells++;
     return unconverted_add(printer->job->unconverted, printer, index, cell,
                            false);
+}
+
+static int put_json_timestamp(struct printer *printer, uint32_t index,
+                              struct qres_cell cell) {
+    const struct qres_moment *moment = selection_combined(printer);
+    char text[QRES_MOMENT_TEXT_SIZE];
+
+    if (moment != NULL) {
+        qres_moment_write(moment, text);
+        RETURN_IF_ERROR(put(printer, "\""));
+        RETURN_IF_ERROR(put(printer, text));
+        return put(printer, "\"");
+    }
+    if (printer->job->unconverted != NULL &&
+        unconverted_is_notable(printer, index, cell)) {
+        printer->counts->text_cells++;
+        RETURN_IF_ERROR(unconverted_add(printer->job->unconverted, printer,
+                                        index, cell, true));
+    }
+    return put(printer, "null");
 }
 
 static int put_json_cell(struct printer *printer, uint32_t index) {
@@ -189,7 +278,12 @@ static int put_json_cell(struct printer *printer, uint32_t index) {
     if (place->size == 0) {
         return put(printer, "null");
     }
-    if (printer->is_json) { /* as it was */
+    if (NATIVE_ONLY(selection_is_combined(printer, printer->chosen[index]))) {
+        return put_json_timestamp(printer, index, cell);
+    }
+    if (printer->is_json &&
+        !NATIVE_ONLY(meaning != NULL && meaning->is_declared &&
+                     meaning->kind != QRES_MEANING_TIME)) { /* as it was */
         return qres_json_value(cell, &printer->line);
     }
     if (meaning != NULL && meaning->kind != QRES_MEANING_TEXT &&
@@ -202,6 +296,9 @@ static int put_json_cell(struct printer *printer, uint32_t index) {
     }
     if (meaning != NULL && qres_meaning_is_null(meaning, cell)) {
         return put(printer, "null");
+    }
+    if (NATIVE_ONLY(printer->is_json && cell.text[0] == '"')) {
+        return qres_json_value(cell, &printer->line);
     }
     size = unquote(printer->texts.data + place->from, place->size);
     result = put_bytes(printer, NULL, JSON_QUOTE_BOUND(size));
@@ -236,7 +333,9 @@ static int put_json_row(struct printer *printer) {
 
 int form_text_row(struct printer *printer) {
     int result = printer->job->format == &jsonl_format ? put_json_row(printer)
-                                                       : put_csv_row(printer);
+                 : NATIVE_ONLY(printer->is_converted)
+                     ? put_converted_row(printer)
+                     : put_csv_row(printer);
 
     return result == QRES_OK ? flush_line(printer) : result;
 }

@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "column_role.h"
+#include "native_only.h"
 #include "number_text.h"
 #include "printer.h"
 
@@ -20,7 +22,8 @@ struct unconverted_column {
     uint64_t count;
     char name[QUOTE_SIZE];
     char example[QUOTE_SIZE]; /* the first cell */
-    bool is_time;
+    const char *expected;     /* "a number"; NULL: the cells are zero-padded */
+    bool is_identifier;       /* so zero-padded cells are not reported */
 };
 
 static struct qres_cell name_of(const struct printer *printer, uint32_t index,
@@ -80,6 +83,14 @@ int unconverted_move(struct unconverted *to, uint32_t count, uint32_t target,
     return QRES_OK;
 }
 
+static bool is_declared_integer(const struct printer *printer, uint32_t index) {
+    const struct qres_meaning *meaning =
+        file_meanings_of(&printer->meanings, printer->chosen[index]);
+
+    return NATIVE_ONLY(meaning != NULL && meaning->is_declared &&
+                       meaning->kind == QRES_MEANING_INTEGER);
+}
+
 int unconverted_add(struct unconverted *cells, const struct printer *printer,
                     uint32_t index, struct qres_cell cell, bool is_time) {
     struct unconverted_column *column;
@@ -93,8 +104,40 @@ int unconverted_add(struct unconverted *cells, const struct printer *printer,
     if (column->count++ == 0) {
         quote(name_of(printer, index, room), column->name);
         quote(qres_number_text_bare(cell), column->example);
-        column->is_time = is_time;
+        column->expected = is_time                               ? "a timestamp"
+                           : is_declared_integer(printer, index) ? "an integer"
+                                                                 : "a number";
     }
+    return QRES_OK;
+}
+
+int unconverted_add_text(struct unconverted *cells,
+                         const struct printer *printer, uint32_t index,
+                         struct qres_cell cell) {
+    uint32_t stored = printer->chosen[index];
+    const struct qres_meaning *meaning =
+        file_meanings_of(&printer->meanings, stored);
+    struct unconverted_column *column;
+    char room[COLUMN_NAME_SIZE];
+    struct qres_cell name;
+
+    if (meaning == NULL || !meaning->is_padded ||
+        file_meanings_has_digit_strings(&printer->meanings, stored)) {
+        return QRES_OK;
+    }
+    if (!reserve_unconverted(cells, printer->chosen_count)) {
+        return QRES_E_MEMORY;
+    }
+    column = &cells->columns[index];
+    cell = qres_number_text_bare(cell);
+    if (column->count != 0 || column->is_identifier || cell.size == 0) {
+        return QRES_OK;
+    }
+    name = name_of(printer, index, room);
+    column->is_identifier = qres_column_is_identifier(name) ||
+                            qres_column_role(name, false) == QRES_ROLE_TIME;
+    column->count = !column->is_identifier;
+    quote(name, column->name);
     return QRES_OK;
 }
 
@@ -102,14 +145,20 @@ static void describe(const struct unconverted_column *column, const char *fate,
                      char *text, size_t size) {
     bool is_one = column->count == 1;
 
+    if (NATIVE_ONLY(column->expected == NULL)) {
+        (void)snprintf(text, size,
+                       "column \"%s\" is read as text because some of its "
+                       "numbers have leading zeros" UNCONVERTED_PADDED_REMEDY,
+                       column->name);
+        return;
+    }
     (void)snprintf(
         text, size,
         "column \"%s\": %llu cell%s \"%s\", could not be converted to %s and "
         "%s %s" UNCONVERTED_REMEDY,
         column->name, (unsigned long long)column->count,
-        is_one ? "," : "s, such as", column->example,
-        column->is_time ? "a timestamp" : "a number", is_one ? "was" : "were",
-        fate);
+        is_one ? "," : "s, such as", column->example, column->expected,
+        is_one ? "was" : "were", fate);
 }
 
 void unconverted_report(struct unconverted *cells, const char *fate,
@@ -117,15 +166,17 @@ void unconverted_report(struct unconverted *cells, const char *fate,
                         const void *context) {
     uint64_t other_cells = 0;
     uint32_t found = 0;
+    uint32_t padded = 0;
     char text[400];
 
     for (uint32_t i = 0; i < cells->count; i++) {
         const struct unconverted_column *column = &cells->columns[i];
+        uint32_t *seen = column->expected != NULL ? &found : &padded;
 
-        if (column->count != 0 && found++ < REPORTS_MAX) {
+        if (column->count != 0 && (*seen)++ < REPORTS_MAX) {
             describe(column, fate, text, sizeof text);
             report(context, text);
-        } else {
+        } else if (column->expected != NULL) {
             other_cells += column->count;
         }
     }
@@ -135,6 +186,13 @@ void unconverted_report(struct unconverted *cells, const char *fate,
                        "converted and were %s" UNCONVERTED_REMEDY,
                        (unsigned long long)other_cells,
                        (unsigned)(found - REPORTS_MAX), fate);
+        report(context, text);
+    }
+    if (NATIVE_ONLY(padded > REPORTS_MAX)) {
+        (void)snprintf(text, sizeof text,
+                       "%u more column(s) are read as text because of leading "
+                       "zeros" UNCONVERTED_PADDED_REMEDY,
+                       (unsigned)(padded - REPORTS_MAX));
         report(context, text);
     }
     unconverted_free(cells);

@@ -10,6 +10,7 @@
 
 #include "chunks.h"
 #include "meaning_counts.h"
+#include "native_only.h"
 #include "number_text.h"
 
 #define RECORD_TAG      "schema\n"
@@ -19,6 +20,8 @@
 /* Upper bound of the bytes for one column, and for all other fields. */
 #define RECORD_PART_MAX 512
 #define RECORD_ZONE_MAX 65535
+/* The earliest revision that keeps the same counts. */
+#define RECORD_REVISION_MIN 2
 
 int schema_record_open(struct schema_record *record, uint32_t column_count) {
     memset(record, 0, sizeof *record);
@@ -106,7 +109,7 @@ static void transfer_meaning(struct record_stream *stream,
                      (meaning->mixed ? 4u : 0) | (meaning->exact ? 8u : 0) |
                      (meaning->spelled_kind == QRES_MEANING_INTEGER ? 16u : 0) |
                      (meaning->spelled_kind == QRES_MEANING_REAL ? 32u : 0) |
-                     (meaning->has_fraction ? 64u : 0) |
+                     (meaning->has_fraction || meaning->is_padded ? 64u : 0) |
                      (meaning->is_ungrouped ? 128u : 0) |
                      (meaning->is_unit_rare ? 256u : 0);
 
@@ -114,7 +117,8 @@ static void transfer_meaning(struct record_stream *stream,
     flags = transfer(stream, flags, 511);
     stream->is_invalid = stream->is_invalid || (flags & 48) == 48;
     meaning->is_unit_rare = (flags & 256) != 0;
-    meaning->has_fraction = (flags & 64) != 0;
+    meaning->has_fraction = (flags & 66) == 66;
+    meaning->is_padded = (flags & 66) == 64;
     meaning->is_ungrouped = (flags & 128) != 0;
     meaning->comma = (flags & 1) != 0;
     meaning->epoch = (flags & 2) != 0;
@@ -215,8 +219,11 @@ static void transfer_record(struct record_stream *stream,
         transfer_column(stream, &record->columns[i]);
     }
     transfer_flag(stream, &record->has_state);
+    if (record->revision > RECORD_REVISION_MIN) {
+        transfer_flag(stream, &record->has_types);
+    }
     record->has_state =
-        record->has_state && record->revision == SCHEMA_RECORD_REVISION;
+        record->has_state && record->revision <= SCHEMA_RECORD_REVISION;
     for (uint32_t i = 0; record->has_state && i < count; i++) {
         transfer_state(stream, &record->columns[i]);
     }
@@ -295,7 +302,7 @@ static uint8_t *find_record(const struct input *in, uint32_t column_count,
     if (bytes != NULL &&
         (view->payload_size < RECORD_TAG_SIZE + 4 ||
          memcmp(view->payload, RECORD_TAG, RECORD_TAG_SIZE) != 0 ||
-         view->payload[RECORD_TAG_SIZE] < SCHEMA_RECORD_REVISION)) {
+         view->payload[RECORD_TAG_SIZE] < RECORD_REVISION_MIN)) {
         free(bytes);
         return NULL;
     }
@@ -320,6 +327,28 @@ static bool has_row_count(const struct input *in, uint64_t row_count) {
     return is_equal;
 }
 
+/*
+ * Revision 2 counted 1.850e-04 as possible thousands, and did not flag padded
+ * numbers. Returns false unless the counts exclude the former.
+ */
+static bool upgrade_record(struct schema_record *record) {
+    for (uint32_t i = 0; record->has_state && i < record->column_count; i++) {
+        struct recorded_column *column = &record->columns[i];
+        const uint64_t *count = column->counts.count;
+        const struct qres_marks marks = {0};
+        struct qres_meaning decided;
+
+        if (count[COUNT_E] + count[COUNT_BARE_E] != 0 &&
+            count[COUNT_POINT_3] + count[COUNT_COMMA_3] != 0) {
+            return false;
+        }
+        qres_meaning_counts_decide(&column->counts, &marks, &decided);
+        column->meaning.is_padded =
+            decided.is_padded && column->meaning.kind == QRES_MEANING_TEXT;
+    }
+    return record->has_state;
+}
+
 int schema_record_read(struct schema_record *record, const struct input *in,
                        uint32_t column_count) {
     struct record_stream stream = {0};
@@ -342,6 +371,10 @@ int schema_record_read(struct schema_record *record, const struct input *in,
             !has_row_count(in, record->row_count)) {
             schema_record_close(record);
             result = QRES_E_DATA;
+        } else if (record->revision < SCHEMA_RECORD_REVISION &&
+                   !NATIVE_ONLY(upgrade_record(record))) {
+            schema_record_close(record);
+            result = QRES_E_FOUND;
         }
     }
     free(bytes);

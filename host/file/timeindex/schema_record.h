@@ -18,10 +18,11 @@
 
 /*
  * Raise it when inference gives other results or keeps other counts. Records
- * of earlier revisions are ignored. Those of later revisions are read, but
- * neither verified nor continued.
+ * of earlier revisions are ignored, unless their counts show that the change
+ * does not affect them. Those of later revisions are read, but neither verified
+ * nor continued.
  */
-#define SCHEMA_RECORD_REVISION 2
+#define SCHEMA_RECORD_REVISION 3
 
 struct recorded_column {
     struct qres_meaning meaning;
@@ -41,6 +42,7 @@ struct schema_record {
     uint64_t offset; /* of its chunk, if it was read */
     struct time_columns times;
     uint8_t revision;
+    bool has_types; /* the file has a chunk of column_types.h */
     bool has_state; /* inference can continue with further rows */
 };
 
@@ -53,7 +55,7 @@ int schema_record_pack(struct schema_record *record, struct qres_buffer *out);
 
 /*
  * Reads the record of a table that has `column_count` columns. Returns
- * QRES_E_FOUND unless an intact record of this or a later revision precedes the
+ * QRES_E_FOUND unless an intact record of a usable revision precedes the
  * last END of a seekable input, and QRES_E_DATA if it is malformed or does not
  * cover all rows. After an error record->columns is NULL.
  */

@@ -21,7 +21,7 @@ static bool is_same_meaning(const struct qres_meaning *a,
            a->epoch == b->epoch && a->mixed == b->mixed &&
            a->exact == b->exact && a->spelled_kind == b->spelled_kind &&
            a->has_fraction == b->has_fraction &&
-           a->is_ungrouped == b->is_ungrouped &&
+           a->is_ungrouped == b->is_ungrouped && a->is_padded == b->is_padded &&
            a->is_unit_rare == b->is_unit_rare;
 }
 

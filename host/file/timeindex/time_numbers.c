@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "column_role.h"
+#include "native_only.h"
 
 /* Above a date that stays the same, below any timestamps that advance. */
 #define RANK_FIRST_COLUMN 499
@@ -82,7 +83,7 @@ void time_numbers_settle(const struct time_columns *times,
     for (uint32_t i = 0; i < meanings->count; i++) {
         struct qres_meaning *meaning = &meanings->known.of[i];
 
-        if (is_in_key(&times->key, i)) {
+        if (is_in_key(&times->key, i) || NATIVE_ONLY(meaning->is_declared)) {
             continue;
         }
         if (meaning->epoch &&

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_types.h"
 #include "native_only.h"
 
 /* The rewrite record has the layer, even if the lines stay as they are. */
@@ -49,6 +50,10 @@ int compress_job_open(struct compress_job *job,
         result = fault_set(fault, QRES_E_ARG,
                            "--time and --time-format apply only to text tables "
                            "such as CSV; omit them");
+    }
+    if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
+        NATIVE_ONLY(job->pack.column_types != NULL)) {
+        result = column_types_refuse(fault);
     }
     if (result == QRES_OK) {
         result =

@@ -52,6 +52,7 @@ struct pack_job {
     struct qres_crew crew;         /* zeroed: no threads */
     struct bound_choice choice;    /* zeroed: without loss */
     struct time_choice time;       /* of a table, to be remembered; or zeroed */
+    const char *column_types;      /* likewise; see column_types.h. Or NULL */
     struct qres_prior prior;       /* zeroed: the shipped one */
     uint16_t format;               /* as that of struct qres_encoder_config */
     /* Bytes of text from which a new table gets a schema record; 0: the

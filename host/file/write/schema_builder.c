@@ -184,6 +184,7 @@ void schema_builder_resume(struct schema_builder *builder,
     for (uint32_t i = 0; result == QRES_OK && i < dialect->columns; i++) {
         builder->meanings.counts[i] = record->columns[i].counts;
     }
+    record->revision = SCHEMA_RECORD_REVISION;
     close_on_error(builder, result);
 }
 

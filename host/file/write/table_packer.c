@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "bound_table.h"
+#include "column_types.h"
 #include "native_only.h"
 #include "number_guard.h"
 #include "preamble_look.h"
@@ -233,6 +234,17 @@ static int begin(struct table_packer *table,
 
 /* ---- the times ---------------------------------------------------------- */
 
+static int put_note(struct table_packer *table, const uint8_t *note,
+                    size_t size) {
+    int result = packer_flush(&table->packer, table->fault);
+
+    if (result == QRES_OK) {
+        result = qres_encoder_meta(table->packer.encoder, note, size);
+    }
+    return result == QRES_OK ? packer_drain(&table->packer, table->fault)
+                             : tell(table->fault, result);
+}
+
 /* Behind the first group: what is cut off at the end leaves it alone. */
 static int remember_times(struct table_packer *table,
                           const struct qres_schema *names,
@@ -247,15 +259,27 @@ static int remember_times(struct table_packer *table,
     }
     result = time_choice_check(choice, key, names, table->dialect, group,
                                table->fault);
-    if (result == QRES_OK) {
-        result = packer_flush(&table->packer, table->fault);
-    }
-    if (result == QRES_OK) {
-        result = qres_encoder_meta(table->packer.encoder, note,
-                                   time_note_pack(key, note));
-    }
-    return result == QRES_OK ? packer_drain(&table->packer, table->fault)
+    return result == QRES_OK ? put_note(table, note, time_note_pack(key, note))
                              : tell(table->fault, result);
+}
+
+/* Like the timestamp columns. Without a row group, they are only checked. */
+static int store_types(struct table_packer *table, bool has_rows) {
+    struct qres_buffer note = {0};
+    char *types = NULL;
+    int result = column_types_parse(&types, &table->names.schema,
+                                    table->dialect->columns,
+                                    table->job->column_types, table->fault);
+
+    if (result == QRES_OK && has_rows) {
+        result = column_types_pack(types, &note, table->fault);
+    }
+    if (result == QRES_OK && has_rows) {
+        result = put_note(table, note.data, note.size);
+    }
+    qres_buffer_free(&note);
+    free(types);
+    return result;
 }
 
 /* ---- the schema record -------------------------------------------------- */
@@ -292,6 +316,7 @@ static void begin_record(struct table_packer *table,
                given->format[0] == '\0') {
         schema_builder_resume(&table->schema, table->dialect, job->tail->file);
     }
+    table->schema.record.has_types |= NATIVE_ONLY(job->column_types != NULL);
     table->schema.meanings.is_json |=
         job->rewrite != NULL && job->rewrite->kind == QRES_REWRITE_JSON;
     if (first != NULL) {
@@ -501,6 +526,9 @@ static int put_first(struct table_packer *table,
     }
     if (result == QRES_OK && group != NULL) {
         result = remember_times(table, names, group, &given);
+    }
+    if (result == QRES_OK && NATIVE_ONLY(table->job->column_types != NULL)) {
+        result = store_types(table, group != NULL);
     }
     if (result == QRES_OK) {
         begin_record(table, names, &given, group);

@@ -255,20 +255,31 @@ static void doubt_missing_header(const struct upper_lines *lines,
 /* Below its first line, TOA5 has names, units and statistics, even if empty. */
 static bool choose_toa5_lines(const struct upper_lines *lines) {
     struct qres_header *header = &lines->choice->header;
-    uint32_t rows = 2;
+    uint32_t names = 1;
+    uint32_t rows;
 
-    if (lines->count < rows || !qres_line_is_toa5(lines->text) ||
-        upper_facts(lines, 1).values != 0) {
+    if (!qres_line_is_toa5(lines->text)) {
         return false;
     }
-    while (rows < 4 && rows < lines->count &&
-           upper_facts(lines, rows).key_role != QRES_ROLE_DATE &&
-           upper_facts(lines, rows).matches == 0 &&
-           (upper_facts(lines, rows).filled == 0 ||
-            upper_facts(lines, rows).words != 0)) {
-        rows++;
+    /* An editor may have inserted titles. */
+    while (names < lines->count && upper_facts(lines, names).filled < 2 &&
+           lines->profile.columns > 1) {
+        names++;
     }
-    header->from = upper_start(lines, 1);
+    if (names >= lines->count || upper_facts(lines, names).values != 0 ||
+        upper_facts(lines, names).width < lines->profile.columns) {
+        return false;
+    }
+    rows = names + 1;
+    for (uint32_t found = 0; found < 2 && rows < lines->count; rows++) {
+        struct qres_line_facts line = upper_facts(lines, rows);
+
+        if (line.values != 0 || (line.filled != 0 && line.words == 0)) {
+            break;
+        }
+        found += line.cells > 1 || line.filled != 0;
+    }
+    header->from = upper_start(lines, names);
     header->is_there = true;
     header->rows_from = upper_start(lines, rows);
     return true;

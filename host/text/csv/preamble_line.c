@@ -253,10 +253,14 @@ bool qres_line_is_units_row(const struct qres_line_facts *line) {
 bool qres_line_is_filler(const struct qres_line_facts *line,
                          struct qres_cell text) {
     bool has_dash = memchr(text.text, '-', text.size) != NULL;
+    size_t size = 0;
 
+    for (size_t i = 0; i < text.size; i++) {
+        size += text.text[i] != '"';
+    }
     return line->words == 0 && line->values == 0 &&
            (line->units != 0 || (has_dash && line->filled < line->cells &&
-                                 text.size < 2 * (size_t)line->cells));
+                                 size < 2 * (size_t)line->cells));
 }
 
 bool qres_lines_share_names(struct qres_cell first, struct qres_cell line,

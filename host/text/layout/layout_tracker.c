@@ -267,7 +267,9 @@ static struct evidence weigh(const struct qres_layout_tracker *tracker,
             seen.known++;
             seen.has_word |= !qres_form_is_value(form);
             seen.has_time_name |=
-                qres_layout_column(columns, index)->form == QRES_CELL_TIME;
+                qres_layout_column(columns, index)->form == QRES_CELL_TIME ||
+                (qres_layout_column(columns, index)->form == QRES_CELL_MIXED &&
+                 qres_cell_is_time_name(name));
         } else if (form == QRES_CELL_TIME) {
             return (struct evidence){0};
         } else {

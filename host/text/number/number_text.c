@@ -381,5 +381,7 @@ bool qres_number_text_read(struct qres_number_text *figure,
     take_exponent(&pen, figure);
     figure->tight = figure->tight && figure->decimals == 0;
     *pen.out = '\0';
-    return pen.at == pen.end;
+    /* The mark in 1.850e-04 never separates thousands. */
+    return pen.at == pen.end &&
+           !(figure->exponent && figure->has_other_mark && !figure->marked);
 }

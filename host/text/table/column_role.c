@@ -135,6 +135,24 @@ enum qres_column_role qres_column_role(struct qres_cell name,
                : QRES_ROLE_NEUTRAL;
 }
 
+bool qres_column_is_identifier(struct qres_cell name) {
+    /* Only the last word counts, and "NO2" has the words of "No". */
+    static const char *const last_words[] = {
+        " id ",     " uid ",  " sn ",      " serial ", " code ",  " number ",
+        " nr ",     " zip ",  " plz ",     " phone ",  " ean ",   " imei ",
+        " device ", " node ", " station ", " site ",   " logger "};
+    char words[QRES_COLUMN_WORDS_SIZE];
+    size_t size = qres_column_words(name, words);
+
+    for (size_t i = 0; i < sizeof last_words / sizeof last_words[0]; i++) {
+        if (ends_in(words, size, last_words[i])) {
+            return true;
+        }
+    }
+    return size > strlen(" no ") && ends_in(words, size, " no ") &&
+           !is_ascii_digit(name.text[name.size - 1]);
+}
+
 enum qres_column_role qres_column_role_in(const struct qres_dialect *dialect,
                                           uint32_t column,
                                           bool counts_seconds) {

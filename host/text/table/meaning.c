@@ -5,8 +5,11 @@
  */
 #include "meaning.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
 #include "number_text.h"
 #include "number.h"
 
@@ -113,6 +116,32 @@ bool qres_meaning_is_null_marker(struct qres_cell cell) {
 
 /* ---- values ------------------------------------------------------------- */
 
+/* Writes 12.0 and 1.2e1 as 12. False unless the number is an int64. */
+static bool make_integer(char number[QRES_SHAPE_CELL_MAX]) {
+    size_t sign = number[0] == '-';
+    size_t whole = strcspn(number, ".e");
+    size_t size = strcspn(number, "e");
+    long end = (long)whole +
+               (number[size] == 'e' ? strtol(number + size + 1, NULL, 10) : 0);
+    uint64_t value = 0;
+
+    if (number[whole] == '.') {
+        memmove(number + whole, number + whole + 1, --size - whole);
+    }
+    for (long i = (long)sign; i < (long)size || i < end; i++) {
+        unsigned digit = i < (long)size ? (unsigned)(number[i] - '0') : 0;
+
+        if (i >= end ? digit != 0
+                     : value > ((uint64_t)INT64_MAX - digit) / 10) {
+            return false;
+        }
+        value = i < end ? value * 10 + digit : value;
+    }
+    (void)snprintf(number + (sign && value != 0), QRES_SHAPE_CELL_MAX - 1,
+                   "%llu", (unsigned long long)value);
+    return true;
+}
+
 bool qres_meaning_convert(const struct qres_meaning *meaning,
                           struct qres_cell cell,
                           char out[QRES_SHAPE_CELL_MAX]) {
@@ -121,7 +150,10 @@ bool qres_meaning_convert(const struct qres_meaning *meaning,
     return qres_number_text_read(&figure, cell, meaning->comma, out) &&
            (figure.unit == 0 ||
             qres_number_text_same_unit(figure.unit, meaning->unit)) &&
-           !(figure.has_other_mark && meaning->is_ungrouped);
+           !(figure.has_other_mark && meaning->is_ungrouped) &&
+           !NATIVE_ONLY(meaning->is_declared &&
+                        meaning->kind == QRES_MEANING_INTEGER &&
+                        !make_integer(out));
 }
 
 void qres_meaning_drop_epoch(struct qres_meaning *meaning) {

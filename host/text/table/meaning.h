@@ -34,6 +34,8 @@ struct qres_meaning {
     bool has_fraction; /* epoch: the numbers have decimals */
     bool is_ungrouped; /* neither '.' nor ',' separates thousands */
     bool is_unit_rare; /* few cells have `unit`, but the name ends in it */
+    bool is_padded;    /* TEXT: numbers, but for their leading zeros */
+    bool is_declared;  /* by the user; cells that do not fit are not numbers */
     /* TEXT of JSON strings that spell numbers: INTEGER or REAL; else 0. */
     uint8_t spelled_kind;
 };

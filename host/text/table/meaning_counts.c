@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "meaning.h"
+#include "native_only.h"
 #include "number_text.h"
 
 /* One in so many is a slip. */
@@ -271,7 +272,7 @@ static bool is_doubtful(const struct qres_meaning_counts *counts,
                            counts->count[COUNT_COMMA] !=
                        0;
 
-    return is_common(counts, COUNT_OTHER) || is_common(counts, COUNT_LABEL) ||
+    return is_common(counts, COUNT_OTHER) ||
            is_common(counts, COUNT_OTHER_UNIT) ||
            (!is_real && counts->count[COUNT_HUGE] != 0) ||
            (!is_real && is_common(counts, COUNT_LOOSE)) ||
@@ -297,6 +298,9 @@ static void decide_number(const struct qres_meaning_counts *counts,
     }
     if (!is_sure || is_doubtful(counts, is_real)) {
         meaning->kind = QRES_MEANING_TEXT;
+    } else if (is_common(counts, COUNT_LABEL)) {
+        meaning->kind = QRES_MEANING_TEXT;
+        meaning->is_padded = NATIVE_ONLY(!is_common(counts, COUNT_WORD));
     } else if (is_common(counts, COUNT_WORD)) {
         meaning->kind = QRES_MEANING_TEXT;
         meaning->mixed = true;

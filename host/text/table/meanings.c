@@ -241,6 +241,7 @@ static bool is_wanted(const struct qres_meaning_counts *counts,
         break;
     }
     return has_own_missing(shape) ||
+           (shape->comma && counts->count[COUNT_COMMA] == 0) ||
            counts->count[shape->comma ? COUNT_POINT : COUNT_COMMA] != 0 ||
            counts->count[COUNT_POINT] + counts->count[COUNT_COMMA] +
                    counts->count[COUNT_E] ==
