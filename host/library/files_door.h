@@ -35,12 +35,12 @@ struct qres_file {
     struct files_hints hints;
     pthread_mutex_t lock; /* of what follows, and of `qres` if a pipe */
     bool is_converted;
+    bool has_inferred_times;
     bool keeps_timestamps;         /* see files_types.h */
     bool is_spent;                 /* the bytes of a pipe were handed on */
     bool is_known;                 /* it was tried: see files_know */
     struct fault fault;            /* why it could not be */
     struct files_details *details; /* what qres_file_details found; or NULL */
-    bool has_inferred_times;
     struct time_columns inferred_times; /* see typed_infer_times */
     bool has_directory;                 /* see files_directory */
     struct page_directory directory;

@@ -135,20 +135,47 @@ static bool convert_decimal(struct qres_cell text, uint64_t kind,
     return true;
 }
 
+static bool read_time_of_day(struct qres_cell text,
+                             struct qres_moment *moment) {
+    char format[1][QRES_MOMENT_FORMAT_SIZE];
+
+    return qres_moment_read_whole("%H:%M:%S", text, moment) ||
+           (qres_moment_guess(text, format, 1) == 1 &&
+            qres_moment_parts(format[0]) == QRES_MOMENT_CLOCK &&
+            qres_moment_read(format[0], text, moment));
+}
+
+/* Its first value decides whether a column has timestamps or times of day. */
+static bool convert_time(struct query_array *array,
+                         const struct query_cell *cell, int64_t *bits) {
+    struct qres_logical *type =
+        &array->types[array->columns->of[cell->column].position];
+    bool is_first = type->time_unit == QRES_TIME_UNIT_NONE;
+    struct qres_moment moment;
+
+    if (is_first && read_time_of_day(cell->value.text, &moment)) {
+        type->type = QRES_LOGICAL_CLOCK;
+    } else if (type->type == QRES_LOGICAL_CLOCK
+                   ? !read_time_of_day(cell->value.text, &moment)
+                   : !query_clock_parse(&array->clock, cell->value.text,
+                                        &moment)) {
+        return false;
+    }
+    type->time_unit = QRES_TIME_UNIT_NS;
+    *bits = type->type == QRES_LOGICAL_CLOCK ? moment.clock_ns
+                                             : qres_moment_utc(&moment);
+    return true;
+}
+
 static bool convert_stored(struct query_array *array,
                            const struct query_cell *cell, uint64_t kind,
                            int64_t *bits) {
     struct qres_number_text figure;
-    struct qres_moment moment;
     char number[QRES_SHAPE_CELL_MAX];
     char *end;
 
     if (kind == QRES_TIME) {
-        if (!query_clock_parse(&array->clock, cell->value.text, &moment)) {
-            return false;
-        }
-        *bits = qres_moment_utc(&moment);
-        return true;
+        return convert_time(array, cell, bits);
     }
     if (!cell->format->meaning.comma &&
         convert_decimal(cell->value.text, kind, bits)) {
@@ -320,6 +347,11 @@ int query_array_write(struct query_array *array, output_sink *write,
                                    .fault = array->fault};
     int result = output_call(&out, write, context, array->fault);
 
+    for (uint32_t i = 0; i < writer.count; i++) {
+        if (array->types[i].type == QRES_LOGICAL_CLOCK) {
+            array->fields[i].kind = QRES_I64;
+        }
+    }
     if (result == QRES_OK) {
         result = save_batch(array);
     }

@@ -1,4 +1,4 @@
-"""column_types.py: the argument `column_types`, and the timestamps of rows."""
+"""column_types.py: the argument `column_types`, times of day and row timestamps."""
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Optional, Union
@@ -6,6 +6,8 @@ from typing import TYPE_CHECKING, Optional, Union
 import numpy as np
 
 from ._native import ffi, lib
+from .casting import cast_times
+from .columns import Column
 from .errors import UsageError
 
 if TYPE_CHECKING:
@@ -32,6 +34,54 @@ def format_types(types: Optional[ColumnTypes]) -> Optional[str]:
     return ",".join(items) or None
 
 
+def format_clock(nanoseconds: int) -> str:
+    seconds, fraction = divmod(abs(nanoseconds), 10 ** 9)
+    return (f"{'-' * (nanoseconds < 0)}{seconds // 3600:02}:{seconds // 60 % 60:02}:"
+            f"{seconds % 60:02}" + f".{fraction:09}".rstrip("0").rstrip("."))
+
+
+def fit_clock(column: Column, file: "File", place: int) -> bool:
+    """Formats new values for the times of day or durations of a text table.
+
+    Returns False if the column has another type. Timestamps on 1970-01-01 are accepted,
+    because release 0.4 returned such a column in that form.
+    """
+    field = file.fields[place]
+    if (file.is_typed or field.logical.type not in ("clock", "duration")
+            or column.dtype.kind not in "mM"):
+        return False
+    nulls = column.nulls()
+    unit = column.logical.time_unit or np.datetime_data(column.dtype)[0]
+    if column.values.dtype.kind == "M":
+        unit = np.datetime_data(column.values.dtype)[0]
+    counts = np.where(nulls, 0, column.values.view("i8")).view(f"m8[{unit}]")
+    stored = cast_times(counts, field.dtype)
+    exact = cast_times(counts, np.dtype("m8[ns]"))
+    if stored is None or exact is None or (
+            field.logical.type == "clock" and (exact.astype("m8[D]") != 0).any()):
+        raise UsageError(f"{file.path}: column {field.name} has "
+                         + ("times of day" if field.logical.type == "clock" else
+                            "durations")
+                         + f" in {field.logical.time_unit}, which cannot hold the new "
+                         "values; convert them")
+    column.values = np.array([*map(format_clock, exact.view("i8").tolist())], object)
+    column.missing, column.zone = nulls, None
+    return True
+
+
+def add_clock(dates: np.ndarray, file: "File", place: int) -> np.ndarray:
+    """In a typed table, a time of day that follows a column of dates belongs to it."""
+    from .table_files import Choice
+
+    following = file.fields[place + 1:place + 2]
+    if not (file.is_typed and following and following[0].logical.type == "clock"
+            and (dates == dates.astype("M8[D]")).all()):
+        return dates
+    name = following[0].name
+    stamps: np.ndarray = dates + file.read(Choice([name], end=file.row_count))[name]
+    return stamps
+
+
 def read_timestamps(file: "File") -> np.ndarray:
     """The timestamp of each row of one file."""
     from .table_files import Choice, File
@@ -49,4 +99,4 @@ def read_timestamps(file: "File") -> np.ndarray:
         options = {**file.options, "column_types": ",".join(filter(None, types))}
         combined = File(file.source, file.data, None, options).look()
         return combined.read(Choice([name], end=file.row_count))[name]
-    return file.read(Choice([name], end=file.row_count))[name]
+    return add_clock(file.read(Choice([name], end=file.row_count))[name], file, place)

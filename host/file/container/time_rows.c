@@ -55,6 +55,13 @@ static void keep_piece(struct time_rows *rows, uint32_t column,
     }
 }
 
+/* Programs append a date as a timestamp at midnight. */
+static size_t date_size(const struct time_piece *piece) {
+    return piece->size >= 19 && memcmp(piece->text + 10, "T00:00:00", 9) == 0
+               ? 10
+               : piece->size;
+}
+
 /* All texts of a row are there. */
 static enum time_state join_row(struct time_rows *rows,
                                 struct qres_moment *moment) {
@@ -74,8 +81,11 @@ static enum time_state join_row(struct time_rows *rows,
         if (i != 0) {
             text[whole.size++] = ' ';
         }
-        memcpy(text + whole.size, piece->text, piece->size);
-        whole.size += piece->size;
+        if (i == 0 && rows->key.count == 2) {
+            cell.size = date_size(piece);
+        }
+        memcpy(text + whole.size, cell.text, cell.size);
+        whole.size += cell.size;
     }
     if (qres_moment_read(rows->key.format, whole, moment)) {
         return TIME_KNOWN;

@@ -356,6 +356,7 @@ int64_t selection_time_ns(const struct printer *printer, uint32_t index) {
     uint32_t column = printer->chosen[index];
     const struct printed_cell *place = &printer->row[index];
     struct qres_cell cell = {printer->texts.data + place->from, place->size};
+    struct qres_moment own;
     int64_t time_ns;
 
     if (NATIVE_ONLY(selection_is_combined(printer, column))) {
@@ -371,6 +372,10 @@ int64_t selection_time_ns(const struct printer *printer, uint32_t index) {
         if (!NATIVE_ONLY(qres_moment_parts(printer->time_formats[column]) ==
                          QRES_MOMENT_CLOCK)) {
             return INT64_MIN;
+        }
+        /* Programs append times in this format, whatever that of the file. */
+        if (qres_moment_read("%H:%M:%S", cell, &own)) {
+            return qres_moment_utc(&own);
         }
     }
     return place->size != 0 && qres_meaning_time(

@@ -267,7 +267,7 @@ static bool choose_toa5_lines(const struct upper_lines *lines) {
         names++;
     }
     if (names >= lines->count || upper_facts(lines, names).values != 0 ||
-        upper_facts(lines, names).width < lines->profile.columns) {
+        upper_facts(lines, names).cells < lines->profile.columns) {
         return false;
     }
     rows = names + 1;
