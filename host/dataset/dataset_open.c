@@ -261,9 +261,10 @@ static int keep_dataset_options(struct qres_dataset *dataset,
                                 struct fault *fault) {
     struct qres_options *options = &dataset->reporter.options;
     struct batch_schema *strings = &dataset->schema.strings;
-    const char **texts[] = {&options->time, &options->time_format,
-                            &options->prior, &dataset->hints.header,
-                            &dataset->hints.encoding};
+    const char **texts[] = {
+        &options->time,           &options->time_format,
+        &options->prior,          &dataset->hints.header,
+        &dataset->hints.encoding, &dataset->hints.column_types};
 
     if (options->bytes != NULL || options->read != NULL) {
         return fault_set(

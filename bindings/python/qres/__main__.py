@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import re
 import signal
 import sys
 import warnings
@@ -30,6 +31,13 @@ def split_names(text: str) -> list[str]:
     return text.split(",")
 
 
+def split_types(text: str) -> list[tuple[str, str]]:
+    """A comma before the first "=" is part of the name."""
+    if not re.fullmatch(r"[^=]+=[^,]*(,[^=]+=[^,]*)*", text):
+        raise argparse.ArgumentTypeError("expected COLUMN=TYPE, such as count=integer")
+    return re.findall(r",?([^=]+(?:=[^,=]*)*)=([^,=]*)", text)
+
+
 def make_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="python -m qres", epilog=EXAMPLES,
@@ -55,6 +63,8 @@ def make_parser() -> argparse.ArgumentParser:
              "several sheets have data")
     add("--text", metavar="A,B", type=split_names,
         help="keep these columns of a sheet or text table as text")
+    add("--column-types", metavar="A=TYPE,...", type=split_types, action="extend",
+        help="read columns of a text table as text, integer, real, time or timestamp")
     add("--header", metavar="N",
         help="number of the header row, counting from 1, or none (default: detected)")
     add("--skip", metavar="N", type=int, default=0,
@@ -86,6 +96,7 @@ def report(error: Exception, source: str) -> int:
 
 def run(quiet: bool, source: str, target: str, **options: Any) -> int:
     said = set()
+    options["column_types"] = dict(options["column_types"] or ())
 
     def show_warning(message: Any, *_: Any, **__: Any) -> None:
         if str(message) not in said:

@@ -12,6 +12,7 @@ import numpy as np
 from ._native import lib
 from .calls import text_of
 from .casting import Array, cast_exactly
+from .column_types import fit_clock
 from .columns import Column
 from .errors import DataError, UsageError, notify
 from .logical import Logical
@@ -253,7 +254,7 @@ def fit_columns(columns: list[Column], note: Note, file: File
             column.name, dtypes[file.stored[place]] = file.stored[place], target.dtype
             column.is_exact |= (place < file.note.index
                                 or target.field.categories is not None)
-            if column.nulls().all():
+            if column.nulls().all() or fit_clock(column, file, place):
                 pass
             elif takes_new_type(column, target):
                 retyped[place], dtypes[column.name] = column, column.dtype

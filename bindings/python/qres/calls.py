@@ -90,7 +90,8 @@ class Calls:
                 prior: Union[str, "os.PathLike[str]", None] = None,
                 memory_max: int = 0, only_qres: bool = False,
                 header: Union[int, str, None] = None, skip: int = 0,
-                encoding: Optional[str] = None) -> Any:
+                encoding: Optional[str] = None,
+                column_types: Optional[str] = None) -> Any:
         for name, value in (("threads", threads), ("memory_max", memory_max),
                             ("skip", skip)):
             if value is not None and not (hasattr(value, "__index__") and
@@ -107,8 +108,9 @@ class Calls:
         options.prior = self.text(prior, "prior")
         options.memory_max = memory_max
         options.only_qres = only_qres
-        if header is not None or skip or encoding is not None:
-            options.hints = self.hints(header, skip, encoding)
+        if header is not None or skip or encoding is not None or column_types:
+            options.hints = hints = self.hints(header, skip, encoding)
+            hints.column_types = self.text(column_types, "column_types")
         return options
 
     def hints(self, header: Union[int, str, None], skip: int,

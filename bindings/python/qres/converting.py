@@ -23,6 +23,7 @@ from ._native import ffi, lib
 from .arrow import require
 from .arrow_files import read_arrow, read_parquet, write_arrow, write_parquet, writing
 from .calls import Calls
+from .column_types import ColumnTypes, format_types
 from .errors import DataError, FileError, FileTakenError, MissingFileError, UsageError
 from .listing import PathLike, is_absent
 from .streams import (
@@ -52,7 +53,8 @@ MARKUP = re.compile(rb"[\0- \x80-\xff]*<(html|table|!doctype|\?xml|meta|head|sty
 LIBRARIES = {"parquet": ["pyarrow"], "arrow": ["pyarrow"], "feather1": ["pyarrow"],
              "stream": ["pyarrow"], "xlsx": ["openpyxl", "pyarrow"]}
 # "table" is whatever `qres.open` reads: .qres, text or .npy.
-HINTS = {"table": {"header", "skip", "encoding", "time", "time_format", "text"},
+HINTS = {"table": {"header", "skip", "encoding", "time", "time_format", "text",
+                   "column_types"},
          "xlsx": {"header", "skip", "time", "time_format", "sheet", "text"}}
 
 
@@ -155,6 +157,9 @@ def open_file(job: Job, path: str, hints: dict[str, Any]) -> File:
     file = File(path, None, None, options).look("converted")
     if as_text and (file.is_typed or job.output_format in ("csv", "jsonl")):
         raise UsageError(f"{job.name}: text= does not apply here; omit it")
+    if "column_types" in hints and job.output_format == "csv":
+        raise UsageError(f"{job.name}: column_types= does not apply to CSV output; "
+                         "omit it")
     for place in find_columns(job.name, [one.name for one in file.fields], as_text):
         file.read_as_text(place)
     return file
@@ -332,7 +337,8 @@ def convert(source: PathLike, target: PathLike, *,
             sheet: Union[str, int, None] = None, text: Optional[Sequence[str]] = None,
             header: Union[int, str, None] = None, skip: int = 0,
             encoding: Optional[str] = None, time: Optional[str] = None,
-            time_format: Optional[str] = None) -> Converted:
+            time_format: Optional[str] = None,
+            column_types: Optional[ColumnTypes] = None) -> Converted:
     """Converts a Parquet, Arrow, Excel or text file to or from .qres.
 
     This is the function behind `python -m qres convert`. It processes the rows in
@@ -356,6 +362,8 @@ def convert(source: PathLike, target: PathLike, *,
         encoding: Character encoding of a text table. By default it is detected.
         time: Name of the timestamp column of a sheet or text table.
         time_format: Format of timestamps in text, such as `"%d/%m/%Y %H:%M"`.
+        column_types: Types for columns of a text table, as for `open`. A .qres output
+            keeps them.
 
     Returns:
         A `Converted` object with the size of the table.
@@ -376,7 +384,7 @@ def convert(source: PathLike, target: PathLike, *,
         raise UsageError("skip= and threads= must not be negative")
     hints = {"sheet": sheet, "text": [text] if isinstance(text, str) else text,
              "header": header, "skip": skip or None, "encoding": encoding, "time": time,
-             "time_format": time_format}
+             "time_format": time_format, "column_types": format_types(column_types)}
     with tempfile.TemporaryDirectory(prefix="qres-") as scratch:
         return run_job(Job(
             source, regular_file(source, scratch), target, output_format,

@@ -97,7 +97,7 @@ def own_words(text: str) -> str:
 
 
 ARGUMENT = re.compile(r"(?<= )(?:(columns|header|level|sheet|skip|text|threads)=|"
-                      r"(time_format)\b=?)")
+                      r"(time_format|column_types)\b=?)")
 
 
 def as_options(text: str) -> str:

@@ -276,7 +276,7 @@ class File:
                 notify(f"{self.path}: column {name}: {column.guessed} cells are not "
                        "valid UTF-8 and are decoded as Windows-1252")
         return {name: decode_values(column.array(), field.logical, field.dtype)
-                if self.is_typed else
+                if self.is_typed or field.logical.type != "plain" else
                 restore(column.array(), self.note.specs[self.places[name]])
                 for name, field, column in zip(choice.names, fields, columns)}
 

@@ -19,6 +19,7 @@ from .arrow import require
 from .arrow_pandas import restore_index
 from .arrow_reading import Selection
 from .calls import Progress
+from .column_types import ColumnTypes, format_types, read_timestamps
 from .columns import Column
 from .dates import DateOrder
 from .errors import ColumnError, MissingFileError, UsageError
@@ -398,6 +399,19 @@ class Table:
         return join(name, [file.text(name) if name in file.kinds else file.row_count
                            for file in self._with_rows()])
 
+    def timestamps(self) -> np.ndarray:
+        """Reads the timestamp of each row, also from separate date and time columns.
+
+        Returns:
+            A `datetime64` array in UTC, masked where a row has no timestamp. If the
+            table has only a time of day, `timedelta64` since midnight.
+
+        Raises:
+            UsageError: A file has no timestamp column.
+            DataError: The columns are corrupt.
+        """
+        return join("timestamps", [read_timestamps(file) for file in self._with_rows()])
+
     def to_numpy(self) -> dict[str, np.ndarray]:
         """Returns all columns as arrays; short for `read().to_numpy()`."""
         return self.read().to_numpy()
@@ -500,6 +514,7 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
                progress: Optional[Progress] = None,
                header: Union[int, str, None] = None, skip: int = 0,
                encoding: Optional[str] = None,
+               column_types: Optional[ColumnTypes] = None,
                storage_options: Optional[dict[str, Any]] = None) -> Table:
     """Opens one or more files as a table.
 
@@ -526,6 +541,9 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
         skip: The data rows start after this line. By default that is detected.
         encoding: Character encoding of the text, such as `"windows-1252"`. By default
             it is detected.
+        column_types: Types for columns of a text table, by name or index, such as
+            `{"count": "integer"}`: `"text"`, `"integer"`, `"real"`, `"time"`,
+            `"timestamp"` or `"auto"`. Cells that do not fit are null, with a `Notice`.
         storage_options: Arguments for the fsspec file system of a URL.
 
     Returns:
@@ -539,7 +557,8 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
     """
     options = {"time": time, "time_format": time_format, "prior": prior,
                "threads": threads, "memory_max": memory_max, "header": header,
-               "skip": skip, "encoding": encoding}
+               "skip": skip, "encoding": encoding,
+               "column_types": format_types(column_types)}
     if isinstance(path, (bytes, bytearray, memoryview)):
         return Table([File("memory", path, progress, options)])
     given: Any = [path] if is_external(path) else path

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "compress_job.h"
+#include "files_types.h"
 #include "module.h"
 
 #define NS_A_MS 1000000
@@ -157,6 +158,7 @@ struct module_table *module_open(const char *name, uint8_t *bytes,
     if (result == QRES_OK) {
         struct fault fault = {0};
 
+        files_types_keep_timestamps(table->file);
         result = files_know(table->file, &fault);
         (void)files_fail_at(table->file, &fault, &module_error);
         table->info = qres_file_info(table->file);

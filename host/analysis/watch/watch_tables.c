@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "files_dates.h"
+#include "files_types.h"
 #include "long_table.h"
 #include "native_only.h"
 #include "row_times.h"
@@ -364,6 +365,7 @@ static int open_files(struct watch_tables *all, struct qres_error *error) {
         if (result != QRES_OK) {
             return result;
         }
+        files_types_keep_timestamps(table->file);
         if (NATIVE_ONLY(all->count > 1)) {
             (void)files_dates_add(&dates, table->file);
         }
