@@ -149,6 +149,23 @@ static int record(struct recorder *recorder) {
                : run_result_say(recorder->set.sources, recorder->set.count);
 }
 
+/* Without a source, a misspelt state directory would go unnoticed. */
+static int maintain(const struct qresd_options *options, const char *state) {
+    const struct settings *settings = options->settings;
+    bool has_source = settings->count != 0 || settings->join_count != 0 ||
+                      settings_accept_measurements(settings);
+
+    if (!has_source && access(state, R_OK | X_OK) != 0) {
+        news("%s: cannot open the state directory: %s; check --state", state,
+             strerror(errno));
+        return QRES_E_IO;
+    }
+    if (options->trust_clock) {
+        RETURN_IF_ERROR(tending_trust_clock(state));
+    }
+    return options->tend ? tend(settings, state) : QRES_OK;
+}
+
 /* Does what the options ask for, other than recording. */
 static int run_once(const struct qresd_options *options) {
     char *state;
@@ -166,12 +183,12 @@ static int run_once(const struct qresd_options *options) {
     if (state == NULL) {
         return QRESD_EXIT_IO;
     }
-    if (!options->tend) {
+    if (!options->tend && !options->trust_clock) {
         settings_warn(options->settings, state);
     }
     if (options->show) {
         settings_show(options->settings, state, stdout);
-    } else if (tend(options->settings, state) != 0) {
+    } else if (maintain(options, state) != QRES_OK) {
         code = QRESD_EXIT_IO;
     }
     free(state);
@@ -275,7 +292,8 @@ int main(int argc, char **argv) {
         recorder.words = argv;
         recorder.check_settings = check_settings;
         recorder.on_finish = close_signals;
-        code = options.help || options.version || options.show || options.tend
+        code = options.help || options.version || options.show ||
+                       options.tend || options.trust_clock
                    ? run_once(&options)
                    : run_recorder(&recorder);
     }

@@ -34,8 +34,12 @@ static const struct cli_option own_options[] = {
      FIELD_OF(test), 0, 0, OPTION_FLAG},
     {"tend", NULL, NULL,
      "run the hourly maintenance once: compact old days, compare columns and "
-     "report the findings",
+     "report the findings; without a source, compact all streams",
      FIELD_OF(tend), 0, 0, OPTION_FLAG},
+    {"trust-clock", NULL, NULL,
+     "confirm that the clock is right and exit, so that retention resumes "
+     "after a long stop or a jump of the clock",
+     FIELD_OF(trust_clock), 0, 0, OPTION_FLAG},
     {"help", NULL, NULL, "show this help", FIELD_OF(help), 0, 0, OPTION_FINAL},
     {"version", NULL, NULL, "print the version", FIELD_OF(version), 0, 0,
      OPTION_FINAL},
@@ -311,7 +315,7 @@ static bool assign_early_schemas(const struct qresd_options *options,
 static bool complete_settings(const struct qresd_options *options,
                               char reason[REASON_SIZE]) {
     struct settings *settings = options->settings;
-    /* Presets can be shown before there is anything to record. */
+    /* Only recording requires a source. */
     bool is_empty = settings->count == 0 && settings->join_count == 0 &&
                     !settings_accept_measurements(settings);
 
@@ -320,7 +324,8 @@ static bool complete_settings(const struct qresd_options *options,
         !setting_keys_put_defaults(settings, reason)) {
         return false;
     }
-    if (options->show && is_empty) {
+    if (options->trust_clock ||
+        ((options->show || options->tend) && is_empty)) {
         return true;
     }
     /* Maintenance opens no socket, and must work without a name server. */

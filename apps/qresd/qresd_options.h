@@ -16,6 +16,7 @@ struct qresd_options {
     bool show;
     bool test;
     bool tend;
+    bool trust_clock;
     bool help;
     bool version;
 };

@@ -139,6 +139,11 @@ void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]);
 
 /* Opens STATE/archive, with an entry for each stream, as dir_list_open(). */
 bool archive_list_streams(struct dir_list *streams, const char *state);
+/* The same, but a missing directory is empty, and other failures are faults. */
+int archive_open_streams(struct dir_list *streams, const char *state,
+                         struct fault *fault);
+/* False for an entry that cannot be a stream, such as a file or lost+found. */
+bool archive_is_stream(const struct dir_list *streams, const char *name);
 
 struct archive_list {
     char **paths; /* [count], by day */

@@ -13,6 +13,7 @@
 #include "archive.h"
 #include "archive_paths.h"
 #include "dir_list.h"
+#include "stream_name.h"
 #include "row_reader.h"
 #include "files_door.h"
 #include "folder.h"
@@ -43,6 +44,20 @@ bool archive_list_streams(struct dir_list *streams, const char *state) {
     free(root);
     errno = error;
     return is_open;
+}
+
+int archive_open_streams(struct dir_list *streams, const char *state,
+                         struct fault *fault) {
+    return archive_list_streams(streams, state) || errno == ENOENT
+               ? QRES_OK
+               : fault_system(fault, "cannot list the streams");
+}
+
+bool archive_is_stream(const struct dir_list *streams, const char *name) {
+    struct stat facts;
+
+    return stream_name_is_stored(name) &&
+           (!dir_list_stat(streams, name, &facts) || S_ISDIR(facts.st_mode));
 }
 
 /* STATE, archive and STREAM. */

@@ -19,17 +19,15 @@
 #include "segment_list.h"
 #include "stream_name.h"
 
-#define DAY_LENGTH   (ARCHIVE_DAY_SIZE - 1)
-#define DAY_S        INT64_C(86400)
-#define DAYS_MAX     100000
-#define STEPPED_DAYS 7
+#define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
+#define DAY_S      INT64_C(86400)
 
 /* A disk is nearly full if its free space is below both. */
 #define FREE_SIZE_MIN (UINT64_C(256) << 20)
 #define FREE_DIVISOR  10 /* of its size */
 
-/* Clocks that were never set start in 1970, or in 1980 with GPS and FAT. */
-#define CLOCK_SET_DAY "1981-01-01"
+/* The last readings of a wrong clock may not have been recorded. */
+#define MISDATED_MARGIN_S 3600
 
 struct day_file {
     char *path;
@@ -50,12 +48,13 @@ struct pass {
     struct day_file *files; /* [count] */
     size_t count;
     char today[ARCHIVE_DAY_SIZE];
-    char recent[ARCHIVE_DAY_SIZE]; /* no file from this day on is deleted */
-    char oldest[ARCHIVE_DAY_SIZE]; /* that `days` keeps; or "" */
-    uint32_t oldest_rollup_day;    /* UINT32_MAX: no rollup is retained */
-    struct rollup_list rollups;    /* of the stream that is being listed */
-    char stepped_first[ARCHIVE_DAY_SIZE];
-    char stepped_last[ARCHIVE_DAY_SIZE]; /* "": the clock was not stepped */
+    char recent[ARCHIVE_DAY_SIZE];    /* no file from this day on is deleted */
+    char oldest[ARCHIVE_DAY_SIZE];    /* that `days` keeps; or "" */
+    uint32_t oldest_rollup_day;       /* UINT32_MAX: no rollup is retained */
+    struct rollup_list rollups;       /* of the stream that is being listed */
+    char clock_set[ARCHIVE_DAY_SIZE]; /* the day of CLOCK_SET_S */
+    char misdated_first[ARCHIVE_DAY_SIZE];
+    char misdated_last[ARCHIVE_DAY_SIZE]; /* "": there is no such period */
     struct segment_list locked; /* of the last segment that was changed */
     char *locked_stream;        /* or NULL */
 };
@@ -69,10 +68,10 @@ static bool is_misdated(const struct pass *pass, const char *arrived) {
     if (strcmp(arrived, pass->today) >= 0) {
         return false;
     }
-    return (strcmp(arrived, CLOCK_SET_DAY) < 0 &&
-            strcmp(pass->today, CLOCK_SET_DAY) >= 0) ||
-           (strcmp(arrived, pass->stepped_first) >= 0 &&
-            strcmp(arrived, pass->stepped_last) <= 0);
+    return (strcmp(arrived, pass->clock_set) < 0 &&
+            pass->now_s >= CLOCK_SET_S) ||
+           (strcmp(arrived, pass->misdated_first) >= 0 &&
+            strcmp(arrived, pass->misdated_last) <= 0);
 }
 
 /* NULL without memory. */
@@ -154,32 +153,23 @@ static void prune_arrivals(const struct pass *pass, const char *directory,
     }
 }
 
-static int add_stream(struct pass *pass, const char *stream,
-                      struct fault *fault) {
-    struct fault not_a_stream = {0};
-    struct arrivals arrivals = {0};
-    struct archive_list days;
-    char *directory;
+static int add_days(struct pass *pass, const char *stream,
+                    const struct archive_list *days, struct fault *fault) {
+    char *directory = arrivals_path(pass->state, stream);
+    struct arrivals arrivals;
     int result;
 
-    if (archive_list(&days, pass->state, stream, "0000-00-00", "9999-99-99",
-                     &not_a_stream) != QRES_OK) {
-        return QRES_OK;
-    }
-    directory = arrivals_path(pass->state, stream);
     if (directory == NULL) {
-        archive_list_free(&days);
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+        return fault_memory(fault);
     }
     result = arrivals_read(&arrivals, directory, fault);
-    for (size_t i = 0; i < days.count && result == QRES_OK; i++) {
-        result = add_file(pass, days.paths[i], directory, &arrivals, fault);
+    for (size_t i = 0; i < days->count && result == QRES_OK; i++) {
+        result = add_file(pass, days->paths[i], directory, &arrivals, fault);
     }
     if (result == QRES_OK) {
-        prune_arrivals(pass, directory, &arrivals, &days);
+        prune_arrivals(pass, directory, &arrivals, days);
     }
     arrivals_free(&arrivals);
-    archive_list_free(&days);
     free(directory);
     return result;
 }
@@ -259,22 +249,6 @@ static int add_segment(struct pass *pass, const char *stream,
     return QRES_OK;
 }
 
-/* A stream that cannot be listed must not let the others fill the disk. */
-static int add_segments(struct pass *pass, const char *stream,
-                        struct fault *fault) {
-    struct fault ignored = {0};
-    struct segment_list list;
-    bool is_listed =
-        segment_list_read(&list, pass->state, stream, &ignored) == QRES_OK;
-    int result = QRES_OK;
-
-    for (size_t i = 0; is_listed && i < list.count && result == QRES_OK; i++) {
-        result = add_segment(pass, stream, &list, &list.segments[i], fault);
-    }
-    segment_list_free(&list);
-    return result;
-}
-
 /* ---- all files ---------------------------------------------------------- */
 
 static int compare_files(const void *a, const void *b) {
@@ -292,28 +266,56 @@ static int compare_files(const void *a, const void *b) {
     return order != 0 ? order : first->order < second->order ? -1 : 1;
 }
 
-/* The files of all streams, the oldest first. */
-static int list_files(struct pass *pass, struct fault *fault) {
-    struct dir_list streams;
-    const char *stream;
+/*
+ * A stream that cannot be listed must not let the others fill the disk, so it
+ * is skipped, with the reason in `unlisted`. Without the list of its rollups,
+ * rows would be deleted whose rollups are then not retained.
+ */
+static int add_stream(struct pass *pass, const char *stream,
+                      struct fault *unlisted, struct fault *fault) {
+    struct fault ignored = {0};
+    struct archive_list days;
+    struct segment_list list;
     int result = QRES_OK;
 
-    (void)archive_list_streams(&streams, pass->state);
-    while (result == QRES_OK && (stream = dir_list_next(&streams)) != NULL) {
-        struct fault ignored = {0};
+    if (stream_name_is_stored(stream) && !stream_name_is_internal(stream)) {
+        (void)rollup_list_read(
+            &pass->rollups, pass->state, stream,
+            pass->oldest_rollup_day != UINT32_MAX ? unlisted : &ignored);
+    }
+    (void)archive_list(&days, pass->state, stream, "0000-00-00", "9999-99-99",
+                       unlisted);
+    (void)segment_list_read(&list, pass->state, stream, unlisted);
+    if (unlisted->result == QRES_OK) {
+        result = add_days(pass, stream, &days, fault);
+        for (size_t i = 0; i < list.count && result == QRES_OK; i++) {
+            result = add_segment(pass, stream, &list, &list.segments[i], fault);
+        }
+    }
+    segment_list_free(&list);
+    archive_list_free(&days);
+    rollup_list_free(&pass->rollups);
+    return result;
+}
 
-        if (stream[0] == '.') {
-            continue;
+/* The files of all streams, the oldest first. */
+static int list_files(struct pass *pass, struct retention_result *outcome,
+                      struct fault *fault) {
+    struct dir_list streams;
+    const char *stream;
+    int result = archive_open_streams(&streams, pass->state, fault);
+
+    while (result == QRES_OK && (stream = dir_list_next(&streams)) != NULL) {
+        struct fault unlisted = {0};
+
+        if (stream[0] != '.') {
+            result = add_stream(pass, stream, &unlisted, fault);
         }
-        if (stream_name_is_stored(stream) && !stream_name_is_internal(stream)) {
-            (void)rollup_list_read(&pass->rollups, pass->state, stream,
-                                   &ignored);
+        if (unlisted.result != QRES_OK && outcome->unlisted[0] == '\0' &&
+            archive_is_stream(&streams, stream)) {
+            memcpy(outcome->unlisted, stream, strlen(stream) + 1);
+            outcome->unlisted_fault = unlisted;
         }
-        result = add_stream(pass, stream, fault);
-        if (result == QRES_OK) {
-            result = add_segments(pass, stream, fault);
-        }
-        rollup_list_free(&pass->rollups);
     }
     dir_list_close(&streams);
     if (pass->count != 0) {
@@ -419,22 +421,27 @@ static bool expire(struct pass *pass, const struct day_file *file,
 }
 
 static void begin_pass(struct pass *pass, const struct retention *limits) {
-    int64_t days = limits->days < DAYS_MAX ? limits->days : DAYS_MAX;
-    int64_t oldest_s = limits->now_s - days * DAY_S;
+    const struct retention_clock *clock = limits->clock;
+    int64_t now_s = clock->now_s;
+    int64_t oldest_s =
+        now_s - retention_clock_days(clock, limits->days) * DAY_S;
+    unsigned rollup_days = retention_clock_days(clock, limits->rollup_days);
 
-    archive_day_of(limits->now_s, pass->today);
-    archive_day_of(limits->now_s - RETENTION_GRACE_S, pass->recent);
-    pass->oldest_rollup_day =
-        limits->rollup_days == 0
-            ? UINT32_MAX
-            : segment_day(limits->now_s - limits->rollup_days * DAY_S);
-    if (days != 0 && oldest_s >= 0) {
+    archive_day_of(now_s, pass->today);
+    archive_day_of(now_s - RETENTION_GRACE_S -
+                       retention_clock_skipped_s(clock, RETENTION_GRACE_S),
+                   pass->recent);
+    archive_day_of(CLOCK_SET_S, pass->clock_set);
+    pass->oldest_rollup_day = rollup_days == 0
+                                  ? UINT32_MAX
+                                  : segment_day(now_s - rollup_days * DAY_S);
+    if (limits->days != 0 && oldest_s >= 0) {
         archive_day_of(oldest_s, pass->oldest);
     }
-    if (limits->stepped_from_s != 0) {
-        archive_day_of(limits->stepped_from_s - STEPPED_DAYS * DAY_S,
-                       pass->stepped_first);
-        archive_day_of(limits->stepped_from_s, pass->stepped_last);
+    if (clock->misdated.last_s != 0) {
+        archive_day_of(clock->misdated.first_s, pass->misdated_first);
+        archive_day_of(clock->misdated.last_s + MISDATED_MARGIN_S,
+                       pass->misdated_last);
     }
 }
 
@@ -507,12 +514,12 @@ static void delete_spared(struct pass *pass, const struct retention *limits,
 
 int retention_apply(const char *state, const struct retention *limits,
                     struct retention_result *result, struct fault *fault) {
-    struct pass pass = {.state = state, .now_s = limits->now_s};
+    struct pass pass = {.state = state, .now_s = limits->clock->now_s};
     int error;
 
+    *result = (struct retention_result){0};
     begin_pass(&pass, limits);
-    error = list_files(&pass, fault);
-    *result = (struct retention_result){0, 0};
+    error = list_files(&pass, result, fault);
     for (size_t i = 0; i < pass.count; i++) {
         result->bytes += pass.files[i].size;
     }

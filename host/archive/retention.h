@@ -8,7 +8,9 @@
 #define QRES_ARCHIVE_RETENTION_H
 
 #include "archive.h"
+#include "retention_clock.h"
 #include "segment_list.h"
+#include "stream_name.h"
 
 /* Rows that arrived within this time are never deleted, even after midnight. */
 #define RETENTION_GRACE_S 3600
@@ -28,14 +30,9 @@ struct retention_guard {
 };
 
 struct retention {
-    int64_t now_s;  /* since 1970 */
+    const struct retention_clock *clock;
     unsigned days;  /* 0: no limit */
     uint64_t bytes; /* of all .qres files and their rollups; 0: no limit */
-    /*
-     * If the clock was set forward, what it showed before; else 0. Rows of the
-     * week up to then count as arriving now.
-     */
-    int64_t stepped_from_s;
     /*
      * The rollup of a deleted file remains up to this age; 0: it does not. A
      * file waits for such a rollup, unless `bytes` is exceeded and maintenance
@@ -49,12 +46,16 @@ struct retention {
 struct retention_result {
     size_t deleted; /* files */
     uint64_t bytes; /* that remain */
+    /* The first stream that was skipped as it cannot be listed; or "". */
+    char unlisted[STREAM_NAME_SIZE];
+    struct fault unlisted_fault;
 };
 
 /*
  * Deletes files, the oldest first, until both limits hold. Files of today and
  * files that a recorder has open remain. On an error, such as an arrival that
- * cannot be read or recorded, nothing is deleted.
+ * cannot be read or recorded, nothing is deleted. Rows from the misdated period
+ * of the clock, which must not be behind, count as arriving now.
  */
 int retention_apply(const char *state, const struct retention *limits,
                     struct retention_result *result, struct fault *fault);

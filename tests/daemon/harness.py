@@ -197,8 +197,16 @@ def clock(time_s):
     return f"{int(time.time())},{time_s},1"
 
 
+def trust_clock(node: Node, time_s: int) -> None:
+    """Lets retention count all time up to time_s, as if the recorder had run."""
+    process = node.start("--trust-clock", QRES_CLOCK=clock(time_s))
+    assert node.end(process) == 0, node.said
+
+
 def run_at(node, time_s, text, *words):
-    """Records text with the clock at time_s. Retention runs before any row."""
+    """Records text with a trusted clock at time_s. Retention runs before any row."""
+    if node.state.exists():
+        trust_clock(node, time_s)
     process = node.start("--stdin", "x", *words, QRES_CLOCK=clock(time_s))
     assert node.end(process, text) == 0, node.said
 

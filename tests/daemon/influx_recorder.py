@@ -4,7 +4,14 @@ import csv
 import re
 import subprocess
 
-from harness import BUILD, clock, read_response, send_request, wait_until
+from harness import (
+    BUILD,
+    clock,
+    read_response,
+    send_request,
+    trust_clock,
+    wait_until,
+)
 
 T0 = 1700000000
 TOKEN = "a-token-for-this-test"
@@ -58,7 +65,9 @@ def column(node, stream, name):
 
 
 def run_at(node, time_s, text, *options):
-    """Writes line protocol with the clock at time_s. Retention runs once."""
+    """Writes line protocol with a trusted clock at time_s. Retention runs once."""
+    if node.state.exists():
+        trust_clock(node, time_s)
     server = Influx(node, *options, QRES_CLOCK=clock(time_s))
     assert not text or server.write(text).status == 204
     server.stop()

@@ -31,6 +31,8 @@
 
 #define TRIM_TICKS   600 /* between two looks at age and size */
 #define CLOCK_STEP_S (INT64_C(12) * HOUR_S)
+#define DAY_S        (INT64_C(24) * HOUR_S)
+#define STEPPED_S    (7 * DAY_S) /* of rows that a step leaves misdated */
 
 /* ---- the recorder's side ------------------------------------------------ */
 
@@ -193,14 +195,36 @@ static void pack_stream(const char *state, const char *stream,
     archive_list_free(&list);
 }
 
-static void compact_series(const struct settings *settings, const char *state,
-                           const char *stream) {
+/* What a visit of the streams works with. */
+struct upkeep {
+    const struct settings *settings;
+    const char *state;
+    int64_t now_s;
+    unsigned rollup_days; /* keep-hours-days, in calendar days */
+};
+
+static void compact_days(const struct upkeep *upkeep, const char *stream) {
+    const char *suffix = strrchr(stream, '.');
+    char day[ARCHIVE_DAY_SIZE];
+
+    if (suffix != NULL && strcmp(suffix, ".hours") == 0) {
+        archive_code_left(upkeep->state, stream); /* they are small anyway */
+        return;
+    }
+    /* Rows may come an hour late. */
+    archive_day_of(upkeep->now_s - HOUR_S - DAY_S, day);
+    pack_stream(upkeep->state, stream, day);
+}
+
+static void compact_series(const struct upkeep *upkeep, const char *stream) {
+    const struct settings *settings = upkeep->settings;
     struct series_compaction compaction = {.now_s = wall_clock_s(),
                                            .keep_days = settings->keep_days,
                                            .keep_size = settings->keep_size};
     struct fault fault = {0};
 
-    if (series_store_compact(state, stream, &compaction, &fault) != QRES_OK) {
+    if (series_store_compact(upkeep->state, stream, &compaction, &fault) !=
+        QRES_OK) {
         news("%s: some series were not compacted: %s; their rows are kept, and "
              "compaction will be retried",
              stream, fault.reason);
@@ -212,23 +236,20 @@ static void compact_series(const struct settings *settings, const char *state,
     }
 }
 
-static void recover_rollups(const struct settings *settings, const char *state,
-                            const char *stream) {
+static void recover_rollups(const struct upkeep *upkeep, const char *stream) {
     struct fault fault = {0};
 
-    (void)settings;
-    if (rollup_recover(state, stream, &fault) != QRES_OK) {
+    if (rollup_recover(upkeep->state, stream, &fault) != QRES_OK) {
         news("%s: cannot check the rollups: %s; will retry in an hour", stream,
              fault.reason);
     }
 }
 
-static void update_rollups(const struct settings *settings, const char *state,
-                           const char *stream) {
+static void update_rollups(const struct upkeep *upkeep, const char *stream) {
     struct fault fault = {0};
 
     if (!stream_name_is_internal(stream) &&
-        rollup_update(state, stream, wall_clock_s(), settings->keep_hours_days,
+        rollup_update(upkeep->state, stream, upkeep->now_s, upkeep->rollup_days,
                       &fault) != QRES_OK) {
         news("%s: some rollups were not written: %s; will retry in an hour",
              stream, fault.reason);
@@ -236,16 +257,15 @@ static void update_rollups(const struct settings *settings, const char *state,
 }
 
 /* The streams of measurements are not in the settings. */
-static void visit_streams(const struct settings *settings, const char *state,
-                          void (*visit)(const struct settings *, const char *,
-                                        const char *)) {
+static void visit_streams(const struct upkeep *upkeep,
+                          void (*visit)(const struct upkeep *, const char *)) {
     struct dir_list streams;
     const char *stream;
 
-    (void)archive_list_streams(&streams, state);
+    (void)archive_list_streams(&streams, upkeep->state);
     while ((stream = dir_list_next(&streams)) != NULL) {
         if (stream_name_is_stored(stream)) {
-            visit(settings, state, stream);
+            visit(upkeep, stream);
         }
     }
     dir_list_close(&streams);
@@ -262,15 +282,73 @@ static void recover_logs(const char *state) {
     }
 }
 
-int tend(const struct settings *settings, const char *state) {
-    /* Rows may come an hour late. */
-    int64_t yesterday = wall_clock_s() - HOUR_S - 24 * HOUR_S;
+static void load_clock(struct retention_clock *clock,
+                       const struct settings *settings, const char *state,
+                       int64_t now_s) {
+    retention_clock_load(clock, state,
+                         settings->keep_days != 0 ? settings->keep_days
+                                                  : settings->keep_hours_days,
+                         now_s);
+}
+
+/* The time that the longest age limit leaves out; -1: the clock is behind. */
+static int64_t find_skipped_s(const struct retention_clock *clock,
+                              const struct settings *settings) {
+    unsigned days = settings->keep_days > settings->keep_hours_days
+                        ? settings->keep_days
+                        : settings->keep_hours_days;
+
+    return (days != 0 || settings->keep_size != 0) &&
+                   retention_clock_is_behind(clock)
+               ? -1
+               : retention_clock_skipped_s(clock, days * DAY_S);
+}
+
+static void warn_of_clock(int64_t skipped_s, int64_t now_s, const char *state) {
     char day[ARCHIVE_DAY_SIZE];
+
+    archive_day_of(now_s, day);
+    if (skipped_s < 0) {
+        news("warning: the clock reads %s, which is before its earlier "
+             "readings, so retention waits; correct the clock or, if it is "
+             "right, run `qresd --state %s --trust-clock`",
+             day, state);
+    } else if (skipped_s > 0) {
+        news("warning: the clock reads %s after a jump or a stop of %lld days, "
+             "which do not count towards the age of data, so retention waits; "
+             "correct the clock or, if it is right, run `qresd --state %s "
+             "--trust-clock`",
+             day, (long long)((skipped_s + DAY_S / 2) / DAY_S), state);
+    }
+}
+
+/* The limit and the time that it refers to come from one reading. */
+static void limit_rollups(struct upkeep *upkeep) {
+    const struct settings *settings = upkeep->settings;
+    int64_t now_s = wall_clock_s();
+    struct retention_clock clock;
+    struct fault ignored = {0}; /* the recorder reports it */
+
+    upkeep->now_s = now_s;
+    if (settings->keep_hours_days == 0) {
+        return;
+    }
+    load_clock(&clock, settings, upkeep->state, now_s);
+    retention_clock_add(&clock, (struct clock_period){now_s, now_s});
+    upkeep->rollup_days =
+        retention_clock_days(&clock, settings->keep_hours_days);
+    if (getenv(VERDICT_ALERTS_VARIABLE) == NULL) { /* no recorder started it */
+        (void)retention_clock_save(&clock, upkeep->state, &ignored);
+        warn_of_clock(find_skipped_s(&clock, settings), now_s, upkeep->state);
+    }
+}
+
+int tend(const struct settings *settings, const char *state) {
+    struct upkeep upkeep = {settings, state, wall_clock_s(), 0};
     int result;
 
     (void)uv_os_setpriority(0, UV_PRIORITY_LOW);
-    (void)wall_clock_format(yesterday, WALL_CLOCK_DAY, day, sizeof day);
-    visit_streams(settings, state, recover_rollups);
+    visit_streams(&upkeep, recover_rollups);
     recover_logs(state);
     result = review(settings, state);
     if (result == QRES_OK) {
@@ -282,31 +360,106 @@ int tend(const struct settings *settings, const char *state) {
             char name[STREAM_NAME_SIZE];
 
             stream_archive_name(settings->streams[i].name, kind, name);
-            if (kind == STREAM_HOURS) { /* which are small anyway */
-                archive_code_left(state, name);
-            } else {
-                pack_stream(state, name, day);
-            }
+            compact_days(&upkeep, name);
         }
     }
-    visit_streams(settings, state, compact_series);
-    visit_streams(settings, state, update_rollups);
+    if (settings->count == 0 && !settings_accept_measurements(settings)) {
+        visit_streams(&upkeep, compact_days);
+    }
+    visit_streams(&upkeep, compact_series);
+    limit_rollups(&upkeep);
+    visit_streams(&upkeep, update_rollups);
     return fflush(stdout) == 0 ? result : QRES_E_IO;
 }
 
-/* A clock that is set forward makes the newest rows look old. */
-static void watch_clock(struct tending *tending, int64_t now_s) {
-    uint64_t now_ms = uv_now(tending->hook->loop);
-    int64_t passed_s =
-        (int64_t)((now_ms - tending->clock_ms) * wall_clock_speed() / 1000);
+int tending_trust_clock(const char *state) {
+    struct retention_clock clock;
+    struct fault fault = {0};
+    char time[40];
 
-    if (tending->clock_ms != 0 && tending->stepped_from_s == 0 &&
-        now_s - tending->clock_s > passed_s + CLOCK_STEP_S) {
-        tending->stepped_from_s = tending->clock_s;
-        tending->trim_ticks = 0;
+    retention_clock_load(&clock, state, 0, wall_clock_s());
+    retention_clock_trust(&clock);
+    if (retention_clock_save(&clock, state, &fault) != QRES_OK) {
+        news("%s: %s", state, fault.reason);
+        return fault.result;
     }
-    tending->clock_s = now_s;
+    (void)wall_clock_format(clock.now_s, WALL_CLOCK_MINUTE, time, sizeof time);
+    news("retention now counts all time up to %s", time);
+    return QRES_OK;
+}
+
+/* ---- retention ---------------------------------------------------------- */
+
+static bool has_limits(const struct settings *settings) {
+    return settings->keep_days != 0 || settings->keep_size != 0;
+}
+
+/* Notes the reading, unless the clock was stepped since the last one. */
+static bool follow_clock(struct tending *tending, int64_t now_s) {
+    struct clock_period *readings = &tending->readings;
+    uint64_t now_ms = monotonic_ms();
+    uint64_t passed_ms = now_ms - tending->clock_ms;
+    /* The monotonic clock of a virtual machine can jump as well. */
+    int64_t passed_s = (int64_t)((passed_ms < HOUR_MS ? passed_ms : HOUR_MS) *
+                                 wall_clock_speed() / 1000);
+
+    if (tending->clock_ms == 0) {
+        *readings = (struct clock_period){now_s, now_s};
+    }
     tending->clock_ms = now_ms;
+    if (now_s > readings->last_s + passed_s + CLOCK_STEP_S ||
+        now_s < readings->last_s - CLOCK_STEP_S) {
+        return false;
+    }
+    readings->first_s = now_s < readings->first_s ? now_s : readings->first_s;
+    readings->last_s = now_s;
+    return true;
+}
+
+/* If a step forward counts, it makes the newest rows look old. */
+static void add_step(struct tending *tending, const struct settings *settings,
+                     int64_t now_s, struct retention_clock *clock) {
+    int64_t from_s = tending->readings.last_s;
+
+    tending->readings = (struct clock_period){now_s, now_s};
+    retention_clock_add(clock, tending->readings);
+    if (has_limits(settings) && clock->misdated.last_s == 0 &&
+        from_s > STEPPED_S &&
+        retention_clock_count_s(clock, from_s, now_s) > CLOCK_STEP_S) {
+        retention_clock_add_misdated(
+            clock, (struct clock_period){from_s - STEPPED_S, from_s});
+    }
+}
+
+static void save_clock(struct tending *tending,
+                       const struct retention_clock *clock,
+                       const struct settings *settings, const char *state) {
+    struct fault fault = {0};
+    bool is_saved = retention_clock_save(clock, state, &fault) == QRES_OK;
+
+    if (is_saved) {
+        tending->readings.first_s = tending->readings.last_s;
+    } else if (!tending->has_warned_unsaved && settings->keep_days != 0) {
+        news("warning: cannot record the clock in %s: %s; retention may wait "
+             "after the next start",
+             state, fault.reason);
+    }
+    tending->has_warned_unsaved = !is_saved;
+}
+
+/* Warns of each jump, and daily while it delays retention. */
+static void report_clock(struct tending *tending,
+                         const struct retention_clock *clock,
+                         const struct settings *settings, const char *state) {
+    int64_t skipped_s = find_skipped_s(clock, settings);
+
+    if (llabs(skipped_s - tending->warned_skipped_s) > CLOCK_STEP_S ||
+        (skipped_s < 0) != (tending->warned_skipped_s < 0) ||
+        llabs(clock->now_s - tending->warned_s) >= DAY_S) {
+        warn_of_clock(skipped_s, clock->now_s, state);
+        tending->warned_s = clock->now_s;
+        tending->warned_skipped_s = skipped_s;
+    }
 }
 
 static void report_trim(struct tending *tending, const struct retention *limits,
@@ -324,41 +477,69 @@ static void report_trim(struct tending *tending, const struct retention *limits,
              "less data",
              (unsigned long long)result->bytes);
     }
+    if (result->unlisted[0] != '\0' && !tending->has_warned_unlisted) {
+        news("warning: retention skips the stream %s: %s; check the owner and "
+             "mode of its directories",
+             result->unlisted, result->unlisted_fault.reason);
+    }
     tending->is_over_size = is_over_size;
+    tending->has_warned_unlisted = result->unlisted[0] != '\0';
 }
 
-void tending_trim(struct tending *tending, const struct settings *settings,
-                  const char *state) {
-    struct retention limits = {.now_s = wall_clock_s(),
-                               .days = settings->keep_days,
-                               .bytes = settings->keep_size,
-                               .guard = tending->guard,
-                               .rollup_days = settings->keep_hours_days,
-                               .has_maintenance_run = tending->has_run};
+/* Returns whether it covered all streams. */
+static bool apply_limits(struct tending *tending,
+                         const struct retention_clock *clock,
+                         const struct settings *settings, const char *state) {
+    const struct retention limits = {.clock = clock,
+                                     .days = settings->keep_days,
+                                     .bytes = settings->keep_size,
+                                     .guard = tending->guard,
+                                     .rollup_days = settings->keep_hours_days,
+                                     .has_maintenance_run = tending->has_run};
     struct retention_result result;
     struct fault fault = {0};
 
-    if (tending->clock_ms == 0) { /* before the first row */
-        visit_streams(settings, state, recover_rollups);
-    }
-    tending->awaits_rollups =
-        limits.rollup_days != 0 && (limits.days != 0 || limits.bytes != 0);
-    watch_clock(tending, limits.now_s);
-    if (tending->has_new_rollups && limits.rollup_days != 0) {
-        tending->has_new_rollups = false;
-        tending->trim_ticks = 0;
-    }
-    if (tending->trim_ticks++ % TRIM_TICKS != 0 ||
-        (limits.days == 0 && limits.bytes == 0)) {
-        return;
-    }
-    limits.stepped_from_s = tending->stepped_from_s;
     if (retention_apply(state, &limits, &result, &fault) != QRES_OK) {
         news("cannot delete old data (keep-days, keep-size): %s; will retry in "
              "10 minutes",
              fault.reason);
+        return false;
+    }
+    report_trim(tending, &limits, &result);
+    return result.unlisted[0] == '\0';
+}
+
+void tending_trim(struct tending *tending, const struct settings *settings,
+                  const char *state) {
+    int64_t now_s = wall_clock_s();
+    struct retention_clock clock;
+    bool is_stepped;
+
+    if (tending->clock_ms == 0) { /* before the first row */
+        visit_streams(&(struct upkeep){.state = state}, recover_rollups);
+    }
+    tending->awaits_rollups =
+        settings->keep_hours_days != 0 && has_limits(settings);
+    is_stepped = !follow_clock(tending, now_s);
+    if (is_stepped ||
+        (tending->has_new_rollups && settings->keep_hours_days != 0)) {
+        tending->has_new_rollups = false;
+        tending->trim_ticks = 0;
+    }
+    if (tending->trim_ticks++ % TRIM_TICKS != 0) {
         return;
     }
-    tending->stepped_from_s = 0;
-    report_trim(tending, &limits, &result);
+    load_clock(&clock, settings, state, tending->readings.last_s);
+    retention_clock_add(&clock, tending->readings);
+    if (is_stepped) {
+        add_step(tending, settings, now_s, &clock);
+    }
+    report_clock(tending, &clock, settings, state);
+    save_clock(tending, &clock, settings, state);
+    if (has_limits(settings) && !retention_clock_is_behind(&clock) &&
+        apply_limits(tending, &clock, settings, state) &&
+        clock.misdated.last_s != 0) {
+        clock.misdated = (struct clock_period){0};
+        save_clock(tending, &clock, settings, state);
+    }
 }

@@ -21,9 +21,13 @@ struct tending {
     uint64_t next_ms;    /* time of the loop */
     struct retention_guard guard;
     unsigned trim_ticks;
-    int64_t clock_s;        /* the wall clock at the last tick */
-    uint64_t clock_ms;      /* the time of the loop then */
-    int64_t stepped_from_s; /* see retention.h */
+    /* Readings of the wall clock that are not yet in its record. */
+    struct clock_period readings;
+    uint64_t clock_ms; /* monotonic time of the last reading */
+    int64_t warned_s;  /* the clock at the last warning about it; or 0 */
+    int64_t warned_skipped_s;
+    bool has_warned_unsaved;
+    bool has_warned_unlisted;
     bool is_over_size;
     bool has_run; /* the other process has ended, or failed to start */
     bool has_new_rollups;
@@ -40,6 +44,9 @@ void tending_free(struct tending *tending);
 
 /* What the other process does. */
 int tend(const struct settings *settings, const char *state);
+
+/* For --trust-clock: lets the time up to now count towards the age of data. */
+int tending_trust_clock(const char *state);
 
 /* Once a second: applies keep-days and keep-size when that is due. */
 void tending_trim(struct tending *tending, const struct settings *settings,

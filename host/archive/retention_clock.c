@@ -1,0 +1,383 @@
+/*
+ * retention_clock.c: decides which time counts towards the age of data.
+ *
+ * Module: archive.
+ */
+#include "retention_clock.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive.h"
+#include "arrivals.h"
+#include "dir_list.h"
+#include "output.h"
+#include "rollup_list.h"
+
+#define FILE_NAME "retention-clock"
+#define DAY_S     INT64_C(86400)
+#define TIME_MAX  (INT64_C(1) << 48)
+
+/* A stop counts up to half of the age limit, within these bounds. */
+#define STOP_MIN_S (3 * DAY_S)
+#define STOP_MAX_S (14 * DAY_S)
+/* A clock that stays behind for this long is accepted. */
+#define BEHIND_MAX_S (14 * DAY_S)
+
+static int64_t earlier(int64_t a, int64_t b) {
+    return a < b ? a : b;
+}
+
+static int64_t later(int64_t a, int64_t b) {
+    return a > b ? a : b;
+}
+
+static int64_t length_of(struct clock_period period) {
+    return period.last_s - period.first_s;
+}
+
+static struct clock_period join(struct clock_period a, struct clock_period b) {
+    return (struct clock_period){earlier(a.first_s, b.first_s),
+                                 later(a.last_s, b.last_s)};
+}
+
+/* ---- periods ------------------------------------------------------------ */
+
+/* Less time counts afterwards, so nothing expires earlier. */
+static void drop_shortest(struct retention_clock *clock, size_t spared) {
+    size_t shortest = spared == 1 ? 2 : 1;
+
+    for (size_t i = shortest + 1; i < clock->count; i++) {
+        if (i != spared && length_of(clock->periods[i]) <
+                               length_of(clock->periods[shortest])) {
+            shortest = i;
+        }
+    }
+    clock->count--;
+    memmove(&clock->periods[shortest], &clock->periods[shortest + 1],
+            (clock->count - shortest) * sizeof *clock->periods);
+}
+
+static void insert_period(struct retention_clock *clock,
+                          struct clock_period period) {
+    struct clock_period *periods = clock->periods;
+    size_t first = 0;
+    size_t end;
+
+    while (first < clock->count &&
+           periods[first].last_s + clock->stop_max_s < period.first_s) {
+        first++;
+    }
+    for (end = first; end < clock->count &&
+                      periods[end].first_s - clock->stop_max_s <= period.last_s;
+         end++) {
+        period = join(period, periods[end]);
+    }
+    memmove(&periods[first + 1], &periods[end],
+            (clock->count - end) * sizeof *periods);
+    periods[first] = period;
+    clock->count = clock->count + 1 - (end - first);
+    if (clock->count > CLOCK_PERIODS_MAX) {
+        drop_shortest(clock, first);
+    }
+}
+
+static void forget_after(struct retention_clock *clock, int64_t time_s) {
+    struct clock_period *last = &clock->periods[clock->count - 1];
+
+    for (; clock->count > 1 && last->first_s > time_s; last--) {
+        clock->count--;
+    }
+    last->last_s = earlier(last->last_s, time_s);
+}
+
+void retention_clock_add_misdated(struct retention_clock *clock,
+                                  struct clock_period period) {
+    period.last_s = later(period.last_s, 1);
+    clock->misdated =
+        clock->misdated.last_s == 0 ? period : join(clock->misdated, period);
+}
+
+void retention_clock_add(struct retention_clock *clock,
+                         struct clock_period period) {
+    clock->now_s = period.last_s;
+    if (clock->count == 0 && period.last_s < CLOCK_SET_S) {
+        return;
+    }
+    if (retention_clock_is_behind(clock)) {
+        retention_clock_add_misdated(clock, period);
+        if (length_of(clock->misdated) <= BEHIND_MAX_S) {
+            return;
+        }
+        forget_after(clock, clock->misdated.first_s);
+        clock->misdated = (struct clock_period){0};
+    }
+    insert_period(clock, period);
+    clock->periods[0].first_s = 0;
+}
+
+void retention_clock_trust(struct retention_clock *clock) {
+    if (retention_clock_is_behind(clock)) {
+        clock->misdated = (struct clock_period){0};
+    }
+    clock->periods[0] = (struct clock_period){0, clock->now_s};
+    clock->count = 1;
+    clock->is_partial = false;
+}
+
+/* ---- ages --------------------------------------------------------------- */
+
+int64_t retention_clock_count_s(const struct retention_clock *clock,
+                                int64_t from_s, int64_t to_s) {
+    int64_t count_s = 0;
+
+    for (size_t i = 0; i < clock->count; i++) {
+        count_s += later(0, earlier(clock->periods[i].last_s, to_s) -
+                                later(clock->periods[i].first_s, from_s));
+    }
+    return count_s;
+}
+
+bool retention_clock_is_behind(const struct retention_clock *clock) {
+    return retention_clock_count_s(clock, clock->now_s, TIME_MAX) >
+           clock->stop_max_s;
+}
+
+int64_t retention_clock_skipped_s(const struct retention_clock *clock,
+                                  int64_t age_s) {
+    int64_t at_s = clock->now_s;
+    int64_t skipped_s = 0;
+
+    for (size_t i = clock->count; i-- > 0 && age_s > 0;) {
+        const struct clock_period period = {
+            clock->periods[i].first_s, earlier(clock->periods[i].last_s, at_s)};
+
+        if (length_of(period) >= 0) {
+            skipped_s += at_s - period.last_s;
+            age_s -= length_of(period);
+            at_s = period.first_s;
+        }
+    }
+    return skipped_s;
+}
+
+unsigned retention_clock_days(const struct retention_clock *clock,
+                              unsigned keep_days) {
+    int64_t skipped_s = retention_clock_skipped_s(clock, keep_days * DAY_S);
+    int64_t days = keep_days + (skipped_s + DAY_S - 1) / DAY_S;
+    int64_t all_days = clock->now_s / DAY_S + 1; /* keeps everything */
+
+    return (unsigned)(keep_days != 0 && retention_clock_is_behind(clock)
+                          ? all_days
+                          : earlier(days, all_days));
+}
+
+/* ---- a state directory without a record --------------------------------- */
+
+/*
+ * The recorder probably ran while a file was filled. Each file vouches only for
+ * its own days, so one with a wrong date does not make the others old.
+ */
+static void add_file(struct retention_clock *clock, uint32_t first_day,
+                     uint32_t last_day, uint32_t expiry_day) {
+    int64_t start_s = segment_day_start(expiry_day);
+    int64_t length_s =
+        later(0, segment_day_start(last_day) - segment_day_start(first_day));
+
+    if (start_s >= CLOCK_SET_S && start_s <= clock->now_s) {
+        insert_period(clock, (struct clock_period){
+                                 start_s - length_s,
+                                 earlier(start_s + DAY_S, clock->now_s)});
+    }
+}
+
+static void add_days(struct retention_clock *clock, const char *state,
+                     const char *stream, struct fault *fault) {
+    char *directory = arrivals_path(state, stream);
+    struct arrivals arrivals;
+    struct archive_list days;
+
+    (void)arrivals_read(&arrivals, directory, fault);
+    (void)archive_list(&days, state, stream, "0000-00-00", "9999-99-99", fault);
+    for (size_t i = 0; i < days.count; i++) {
+        uint32_t day = archive_day_number(
+            arrivals_last(&arrivals, strrchr(days.paths[i], '/') + 1));
+
+        add_file(clock, day, day, day);
+    }
+    archive_list_free(&days);
+    arrivals_free(&arrivals);
+    free(directory);
+}
+
+static void add_stream(struct retention_clock *clock, const char *state,
+                       const char *stream, struct fault *fault) {
+    struct segment_list segments;
+    struct rollup_list rollups;
+
+    add_days(clock, state, stream, fault);
+    (void)segment_list_read(&segments, state, stream, fault);
+    for (size_t i = 0; i < segments.count; i++) {
+        const struct segment *segment = &segments.segments[i];
+
+        add_file(clock, segment->first_day, segment->last_day,
+                 segment_expiry_day(segment));
+    }
+    segment_list_free(&segments);
+    (void)rollup_list_read(&rollups, state, stream, fault);
+    for (size_t i = 0; i < rollups.count; i++) {
+        const struct rollup_file *file = &rollups.files[i];
+
+        if (file->retained_day != 0) {
+            add_file(clock, file->first_day, file->last_day,
+                     file->retained_day);
+        }
+    }
+    rollup_list_free(&rollups);
+}
+
+static void derive_periods(struct retention_clock *clock, const char *state) {
+    struct fault fault = {0};
+    struct dir_list streams;
+    const char *stream;
+
+    (void)archive_open_streams(&streams, state, &fault);
+    while ((stream = dir_list_next(&streams)) != NULL) {
+        if (archive_is_stream(&streams, stream)) {
+            add_stream(clock, state, stream, &fault);
+        }
+    }
+    dir_list_close(&streams);
+    clock->periods[0].first_s = 0;
+    clock->is_partial = fault.result != QRES_OK;
+}
+
+/* ---- the record --------------------------------------------------------- */
+
+/*
+ * Each line has two numbers: `stop_max_s` and the number of periods, then the
+ * misdated period, then each period.
+ */
+static bool read_line(FILE *file, int64_t *first, int64_t *second) {
+    char line[64];
+    char *end;
+
+    if (fgets(line, sizeof line, file) == NULL) {
+        return false;
+    }
+    *first = strtoll(line, &end, 10);
+    *second = strtoll(end, &end, 10);
+    return *end == '\n' && *first >= 0 && *first <= TIME_MAX && *second >= 0 &&
+           *second <= TIME_MAX;
+}
+
+static bool read_period(FILE *file, struct clock_period *period) {
+    return read_line(file, &period->first_s, &period->last_s) &&
+           length_of(*period) >= 0;
+}
+
+static bool read_record(struct retention_clock *clock, FILE *file) {
+    struct clock_period *periods = clock->periods;
+    int64_t count;
+
+    if (!read_line(file, &clock->stop_max_s, &count) || count == 0 ||
+        count > CLOCK_PERIODS_MAX || clock->stop_max_s < STOP_MIN_S ||
+        clock->stop_max_s > STOP_MAX_S ||
+        !read_period(file, &clock->misdated)) {
+        return false;
+    }
+    clock->count = (size_t)count;
+    for (size_t i = 0; i < clock->count; i++) {
+        if (!read_period(file, &periods[i]) ||
+            (i == 0 ? periods[i].first_s != 0
+                    : periods[i].first_s <= periods[i - 1].last_s)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void retention_clock_load(struct retention_clock *clock, const char *state,
+                          unsigned keep_days, int64_t now_s) {
+    char *path = path_join(state, FILE_NAME);
+    FILE *file = path == NULL ? NULL : fopen(path, "re");
+
+    *clock = (struct retention_clock){0};
+    if (file == NULL || !read_record(clock, file)) {
+        *clock = (struct retention_clock){.stop_max_s = STOP_MAX_S};
+    }
+    clock->now_s = now_s;
+    if (keep_days != 0) {
+        clock->stop_max_s =
+            later(STOP_MIN_S, earlier(keep_days * DAY_S / 2, STOP_MAX_S));
+    }
+    if (clock->count == 0) {
+        derive_periods(clock, state);
+    }
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    free(path);
+}
+
+static size_t format_record(const struct retention_clock *clock, char *text,
+                            size_t capacity) {
+    size_t size = (size_t)snprintf(text, capacity, "%" PRId64 " %zu\n",
+                                   clock->stop_max_s, clock->count);
+
+    for (size_t i = 0; i <= clock->count; i++) {
+        const struct clock_period period =
+            i == 0 ? clock->misdated : clock->periods[i - 1];
+
+        size += (size_t)snprintf(text + size, capacity - size,
+                                 "%" PRId64 " %" PRId64 "\n", period.first_s,
+                                 period.last_s);
+    }
+    return size;
+}
+
+/* Anyone may read it, so that a run as root does not lock the service out. */
+static int replace_file(const char *path, char *temporary, const char *text,
+                        size_t size, struct fault *fault) {
+    int file = mkstemp(temporary);
+    bool is_written = file >= 0 && write(file, text, size) == (ssize_t)size;
+    int result = QRES_OK;
+
+    (void)fchmod(file, 0644);
+    if (file < 0 || close(file) != 0 || !is_written ||
+        rename(temporary, path) != 0) {
+        result = fault_system(fault, "cannot write " FILE_NAME);
+    }
+    if (file >= 0 && result != QRES_OK) {
+        (void)unlink(temporary);
+    }
+    return result;
+}
+
+int retention_clock_save(const struct retention_clock *clock, const char *state,
+                         struct fault *fault) {
+    char text[(CLOCK_PERIODS_MAX + 2) * 48];
+    char *path;
+    char *temporary;
+    int result;
+
+    if (clock->is_partial) {
+        return fault_set(fault, QRES_E_IO, "cannot list the whole archive");
+    }
+    if (clock->count == 0) {
+        return QRES_OK;
+    }
+    path = path_join(state, FILE_NAME);
+    temporary = path == NULL ? NULL : output_temporary_name(path);
+    result = temporary == NULL
+                 ? fault_memory(fault)
+                 : replace_file(path, temporary, text,
+                                format_record(clock, text, sizeof text), fault);
+    free(temporary);
+    free(path);
+    return result;
+}
