@@ -70,7 +70,8 @@ static int write_table_row(struct archive_query *query,
     int result;
 
     if (file->prefix_count != 0 && query->request.form == QRES_CSV &&
-        query->request.where_count == 0 && file->part == 0) {
+        !query->request.escapes_formulas && query->request.where_count == 0 &&
+        file->part == 0) {
         return query_writer_line(&query->writer, line, file->prefix_count);
     }
     result = begin_cells(query, &query->parts[file->part]);
@@ -222,6 +223,8 @@ int archive_query_run(struct archive_query *query, struct query_counts *counts,
     query->is_running = true;
     *writer = (struct query_writer){.columns = &query->columns,
                                     .form = query->request.form,
+                                    .escapes_formulas =
+                                        query->request.escapes_formulas,
                                     .time_digits = query->time_digits,
                                     .write = query->request.write,
                                     .context = query->request.context,

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "csv_format.h"
+#include "formula_escape.h"
 #include "json_text.h"
 #include "query_array.h"
 
@@ -32,11 +33,32 @@ static void put_typed(struct query_writer *writer,
 
 /* ---- CSV ---------------------------------------------------------------- */
 
+/* Rewrites the cell that begins at `start` if it could be a formula. */
+static void end_csv_cell(struct query_writer *writer, size_t start) {
+    struct qres_buffer *escaped = &writer->escaped;
+    struct qres_cell text;
+
+    if (!writer->escapes_formulas || writer->text.size == start) {
+        return;
+    }
+    text = (struct qres_cell){writer->text.data + start,
+                              writer->text.size - start};
+    escaped->size = 0;
+    check(writer, query_cell_unquote(&text, &writer->unquoted));
+    check(writer, formula_escape(text, escaped));
+    if (escaped->size != text.size) {
+        writer->text.size = start;
+        check(writer,
+              csv_put_string(&writer->text, escaped->data, escaped->size));
+    }
+}
+
 static void put_header(struct query_writer *writer) {
     const struct query_columns *columns = writer->columns;
 
     for (uint32_t i = 0; i < columns->output_count; i++) {
         const struct query_column *column = &columns->of[columns->output[i]];
+        size_t start = writer->text.size;
 
         if (column->heading.size != 0) {
             put(writer, column->heading.data, column->heading.size);
@@ -44,6 +66,7 @@ static void put_header(struct query_writer *writer) {
             check(writer, csv_put_string(&writer->text, column->title.data,
                                          column->title.size));
         }
+        end_csv_cell(writer, start);
         put(writer, i + 1 < columns->output_count ? "," : "\n", 1);
     }
 }
@@ -51,6 +74,7 @@ static void put_header(struct query_writer *writer) {
 static void put_csv_cell(struct query_writer *writer,
                          const struct query_cell *cell) {
     const struct series_value *value = &cell->value;
+    size_t start = writer->text.size;
 
     if (cell->format != NULL) {
         put(writer, value->text.text, value->text.size);
@@ -60,6 +84,7 @@ static void put_csv_cell(struct query_writer *writer,
     } else {
         put_typed(writer, cell);
     }
+    end_csv_cell(writer, start);
 }
 
 static void put_csv_row(struct query_writer *writer) {
@@ -247,6 +272,7 @@ void query_writer_close(struct query_writer *writer) {
     qres_buffer_free(&writer->text);
     qres_buffer_free(&writer->keys);
     qres_buffer_free(&writer->unquoted);
+    qres_buffer_free(&writer->escaped);
     free(writer->key_ends);
     free((void *)writer->slots);
 }

@@ -16,6 +16,7 @@ struct query_array;
 struct query_writer {
     const struct query_columns *columns;
     enum qres_form form;
+    bool escapes_formulas;
     unsigned time_digits; /* 0, 3, 6 or 9 */
     output_sink *write;
     void *context;
@@ -28,6 +29,7 @@ struct query_writer {
     struct qres_buffer keys;         /* `{"a": `, `, "b": ` and so on */
     size_t *key_ends;                /* [output_count + 1] */
     struct qres_buffer unquoted;
+    struct qres_buffer escaped;
     struct query_array *array;
 };
 

@@ -71,8 +71,10 @@ bool rows_parameter(struct query_request *request, const char *word,
                request->where_count < QUERY_WHERE_MAX) {
         where[request->where_count++] = value;
         request->where = where;
-    } else if (strcmp(word, "form=csv") == 0) {
+    } else if (strcmp(word, "form=csv") == 0 ||
+               strcmp(word, "form=spreadsheet") == 0) {
         request->form = QRES_CSV;
+        request->escapes_formulas = strcmp(word, "form=csv") != 0;
     } else if (strcmp(word, "form=jsonl") == 0) {
         request->form = QRES_JSONL;
     } else {
