@@ -322,7 +322,7 @@ def limits_rates_separately():
         assert "rejected" in ask_until(it, "/ping", 503, {})["error"]
         assert [it.ask("/api", headers=BEARER).status for _ in range(4)] == [200] * 4
         assert "max-rate" in ask_until(it, "/api", 429, BEARER)["message"]
-        assert "max-rate" in ask_until(it, "/ping", 503, BEARER)["error"]
+        assert "max-rate" in ask_until(it, "/query", 503, BEARER)["error"]
         wait_until(lambda: it.ask("/api", headers=BEARER).status == 200, "admission")
 
 
@@ -368,7 +368,8 @@ def serves_many_writers():
             )
         for client in clients:
             assert client.recv(100) == b"HTTP/1.1 100 Continue\r\n\r\n"
-        answer = it.ask("/health")
+        assert it.ask("/health").status == 200
+        answer = it.ask(PATH, "POST", bodies[0], CSV)
         assert (answer.status, answer.json()["code"]) == (503, "busy"), answer.body
         for client, body in zip(clients, bodies):
             client.sendall(body)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import base64
 import http.client
+import io
 import json
 import os
 import random
@@ -23,6 +24,7 @@ import sys
 import tempfile
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
+from csv import DictReader
 from functools import partial
 from pathlib import Path
 
@@ -469,8 +471,8 @@ def gives_rows_as_fast_as_they_are_taken() -> None:
             each.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
         for each in slow:
             assert each.recv(15) == b"HTTP/1.1 200 OK"
-        answer = it.ask(path)  # a fifth one
-        assert answer.status == 503, answer.body[:200]
+        answer = it.ask_while(503, path)  # displaces one of them
+        assert answer.status == 200, answer.body[:200]
         check_answer("GET", SAMPLES, answer)
         after = it.ask("/api/status").json()["process"]["anonymous_bytes"]
         if b"__asan_init" not in (BUILD / "qresd").read_bytes():
@@ -767,6 +769,32 @@ def accepts_posts_as_compress_does() -> None:
             b'2026-12-20T10:00:00Z,"x y",1\n')
 
 
+def escapes_formulas_for_spreadsheets() -> None:
+    """In names, tags and values, of daily files and of series."""
+    formulas = ["=2*2", "+A1", "-1+1", "@SUM(1)", " =1", '"=1,"', "-1e", "-e1", "-inf"]
+    cases = {
+        **{text: "'" + text for text in formulas},
+        **{text: text for text in ("-5", "+1.5e-3", "-.5", "-1,5", "a=b", "a;-5", "é")},
+        "a;=1\t@b\n+c": "a;'=1\t'@b\n'+c",
+        "\t=1": "\t'=1",
+    }
+    with recorder("--post", "x", "--post", "y", "--key", "y=id") as it:
+        for stream in "xy":
+            path = SAMPLES.replace("{name}", stream)
+            rows = [{"time": f"2026-12-20T10:00:{i:02}Z", "id": "=2*2", "v": -1.5 - i,
+                     "=HEAD()": text} for i, text in enumerate(cases)]
+            it.ask(path, "POST", json.dumps(rows), {"Content-Type": "application/json"})
+            for query, quote, texts in (("", "", cases), ("?form=csv", "", cases),
+                                        ("?form=spreadsheet", "'", cases.values())):
+                answer = it.ask(path + query)
+                check_answer("GET", SAMPLES, answer)
+                found = list(DictReader(io.StringIO(answer.text, newline="")))
+                assert found == [
+                    {"time": row["time"], "id": quote + "=2*2", "v": str(row["v"]),
+                     quote + "=HEAD()": text}
+                    for row, text in zip(rows, texts, strict=True)], answer.text
+
+
 def refuses_to_start_open() -> None:
     with tap.temporary_directory() as folder:
         token = Path(folder) / "token"
@@ -805,7 +833,8 @@ CASES: tuple[Callable[[], None], ...] = (
     refuses_a_crowd_for_now, bears_any_request, has_metrics, tells_who_may_ask,
     names_are_unique_utf8, swarm_labels_are_unique_utf8,
     wants_its_token, refuses_to_start_open, says_that_its_port_is_taken,
-    takes_rows_for_posted_streams_only, accepts_posts_as_compress_does)
+    takes_rows_for_posted_streams_only, accepts_posts_as_compress_does,
+    escapes_formulas_for_spreadsheets)
 
 
 if __name__ == "__main__":

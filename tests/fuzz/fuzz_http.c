@@ -37,6 +37,18 @@ static bool is_ingest(void *context, const char *path) {
     return strcmp(path, "/write") == 0;
 }
 
+static bool screen(void *context, const struct http_request *request,
+                   struct http_exchange *exchange, enum http_class *kind) {
+    if (strcmp(request->path, "/forbidden") == 0) {
+        http_refuse(exchange, 403, "read-only", "");
+        return false;
+    }
+    *kind = is_ingest(context, request->path)       ? HTTP_WRITE
+            : strcmp(request->path, "/health") == 0 ? HTTP_HEALTH
+                                                    : HTTP_READ;
+    return true;
+}
+
 static void check_request(const struct http_request *request,
                           struct http_exchange *exchange) {
     bool has_password = false;
@@ -87,8 +99,10 @@ static int connect_client(void) {
 }
 
 static void run_and_check(uv_loop_t *loop) {
-    size_t memory = 0;
+    size_t memory[2] = {0, 0};
     unsigned active = 0;
+    unsigned reads = 0;
+    unsigned upgrades = 0;
     unsigned connected = 0;
 
     for (unsigned i = 0; i < PASSES; i++) {
@@ -98,11 +112,18 @@ static void run_and_check(uv_loop_t *loop) {
          each = each->next) {
         FUZZ_REQUIRE(each->body.bytes.size <= each->body.charged);
         FUZZ_REQUIRE(each->body.charged == 0 || each->flags.is_admitted);
-        memory += each->body.charged;
+        memory[each->flags.is_write] += each->body.charged;
+        reads += each->flags.is_admitted && !each->flags.is_write;
+        upgrades += each->flags.is_admitted && each->flags.is_upgrade;
         active += each->flags.is_admitted;
         connected++;
     }
-    FUZZ_REQUIRE(memory == server->body_memory && memory <= 1 << 20);
+    for (unsigned i = 0; i < 2; i++) {
+        FUZZ_REQUIRE(memory[i] == server->body_memory[i] &&
+                     memory[i] <= 1 << 20);
+    }
+    FUZZ_REQUIRE(reads == server->active_reads && reads < server->active_max);
+    FUZZ_REQUIRE(upgrades == server->active_upgrades);
     FUZZ_REQUIRE(active == server->active && active <= server->active_max);
     FUZZ_REQUIRE(connected == server->counts.connected &&
                  connected <= server->connections_max);
@@ -145,6 +166,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                                  .token = TOKEN,
                                  .body_max = BODY_MAX,
                                  .rate_max = 1000,
+                                 .screen = screen,
                                  .ask = answer,
                                  .is_ingest = is_ingest};
     char reason[100];

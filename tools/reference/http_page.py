@@ -43,7 +43,7 @@ brackets. These errors apply to all routes:
 | 404 | The path is neither a route nor a dashboard file (`path`). |
 | 405 | The route does not accept this method (`method`); `Allow` lists those that it accepts. |
 | 411 | `Content-Length` is invalid, or `Transfer-Encoding` is not `chunked` (`length`). |
-| 413 | The body exceeds `max-body` after decompression (`too-large`). |
+| 413 | The body exceeds `max-body` after decompression, or 256 KiB if the request is not a write (`too-large`). |
 | 414 | The URL is too long or has too many parameters (`too-long`). |
 | 415 | `Content-Encoding` is neither `gzip` nor `identity` (`encoding`). |
 | 429 | `max-rate` or the separate limit on rejected requests is exceeded (`too-many`). |
@@ -57,8 +57,9 @@ instead of 429, and also accept the token as `Authorization: Token TOKEN`,
 ## Transport
 
 The server implements HTTP/1.1 and ignores offers to upgrade to HTTP/2. A request body
-may be chunked, compressed with gzip, or both. With `Expect: 100-continue`, a wrong token
-or an excessive `Content-Length` is refused before the client sends the body. Pipelined
+may be chunked, compressed with gzip, or both. With `Expect: 100-continue`, a wrong token,
+a forbidden write or an excessive `Content-Length` is refused before the client sends the
+body. An HTTP/1.0 request may omit `Host`. Pipelined
 requests are answered in order, and every GET route also accepts HEAD. During a reload,
 new connections wait, and existing ones are closed.
 [Limits](limits.md#http-server) lists the sizes, rates and timeouts."""  # noqa: E501

@@ -47,6 +47,10 @@ static enum http_verdict judge(struct http_exchange *exchange) {
                              .name = server->config.name,
                              .aliases = server->config.aliases};
 
+    /* HTTP/1.0 does not require Host, and a browser never omits it. */
+    if (visitor.host == NULL && exchange->flags.is_old) {
+        visitor.host = "localhost";
+    }
     for (unsigned i = request->word_count; i-- > 0;) {
         if (is_password(request->words[i])) {
             visitor.password = request->words[i] + 2;
@@ -85,29 +89,94 @@ static void refuse_visitor(struct http_exchange *exchange,
     }
 }
 
+size_t http_share(const struct http_exchange *exchange, size_t limit) {
+    return exchange->flags.is_read_only ? limit - limit / 8 : limit;
+}
+
+/* Reads leave a quarter to writes, and WebSockets a quarter to other reads. */
+static bool take_slot(struct http_exchange *exchange) {
+    struct http_server *server = exchange->server;
+    struct http_flags *flags = &exchange->flags;
+    size_t limit = server->active_max;
+
+    if (server->active >= limit ||
+        (!flags->is_write &&
+         server->active_reads >= http_share(exchange, limit * 3 / 4)) ||
+        (flags->is_upgrade &&
+         server->active_upgrades >= http_share(exchange, limit / 2))) {
+        http_refuse(
+            exchange, 503, "busy",
+            flags->is_upgrade
+                ? "too many WebSockets or requests are open; retry later"
+                : "too many requests are in progress; retry later");
+        return false;
+    }
+    flags->is_admitted = true;
+    exchange->is_writer = flags->is_write;
+    server->active++;
+    server->active_reads += !flags->is_write;
+    server->active_upgrades += flags->is_upgrade;
+    return true;
+}
+
+void http_release(struct http_exchange *exchange) {
+    struct http_server *server = exchange->server;
+    struct http_flags *flags = &exchange->flags;
+
+    if (flags->is_admitted) {
+        flags->is_admitted = false;
+        server->active--;
+        server->active_reads -= !flags->is_write;
+        server->active_upgrades -= flags->is_upgrade;
+    }
+}
+
+static bool check_rate(struct http_exchange *exchange, enum http_class kind) {
+    struct http_server *server = exchange->server;
+    char message[128];
+
+    if (kind == HTTP_HEALTH ||
+        take_token(&server->admitted[kind][exchange->flags.is_read_only],
+                   server->config.rate_max)) {
+        return true;
+    }
+    (void)snprintf(message, sizeof message,
+                   "rate limit of %u requests per second exceeded; retry "
+                   "later, or raise max-rate",
+                   server->config.rate_max);
+    http_refuse(exchange, exchange->flags.is_ingest ? 503 : 429, "too-many",
+                message);
+    return false;
+}
+
 bool http_admit(struct http_exchange *exchange) {
     struct http_server *server = exchange->server;
+    const struct http_config *config = &server->config;
+    const struct http_request *request = &exchange->request;
+    struct http_flags *flags = &exchange->flags;
     enum http_verdict verdict = judge(exchange);
-    char message[128];
+    enum http_class kind = HTTP_READ;
 
     server->counts.requests++;
     if (verdict != HTTP_WELCOME) {
         refuse_visitor(exchange, verdict);
-    } else if (server->active >= server->active_max) {
-        (void)snprintf(message, sizeof message,
-                       "%u requests are already in progress; retry later",
-                       server->active);
-        http_refuse(exchange, 503, "busy", message);
-    } else if (!take_token(&server->admitted, server->config.rate_max)) {
-        (void)snprintf(message, sizeof message,
-                       "rate limit of %u requests per second exceeded; retry "
-                       "later, or raise max-rate",
-                       server->config.rate_max);
-        http_refuse(exchange, exchange->flags.is_ingest ? 503 : 429, "too-many",
-                    message);
-    } else {
-        exchange->flags.is_admitted = true;
-        server->active++;
+        server->counts.refused++;
+        return false;
+    }
+    if (config->screen != NULL &&
+        !config->screen(config->context, request, exchange, &kind)) {
+        return false;
+    }
+    /* Whatever can last needs a slot. */
+    if (kind != HTTP_WRITE && (flags->has_unread_body || request->is_upgrade)) {
+        kind = HTTP_READ;
+    }
+    flags->is_write = kind == HTTP_WRITE;
+    flags->can_defer = kind == HTTP_READ || kind == HTTP_MONITOR;
+    flags->is_upgrade = request->is_upgrade;
+    flags->is_read_only = request->is_read_only;
+    if (check_rate(exchange, kind) &&
+        (kind == HTTP_MONITOR || kind == HTTP_HEALTH || take_slot(exchange))) {
         return true;
     }
     server->counts.refused++;

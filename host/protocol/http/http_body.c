@@ -12,19 +12,28 @@
 #include <strings.h>
 #include <zlib.h>
 
-#define MEMORY_MIN    ((size_t)1 << 20) /* for all bodies together */
+#define MEMORY_MIN    ((size_t)1 << 20) /* for all bodies of a class */
 #define INFLATER_SIZE 40960             /* zlib's window and state */
 #define PIECE_SIZE    16384
+
+static size_t size_max(const struct http_exchange *exchange) {
+    size_t limit = exchange->server->config.body_max;
+
+    return exchange->flags.is_write || limit < HTTP_READ_BODY_MAX
+               ? limit
+               : HTTP_READ_BODY_MAX;
+}
 
 static bool refuse_size(struct http_exchange *exchange) {
     char message[160];
 
-    (void)snprintf(
-        message, sizeof message,
-        "the request body exceeds %zu bytes%s; split it into several "
-        "requests, or raise max-body",
-        exchange->server->config.body_max,
-        exchange->body.gzip != NULL ? " after decompression" : "");
+    (void)snprintf(message, sizeof message,
+                   "the request body exceeds %zu bytes%s; %s",
+                   size_max(exchange),
+                   exchange->body.gzip != NULL ? " after decompression" : "",
+                   size_max(exchange) == exchange->server->config.body_max
+                       ? "split it into several requests, or raise max-body"
+                       : "only a write may be larger, so check the path");
     http_refuse(exchange, 413, "too-large", message);
     return false;
 }
@@ -45,13 +54,17 @@ static bool refuse_gzip(struct http_exchange *exchange, const char *problem) {
     return false;
 }
 
-/* Refuses the request unless all bodies together may grow by `size`. */
-static bool has_room(struct http_exchange *exchange, size_t size) {
-    const struct http_server *server = exchange->server;
-    size_t limit = 2 * server->config.body_max;
+/* Writes have their own memory. */
+static size_t *memory_of(struct http_exchange *exchange) {
+    return &exchange->server->body_memory[exchange->flags.is_write];
+}
 
-    if (size <=
-        (limit > MEMORY_MIN ? limit : MEMORY_MIN) - server->body_memory) {
+/* Refuses the request unless all bodies of its class may grow by `size`. */
+static bool has_room(struct http_exchange *exchange, size_t size) {
+    size_t limit = 2 * exchange->server->config.body_max;
+
+    limit = http_share(exchange, limit > MEMORY_MIN ? limit : MEMORY_MIN);
+    if (size <= limit && *memory_of(exchange) <= limit - size) {
         return true;
     }
     http_refuse(exchange, 503, "busy",
@@ -63,7 +76,7 @@ static bool charge(struct http_exchange *exchange, size_t size) {
     if (!has_room(exchange, size)) {
         return false;
     }
-    exchange->server->body_memory += size;
+    *memory_of(exchange) += size;
     exchange->body.charged += size;
     return true;
 }
@@ -72,7 +85,7 @@ static bool store(struct http_exchange *exchange, const void *bytes,
                   size_t size) {
     struct qres_buffer *stored = &exchange->body.bytes;
 
-    if (size > exchange->server->config.body_max - stored->size) {
+    if (size > size_max(exchange) - stored->size) {
         return refuse_size(exchange);
     }
     return charge(exchange, size) &&
@@ -82,7 +95,7 @@ static bool store(struct http_exchange *exchange, const void *bytes,
 
 /* The limit before decompression: gzip expands random data slightly. */
 static size_t received_max(const struct http_exchange *exchange) {
-    size_t limit = exchange->server->config.body_max;
+    size_t limit = size_max(exchange);
 
     return exchange->body.gzip == NULL ? limit : limit + limit / 64 + 1024;
 }
@@ -158,18 +171,18 @@ static bool begin_encoding(struct http_exchange *exchange) {
 }
 
 bool http_body_begin(struct http_exchange *exchange) {
-    const char *text = http_syntax_header(exchange->syntax, "Content-Length");
-    unsigned long long length = text == NULL ? 0 : strtoull(text, NULL, 10);
+    size_t length = exchange->request.body_size;
 
     if (!begin_encoding(exchange)) {
         return false;
     }
     return length > received_max(exchange) ? refuse_size(exchange)
-                                           : has_room(exchange, (size_t)length);
+                                           : has_room(exchange, length);
 }
 
 bool http_body_add(struct http_exchange *exchange, const char *bytes,
                    size_t size) {
+    exchange->body.lag -= size < exchange->body.lag ? size : exchange->body.lag;
     exchange->body.received += size;
     if (exchange->body.received > received_max(exchange)) {
         return refuse_size(exchange);
@@ -185,6 +198,17 @@ bool http_body_end(struct http_exchange *exchange) {
            body->is_member_complete || refuse_gzip(exchange, "truncated data");
 }
 
+/* A fast start earns no credit: it is what makes a stalled body costly. */
+bool http_body_tick(struct http_exchange *exchange) {
+    struct http_body *body = &exchange->body;
+
+    body->age_s++;
+    body->lag += BODY_RATE;
+    return body->lag > (size_t)BODY_LAG_S * BODY_RATE ||
+           body->age_s >
+               (exchange->flags.is_write ? WRITE_BODY_S : READ_BODY_S);
+}
+
 void http_body_free(struct http_exchange *exchange) {
     struct http_body *body = &exchange->body;
 
@@ -193,6 +217,6 @@ void http_body_free(struct http_exchange *exchange) {
         free(body->gzip);
     }
     qres_buffer_free(&body->bytes);
-    exchange->server->body_memory -= body->charged;
+    *memory_of(exchange) -= body->charged;
     *body = (struct http_body){0};
 }

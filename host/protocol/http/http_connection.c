@@ -37,6 +37,15 @@ void http_connection_close(struct http_exchange *exchange) {
     (void)close(exchange->socket);
 }
 
+/* A reset frees the kernel's buffer, and tells even HTTP/1.0 of the loss. */
+void http_abort(struct http_exchange *exchange) {
+    const struct linger reset = {.l_onoff = 1, .l_linger = 0};
+
+    (void)setsockopt(exchange->socket, SOL_SOCKET, SO_LINGER, &reset,
+                     sizeof reset);
+    http_connection_close(exchange);
+}
+
 /* ---- input -------------------------------------------------------------- */
 
 static bool is_receiving(const struct http_exchange *exchange) {
@@ -101,7 +110,7 @@ static bool is_abandoned(const struct http_exchange *exchange) {
         return false;
     }
     if (exchange->phase == PHASE_ANSWER) {
-        return !exchange->flags.has_begun &&
+        return !exchange->flags.has_begun && exchange->flags.ticket == 0 &&
                (exchange->request.method != HTTP_POST ||
                 exchange->worker.is_long_poll);
     }
@@ -109,6 +118,16 @@ static bool is_abandoned(const struct http_exchange *exchange) {
 }
 
 /* ---- output ------------------------------------------------------------- */
+
+struct http_delay http_measure_delay(const struct http_exchange *exchange) {
+    const struct http_flags *flags = &exchange->flags;
+    uint64_t current_ms =
+        flags->blocked_ms == 0
+            ? 0
+            : uv_now(exchange->server->config.loop) - flags->blocked_ms;
+
+    return (struct http_delay){flags->delay_ms + current_ms, current_ms};
+}
 
 bool http_connection_flush(struct http_exchange *exchange) {
     struct qres_buffer *out = &exchange->out;
@@ -124,6 +143,8 @@ bool http_connection_flush(struct http_exchange *exchange) {
     }
     if (size > 0) {
         exchange->written += (size_t)size;
+        exchange->flags.delay_ms = http_measure_delay(exchange).total_ms;
+        exchange->flags.blocked_ms = 0;
         if (exchange->phase == PHASE_ANSWER && exchange->flags.has_begun) {
             exchange->seconds_left = PATIENCE_S;
         }
@@ -132,6 +153,8 @@ bool http_connection_flush(struct http_exchange *exchange) {
     if (!exchange->is_blocked) {
         out->size = 0;
         exchange->written = 0;
+    } else if (exchange->flags.blocked_ms == 0) {
+        exchange->flags.blocked_ms = uv_now(exchange->server->config.loop);
     }
     return true;
 }

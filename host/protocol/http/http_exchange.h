@@ -20,6 +20,15 @@
 #define DRAIN_S    30  /* for the rest of a refused body */
 #define PING_S     300 /* before a silent WebSocket is probed */
 
+/* Deadlines for a whole body. */
+#define READ_BODY_S  20
+#define WRITE_BODY_S 600
+#define BODY_RATE    256 /* bytes per second that a body must reach */
+#define BODY_LAG_S   20  /* by which it may fall behind that rate */
+
+/* That handlers of reads may take before the event loop runs again. */
+#define READ_SLICE_NS 5000000
+
 #define EVENTS_KEPT 64
 
 enum http_phase {
@@ -41,6 +50,8 @@ struct http_body {
     struct z_stream_s *gzip;  /* NULL: not compressed */
     size_t received;          /* before decompression */
     size_t charged;           /* to the server's body_memory */
+    unsigned age_s;
+    size_t lag; /* bytes by which it is behind BODY_RATE */
     bool is_member_complete;
 };
 
@@ -52,11 +63,18 @@ struct http_flags {
     bool is_last;         /* the connection ends with the response */
     bool has_unread_body; /* a response now must be the last */
     bool is_admitted;     /* counted in the server's `active` */
-    bool has_begun;       /* the status line is in `out` or sent */
-    bool has_piece;       /* the worker waits for go_on() */
+    bool is_write;
+    bool is_upgrade;
+    bool is_read_only;
+    bool can_defer;  /* it is neither a write nor a health check */
+    uint64_t ticket; /* its place among the deferred requests; 0: not one */
+    bool has_begun;  /* the status line is in `out` or sent */
+    bool has_piece;  /* the worker waits for go_on() */
     bool in_chunks;
-    bool is_answered; /* all of the response is in `out` or sent */
-    bool is_cut;      /* the response is incomplete */
+    bool is_answered;    /* all of the response is in `out` or sent */
+    bool is_cut;         /* the response is incomplete */
+    uint64_t blocked_ms; /* loop time since which the socket is full; or 0 */
+    uint64_t delay_ms;   /* for which it was full before that */
 };
 
 struct http_exchange {
@@ -76,6 +94,7 @@ struct http_exchange {
     bool is_due;     /* for the server's next pass */
     bool is_blocked; /* the socket accepts no more */
     bool has_eof;
+    bool is_writer; /* its last admitted request was a write */
 
     /* The request. */
     struct http_syntax *syntax; /* NULL once it has been handled */
@@ -106,10 +125,14 @@ struct http_server {
     unsigned connections_max;
     unsigned active; /* requests and WebSockets */
     unsigned active_max;
+    unsigned active_reads;    /* of them */
+    unsigned active_upgrades; /* of those */
     uint64_t sequence;
+    uint64_t read_ns; /* spent on reads since the last pass */
+    unsigned deferred_count;
     char machine[256];
-    size_t body_memory; /* of all requests */
-    struct http_bucket admitted;
+    size_t body_memory[2];                            /* by `is_write` */
+    struct http_bucket admitted[HTTP_CLASS_COUNT][2]; /* by `is_read_only` */
     struct http_bucket rejected;
     struct event events[EVENTS_KEPT];
     uint64_t event_count; /* so far */
@@ -134,11 +157,18 @@ void http_connection_close(struct http_exchange *exchange);
 /* Parses up to the end of a request. Returns the number of bytes used. */
 size_t http_request_feed(struct http_exchange *exchange, const char *bytes,
                          size_t size);
+/* Starts a new slice of time for reads, and runs deferred ones in it. */
+void http_request_run_deferred(struct http_server *server);
 /* Stops the worker and releases all that belongs to the request. */
 void http_request_end(struct http_exchange *exchange);
 
-/* http_admission.c: returns false after refusing the request. */
+/* http_admission.c */
+/* Returns false after refusing the request. */
 bool http_admit(struct http_exchange *exchange);
+/* Undoes http_admit(), if that counted the request. */
+void http_release(struct http_exchange *exchange);
+/* The read-only token leaves an eighth of a limit to the other token. */
+size_t http_share(const struct http_exchange *exchange, size_t limit);
 
 /* http_body.c: each returns false after refusing the request. */
 bool http_body_begin(struct http_exchange *exchange);
@@ -146,6 +176,8 @@ bool http_body_add(struct http_exchange *exchange, const char *bytes,
                    size_t size);
 bool http_body_end(struct http_exchange *exchange);
 void http_body_free(struct http_exchange *exchange);
+/* Counts a second of receiving. Returns whether the body is overdue. */
+bool http_body_tick(struct http_exchange *exchange);
 
 /* http_answers.c */
 /* Appends to `out`. Without memory, the connection ends after what it has. */

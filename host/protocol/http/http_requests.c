@@ -5,6 +5,7 @@
  */
 #include "http_exchange.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -30,7 +31,8 @@ void http_request_end(struct http_exchange *exchange) {
     qres_buffer_free(&exchange->headers);
     qres_buffer_free(&exchange->out);
     exchange->written = 0;
-    exchange->server->active -= exchange->flags.is_admitted;
+    http_release(exchange);
+    exchange->server->deferred_count -= exchange->flags.ticket != 0;
     exchange->flags = (struct http_flags){0};
 }
 
@@ -67,11 +69,11 @@ static const char *read_type(struct http_syntax *syntax) {
     return type;
 }
 
-static bool has_body(struct http_syntax *syntax) {
-    const char *length = http_syntax_header(syntax, "Content-Length");
+static size_t read_length(struct http_syntax *syntax) {
+    const char *text = http_syntax_header(syntax, "Content-Length");
+    unsigned long long length = text == NULL ? 0 : strtoull(text, NULL, 10);
 
-    return http_syntax_header(syntax, "Transfer-Encoding") != NULL ||
-           (length != NULL && length[strspn(length, "0")] != '\0');
+    return length < SIZE_MAX ? (size_t)length : SIZE_MAX;
 }
 
 static void read_headers(struct http_exchange *exchange) {
@@ -85,6 +87,7 @@ static void read_headers(struct http_exchange *exchange) {
                       : strcmp(method, "POST") == 0 ? HTTP_POST
                                                     : HTTP_OTHER;
     request->type = read_type(syntax);
+    request->body_size = read_length(syntax);
     request->takes_gzip = http_syntax_lists(syntax, "Accept-Encoding", "gzip");
     flags->is_head = request->method == HTTP_HEAD;
     flags->is_old = http_syntax_is_old(syntax);
@@ -154,7 +157,8 @@ static bool on_head(void *context) {
 
     read_headers(exchange);
     exchange->phase = PHASE_BODY;
-    if (!has_body(exchange->syntax)) {
+    if (exchange->request.body_size == 0 &&
+        http_syntax_header(exchange->syntax, "Transfer-Encoding") == NULL) {
         (void)check_head(exchange);
         return true;
     }
@@ -175,10 +179,60 @@ static bool on_body(void *context, const char *bytes, size_t size) {
     return http_body_add(context, bytes, size);
 }
 
+static void run_handler(struct http_exchange *exchange) {
+    struct http_server *server = exchange->server;
+    uint64_t start_ns = uv_hrtime();
+
+    exchange->request.body = exchange->body.bytes.data;
+    exchange->request.body_size = exchange->body.bytes.size;
+    server->config.ask(server->config.context, &exchange->request, exchange);
+    release_input(exchange);
+    if (exchange->flags.can_defer) {
+        server->read_ns += uv_hrtime() - start_ns;
+        http_schedule(exchange);
+    }
+}
+
+/*
+ * A status page of many streams takes milliseconds. Hundreds of them in one
+ * turn of the event loop would leave writes and sources waiting for seconds.
+ */
+static void run_or_defer(struct http_exchange *exchange) {
+    struct http_server *server = exchange->server;
+
+    if (exchange->flags.can_defer &&
+        (server->read_ns >= READ_SLICE_NS || server->deferred_count != 0)) {
+        exchange->flags.ticket = ++server->sequence;
+        server->deferred_count++;
+        http_schedule(exchange);
+    } else {
+        run_handler(exchange);
+    }
+}
+
+void http_request_run_deferred(struct http_server *server) {
+    server->read_ns = 0;
+    while (server->read_ns < READ_SLICE_NS) {
+        struct http_exchange *first = NULL;
+
+        for (struct http_exchange *each = server->exchanges;
+             each != NULL && server->deferred_count != 0; each = each->next) {
+            if (each->flags.ticket != 0 &&
+                (first == NULL || each->flags.ticket < first->flags.ticket)) {
+                first = each;
+            }
+        }
+        if (first == NULL) {
+            return;
+        }
+        first->flags.ticket = 0;
+        server->deferred_count--;
+        run_handler(first); /* which schedules the next pass */
+    }
+}
+
 static void dispatch(struct http_exchange *exchange,
                      enum http_progress progress) {
-    const struct http_config *config = &exchange->server->config;
-
     if (exchange->phase == PHASE_HEAD && exchange->syntax != NULL) {
         (void)read_target(exchange); /* for the form of the error */
     }
@@ -190,9 +244,8 @@ static void dispatch(struct http_exchange *exchange,
     } else if (progress != HTTP_COMPLETE) {
         refuse_syntax(exchange, progress);
     } else if (http_body_end(exchange)) {
-        exchange->request.body = exchange->body.bytes.data;
-        exchange->request.body_size = exchange->body.bytes.size;
-        config->ask(config->context, &exchange->request, exchange);
+        run_or_defer(exchange);
+        return;
     }
     release_input(exchange);
 }

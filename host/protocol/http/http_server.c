@@ -19,6 +19,7 @@
 
 #define CONNECTIONS_MAX 320
 #define TICK_MS         1000
+#define ACCEPTS_MAX     8 /* in one turn of the event loop */
 
 /* ---- scheduling --------------------------------------------------------- */
 
@@ -28,6 +29,7 @@ static void on_pass(uv_idle_t *pass) {
     struct http_exchange *next;
 
     (void)uv_idle_stop(pass);
+    http_request_run_deferred(server);
     for (struct http_exchange *each = server->exchanges; each != NULL;
          each = next) {
         next = each->next;
@@ -45,6 +47,21 @@ void http_schedule(struct http_exchange *exchange) {
 
 static void on_connection(uv_poll_t *accepts, int status, int events);
 
+/*
+ * A socket is reported as writable only when much of its buffer is free, which
+ * takes a slow client longer than PATIENCE_S. Sending detects any progress.
+ */
+static void time_out_response(struct http_exchange *exchange) {
+    if (exchange->is_blocked && http_connection_flush(exchange) &&
+        exchange->seconds_left != 0) {
+        http_schedule(exchange);
+    } else if (exchange->flags.has_begun) {
+        http_abort(exchange);
+    } else {
+        http_connection_close(exchange);
+    }
+}
+
 /* Counts ticks, not time: a stalled process must not blame its clients. */
 static void on_tick(uv_timer_t *tick) {
     struct http_server *server = tick->data;
@@ -53,8 +70,13 @@ static void on_tick(uv_timer_t *tick) {
     for (struct http_exchange *each = server->exchanges; each != NULL;
          each = next) {
         next = each->next;
+        if (each->phase == PHASE_BODY && http_body_tick(each)) {
+            each->seconds_left = 0;
+        }
         if (each->seconds_left != 0) {
             each->seconds_left--;
+        } else if (each->phase == PHASE_ANSWER) {
+            time_out_response(each);
         } else if (each->phase != PHASE_EVENTS || !http_events_ping(each)) {
             http_connection_close(each);
         }
@@ -76,19 +98,32 @@ static void start_ticks(struct http_server *server) {
 
 /* ---- accepting ---------------------------------------------------------- */
 
-/* Closes the connection that has had no admitted request for longest. */
+/*
+ * Closes the connection that has had no admitted request for longest. Those of
+ * writers are spared while the others leave a new one time to send its request.
+ */
 static void evict(struct http_server *server) {
-    struct http_exchange *oldest = NULL;
+    struct http_exchange *oldest[2] = {NULL, NULL}; /* by `is_writer` */
+    struct http_exchange *victim;
+    unsigned other_count = 0;
 
     for (struct http_exchange *each = server->exchanges; each != NULL;
          each = each->next) {
-        if (!each->flags.is_admitted &&
-            (oldest == NULL || each->idle_since < oldest->idle_since)) {
-            oldest = each;
+        struct http_exchange **known = &oldest[each->is_writer];
+
+        if (each->flags.is_admitted) {
+            continue;
+        }
+        other_count += !each->is_writer;
+        if (*known == NULL || each->idle_since < (*known)->idle_since) {
+            *known = each;
         }
     }
-    if (oldest != NULL) {
-        http_connection_close(oldest);
+    victim = oldest[1] == NULL || other_count > server->connections_max / 10
+                 ? oldest[0]
+                 : oldest[1];
+    if (victim != NULL) {
+        http_connection_close(victim);
     }
 }
 
@@ -110,17 +145,24 @@ void http_adopt(struct http_server *server, int socket) {
 
 static void on_connection(uv_poll_t *accepts, int status, int events) {
     struct http_server *server = accepts->data;
-    int socket = accept(server->config.socket, NULL, NULL);
 
     (void)status;
     (void)events;
-    if (socket >= 0) {
-        http_adopt(server, socket);
-    } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM) {
-        evict(server);
-        (void)uv_poll_stop(accepts);
-        server->is_paused = true;
-        start_ticks(server);
+    for (unsigned i = 0; i < ACCEPTS_MAX; i++) {
+        int socket = accept(server->config.socket, NULL, NULL);
+
+        if (socket >= 0) {
+            http_adopt(server, socket);
+            continue;
+        }
+        /* Without a free descriptor, this fails even if no client waits. */
+        if (i == 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM)) {
+            evict(server);
+            (void)uv_poll_stop(accepts);
+            server->is_paused = true;
+            start_ticks(server);
+        }
+        return;
     }
 }
 

@@ -15,19 +15,32 @@
 
 #define HTTP_WORDS_MOST 32 /* NAME=VALUE behind the path */
 
+/* Bytes of the body of a request that is not a write, after decompression. */
+#define HTTP_READ_BODY_MAX ((size_t)256 << 10)
+
 #define HTTP_JSON "application/json"
 
 /* Answer HTTP_HEAD like HTTP_GET: the server omits the body. */
 enum http_method { HTTP_GET, HTTP_HEAD, HTTP_POST, HTTP_OTHER };
+
+/* Each class has its own limits, so that readers cannot displace the others. */
+enum http_class {
+    HTTP_READ,
+    HTTP_WRITE,
+    /* These two must be answered at once, and are admitted when all is busy. */
+    HTTP_MONITOR,
+    HTTP_HEALTH, /* as cheap as a refusal, so it has no rate limit either */
+    HTTP_CLASS_COUNT
+};
 
 struct http_request {
     enum http_method method;
     const char *path;                   /* without escapes */
     const char *words[HTTP_WORDS_MOST]; /* the same */
     unsigned word_count;
-    const char *type; /* Content-Type, in lower case up to ";"; or "" */
-    const void *body; /* decompressed; NULL if empty */
-    size_t body_size;
+    const char *type;  /* Content-Type, in lower case up to ";"; or "" */
+    const void *body;  /* decompressed; NULL if empty */
+    size_t body_size;  /* in screen(), the announced size or 0 */
     bool is_upgrade;   /* asks for the events */
     bool is_read_only; /* it carries the read-only token */
     bool takes_gzip;   /* as the coding of an answer */
@@ -52,7 +65,13 @@ struct http_config {
     const char *name;    /* accepted in Host besides the machine's; or NULL */
     const char *aliases; /* further such names, comma-separated; or NULL */
     size_t body_max;     /* bytes after decompression, 1 to 2^30 */
-    unsigned rate_max;   /* admitted requests per second, at least 1 */
+    unsigned rate_max;   /* per second, class and token; at least 1 */
+    /*
+     * Sees the head of an authenticated request, before its body is accepted.
+     * Sets its class, or refuses it and returns false. If NULL, all are reads.
+     */
+    bool (*screen)(void *context, const struct http_request *request,
+                   struct http_exchange *exchange, enum http_class *kind);
     /*
      * Answers a request, at once or later; the request is there only as long
      * as this runs. An upgrade is done with http_listen() or refused.
@@ -119,6 +138,19 @@ void http_begin(struct http_exchange *exchange, const char *type);
 void http_send(struct http_exchange *exchange, const void *bytes, size_t size);
 /* Not whole: the client sees that something is missing. */
 void http_end(struct http_exchange *exchange, bool is_whole);
+
+/* How long a response has waited for its client to read. */
+struct http_delay {
+    uint64_t total_ms;
+    uint64_t current_ms; /* since the client last accepted bytes */
+};
+
+struct http_delay http_measure_delay(const struct http_exchange *exchange);
+/*
+ * Stops the worker and resets the connection. Not for use within a callback of
+ * the server.
+ */
+void http_abort(struct http_exchange *exchange);
 
 /*
  * What a file has from where it stands, and closes it.

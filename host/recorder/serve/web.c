@@ -30,39 +30,41 @@ static const struct route {
     const char *path;
     web_page *page;
     web_writer *write; /* without a page: fills a JSON object */
-    bool only_reads;   /* although the method is POST */
+    enum http_class kind;
 } routes[] = {
-    {HTTP_GET, "/health", .page = web_health},
-    {HTTP_GET, "/metrics", .page = web_metrics},
+    {HTTP_GET, "/health", .page = web_health, .kind = HTTP_HEALTH},
+    {HTTP_GET, "/metrics", .page = web_metrics, .kind = HTTP_MONITOR},
     {HTTP_GET, "/api", .write = write_routes},
     {HTTP_GET, "/api/status", .page = web_status},
     {HTTP_GET, "/api/stats", .write = web_write_stats},
     {HTTP_GET, "/api/analytics", .write = web_write_analytics},
     {HTTP_GET, "/api/config", .write = web_write_settings},
     {HTTP_GET, "/api/brain/wisdom", .write = web_write_wisdom},
-    {HTTP_POST, "/api/swarm/start", .page = web_swarm_start},
-    {HTTP_POST, "/api/swarm/stop", .page = web_swarm_stop},
+    {HTTP_POST, "/api/swarm/start", .page = web_swarm_start,
+     .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/swarm/stop", .page = web_swarm_stop, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/streams", .write = web_write_streams},
     {HTTP_GET, "/api/v1/streams/{name}/samples", .page = web_rows},
-    {HTTP_POST, "/api/v1/streams/{name}/samples", .page = web_post},
+    {HTTP_POST, "/api/v1/streams/{name}/samples", .page = web_post,
+     .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/streams/{name}/forecast", .page = web_forecast},
     {HTTP_GET, "/api/v1/streams/{name}/estimates", .page = web_estimates},
     {HTTP_GET, "/api/v1/query", .page = web_query},
-    {HTTP_POST, "/api/v1/query", .page = web_query, .only_reads = true},
+    {HTTP_POST, "/api/v1/query", .page = web_query},
     {HTTP_GET, "/api/v1/peers", .page = web_peers},
     {HTTP_GET, "/api/v1/rounds", .page = web_rounds},
     {HTTP_GET, "/api/v1/reputation", .page = web_reputation},
     {HTTP_GET, "/api/v1/alerts", .page = web_alerts},
     {HTTP_GET, "/api/v1/genes", .page = web_genes},
     {HTTP_GET, "/api/v1/model", .page = web_get_model},
-    {HTTP_POST, "/api/v1/model", .page = web_post_model},
+    {HTTP_POST, "/api/v1/model", .page = web_post_model, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
-    {HTTP_POST, "/write", .page = web_ingest_write},
-    {HTTP_POST, "/api/v2/write", .page = web_ingest_write},
-    {HTTP_GET, "/ping", .page = web_influx_ping},
-    {HTTP_GET, "/ready", .page = web_influx_ready},
+    {HTTP_POST, "/write", .page = web_ingest_write, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v2/write", .page = web_ingest_write, .kind = HTTP_WRITE},
+    {HTTP_GET, "/ping", .page = web_influx_ping, .kind = HTTP_HEALTH},
+    {HTTP_GET, "/ready", .page = web_influx_ready, .kind = HTTP_HEALTH},
     {HTTP_GET, "/query", .page = web_influx_query},
-    {HTTP_POST, "/query", .page = web_influx_query, .only_reads = true},
+    {HTTP_POST, "/query", .page = web_influx_query},
 };
 
 static void write_routes(struct web *web, struct json *json) {
@@ -166,7 +168,31 @@ static bool is_influx_path(void *context, const char *path) {
             strcmp(path, "/ready") == 0 || strcmp(path, "/health") == 0);
 }
 
-static void refuse_method(struct http_exchange *exchange, unsigned methods) {
+/* Returns NULL, with the methods that the path has, a bit each, in `methods`. */
+static const struct route *find_route(const struct http_request *request,
+                                      char name[STREAM_NAME_SIZE],
+                                      unsigned *methods) {
+    enum http_method method =
+        request->method == HTTP_HEAD ? HTTP_GET : request->method;
+
+    *methods = 0;
+    for (unsigned i = 0; i < sizeof routes / sizeof routes[0]; i++) {
+        if (is_path(routes[i].path, request->path, name)) {
+            if (routes[i].method == method) {
+                return &routes[i];
+            }
+            *methods |= 1U << routes[i].method;
+        }
+    }
+    return NULL;
+}
+
+static void refuse_route(struct http_exchange *exchange, unsigned methods) {
+    if (methods == 0) {
+        http_refuse(exchange, 404, "path",
+                    "no such path; GET /api lists the routes");
+        return;
+    }
     http_add_header(exchange, "Allow",
                     methods == 1U << HTTP_GET    ? "GET, HEAD"
                     : methods == 1U << HTTP_POST ? "POST"
@@ -175,51 +201,54 @@ static void refuse_method(struct http_exchange *exchange, unsigned methods) {
                 "method not allowed for this path; GET /api lists the routes");
 }
 
-static void is_asked(void *context, const struct http_request *request,
-                     struct http_exchange *exchange) {
-    struct web *web = context;
-    enum http_method method =
-        request->method == HTTP_HEAD ? HTTP_GET : request->method;
-    unsigned methods = 0; /* of this path, a bit each */
-    char name[STREAM_NAME_SIZE] = "";
+static bool screen_request(void *context, const struct http_request *request,
+                           struct http_exchange *exchange,
+                           enum http_class *kind) {
+    const struct settings *settings = ((struct web *)context)->config.settings;
+    char name[STREAM_NAME_SIZE];
+    unsigned methods;
+    const struct route *route = find_route(request, name, &methods);
 
-    if (request->is_upgrade && strcmp(request->path, "/api/v1/events") != 0) {
-        http_refuse(exchange, 404, "path",
-                    "only /api/v1/events accepts WebSocket connections");
-        return;
-    }
-    for (unsigned i = 0; i < sizeof routes / sizeof routes[0]; i++) {
-        const struct route *route = &routes[i];
-
-        if (!is_path(route->path, request->path, name)) {
-            continue;
-        }
-        methods |= 1U << route->method;
-        if (route->method == method) {
-            if (route->method == HTTP_POST && !route->only_reads &&
-                (request->is_read_only ||
-                 web->config.settings->http_read_only)) {
-                http_refuse(
-                    exchange, 403, "read-only",
+    *kind = route != NULL ? route->kind : HTTP_READ;
+    if (*kind == HTTP_WRITE &&
+        (request->is_read_only || settings->http_read_only)) {
+        http_refuse(exchange, 403, "read-only",
                     request->is_read_only
                         ? "this token is read-only; use the token in token-file"
                         : "POST requests are disabled by the http-read-only "
                           "setting");
-                return;
-            }
-            if (route->page != NULL) {
-                route->page(web, request, name, exchange);
-            } else {
-                answer_value(web, route, exchange);
-            }
-            return;
-        }
+        return false;
     }
-    if (methods != 0) {
-        refuse_method(exchange, methods);
-    } else if (!web_give_dashboard(web, request, exchange)) {
+    /* Where the size is not the real mistake, 413 would mislead. */
+    if (*kind == HTTP_WRITE || request->body_size <= HTTP_READ_BODY_MAX ||
+        request->body_size > settings->max_body ||
+        request->method == HTTP_GET || request->method == HTTP_HEAD) {
+        return true;
+    }
+    if (route == NULL) {
+        refuse_route(exchange, methods);
+    } else {
+        web_refuse_long_query(exchange);
+    }
+    return false;
+}
+
+static void is_asked(void *context, const struct http_request *request,
+                     struct http_exchange *exchange) {
+    struct web *web = context;
+    char name[STREAM_NAME_SIZE] = "";
+    unsigned methods;
+    const struct route *route = find_route(request, name, &methods);
+
+    if (request->is_upgrade && strcmp(request->path, "/api/v1/events") != 0) {
         http_refuse(exchange, 404, "path",
-                    "no such path; GET /api lists the routes");
+                    "only /api/v1/events accepts WebSocket connections");
+    } else if (route != NULL && route->page != NULL) {
+        route->page(web, request, name, exchange);
+    } else if (route != NULL) {
+        answer_value(web, route, exchange);
+    } else if (methods != 0 || !web_give_dashboard(web, request, exchange)) {
+        refuse_route(exchange, methods);
     }
 }
 
@@ -296,6 +325,7 @@ static bool begin(struct web *web) {
                                  .aliases = settings->http_hosts,
                                  .body_max = (size_t)settings->max_body,
                                  .rate_max = settings->max_rate,
+                                 .screen = screen_request,
                                  .ask = is_asked,
                                  .is_ingest = is_influx_path,
                                  .context = web};
@@ -335,6 +365,7 @@ static bool begin(struct web *web) {
         return false;
     }
     web->socket = config.socket;
+    web_readers_open(web);
     hook_add_listener(web->config.hook, is_told, web);
     web->config.hook->has_written = has_written;
     web->config.hook->context = web;
@@ -368,6 +399,7 @@ void web_close(struct web *web) {
         hook_remove_listener(web->config.hook, web);
         web->config.hook->has_written = NULL;
         web_ingest_close(web);
+        web_readers_close(web);
         http_close(web->server);
     }
 }

@@ -17,6 +17,11 @@
 #define PIECE_SIZE     16384
 #define REFUSAL_SIZE   400
 
+#define WAIT_MAX_S 60   /* for a process, unless max-query-seconds is less */
+#define CHECK_MS   100  /* between two looks at the queue */
+#define SLOW_MS    2000 /* that a slow client has delayed its response in all */
+#define STALLED_MS 5000 /* since a stalled client last accepted bytes */
+
 /* A process that reads, and who waits for what it prints. */
 struct reader {
     struct web *web;
@@ -24,13 +29,22 @@ struct reader {
     const char *type;
     struct child *child;
     bool is_begun;
+    bool is_read_only;
     unsigned timeout_s;
-    struct reader *next;                       /* in the queue */
+    uint64_t queued_ms;                        /* time of the loop */
+    struct reader *next;                       /* in its list */
     const char *arguments[WORD_COUNT_MAX + 1]; /* point into `words` */
     char words[];                              /* each ends with a NUL byte */
 };
 
 static void start_waiting(struct web *web);
+
+static void unlink_reader(struct reader **link, const struct reader *reader) {
+    while (*link != reader) {
+        link = &(*link)->next;
+    }
+    *link = reader->next;
+}
 
 static unsigned status_of(const char *code) {
     if (strcmp(code, "time") == 0 || strcmp(code, "query") == 0 ||
@@ -72,8 +86,9 @@ static void on_end(void *context, const struct child_result *result) {
     } else if (reader->exchange != NULL) {
         refuse(reader->exchange, result->output, result->size);
     }
+    unlink_reader(&web->readers.running, reader);
+    web->readers.running_count--;
     free(reader);
-    web->readers--;
     start_waiting(web);
 }
 
@@ -113,6 +128,7 @@ static void stop(void *context) {
 }
 
 static void launch(struct reader *reader) {
+    struct web_readers *readers = &reader->web->readers;
     struct http_exchange *exchange = reader->exchange;
     const struct child_config config = {.loop = reader->web->config.loop,
                                         .arguments = reader->arguments,
@@ -130,37 +146,110 @@ static void launch(struct reader *reader) {
                     "cannot start the query process; retry later");
         return;
     }
-    reader->web->readers++;
+    reader->next = readers->running;
+    readers->running = reader;
+    readers->running_count++;
     http_wait(exchange,
               &(struct http_worker){.go_on = go_on,
                                     .stop = stop,
                                     .context = reader,
                                     .is_long_poll = reader->timeout_s != 0});
-    if (reader->timeout_s != 0) {
-        http_extend_timeout(exchange, reader->timeout_s + GRACE_S);
-    }
+    http_extend_timeout(
+        exchange, reader->timeout_s != 0 ? reader->timeout_s + GRACE_S : 0);
 }
 
 /* ---- the queue ---------------------------------------------------------- */
 
 static void start_waiting(struct web *web) {
-    while (web->waiting != NULL && web->readers < READERS_MOST) {
-        struct reader *reader = web->waiting;
+    struct web_readers *readers = &web->readers;
 
-        web->waiting = reader->next;
+    while (readers->waiting != NULL && readers->running_count < READERS_MOST) {
+        struct reader *reader = readers->waiting;
+
+        readers->waiting = reader->next;
         launch(reader);
     }
 }
 
 static void leave_queue(void *context) {
     struct reader *reader = context;
-    struct reader **link = &reader->web->waiting;
 
-    while (*link != reader) {
-        link = &(*link)->next;
-    }
-    *link = reader->next;
+    unlink_reader(&reader->web->readers.waiting, reader);
     free(reader);
+}
+
+static unsigned wait_max_s(const struct web *web) {
+    unsigned limit_s = web->config.settings->max_query_seconds;
+
+    return limit_s < WAIT_MAX_S ? limit_s : WAIT_MAX_S;
+}
+
+static void refuse_wait(struct http_exchange *exchange) {
+    http_wait(exchange, &(struct http_worker){0});
+    http_refuse(exchange, 503, "busy",
+                "the limit of 4 concurrent queries is reached; retry later");
+}
+
+/*
+ * If every process serves a slow client, returns the one to give up: that of a
+ * read-only token, then of a stalled client, then the newest. So the other
+ * downloads finish, however often the displaced client retries.
+ */
+static struct reader *choose_victim(const struct web *web) {
+    uint64_t half_wait_ms = (uint64_t)wait_max_s(web) * 1000 / 2;
+    uint64_t slow_ms = half_wait_ms < SLOW_MS ? half_wait_ms : SLOW_MS;
+    struct reader *victim = NULL;
+    unsigned victim_rank = 0;
+
+    for (struct reader *each = web->readers.running; each != NULL;
+         each = each->next) {
+        struct http_delay delay;
+        unsigned rank;
+
+        if (each->exchange == NULL) { /* it is about to end */
+            return NULL;
+        }
+        delay = http_measure_delay(each->exchange);
+        if (delay.total_ms < slow_ms) {
+            return NULL;
+        }
+        rank = 2U * each->is_read_only + (delay.current_ms >= STALLED_MS);
+        if (victim == NULL || rank > victim_rank) {
+            victim = each;
+            victim_rank = rank;
+        }
+    }
+    return victim;
+}
+
+static void on_check(uv_timer_t *timer) {
+    struct web *web = timer->data;
+    uint64_t limit_ms = (uint64_t)wait_max_s(web) * 1000;
+    struct reader *victim;
+    struct reader *next;
+
+    for (struct reader *each = web->readers.waiting; each != NULL;
+         each = next) {
+        next = each->next;
+        if (uv_now(timer->loop) - each->queued_ms >= limit_ms) {
+            refuse_wait(each->exchange);
+            leave_queue(each);
+        }
+    }
+    if (web->readers.waiting == NULL) {
+        (void)uv_timer_stop(timer);
+    } else if ((victim = choose_victim(web)) != NULL) {
+        http_abort(victim->exchange);
+    }
+}
+
+void web_readers_open(struct web *web) {
+    (void)uv_timer_init(web->config.loop, &web->readers.timer);
+    web->readers.timer.data = web;
+}
+
+void web_readers_close(struct web *web) {
+    uv_close((uv_handle_t *)&web->readers.timer, NULL);
 }
 
 static struct reader *make_reader(const char *const *words) {
@@ -181,32 +270,44 @@ static struct reader *make_reader(const char *const *words) {
     return reader;
 }
 
-void web_run_child(struct web *web, const char *const *words, const char *type,
-                   unsigned timeout_s, struct http_exchange *exchange) {
-    struct reader **link = &web->waiting;
+void web_run_child(struct web *web, const struct http_request *request,
+                   const struct web_child *child,
+                   struct http_exchange *exchange) {
+    struct web_readers *readers = &web->readers;
+    struct reader **link = &readers->waiting;
+    struct reader *reader;
     unsigned count = 0;
 
-    for (; *link != NULL; link = &(*link)->next) {
+    /* The full token goes ahead of the read-only one. */
+    for (; *link != NULL && (request->is_read_only || !(*link)->is_read_only);
+         link = &(*link)->next) {
         count++;
     }
-    if (web->readers == READERS_MOST &&
-        (timeout_s == 0 || count == WAITING_MAX)) {
-        http_refuse(
-            exchange, 503, "busy",
-            "the limit of 4 concurrent queries is reached; retry later");
+    if (count >= WAITING_MAX) {
+        refuse_wait(exchange);
         return;
     }
-    *link = make_reader(words);
-    if (*link == NULL) {
+    reader = make_reader(child->words);
+    if (reader == NULL) {
         http_refuse(exchange, 503, "memory", "out of memory");
         return;
     }
-    (*link)->web = web;
-    (*link)->exchange = exchange;
-    (*link)->type = type;
-    (*link)->timeout_s = timeout_s;
-    http_wait(exchange, &(struct http_worker){.stop = leave_queue,
-                                              .context = *link,
-                                              .is_long_poll = timeout_s != 0});
+    reader->web = web;
+    reader->exchange = exchange;
+    reader->type = child->type;
+    reader->is_read_only = request->is_read_only;
+    reader->timeout_s = child->timeout_s;
+    reader->queued_ms = uv_now(web->config.loop);
+    reader->next = *link;
+    *link = reader;
+    http_wait(exchange,
+              &(struct http_worker){.stop = leave_queue,
+                                    .context = reader,
+                                    .is_long_poll = child->timeout_s != 0});
+    http_extend_timeout(exchange, wait_max_s(web));
     start_waiting(web);
+    if (readers->waiting != NULL &&
+        !uv_is_active((uv_handle_t *)&readers->timer)) {
+        (void)uv_timer_start(&readers->timer, on_check, CHECK_MS, CHECK_MS);
+    }
 }

@@ -23,6 +23,14 @@ struct web_ingest {
     int64_t logged_s;
 };
 
+/* The state of web_child.c. */
+struct web_readers {
+    struct reader *running; /* the newest first */
+    struct reader *waiting; /* a queue */
+    unsigned running_count;
+    uv_timer_t timer; /* runs while a request waits */
+};
+
 struct web {
     struct web_config config;
     struct http_server *server;
@@ -34,8 +42,7 @@ struct web {
     struct post *posts;                /* web_posts.c */
     struct web_submission *submission; /* web_model.c; or NULL */
     struct web_ingest ingest;
-    unsigned readers;
-    struct reader *waiting; /* web_child.c: a queue */
+    struct web_readers readers;
 };
 
 /* `name`: what stands in the path for {name}; or NULL. */
@@ -72,15 +79,25 @@ void web_write_predictive_metrics(const struct source_set *set, FILE *out);
 void web_write_stream_metrics(const struct source_set *set, FILE *out);
 
 /* web_child.c */
+void web_readers_open(struct web *web);
+void web_readers_close(struct web *web);
+
+struct web_child {
+    const char *const *words; /* its arguments, followed by NULL */
+    const char *type;         /* of its output */
+    unsigned timeout_s;       /* that it enforces itself; or 0 */
+};
+
 /*
- * Answers with the output of a child process (query_child.h). `words` are its
- * arguments and end with NULL. A child with a time limit waits if too many are
- * running; one with a `timeout_s` of 0 is refused then.
+ * Answers with the output of a child process (query_child.h). If too many are
+ * running, the request waits for a limited time.
  */
-void web_run_child(struct web *web, const char *const *words, const char *type,
-                   unsigned timeout_s, struct http_exchange *exchange);
+void web_run_child(struct web *web, const struct http_request *request,
+                   const struct web_child *child,
+                   struct http_exchange *exchange);
 
 /* web_query.c */
+void web_refuse_long_query(struct http_exchange *exchange);
 web_page web_query;
 web_page web_influx_query;
 

@@ -12,12 +12,14 @@
 #include "query_child.h"
 #include "web_parts.h"
 
-/* Percent-encoding triples the size at most. */
-#define FORM_SIZE_MAX (4 * (size_t)INFLUXQL_TEXT_MAX)
-#define FORM_TYPE     "application/x-www-form-urlencoded"
-#define DATABASE_MAX  255
+#define FORM_TYPE    "application/x-www-form-urlencoded"
+#define DATABASE_MAX 255
 
-static void refuse_length(struct http_exchange *exchange) {
+/* Percent-encoding triples the size at most. */
+_Static_assert(HTTP_READ_BODY_MAX >= 4 * (size_t)INFLUXQL_TEXT_MAX,
+               "the longest query fits in a form");
+
+void web_refuse_long_query(struct http_exchange *exchange) {
     char message[80];
 
     (void)snprintf(message, sizeof message,
@@ -56,14 +58,16 @@ static void start_query(struct web *web, const struct http_request *request,
                     "missing required parameter \"q\"; send it in the URL or "
                     "in a form");
     } else if (strlen(text) > INFLUXQL_TEXT_MAX) {
-        refuse_length(exchange);
+        web_refuse_long_query(exchange);
     } else if (epoch[0] != '\0' && strcmp(epoch, "rfc3339") != 0 &&
                influxql_unit(qres_cell_of(epoch)) == 0) {
         http_refuse(exchange, 400, "invalid",
                     "invalid epoch parameter: expected ns, u, ms, s, m or h");
     } else {
-        web_run_child(web, words, HTTP_JSON, settings->max_query_seconds,
-                      exchange);
+        const struct web_child child = {words, HTTP_JSON,
+                                        settings->max_query_seconds};
+
+        web_run_child(web, request, &child, exchange);
     }
 }
 
@@ -76,8 +80,6 @@ void web_query(struct web *web, const struct http_request *request,
     if (request->body_size == 0 ||
         strncmp(request->type, FORM_TYPE, strlen(FORM_TYPE)) != 0) {
         start_query(web, request, exchange);
-    } else if (request->body_size > FORM_SIZE_MAX) {
-        refuse_length(exchange);
     } else if ((form = strndup(request->body, request->body_size)) == NULL) {
         http_refuse(exchange, 503, "memory", "out of memory");
     } else if (strlen(form) != request->body_size ||
