@@ -71,10 +71,9 @@ class Server(HttpRecorder):
 
 @contextmanager
 def server(*words: str) -> Iterator[Server]:
-    with tap.temporary_directory() as folder, Server(folder, *words) as it:
-        with it.clients:
-            yield it
-            it.stop()
+    with tap.temporary_directory() as folder, Server(folder, *words) as it, it.clients:
+        yield it
+        it.stop()
 
 
 def head(line: str, headers: dict[str, str], size: int = 0) -> bytes:

@@ -355,7 +355,7 @@ def lists_all_settings() -> None:
         "forward-cert-file", "forward-key-file", "forward-secret-file",  # nested
         "forward-kind",  # nested
         "privacy-delta", "privacy-releases", "privacy-bound", "privacy-days",  # nested
-        "config", "show", "test", "tend", "help", "version"}, options
+        "config", "show", "test", "tend", "trust-clock", "help", "version"}, options
 
 
 def holds_what_its_preset_says() -> None:

@@ -236,7 +236,8 @@ def unlistable_rollups_keep_their_rows(node: Node) -> None:
     make_unlistable(node.state / "rollups/m")
     process = node.start("--stdin", "y", *options, QRES_CLOCK=clock(at(2)))
     node.hear(process, "some rollups were not written")
-    process.wait_for_log("more than keep-size|skips the stream m: cannot list")
+    segments = node.state / "archive/m/series"
+    node.wait_for(lambda: "skips" in process.log or not list(segments.glob("*.qres")))
     assert node.end(process) == 0
     assert "skips the stream m" in node.said and values(node, "m") == [1], node.said
 

@@ -168,7 +168,7 @@ static bool is_influx_path(void *context, const char *path) {
             strcmp(path, "/ready") == 0 || strcmp(path, "/health") == 0);
 }
 
-/* Returns NULL, with the methods that the path has, a bit each, in `methods`. */
+/* If it returns NULL, `methods` has a bit for each method of the path. */
 static const struct route *find_route(const struct http_request *request,
                                       char name[STREAM_NAME_SIZE],
                                       unsigned *methods) {
