@@ -382,6 +382,14 @@ static int write_pieces(struct row_tail *tail, const struct row_text *pieces,
     return write_head(tail, pieces, &link, fault);
 }
 
+static int sync_name(struct row_tail *tail, struct fault *fault) {
+    if (!tail->has_name) {
+        RETURN_IF_ERROR(folder_keep(tail->path, fault));
+        tail->has_name = true;
+    }
+    return QRES_OK;
+}
+
 int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
                  size_t count, struct fault *fault) {
     struct fault ignored = {0};
@@ -392,6 +400,8 @@ int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
     if (result != QRES_OK) {
         return result;
     }
+    /* If this failed after the rows were synced, they might not go away. */
+    RETURN_IF_ERROR(sync_name(tail, fault));
     result = write_pieces(tail, pieces, count, &size, fault);
     if (result == QRES_OK) {
         result = row_tail_sync(tail, fault);
@@ -413,11 +423,7 @@ int row_tail_sync(struct row_tail *tail, struct fault *fault) {
                      ? QRES_OK
                      : fault_system(fault, "cannot write the write-ahead log");
 
-    if (result == QRES_OK && !tail->has_name) {
-        result = folder_keep(tail->path, fault);
-        tail->has_name = result == QRES_OK;
-    }
-    return result;
+    return result == QRES_OK ? sync_name(tail, fault) : result;
 }
 
 int row_tail_save(struct row_tail *tail, const struct row_text *rows,
