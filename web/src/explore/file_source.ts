@@ -7,8 +7,19 @@ import type { Alert, Bucket, Download, Range, Series, Source } from "./series";
 const KINDS = { silent: "missing", "stands still": "frozen", suspect: "suspect" };
 const DEVICES_MAX = 1000;
 
-const csvCell = (text: string | null): string =>
-  /[",\r\n]/.test(text ?? "") ? `"${text!.replaceAll('"', '""')}"` : (text ?? "");
+const FORMULA = /^[\0- "]*[-+=@]/;
+const NUMBER = /^ *[-+][.,]?\d[\d.,]*(e[-+]?\d+)?%? *$/i;
+
+/** As `form=spreadsheet` of the recorder; see formula_escape.h. */
+const escapeFormulas = (text: string): string =>
+  text.replace(/[^;\t\r\n]+/g, (part) =>
+    FORMULA.test(part) && !NUMBER.test(part) ? `'${part}` : part,
+  );
+
+function csvCell(cell: string | null): string {
+  const text = escapeFormulas(cell ?? "");
+  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}
 
 /** If timestamps repeat, text columns with few values identify devices. */
 function findTagColumns(table: Table, times: Float64Array): number[] {

@@ -174,6 +174,7 @@ function download(series: Series[], range: Range, tags: string[], key?: string):
   const own = new Map(tagsOf(key ?? ""));
   const names = [...tags, ...fieldsOf(series)];
   const parameters = Object.entries({ from: iso(range.from), to: iso(range.to) });
+  parameters.push(["form", "spreadsheet"]);
   // `columns` cannot express these names; the file then has all columns.
   const isAmbiguous = (name: string, i: number) =>
     /,|^\d+$|^time$/.test(name) || names.indexOf(name) !== i;
