@@ -39,7 +39,8 @@ function(add_faulty_program name program source)
 endfunction()
 
 recorder_test(recorder GROUP main COST 30)
-recorder_tests(main sources input_formats query_table retention)
+recorder_tests(main sources input_formats query_table retention
+  wrong_clock)
 recorder_tests(extended configuration hours command_line device_input predictive
   shared_log)
 recorder_test(durability GROUP extended COST 140 ARGS 12)
@@ -92,7 +93,7 @@ endif()
 
 if(http_server)
   recorder_tests(main query series_storage web orphans)
-  recorder_tests(extended compaction_transforms webhooks)
+  recorder_tests(extended compaction_transforms webhooks http_readers)
   recorder_tests(peers influx http_clients)
   long_recorder_test(influx influx test_influx.py 1000
     kills_lose_and_duplicate_nothing)

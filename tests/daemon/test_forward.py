@@ -295,6 +295,7 @@ def expired_pair(node):
     north, central = pair(node)
     record_days_ago(north.node, 9, "n,v\n1,1\n2,2\n")
     record_days_ago(north.node, 9, "m,id=a n=1i\nm,id=a n=2i\nm,id=a n=3i\n")
+    assert north.node.end(north.node.start("--trust-clock")) == 0
     return north, central
 
 

@@ -98,7 +98,9 @@ void alert_store_open(struct alert_store *store, const char *state) {
 }
 
 static void end_expired(void *context, struct alert *alert) {
-    if (wall_clock_s() - alert->raised_s > ALERT_EXPIRY_S) {
+    const struct alert_store *store = context;
+
+    if (wall_clock_s() - alert->raised_s > ALERT_EXPIRY_S + store->skipped_s) {
         alert_store_end(context, alert->key, wall_clock_s());
     }
 }

@@ -23,6 +23,7 @@ struct alert_store {
     bool is_busy;
     bool is_written; /* the worker's result */
     bool is_failing;
+    int64_t skipped_s; /* jumps of the clock, which expire no alert */
     unsigned ticks;
     uv_work_t work;
 };

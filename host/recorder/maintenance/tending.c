@@ -534,6 +534,8 @@ void tending_trim(struct tending *tending, const struct settings *settings,
     if (is_stepped) {
         add_step(tending, settings, now_s, &clock);
     }
+    tending->hook->alerts.skipped_s =
+        retention_clock_skipped_s(&clock, ALERT_EXPIRY_S);
     report_clock(tending, &clock, settings, state);
     save_clock(tending, &clock, settings, state);
     if (has_limits(settings) && !retention_clock_is_behind(&clock) &&
