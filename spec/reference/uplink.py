@@ -82,7 +82,16 @@ class Schema:
             )
 
     def is_parity(self, frame: bytes) -> bool:
-        return self.group > 0 and frame[1] % (self.group + 1) == self.group
+        step = self.group + 1
+        return step > 1 and frame[0] != 0 and frame[1] % step == self.group
+
+    def frame(self) -> bytes:
+        """Returns its schema frame (2.1)."""
+        return b"\0" + self.hash.to_bytes(4, "little")
+
+
+def is_schema_frame(frame: bytes) -> bool:
+    return len(frame) == 5 and frame[0] == 0
 
 
 @dataclass
@@ -250,7 +259,7 @@ class Sender:
         self.number = self.dropped = self.sequence = 0
         self.data_frames = self.last_room = 0
         self.sums = [bytearray(room - 2) for _ in range(8)]
-        self.is_hurried = False
+        self.is_hurried = self.has_announced = False
 
     def is_full(self) -> bool:
         return sum(self.sizes) + 5 * len(self.newest) > self.ring
@@ -295,7 +304,8 @@ class Sender:
             coder.stop(False, count)
 
     def data(self, room: int) -> bytes:
-        is_marked = self.data_frames < 4 or self.data_frames % 64 == 3
+        needs_mark = self.data_frames < 4 or self.data_frames % 64 == 3
+        is_marked = needs_mark = needs_mark and not self.has_announced
         while self.rows:
             is_due = self.is_hurried or len(self.rows) > self.wait or self.is_full()
             count, frame = 0, b""
@@ -309,6 +319,9 @@ class Sender:
                 self.pop(1)
                 self.dropped += 1
             elif is_due or 0 < count < len(self.rows):
+                self.has_announced = needs_mark and not is_marked
+                if self.has_announced:
+                    return self.schema.frame()
                 self.pop(count)
                 self.data_frames += 1
                 self.last_room = room
@@ -339,11 +352,11 @@ class Sender:
         if room < 5:
             return b""
         room, frame = min(room, self.room), b""
-        if self.schema.is_parity(bytes([0, self.sequence])):
+        if self.schema.is_parity(bytes([self.schema.check, self.sequence])):
             frame = self.parity()
         if not 0 < len(frame) <= room:
             frame = self.data(room)
-            if frame and self.schema.group:
+            if frame and self.schema.group and not is_schema_frame(frame):
                 self.protect(frame)
         self.is_hurried &= bool(self.rows)
         return frame

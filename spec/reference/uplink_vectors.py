@@ -57,6 +57,8 @@ class Scenario:
 
     def record(self, frames: list[bytes]) -> None:
         for frame in frames:
+            if uplink.is_schema_frame(frame):
+                continue  # the file is older than they are
             if self.sender.schema.is_parity(frame):
                 self.lines.append(f"parity {frame.hex()}")
             else:
