@@ -75,8 +75,9 @@ typedef struct qres_uplink {
     uint8_t sequence; /* of the next frame, if the schema has parity */
     uint8_t in_group; /* data frames since the last parity frame */
     uint8_t next_sum;
-    uint8_t mark_cycle; /* data frames since boot; 67 is followed by 4 */
-    uint8_t last_room;  /* when the last data frame was sent */
+    /* Data frames since boot; 67 is followed by 4. +128: schema frame sent. */
+    uint8_t mark_cycle;
+    uint8_t last_room; /* when the last data frame was sent */
     uint8_t is_hurried;
     uint32_t hash;   /* of the schema */
     uint32_t number; /* of the oldest row in the ring, since boot */
@@ -116,6 +117,8 @@ static inline void qres_uplink_add(qres_uplink *up, const int32_t *row);
  *   packet  out  [room, at most QRES_UPLINK_ROOM]  also used as scratch memory
  *   room    in   the payload size available now; 0 while the radio is busy
  *
+ * If `room` is too small for a row with the checksum of the schema, a packet of
+ * 5 bytes without rows precedes the first four packets and every 64th.
  * A row that does not fit in a packet of its own is dropped. If `room` is less
  * than for the last packet, that happens only once the row has to be sent.
  */
@@ -615,12 +618,24 @@ static inline unsigned qres_uplink_fill_(const qres_uplink *up,
     return count;
 }
 
+/* Replaces a mark that does not fit (spec/uplink.md 2.1). */
+static inline unsigned qres_uplink_announce_(qres_uplink *up, uint8_t *out) {
+    up->mark_cycle |= 128;
+    out[0] = 0;
+    out[1] = (uint8_t)up->hash;
+    out[2] = (uint8_t)(up->hash >> 8);
+    out[3] = (uint8_t)(up->hash >> 16);
+    out[4] = (uint8_t)(up->hash >> 24);
+    return 5;
+}
+
 /* Returns 0 if no data frame is due. The caller writes the first bytes. */
 static inline unsigned qres_uplink_data_(qres_uplink *up,
                                          struct qres_uplink_coder_ *coder,
                                          struct qres_uplink_model_ *models) {
     unsigned header_size = up->group != 0 ? 3 : 2;
-    int is_marked = up->mark_cycle < 4 || up->mark_cycle == 67;
+    int needs_mark = up->mark_cycle < 4 || up->mark_cycle == 67;
+    int is_marked = needs_mark;
     uint8_t *mark = coder->out + header_size;
     unsigned count = 0;
 
@@ -642,8 +657,12 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
             qres_uplink_drop_(up);
         }
     }
+    if (is_marked != needs_mark) {
+        return qres_uplink_announce_(up, coder->out);
+    }
     mark[-1] = (uint8_t)up->number;
     qres_uplink_pop_(up, count);
+    up->mark_cycle &= 127;
     up->mark_cycle = (uint8_t)(up->mark_cycle < 67 ? up->mark_cycle + 1 : 4);
     up->last_room = (uint8_t)coder->room;
     if (is_marked) {
@@ -735,7 +754,7 @@ qres_uplink_frame_(qres_uplink *up, uint8_t *packet, uint16_t room,
     if (size == 0) {
         packet[1] = up->sequence;
         size = qres_uplink_data_(up, &coder, models);
-        if (size != 0 && up->group != 0) {
+        if (size != 0 && up->group != 0 && packet[0] != 0) {
             if (QRES_UPLINK_PARITY) {
                 qres_uplink_protect_(up, packet, size);
             }

@@ -73,8 +73,9 @@ typedef struct qres_uplink {
     uint8_t sequence; /* of the next frame, if the schema has parity */
     uint8_t in_group; /* data frames since the last parity frame */
     uint8_t next_sum;
-    uint8_t mark_cycle; /* data frames since boot; 67 is followed by 4 */
-    uint8_t last_room;  /* when the last data frame was sent */
+    /* Data frames since boot; 67 is followed by 4. +128: schema frame sent. */
+    uint8_t mark_cycle;
+    uint8_t last_room; /* when the last data frame was sent */
     uint8_t is_hurried;
     uint32_t hash;   /* of the schema */
     uint32_t number; /* of the oldest row in the ring, since boot */
@@ -114,6 +115,8 @@ static inline void qres_uplink_add(qres_uplink *up, const int32_t *row);
  *   packet  out  [room, at most QRES_UPLINK_ROOM]  also used as scratch memory
  *   room    in   the payload size available now; 0 while the radio is busy
  *
+ * If `room` is too small for a row with the checksum of the schema, a packet of
+ * 5 bytes without rows precedes the first four packets and every 64th.
  * A row that does not fit in a packet of its own is dropped. If `room` is less
  * than for the last packet, that happens only once the row has to be sent.
  */

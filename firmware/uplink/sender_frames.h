@@ -123,12 +123,24 @@ static inline unsigned qres_uplink_fill_(const qres_uplink *up,
     return count;
 }
 
+/* Replaces a mark that does not fit (spec/uplink.md 2.1). */
+static inline unsigned qres_uplink_announce_(qres_uplink *up, uint8_t *out) {
+    up->mark_cycle |= 128;
+    out[0] = 0;
+    out[1] = (uint8_t)up->hash;
+    out[2] = (uint8_t)(up->hash >> 8);
+    out[3] = (uint8_t)(up->hash >> 16);
+    out[4] = (uint8_t)(up->hash >> 24);
+    return 5;
+}
+
 /* Returns 0 if no data frame is due. The caller writes the first bytes. */
 static inline unsigned qres_uplink_data_(qres_uplink *up,
                                          struct qres_uplink_coder_ *coder,
                                          struct qres_uplink_model_ *models) {
     unsigned header_size = up->group != 0 ? 3 : 2;
-    int is_marked = up->mark_cycle < 4 || up->mark_cycle == 67;
+    int needs_mark = up->mark_cycle < 4 || up->mark_cycle == 67;
+    int is_marked = needs_mark;
     uint8_t *mark = coder->out + header_size;
     unsigned count = 0;
 
@@ -150,8 +162,12 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
             qres_uplink_drop_(up);
         }
     }
+    if (is_marked != needs_mark) {
+        return qres_uplink_announce_(up, coder->out);
+    }
     mark[-1] = (uint8_t)up->number;
     qres_uplink_pop_(up, count);
+    up->mark_cycle &= 127;
     up->mark_cycle = (uint8_t)(up->mark_cycle < 67 ? up->mark_cycle + 1 : 4);
     up->last_room = (uint8_t)coder->room;
     if (is_marked) {
@@ -243,7 +259,7 @@ qres_uplink_frame_(qres_uplink *up, uint8_t *packet, uint16_t room,
     if (size == 0) {
         packet[1] = up->sequence;
         size = qres_uplink_data_(up, &coder, models);
-        if (size != 0 && up->group != 0) {
+        if (size != 0 && up->group != 0 && packet[0] != 0) {
             if (QRES_UPLINK_PARITY) {
                 qres_uplink_protect_(up, packet, size);
             }

@@ -124,9 +124,8 @@ class Device:
         schema = uplink.Schema(boot.schema)
         for _, text, sampled in frames:
             data = bytes.fromhex(text)
-            count = (
-                0 if schema.is_parity(data) else len(uplink.decode(schema, data).rows)
-            )
+            has_rows = not schema.is_parity(data) and data != schema.frame()
+            count = len(uplink.decode(schema, data).rows) if has_rows else 0
             time_s = start_s + (int(sampled) - 1) * PERIOD_S
             boot_number = len(self.first_rows) - 1
             yield Sent(data, time_s, boot_number, range(first, first + count))

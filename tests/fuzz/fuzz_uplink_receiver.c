@@ -13,7 +13,7 @@
 
 static const char *const schemas[] = {"60s+1 a b/10", "1ms+3 a=5,56,0,900",
                                       "31d a b=0,9,56,-7,1,0,1000000",
-                                      "1s+8 a"};
+                                      "1s+8 a time=1790000000"};
 
 struct link {
     struct uplink_receiver *receiver;
@@ -40,8 +40,8 @@ static void on_discard(void *context, const struct uplink_frame *frame,
 }
 
 static struct uplink_receiver *create(void) {
-    static const struct uplink_receiver_config config = {on_row, on_discard,
-                                                         NULL};
+    static const struct uplink_receiver_config config = {.put_row = on_row,
+                                                         .discard = on_discard};
     struct uplink_receiver *receiver = uplink_receiver_create(&config);
 
     FUZZ_REQUIRE(receiver != NULL);
@@ -92,9 +92,11 @@ static void restart(struct link *link, unsigned at, uint8_t damage) {
 
 static void deliver(struct link *link, unsigned back) {
     unsigned index = (link->count - 1 - back) % KEPT_COUNT;
-    struct uplink_frame frame = {{(const uint8_t *)"a", 1},
-                                 {link->frames[index], link->sizes[index]},
-                                 (int64_t)(link->time_ns & INT64_MAX)};
+    struct uplink_frame frame = {
+        .device = {(const uint8_t *)"a", 1},
+        .bytes = {link->frames[index], link->sizes[index]},
+        .time_ns = (int64_t)(link->time_ns & INT64_MAX),
+        .stamp = (enum uplink_stamp)(back / KEPT_COUNT % 3)};
 
     FUZZ_REQUIRE(frame.bytes.size == 0 ||
                  uplink_receiver_put(link->receiver, &frame) == QRES_OK);
@@ -103,7 +105,9 @@ static void deliver(struct link *link, unsigned back) {
 /* Each bit of `losses` drops one frame. */
 static void sample(struct link *link, struct dice *dice, unsigned losses) {
     unsigned count = dice_u8(dice) % 32;
-    int32_t row[2] = {dice_u8(dice), QRES_MISSING};
+    int32_t row[2] = {dice_u8(dice),
+                      losses % 2 != 0 ? QRES_MISSING
+                                      : 1790000000 + 60 * (int32_t)link->count};
     uint8_t packet[QRES_UPLINK_ROOM];
     uint16_t size;
 
@@ -140,6 +144,9 @@ static void step(struct link *link, struct dice *dice) {
         deliver(link, value);
     } else if (action == 5) {
         restart(link, dice_u16(dice), value < 128 ? 0 : value & 127);
+    } else if (action == 6 && value >= 128) {
+        FUZZ_REQUIRE(uplink_receiver_settle(link->receiver,
+                                            (struct qres_cell){0}) == QRES_OK);
     } else if (action < 8) {
         FUZZ_REQUIRE(uplink_receiver_flush(link->receiver, &fault) == QRES_OK);
     } else {

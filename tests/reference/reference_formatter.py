@@ -60,6 +60,8 @@ def expected_data(schemas, frame, arrival_ms):
     """Returns the formatter's `data`, or None if it must report an error."""
     if not frame:
         return {"rows": []}
+    if uplink.is_schema_frame(frame):
+        return {"rows": []} if any(s.frame() == frame for s in schemas) else None
     schema = next((s for s in schemas if s.check == frame[0]), None)
     if schema is None or not 3 <= len(frame) <= 255:
         return None
@@ -76,6 +78,12 @@ def expected_data(schemas, frame, arrival_ms):
         time = NOON + timedelta(milliseconds=ms - NOON_MS)
         row = {"time": time.isoformat(timespec="milliseconds")[:-6] + "Z"}
         for column, value in zip(schema.columns, values, strict=True):
+            if column.name == "time":
+                clock_s = (value or 0) % 2**32 * column.multiplier
+                if 10**9 <= clock_s <= arrival_ms / 1000 + 86400:
+                    time = NOON + timedelta(milliseconds=1000 * clock_s - NOON_MS)
+                    row["time"] = time.isoformat(timespec="milliseconds")[:-6] + "Z"
+                continue
             if value is not None:
                 value = float(value * column.multiplier) / column.divisor
             row[column.name] = value
@@ -182,6 +190,18 @@ def limits_suite():
     return suite
 
 
+def clock_suite():
+    suite = Suite("clock columns and schema frames", "60s a time", "1h time*60 a")
+    now_s = NOON_MS // 1000
+    clocks = [now_s - 7, None, 5, now_s + 86400, now_s + 86401, -1]
+    for frame in send("60s a time", [[1, clock] for clock in clocks]):
+        assert suite.add(frame)
+    assert suite.add(send("1h time*60 a", [[now_s // 60 - 90, 2]])[0])
+    assert suite.add(suite.schemas[1].frame())
+    assert not suite.add(uplink.Schema("60s b").frame())
+    return suite
+
+
 def values_suite():
     texts = [
         "31d a*1000000000 b/1000000000 c*999999937/7",
@@ -280,7 +300,7 @@ def evaluate(engine, suites):
 
 def main():
     check_refusals()
-    suites = [*golden_suites(), limits_suite(), values_suite(), times_suite()]
+    suites = [*golden_suites(), limits_suite(), values_suite(), clock_suite(), times_suite()]
     suites += [random_suite(seed) for seed in range(24)]
     failures = 0
     for number, engine in enumerate(sys.argv[2:], 1):

@@ -93,7 +93,7 @@ def script(seed):
             frame = sender.poll(room)
             assert len(frame) <= room
             yield f"p {room}", f"{frame.hex()} {sender.dropped}"
-            if frame and not schema.is_parity(frame):
+            if frame and frame != schema.frame() and not schema.is_parity(frame):
                 content = uplink.decode(schema, frame)
                 end = len(rows) - content.age
                 first = end - len(content.rows)

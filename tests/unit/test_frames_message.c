@@ -242,7 +242,8 @@ static void detects_damaged_datagrams(void **state) {
 }
 
 static void writes_known_messages(void **state) {
-    const struct uplink_frame frame = {cell("node-1"), cell(FRAME), NOON_NS};
+    const struct uplink_frame frame = {
+        .device = cell("node-1"), .bytes = cell(FRAME), .time_ns = NOON_NS};
     const char *expected =
         "2026-03-01T12:00:00Z node-1 " HEX
         "{\"time\":\"2026-03-01T12:00:00Z\",\"deviceInfo\":{\"devEui\":"
@@ -267,10 +268,10 @@ static void parses_what_it_writes(void **state) {
     uint64_t seed = 1;
 
     for (size_t size = 1; size <= UPLINK_FRAME_MAX; size++) {
-        const struct uplink_frame frame = {{device, 1 + size % sizeof device},
-                                           {bytes, size},
-                                           (int64_t)(random_wide(&seed) >> 2) +
-                                               NOW_NS + 1};
+        const struct uplink_frame frame = {
+            .device = {device, 1 + size % sizeof device},
+            .bytes = {bytes, size},
+            .time_ns = (int64_t)(random_wide(&seed) >> 2) + NOW_NS + 1};
         struct qres_buffer out = {0};
 
         for (size_t i = 0; i < sizeof bytes; i++) {

@@ -53,9 +53,19 @@ static size_t poll_with(uint16_t room) {
     return size;
 }
 
+static bool is_schema_frame(size_t size) {
+    uint32_t hash;
+
+    return uplink_is_schema_frame((struct qres_cell){frame, size}, &hash) &&
+           hash == schema.hash;
+}
+
 static void expect_data(uint16_t room) {
     struct qres_cell bytes = {frame, poll_with(room)};
 
+    if (is_schema_frame(bytes.size)) {
+        bytes.size = poll_with(room);
+    }
     assert_int_equal(uplink_decode(&schema, bytes, &rows), QRES_OK);
 }
 
@@ -171,6 +181,29 @@ static void parity_that_does_not_fit_keeps_its_number(void **state) {
     add(20, -20);
     expect_range(11, 20);
     assert_int_equal(frame[1], 2);
+}
+
+/* The first four data frames and every 64th have a mark or a schema frame. */
+static void every_payload_size_shows_the_schema(void **state) {
+    (void)state;
+    for (uint16_t room = 5; room <= ROOM; room++) {
+        start("60s a=0,0,0 b=0,0,0", 0);
+        for (unsigned i = 0; i < 200; i++) {
+            size_t size;
+            bool is_announced;
+
+            add(0, 0);
+            size = poll_with(room);
+            is_announced = is_schema_frame(size);
+            size = is_announced ? poll_with(room) : size;
+            assert_int_equal(
+                uplink_decode(&schema, (struct qres_cell){frame, size}, &rows),
+                QRES_OK);
+            assert_int_equal(is_announced + (rows.number_bits == 32),
+                             i < 4 || i % 64 == 3);
+            assert_int_equal(poll_with(room), 0);
+        }
+    }
 }
 
 /* ---- dropped rows ------------------------------------------------------- */
@@ -327,6 +360,7 @@ int main(void) {
     ROWS_TEST(&cases, each_packet_fits_the_room_of_its_poll);
     ROWS_TEST(&cases, parity_follows_its_group);
     ROWS_TEST(&cases, parity_that_does_not_fit_keeps_its_number);
+    ROWS_TEST(&cases, every_payload_size_shows_the_schema);
     ROWS_TEST(&cases, a_full_ring_drops_the_oldest_rows);
     ROWS_TEST(&cases, a_ring_that_is_nearly_full_is_sent);
     ROWS_TEST(&cases, a_row_that_does_not_fit_blocks_no_other);

@@ -232,7 +232,8 @@ static void on_discard(void *context, const struct uplink_frame *frame,
     assert_true(strlen(reason) != 0);
 }
 
-static const struct uplink_receiver_config config = {on_row, on_discard, NULL};
+static const struct uplink_receiver_config config = {.put_row = on_row,
+                                                     .discard = on_discard};
 
 static struct uplink_receiver *restart(struct uplink_receiver *old) {
     struct uplink_receiver *receiver = uplink_receiver_create(&config);
@@ -260,13 +261,19 @@ static struct uplink_device_stats receive(bool restarts) {
                      QRES_OK);
     for (size_t i = 0; i < run.frame_count; i++) {
         const struct sent_frame *sent = &run.frames[i];
-        struct uplink_frame frame = {{(const uint8_t *)"a", 1},
-                                     {sent->bytes, sent->size},
-                                     run.link->has_no_times
-                                         ? START_NS + (int64_t)i / 5 * 1000000
-                                         : sent->arrival_ns};
+        struct uplink_frame frame = {
+            .device = {(const uint8_t *)"a", 1},
+            .bytes = {sent->bytes, sent->size},
+            .stamp = run.link->has_no_times ? UPLINK_STAMP_READER
+                                            : UPLINK_STAMP_LINK,
+            .time_ns = run.link->has_no_times
+                           ? START_NS + (int64_t)i / 5 * 1000000
+                           : sent->arrival_ns};
 
         assert_int_equal(uplink_receiver_put(receiver, &frame), QRES_OK);
+        if (i + 1 == run.frame_count) {
+            assert_int_equal(uplink_receiver_end(receiver, &fault), QRES_OK);
+        }
         if (run.link->batch == 0 || (i + 1) % run.link->batch == 0 ||
             i + 1 == run.frame_count) {
             assert_int_equal(uplink_receiver_flush(receiver, &fault), QRES_OK);

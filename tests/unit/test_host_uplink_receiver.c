@@ -34,6 +34,10 @@ static const struct bad_schema {
                    {"60s a,b", "begins with a letter"},
                    {"60s t t", "must differ"},
                    {"60s device", "must differ"},
+                   {"60s time", "column with readings"},
+                   {"60s t time/10", "whole seconds"},
+                   {"100ms t time", "whole seconds"},
+                   {"60s time t time", "must differ"},
                    {"60s t/0", "factor"},
                    {"60s t/0.1", "factor"},
                    {"60s t/10*2", "factor"},
@@ -158,8 +162,8 @@ static void boot(const char *schema) {
 }
 
 static void start(const char *schema) {
-    static const struct uplink_receiver_config config = {on_row, on_discard,
-                                                         NULL};
+    static const struct uplink_receiver_config config = {.put_row = on_row,
+                                                         .discard = on_discard};
 
     uplink_receiver_destroy(rig.receiver);
     memset(&rig, 0, sizeof rig);
@@ -184,9 +188,9 @@ static void send(unsigned count, bool has_data, bool has_parity) {
         int32_t value = value_at(rig.now_ns += MINUTE_NS);
         uint8_t packet[QRES_UPLINK_ROOM];
         struct uplink_frame frame = {
-            {(const uint8_t *)rig.device, strlen(rig.device)},
-            {rig.packet, 0},
-            rig.now_ns + rig.clock_offset_ns};
+            .device = {(const uint8_t *)rig.device, strlen(rig.device)},
+            .bytes = {rig.packet, 0},
+            .time_ns = rig.now_ns + rig.clock_offset_ns};
 
         qres_uplink_add(&rig.sender, &value);
         frame.bytes.size = qres_uplink_poll(&rig.sender, rig.packet, 51);
@@ -204,6 +208,12 @@ static void send(unsigned count, bool has_data, bool has_parity) {
 
 static struct uplink_device_stats stats(void) {
     return uplink_receiver_stats(rig.receiver, 0);
+}
+
+/* As after a long silence. */
+static void settle(void) {
+    assert_int_equal(
+        uplink_receiver_settle(rig.receiver, (struct qres_cell){0}), QRES_OK);
 }
 
 static void expect_frames(size_t count) {
@@ -376,7 +386,8 @@ static void test_waiting_frames_are_bounded(void **state) {
     for (unsigned i = 0; i < 10 * (UPLINK_WAITING_MAX + 1); i++) {
         uint8_t name = (uint8_t)('0' + i / (UPLINK_WAITING_MAX + 1));
 
-        put(&(struct uplink_frame){{&name, 1}, {bytes, 3}, START_NS});
+        put(&(struct uplink_frame){
+            .device = {&name, 1}, .bytes = {bytes, 3}, .time_ns = START_NS});
         assert_true(stats().waiting_frames <= UPLINK_WAITING_MAX);
     }
     assert_int_equal(rig.discard_count,
@@ -394,6 +405,7 @@ static void test_devices_are_bounded(void **state) {
         boot(i < 2 ? PARITY : PLAIN);
         send(1, true, true);
     }
+    settle();
     expect_frames(2);
     assert_int_equal(uplink_receiver_device_count(rig.receiver), 2);
     assert_int_equal(rig.discard_count, 3);
@@ -422,9 +434,10 @@ static void test_wrong_time_in_a_batch(void **state) {
         rig.last.time_ns -= i == 39 ? 7 * MINUTE_NS : 0;
         assert_int_equal(uplink_receiver_put(rig.receiver, &rig.last), QRES_OK);
     }
+    settle();
     assert_int_equal(uplink_receiver_flush(rig.receiver, &fault), QRES_OK);
     assert_int_equal(rig.row_count, 40 * FRAME_ROWS);
-    for (int64_t i = 0; i < 39 * FRAME_ROWS; i++) {
+    for (int64_t i = 0; i < 40 * FRAME_ROWS; i++) {
         assert_int_equal(rig.times_ns[i], START_NS + (i + 1) * MINUTE_NS);
     }
 }

@@ -15,6 +15,10 @@ from pathlib import Path
 from uplink_cases import DEVICE, require, run_cases
 from uplink_targets import TOP, Avr, CortexM, Target
 
+sys.path.insert(0, str(TOP / "spec/reference"))
+
+from uplink import Schema, Sender
+
 TARGETS = {
     "host as C99": Target("cc", ["-std=c99", "-O1"]),
     "host as C++": Target("c++", ["-std=c++98", "-O1"]),
@@ -47,9 +51,27 @@ def sends_golden_frames(target, limits, commands, results):
     with tempfile.TemporaryDirectory() as directory:
         program = target.build(DEVICE, Path(directory, "device"), *defines)
         lines = target.run(program, "".join(commands).encode()).splitlines()
+    # The frozen file has no schema frames; they leave the others unchanged.
+    announced = {line.split()[1] for line in lines if line.startswith("frame 00")}
+    boots = [line.split(" ", 2)[2] for line in commands if line.startswith("boot")]
+    assert announced <= {Schema(text.rstrip()).frame().hex() for text in boots}
+    lines = [line for line in lines if not line.startswith("frame 00")]
     for line, expected in zip(lines, results, strict=True):
         found = line.rsplit(" ", 1)[0] if line.startswith("frame") else line
         assert found == expected, f"expected {expected}, found {found}"
+
+
+def sends_schema_frames(target):
+    """No row fits beside a mark here, so the frames are those of the reference."""
+    text, row = "60s a/10 b/10 c/10 d/100", [215, 450, 10132, 330]
+    sender = Sender(text, 0)
+    frames = [frame for _ in range(70) for frame in sender.send(row, 11)]
+    assert frames.count(sender.schema.frame()) == 5
+    script = f"boot 0 {text}\nroom 11\nrow {' '.join(map(str, row))}\nrepeat 69\n"
+    with tempfile.TemporaryDirectory() as directory:
+        program = target.build(DEVICE, Path(directory, "device"))
+        lines = target.run(program, script.encode()).splitlines()
+    assert [line.split()[1] for line in lines] == [frame.hex() for frame in frames]
 
 
 def host_decodes_golden_frames():
@@ -84,4 +106,6 @@ if __name__ == "__main__":
         for name, target in TARGETS.items()
         for limits, script in scripts().items()
     }
+    for name, target in TARGETS.items():
+        cases[f"{name}, schema frames"] = partial(sends_schema_frames, target)
     sys.exit(run_cases({**cases, "host decoder": host_decodes_golden_frames}))

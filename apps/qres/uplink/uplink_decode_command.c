@@ -16,10 +16,12 @@
 #include "wall_clock.h"
 
 #define PROBLEM_SHOWN_MAX 10
+#define NOTICE_SHOWN_MAX  100
 
 struct decoding {
     const char *name; /* of the input */
     uint64_t problem_count;
+    uint64_t notice_count;
     struct qres_buffer cell;
 };
 
@@ -28,6 +30,14 @@ static void say_problem(void *context, uint64_t line, const char *reason) {
 
     if (decoding->problem_count++ < PROBLEM_SHOWN_MAX) {
         say("%s: line %" PRIu64 ": %s", decoding->name, line, reason);
+    }
+}
+
+static void say_notice(void *context, const char *text) {
+    struct decoding *decoding = context;
+
+    if (decoding->notice_count++ < NOTICE_SHOWN_MAX) {
+        say("%s", text);
     }
 }
 
@@ -66,12 +76,14 @@ static int print_rows(struct decoding *decoding,
 
     (void)printf("time,device");
     for (size_t i = 0; i < schema->column_count; i++) {
-        (void)printf(",%s", schema->columns[i].name);
+        if (!uplink_is_clock(schema, i)) {
+            (void)printf(",%s", schema->columns[i].name);
+        }
     }
     (void)printf("\n");
     for (size_t i = 0; i < capture->row_count && result == QRES_OK; i++) {
         result = print_row(decoding, planner_capture_row(capture, i),
-                           schema->column_count);
+                           schema->column_count - schema->has_clock);
     }
     (void)fflush(stdout); /* before the summary; main() checks */
     return result;
@@ -114,6 +126,10 @@ static enum exit_code say_summary(const struct decoding *decoding,
         say("%s: further problems that are not shown: %" PRIu64, decoding->name,
             decoding->problem_count - PROBLEM_SHOWN_MAX);
     }
+    if (decoding->notice_count > NOTICE_SHOWN_MAX) {
+        say("%s: further messages about devices that are not shown: %" PRIu64,
+            decoding->name, decoding->notice_count - NOTICE_SHOWN_MAX);
+    }
     for (size_t i = 0; i < count; i++) {
         struct uplink_device_stats stats =
             uplink_receiver_stats(capture->receiver, i);
@@ -143,6 +159,7 @@ enum exit_code run_uplink_decode(const struct options *options) {
         .schema = &schema,
         .options = {wall_clock_s() * SERIES_SECOND_NS, options->uplink.port},
         .report = say_problem,
+        .notice = say_notice,
         .context = &decoding};
     struct fault fault = {0};
     enum exit_code code = uplink_argument_schema(options, &schema);

@@ -281,7 +281,7 @@ static void print_basis(const struct plan_report *report) {
                             plan->roundings[i].excess_count);
         }
     }
-    if (table->times_ns != NULL) {
+    if (table->times_ns != NULL && !plan->schema.has_clock) {
         print_paragraph(
             "The column '%s' is not sent; the receiver reconstructs the times.",
             table->time_title);

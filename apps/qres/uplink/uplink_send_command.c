@@ -56,7 +56,8 @@ static int send_datagram(struct frame_output *output) {
 static int deliver_frame(void *context, struct qres_cell bytes, int64_t time_ns,
                          uint64_t tick) {
     struct frame_output *output = context;
-    const struct uplink_frame frame = {output->device, bytes, time_ns};
+    const struct uplink_frame frame = {
+        .device = output->device, .bytes = bytes, .time_ns = time_ns};
     int result;
 
     output->message.size = 0;

@@ -29,7 +29,8 @@ static int keep_row(void *context, const struct series_row *row,
     struct planner_row *kept;
     size_t size = row_size(capture);
 
-    QRES_ASSERT(row->field_count == capture->schema->column_count);
+    QRES_ASSERT(row->field_count + capture->schema->has_clock ==
+                capture->schema->column_count);
     if (qres_buffer_put(&capture->rows, NULL, size) != QRES_OK) {
         return fault_code(fault, QRES_E_MEMORY);
     }
@@ -56,6 +57,16 @@ static void report_frame(void *context, const struct uplink_frame *frame,
     capture->report(capture->context, capture->line, text);
 }
 
+static void report_notice(void *context, const char *text,
+                          const struct uplink_doubt *doubt) {
+    struct planner_capture *capture = context;
+
+    /* The caller tells once that a file without times has none. */
+    if (doubt == NULL || capture->timeless_count != capture->frame_count) {
+        capture->notice(capture->context, text);
+    }
+}
+
 static int read_line(struct planner_capture *capture, struct qres_cell line,
                      struct fault *fault) {
     struct uplink_message message;
@@ -71,9 +82,10 @@ static int read_line(struct planner_capture *capture, struct qres_cell line,
         return result == UPLINK_IGNORED ? QRES_OK : result;
     }
     capture->timeless_count += !message.has_time;
+    capture->frame_count++;
     result = uplink_receiver_put(capture->receiver, &message.frame);
     return result == QRES_OK &&
-                   ++capture->frame_count % UPLINK_UNFLUSHED_FRAME_MAX == 0
+                   capture->frame_count % UPLINK_UNFLUSHED_FRAME_MAX == 0
                ? uplink_receiver_flush(capture->receiver, fault)
                : result;
 }
@@ -90,8 +102,10 @@ static int compare_rows(const void *a, const void *b) {
 
 int planner_capture_read(struct planner_capture *capture, const char *path,
                          struct fault *fault) {
-    const struct uplink_receiver_config config = {
-        .put_row = keep_row, .discard = report_frame, .context = capture};
+    const struct uplink_receiver_config config = {.put_row = keep_row,
+                                                  .discard = report_frame,
+                                                  .context = capture,
+                                                  .notice = report_notice};
     const char *schema = capture->schema->text;
     uint8_t *text = NULL;
     size_t size = 0;
@@ -115,6 +129,10 @@ int planner_capture_read(struct planner_capture *capture, const char *path,
         at += line.size + 1;
     }
     free(text);
+    if (result == QRES_OK) {
+        result =
+            uplink_receiver_settle(capture->receiver, (struct qres_cell){0});
+    }
     if (result == QRES_OK) {
         result = uplink_receiver_flush(capture->receiver, fault);
     }

@@ -11,15 +11,17 @@
 struct planner_row {
     int64_t time_ns;
     char device[UPLINK_DEVICE_NAME_MAX + 1];
-    struct series_value values[]; /* one per column of the schema */
+    struct series_value values[]; /* one per column, except a clock */
 };
 
-/* The caller sets the first four members and zeroes the others. */
+/* The caller sets the first five members and zeroes the others. */
 struct planner_capture {
     const struct uplink_schema *schema;
     struct uplink_message_options options;
     /* Receives each line or frame that is unusable; lines count from 1. */
     void (*report)(void *context, uint64_t line, const char *reason);
+    /* Receives a sentence about a device, such as a change of its period. */
+    void (*notice)(void *context, const char *text);
     void *context;
 
     struct uplink_receiver *receiver; /* for its statistics */

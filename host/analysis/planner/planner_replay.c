@@ -5,6 +5,7 @@
  */
 #include "planner_replay.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,6 +35,36 @@ static const int32_t *row_at(const struct planner_rows *rows, size_t index) {
     index %= cycle;
     return &rows->values[(index < rows->count ? index : cycle - index) *
                          rows->width];
+}
+
+/* The time of row 0. A clock column's prior suits its own first value. */
+static int64_t find_start_ns(const struct planner_replay *replay) {
+    const struct uplink_schema *schema = replay->schema;
+    size_t column = schema->clock_column;
+    int64_t first_s = (int64_t)replay->rows->values[column] *
+                      schema->columns[column].multiplier;
+
+    return schema->has_clock && first_s > 0 &&
+                   first_s < END_NS / SERIES_SECOND_NS
+               ? first_s * SERIES_SECOND_NS
+               : START_NS;
+}
+
+/* The rows are repeated, but a clock column runs on. */
+static void add_row(const struct planner_replay *replay, size_t index,
+                    struct planner_sender *sender) {
+    const struct uplink_schema *schema = replay->schema;
+    int32_t row[UPLINK_COLUMN_COUNT_MAX];
+
+    memcpy(row, row_at(replay->rows, index), replay->rows->width * sizeof *row);
+    if (schema->has_clock) {
+        double time_ns = (double)find_start_ns(replay) +
+                         (double)index * (double)schema->period_ns;
+
+        row[schema->clock_column] = (int32_t)(uint32_t)llround(
+            time_ns / 1e9 / schema->columns[schema->clock_column].multiplier);
+    }
+    planner_sender_add(sender, row);
 }
 
 /* ---- the sender --------------------------------------------------------- */
@@ -67,19 +98,22 @@ static int record_row(struct recording *recording, size_t row) {
     struct recorded_frame frame = {.row = row};
     int result = QRES_OK;
 
-    planner_sender_add(recording->sender, row_at(replay->rows, row));
+    add_row(replay, row, recording->sender);
     while (result == QRES_OK && (frame.size = planner_sender_poll(
                                      recording->sender, frame.bytes)) != 0) {
         struct qres_cell bytes = {frame.bytes, frame.size};
         bool is_parity = uplink_is_parity(replay->schema, bytes);
+        uint32_t hash;
+        bool is_data = !is_parity && !uplink_is_schema_frame(bytes, &hash);
 
-        if (!is_parity) {
+        if (is_data) {
             result = uplink_decode(replay->schema, bytes, &recording->decoded);
             recording->end_row = row + 1 - recording->decoded.age;
             recording->sent_count += recording->decoded.count;
         }
         recording->last_row = row;
-        count_frame(recording, is_parity || replay->schema->group == 0);
+        count_frame(recording,
+                    is_parity || (is_data && replay->schema->group == 0));
         if (result == QRES_OK) {
             result = ARRAY_PUSH(&replay->frames, frame);
         }
@@ -175,13 +209,15 @@ static int check_row(void *context, const struct series_row *row,
     struct trial *trial = context;
     const struct uplink_schema *schema = trial->replay->schema;
     struct planner_tally *tally = trial->tally;
-    int64_t since_ns = row->time_ns - START_NS + schema->period_ns / 2;
+    int64_t since_ns =
+        row->time_ns - find_start_ns(trial->replay) + schema->period_ns / 2;
     uint64_t index = (uint64_t)(since_ns / schema->period_ns);
     bool is_right = since_ns >= 0 && index <= trial->row;
 
     (void)fault;
     for (size_t i = 0; i < schema->column_count && is_right; i++) {
-        is_right = has_value(row, &schema->columns[i],
+        is_right = uplink_is_clock(schema, i) ||
+                   has_value(row, &schema->columns[i],
                              row_at(trial->replay->rows, (size_t)index)[i]);
     }
     if (is_right && index >= trial->replay->row_count) {
@@ -211,6 +247,7 @@ static int run_trial(struct trial *trial, struct uplink_receiver *receiver,
                      struct planner_link *link, struct fault *fault) {
     const struct uplink_schema *schema = trial->replay->schema;
     const char *text = schema->text;
+    int64_t start_ns = find_start_ns(trial->replay);
     size_t count;
     const struct recorded_frame *frames = frames_of(trial->replay, &count);
     int result = uplink_receiver_configure(receiver, &text, 1, 0, fault);
@@ -221,7 +258,7 @@ static int run_trial(struct trial *trial, struct uplink_receiver *receiver,
             .bytes = {frames[i].bytes, frames[i].size}};
 
         if (frames[i].row >
-            (uint64_t)((END_NS - START_NS) / schema->period_ns)) {
+            (uint64_t)((END_NS - start_ns) / schema->period_ns)) {
             return fault_set(fault, QRES_E_ARG,
                              "the simulation would last for centuries; use a "
                              "shorter --period or --wait");
@@ -230,10 +267,11 @@ static int run_trial(struct trial *trial, struct uplink_receiver *receiver,
             continue;
         }
         trial->row = frames[i].row;
-        frame.time_ns = START_NS + (int64_t)trial->row * schema->period_ns;
+        frame.time_ns = start_ns + (int64_t)trial->row * schema->period_ns;
         result = uplink_receiver_put(receiver, &frame);
+        /* The wait of a boot's first frame is no part of the usual delay. */
         if (result == QRES_OK) {
-            result = uplink_receiver_flush(receiver, fault);
+            result = uplink_receiver_end(receiver, fault);
         }
     }
     return result;

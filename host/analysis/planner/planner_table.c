@@ -363,9 +363,40 @@ static size_t find_column(const struct planner_table *table, size_t first,
     return first;
 }
 
+/* The sensor's clock shows the table's timestamps. */
+static int add_clock(struct planner_table *table, size_t index,
+                     struct fault *fault) {
+    struct planner_column clock = {.title = "time", .name = "time"};
+    struct planner_column *columns;
+
+    if (table->times_ns == NULL) {
+        return fault_set(fault, QRES_E_ARG,
+                         "the schema has a time column, but the table has no "
+                         "timestamps; select their column with --time");
+    }
+    columns = realloc(table->columns, (table->column_count + 1) * sizeof clock);
+    table->columns = columns != NULL ? columns : table->columns;
+    clock.values = calloc(table->row_count, sizeof *clock.values);
+    if (columns == NULL || clock.values == NULL) {
+        free(clock.values);
+        return fault_memory(fault);
+    }
+    for (size_t i = 0; i < table->row_count; i++) {
+        clock.values[i] = (double)series_seconds(table->times_ns[i]);
+    }
+    index = index < table->column_count ? index : table->column_count;
+    memmove(columns + index + 1, columns + index,
+            (table->column_count++ - index) * sizeof clock);
+    columns[index] = clock;
+    return QRES_OK;
+}
+
 int planner_table_match(struct planner_table *table,
                         const struct uplink_schema *schema,
                         struct fault *fault) {
+    if (schema->has_clock) {
+        RETURN_IF_ERROR(add_clock(table, schema->clock_column, fault));
+    }
     for (size_t i = 0; i < schema->column_count; i++) {
         const char *name = schema->columns[i].name;
 

@@ -57,7 +57,8 @@ bool planner_column_is(const struct planner_column *column, const char *word,
 
 /*
  * Keeps the columns of a schema, in its order. They are matched by name, or by
- * position if that fails and their number is the same. Returns 0 or QRES_E_ARG.
+ * position if that fails and their number is the same. A clock column gets the
+ * timestamps. Returns 0, QRES_E_ARG or QRES_E_MEMORY.
  */
 int planner_table_match(struct planner_table *table,
                         const struct uplink_schema *schema,

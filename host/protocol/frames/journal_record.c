@@ -13,6 +13,7 @@
 #define FILE_HEADER_SIZE   8
 #define BLOCK_HEADER_SIZE  12
 #define RECORD_HEADER_SIZE 5
+#define PUT_INTEGERS_SIZE  22 /* the most of any record */
 
 static const uint8_t file_header[FILE_HEADER_SIZE] = {
     'Q', 'R', 'E', 'S', 'U', 'P', 'J', JOURNAL_VERSION};
@@ -36,24 +37,33 @@ static int put_pieces(struct qres_buffer *out, const struct qres_cell *pieces,
 
 /* The size of the integers at the start of a body. */
 static size_t size_of_integers(enum journal_record_kind kind) {
-    return kind == JOURNAL_STATE       ? 16
-           : kind == JOURNAL_PUT       ? 9
-           : kind == JOURNAL_DURABLE   ? 8
-           : kind == JOURNAL_CONFIGURE ? 4
-                                       : 0;
+    return kind == JOURNAL_STATE        ? 16
+           : kind == JOURNAL_PUT        ? PUT_INTEGERS_SIZE
+           : kind == JOURNAL_LEGACY_PUT ? 9
+           : kind == JOURNAL_DURABLE    ? 8
+           : kind == JOURNAL_CONFIGURE  ? 4
+                                        : 0;
 }
 
 int journal_record_write(const struct journal_record *record,
                          struct qres_buffer *out) {
-    uint8_t head[RECORD_HEADER_SIZE + 16] = {(uint8_t)record->kind};
+    enum journal_record_kind kind =
+        record->kind == JOURNAL_PUT &&
+                record->frame.stamp == UPLINK_STAMP_LEGACY
+            ? JOURNAL_LEGACY_PUT
+            : record->kind;
+    uint8_t head[RECORD_HEADER_SIZE + PUT_INTEGERS_SIZE] = {(uint8_t)kind};
     uint8_t *integers = head + RECORD_HEADER_SIZE;
-    size_t size = size_of_integers(record->kind);
+    size_t size = size_of_integers(kind);
     struct qres_cell pieces[3] = {
         {head, RECORD_HEADER_SIZE + size}, {NULL, 0}, record->data};
 
     if (record->kind == JOURNAL_PUT) {
         qres_store64(integers, (uint64_t)record->frame.time_ns);
         integers[8] = (uint8_t)record->frame.device.size;
+        integers[9] = (uint8_t)record->frame.stamp;
+        qres_store64(integers + 10, record->frame.identity.eui);
+        qres_store32(integers + 18, record->frame.identity.application);
         pieces[1] = record->frame.device;
         pieces[2] = record->frame.bytes;
     } else if (record->kind == JOURNAL_REJECTED) {
@@ -79,10 +89,21 @@ static bool parse_frame(const uint8_t *integers, struct qres_cell rest,
         rest.size <= name_size || rest.size - name_size > UPLINK_FRAME_MAX) {
         return false;
     }
-    *frame = (struct uplink_frame){{rest.text, name_size},
-                                   qres_cell_after(rest, name_size),
-                                   (int64_t)qres_load64(integers)};
+    *frame = (struct uplink_frame){.device = {rest.text, name_size},
+                                   .bytes = qres_cell_after(rest, name_size),
+                                   .time_ns = (int64_t)qres_load64(integers),
+                                   .stamp = UPLINK_STAMP_LEGACY};
     return memchr(rest.text, '\0', name_size) == NULL;
+}
+
+static bool parse_origin(const uint8_t *integers, struct uplink_frame *frame) {
+    if (integers[9] > UPLINK_STAMP_READER) {
+        return false;
+    }
+    frame->stamp = (enum uplink_stamp)integers[9];
+    frame->identity.eui = qres_load64(integers + 10);
+    frame->identity.application = qres_load32(integers + 18);
+    return true;
 }
 
 static bool parse_rejection(struct qres_cell body,
@@ -109,13 +130,21 @@ static bool parse_body(const uint8_t *integers, struct qres_cell rest,
         record->data = rest;
         return rest.size == 0 || rest.text[rest.size - 1] == '\0';
     case JOURNAL_PUT:
+        return parse_frame(integers, rest, &record->frame) &&
+               parse_origin(integers, &record->frame);
+    case JOURNAL_LEGACY_PUT:
+        record->kind = JOURNAL_PUT;
         return parse_frame(integers, rest, &record->frame);
+    case JOURNAL_TIMEOUT:
+        record->data = rest;
+        return rest.size != 0 && rest.size <= UPLINK_DEVICE_NAME_MAX;
     case JOURNAL_REJECTED:
         return parse_rejection(rest, record);
     case JOURNAL_DURABLE:
         record->record_count = qres_load64(integers);
         return rest.size == 0;
     case JOURNAL_FLUSH:
+    case JOURNAL_END:
     case JOURNAL_IGNORED:
         return rest.size == 0;
     }

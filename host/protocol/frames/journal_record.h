@@ -12,7 +12,10 @@
 enum journal_record_kind {
     JOURNAL_STATE = 'S',
     JOURNAL_CONFIGURE = 'C',
-    JOURNAL_PUT = 'P',
+    JOURNAL_PUT = 'U',
+    JOURNAL_LEGACY_PUT = 'P', /* is read as JOURNAL_PUT */
+    JOURNAL_END = 'E',
+    JOURNAL_TIMEOUT = 'T',
     JOURNAL_FLUSH = 'F',
     JOURNAL_REJECTED = 'R',
     JOURNAL_IGNORED = 'I',
@@ -27,7 +30,7 @@ struct journal_record {
     uint32_t device_max;       /* CONFIGURE */
     struct uplink_frame frame; /* PUT */
     const char *reason;        /* REJECTED */
-    /* The saved receiver, the NUL-terminated schemas, or the message. */
+    /* The saved receiver, the NUL-terminated schemas, the message, or the name of the device that timed out. */
     struct qres_cell data;
 };
 

@@ -8,8 +8,9 @@
 #include <math.h>
 #include <stdlib.h>
 
-#define REFERENCE_COUNT 3
-#define INTERVAL_COUNT  8
+#define REFERENCE_COUNT   3
+#define INTERVAL_COUNT    8
+#define OUTAGE_FRAMES_MAX 65536.0 /* a longer gap is more likely a wrong date */
 
 /* The frames that arrived nearest in time; several, as one may be late. */
 static size_t find_references(const struct uplink_boot *boot, int64_t time_ns,
@@ -61,7 +62,9 @@ bool uplink_fit_on_time(const struct uplink_boot *boot,
     for (size_t i = 0; i < count; i++) {
         double row = timely_row(boot, references[i], entry);
 
-        if (uplink_boot_fit(boot, entry, references[i], llround(row), fit) &&
+        if (fabs(row - (double)references[i]->row) <=
+                OUTAGE_FRAMES_MAX * entry->count &&
+            uplink_boot_fit(boot, entry, references[i], llround(row), fit) &&
             fabs(row - (double)fit->row) <= tolerance_rows(boot, fit) &&
             (uplink_is_confirmed(entry) ||
              16 * tolerance_rows(boot, fit) <=
@@ -143,14 +146,28 @@ bool uplink_fit_delayed(const struct uplink_boot *boot,
            fit->distance <= (int64_t)UPLINK_DELAY_FRAMES_MAX * entry->count;
 }
 
+bool uplink_is_next_wake(const struct uplink_schema *schema,
+                         const struct uplink_entry *earlier,
+                         const struct uplink_entry *later) {
+    if (!uplink_is_first_frame(earlier) || !uplink_is_first_frame(later)) {
+        return false;
+    }
+    if (uplink_has(earlier, UPLINK_CLOCKED) &&
+        uplink_has(later, UPLINK_CLOCKED)) {
+        return later->first_ns > earlier->last_ns;
+    }
+    return (double)(later->arrival_ns - earlier->arrival_ns) >=
+           (double)later->count * (double)schema->period_ns / 2;
+}
+
 enum uplink_relation uplink_relate(const struct uplink_schema *schema,
-                                   struct uplink_entry *first,
+                                   double period_ns, struct uplink_entry *first,
                                    const struct uplink_entry *second,
                                    bool has_doubts) {
     const struct uplink_boot boot = {.entries = &first,
                                      .count = 1,
                                      .schema = schema,
-                                     .period_ns = (double)schema->period_ns};
+                                     .period_ns = period_ns};
     struct uplink_fit fit;
 
     /* A new frame does not show that a repeated one is more than a copy. */

@@ -14,10 +14,17 @@
 /* How two frames without a position confirm each other. */
 enum uplink_relation { UPLINK_UNRELATED, UPLINK_ADJACENT, UPLINK_ON_TIME };
 
+/* Whether it has row 0, as far as its row number tells. */
+static inline bool uplink_is_first_frame(const struct uplink_entry *entry) {
+    return entry->number == 0;
+}
+
 /* Whether it is certain to be a frame of its schema. */
 static inline bool uplink_is_confirmed(const struct uplink_entry *entry) {
     return uplink_has(entry, UPLINK_PAIRED) ||
-           (uplink_has(entry, UPLINK_MARKED) &&
+           ((uplink_has(entry, UPLINK_MARKED) ||
+             (uplink_has(entry, UPLINK_VERIFIED) &&
+              uplink_is_first_frame(entry))) &&
             !uplink_has(entry, UPLINK_ECHO));
 }
 
@@ -46,9 +53,14 @@ bool uplink_fit_delayed(const struct uplink_boot *boot,
                         const struct uplink_entry *entry,
                         struct uplink_fit *fit);
 
+/* Whether both begin a boot, with time for all rows of the later one. */
+bool uplink_is_next_wake(const struct uplink_schema *schema,
+                         const struct uplink_entry *earlier,
+                         const struct uplink_entry *later);
+
 /* Uses the `slot` of `first` as scratch memory. */
 enum uplink_relation uplink_relate(const struct uplink_schema *schema,
-                                   struct uplink_entry *first,
+                                   double period_ns, struct uplink_entry *first,
                                    const struct uplink_entry *second,
                                    bool has_doubts);
 

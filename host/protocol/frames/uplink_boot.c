@@ -11,6 +11,7 @@
 #define INTERVAL_COUNT 14 /* from which the period is measured */
 #define PERIOD_FACTOR  16 /* by which it may differ from the schema's */
 #define NEAR_FRAMES    32 /* within which the sequence cannot wrap */
+#define READ_GAP_NS    250000000
 #define FIRST_CYCLE    (INT64_C(1) << 32) /* keeps all slots positive */
 
 /* ---- time --------------------------------------------------------------- */
@@ -64,6 +65,25 @@ static double measure_period(const struct uplink_list *placed,
                                        : sorted[count / 2];
 }
 
+/* A timeline follows a new period sooner and further than the median. */
+static double find_period(const struct uplink_list *placed,
+                          const struct uplink_boot *boot) {
+    for (size_t i = boot->begin + boot->count;
+         i-- != 0 && i + NEAR_FRAMES >= boot->begin &&
+         placed->items[i]->bytes[0] == boot->schema->check;) {
+        double period_ns = (double)placed->items[i]->timeline.period_ns;
+
+        if (fabs(period_ns / (double)boot->schema->period_ns - 1) <=
+            UPLINK_CLOCK_ERROR) {
+            break;
+        }
+        if (period_ns != 0) {
+            return period_ns;
+        }
+    }
+    return measure_period(placed, boot);
+}
+
 struct uplink_boot uplink_boot_at(const struct uplink_receiver *receiver,
                                   const struct uplink_list *placed,
                                   size_t index) {
@@ -81,7 +101,7 @@ struct uplink_boot uplink_boot_at(const struct uplink_receiver *receiver,
     }
     boot.entries = placed->items + boot.begin;
     boot.count = end - boot.begin;
-    boot.period_ns = boot.schema != NULL ? measure_period(placed, &boot) : 0;
+    boot.period_ns = boot.schema != NULL ? find_period(placed, &boot) : 0;
     return boot;
 }
 
@@ -100,6 +120,14 @@ bool uplink_is_burst(const struct uplink_schema *schema,
 
     return fabs((double)(later->arrival_ns - earlier->arrival_ns)) <
            (double)rows * (double)schema->period_ns / PERIOD_FACTOR;
+}
+
+bool uplink_is_read_at_once(const struct uplink_schema *schema,
+                            const struct uplink_entry *earlier,
+                            const struct uplink_entry *later) {
+    return uplink_has(later, UPLINK_UNSTAMPED) &&
+           llabs(later->arrival_ns - earlier->arrival_ns) < READ_GAP_NS &&
+           uplink_is_burst(schema, earlier, later);
 }
 
 /* ---- positions ---------------------------------------------------------- */

@@ -51,6 +51,10 @@ double uplink_boot_tolerance(const struct uplink_boot *boot, double rows);
 bool uplink_is_burst(const struct uplink_schema *schema,
                      const struct uplink_entry *earlier,
                      const struct uplink_entry *later);
+/* Whether both are lines of a file without times, read in one go. */
+bool uplink_is_read_at_once(const struct uplink_schema *schema,
+                            const struct uplink_entry *earlier,
+                            const struct uplink_entry *later);
 /* The slot of the boot's first frame, or 0 if that was too long ago. */
 int64_t uplink_boot_origin(const struct uplink_boot *boot);
 /* The number of data frames before a slot. */

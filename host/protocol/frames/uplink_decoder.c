@@ -8,10 +8,11 @@
 #include "qres_uplink.h"
 #include "uplink_hash.h"
 
-#define MARK             255
-#define MARK_SIZE        3
-#define REPEAT_SCALE_MIN 16
-#define AGE_MAX          65535
+#define MARK              255
+#define MARK_SIZE         3
+#define REPEAT_SCALE_MIN  16
+#define SCHEMA_FRAME_SIZE 5
+#define AGE_MAX           65535
 
 struct frame_reader {
     struct qres_cell body;
@@ -216,6 +217,14 @@ bool uplink_is_parity(const struct uplink_schema *schema,
            frame.text[0] == schema->check &&
            frame.text[1] < uplink_sequence_count(schema) &&
            frame.text[1] % (schema->group + 1) == schema->group;
+}
+
+bool uplink_is_schema_frame(struct qres_cell frame, uint32_t *hash) {
+    if (frame.size != SCHEMA_FRAME_SIZE || frame.text[0] != 0) {
+        return false;
+    }
+    *hash = qres_load32(frame.text + 1);
+    return true;
 }
 
 int uplink_decode(const struct uplink_schema *schema, struct qres_cell frame,

@@ -29,6 +29,9 @@ unsigned uplink_sequence_count(const struct uplink_schema *schema);
 bool uplink_is_parity(const struct uplink_schema *schema,
                       struct qres_cell frame);
 
+/* Whether it is a schema frame, which contains only the hash of a schema. */
+bool uplink_is_schema_frame(struct qres_cell frame, uint32_t *hash);
+
 /*
  * Returns 0, QRES_E_DATA if no sender produces this data frame for the schema,
  * or QRES_E_CHECKSUM if it is well formed but has a wrong checksum.

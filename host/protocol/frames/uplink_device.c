@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "uplink_row_times.h"
+
 #define LIST_CAPACITY_MIN 4
 
 struct uplink_entry *uplink_entry_create(struct qres_cell bytes,
@@ -27,6 +29,7 @@ int uplink_entry_decode(struct uplink_entry *entry,
                         const struct uplink_schema *schema,
                         struct uplink_rows *rows) {
     int result = uplink_decode(schema, uplink_bytes(entry), rows);
+    struct uplink_row_times times;
 
     if (result == QRES_OK) {
         entry->number = rows->number;
@@ -34,6 +37,12 @@ int uplink_entry_decode(struct uplink_entry *entry,
         entry->age = (uint16_t)rows->age;
         entry->count = (uint8_t)rows->count;
         entry->flags |= rows->number_bits == 32 ? UPLINK_MARKED : 0;
+    }
+    if (result == QRES_OK &&
+        uplink_row_times_from_clock(entry, schema, rows, &times)) {
+        entry->flags |= UPLINK_CLOCKED;
+        entry->first_ns = times.times_ns[0];
+        entry->last_ns = times.times_ns[entry->count - 1];
     }
     return result;
 }
@@ -128,8 +137,9 @@ void uplink_device_delete(struct uplink_receiver *receiver, size_t index) {
 void uplink_device_discard(const struct uplink_receiver *receiver,
                            struct uplink_device *device,
                            struct uplink_entry *entry, const char *reason) {
-    struct uplink_frame frame = {device->stats.device, uplink_bytes(entry),
-                                 entry->arrival_ns};
+    struct uplink_frame frame = {.device = device->stats.device,
+                                 .bytes = uplink_bytes(entry),
+                                 .time_ns = entry->arrival_ns};
 
     if (uplink_has(entry, UPLINK_ECHO)) {
         device->stats.duplicate_frames++;

@@ -20,10 +20,22 @@ enum uplink_flag {
     UPLINK_ECHO = 4,     /* an earlier frame had the same bytes */
     UPLINK_RELEASED = 8, /* it waited for its schema */
     UPLINK_REPAIRED = 16,
-    UPLINK_DELAYED = 32,  /* its arrival does not tell when it was sent */
-    UPLINK_STORED = 64,   /* its rows were passed on */
-    UPLINK_TRIMMED = 128, /* earlier frames of its boot were forgotten */
-    UPLINK_SPENT = 256    /* parity that covers no missing frame */
+    UPLINK_DELAYED = 32,     /* its arrival does not tell when it was sent */
+    UPLINK_STORED = 64,      /* its rows were passed on */
+    UPLINK_TRIMMED = 128,    /* earlier frames of its boot were forgotten */
+    UPLINK_SPENT = 256,      /* parity that covers no missing frame */
+    UPLINK_VERIFIED = 512,   /* its boot has shown the hash of its schema */
+    UPLINK_UNSTAMPED = 1024, /* its arrival is the time at which it was read */
+    UPLINK_MISDATED = 2048,  /* its arrival replaces an impossible date */
+    UPLINK_CLOCKED = 4096    /* its clock column gives the times of its rows */
+};
+
+/* When the rows of a boot were sampled. */
+struct uplink_timeline {
+    int64_t row;
+    int64_t time_ns;     /* of that row */
+    int64_t period_ns;   /* 0: there is no timeline */
+    uint32_t wander_ppm; /* recent change of the period per frame */
 };
 
 /* A frame, and what is known of it so far. */
@@ -34,6 +46,8 @@ struct uplink_entry {
     int64_t slot;     /* its sequence number without wrapping; positive */
     int64_t first_ns; /* timestamps of its first and last rows */
     int64_t last_ns;
+    int64_t uncertainty_ns;          /* of those */
+    struct uplink_timeline timeline; /* of its boot, once it is stored */
     uint32_t boot;
     uint32_t gap;    /* rows that are missing right before it */
     uint32_t number; /* of its first row, modulo 2^number_bits */
@@ -64,10 +78,16 @@ struct uplink_device {
     struct uplink_device_stats stats; /* `lost_rows`: of forgotten frames */
     int64_t order;                    /* of the latest valid frame */
     int64_t latest_ns;                /* the highest timestamp of a row */
-    uint8_t doubts;      /* frames to be placed under stricter rules */
-    uint8_t wrong_check; /* of a frame with a wrong checksum; or 0 */
-    bool has_forgotten;  /* frames have left UPLINK_PLACED */
-    bool has_new_rows;
+    struct uplink_identity identity;
+    int64_t reported_period_ns; /* 0: the schema's */
+    uint64_t silent_since_ms; /* not saved; see uplink_receiver_is_overdue() */
+    uint8_t announced_check;  /* of a schema frame, up to the next data frame */
+    bool lacks_clock;       /* the newest rows have none, unlike their schema */
+    bool has_legacy_frames; /* since the last flush */
+    uint8_t doubts;         /* frames to be placed under stricter rules */
+    uint8_t wrong_check;    /* of a frame with a wrong checksum; or 0 */
+    bool has_forgotten;     /* frames have left UPLINK_PLACED */
+    bool has_new_rows;      /* since the last flush */
     bool needs_repair;
 };
 
@@ -79,6 +99,7 @@ struct uplink_receiver {
     size_t waiting_count;
     struct series_builder builder; /* scratch memory */
     struct uplink_rows rows;       /* scratch memory */
+    struct fault row_fault;        /* the first since the last flush */
 };
 
 static inline bool uplink_has(const struct uplink_entry *entry,
@@ -140,17 +161,32 @@ void uplink_device_discard(const struct uplink_receiver *receiver,
 /* Takes a decoded data frame, and places it and held frames if it can. */
 int uplink_place(const struct uplink_receiver *receiver,
                  struct uplink_device *device, struct uplink_entry *entry);
-/* Places the held frames that it can, and gives up the oldest of the rest. */
+/*
+ * Places the held frames that it can, and gives up the oldest of the rest.
+ * `is_final`: no further frames are expected.
+ */
 int uplink_place_held(const struct uplink_receiver *receiver,
-                      struct uplink_device *device);
+                      struct uplink_device *device, bool is_final);
 /* Assigns the loose parity frames to boots, as far as that is certain. */
 int uplink_assign_parity(const struct uplink_receiver *receiver,
                          struct uplink_device *device);
 /* Rebuilds the data frames that the parity determines. */
 int uplink_repair(struct uplink_receiver *receiver,
                   struct uplink_device *device);
-/* Passes on the new rows, and forgets old frames. Also errors of `put_row`. */
-int uplink_store(struct uplink_receiver *receiver, struct uplink_device *device,
-                 struct fault *fault);
+
+/* Which frames may go on waiting for evidence of their times. */
+enum uplink_urgency {
+    UPLINK_ON_EVIDENCE, /* all */
+    UPLINK_AT_FLUSH,    /* not a burst without times */
+    UPLINK_AT_END,      /* nor a boot without a timeline */
+    UPLINK_AT_ONCE      /* none */
+};
+
+/* Passes on the rows of the placed frames whose times are decided. */
+void uplink_store(struct uplink_receiver *receiver,
+                  struct uplink_device *device, enum uplink_urgency urgency);
+/* Forgets the oldest stored frames. */
+void uplink_forget(const struct uplink_receiver *receiver,
+                   struct uplink_device *device);
 
 #endif

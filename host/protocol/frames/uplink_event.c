@@ -9,14 +9,17 @@
  */
 #include "uplink_event.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base64.h"
 #include "cell_form.h"
 #include "json_token.h"
+#include "qres/hash.h"
 #include "uplink_field.h"
 
 #define APPLICATION_PORT_MAX 223
+#define EUI_DIGIT_COUNT      16
 /* The longest payload, with every digit written as a \u escape. */
 #define STRING_MAX (6 * (BASE64_ENCODED_SIZE(UPLINK_FRAME_MAX) + 2))
 
@@ -24,6 +27,8 @@
 struct event {
     bool is_malformed;
     struct json_token device;
+    struct json_token eui;         /* if `device` is not the EUI itself */
+    struct json_token application; /* the same */
     struct json_token port;
     struct json_token payload;
     struct json_token key; /* present if the payload is still encrypted */
@@ -105,9 +110,12 @@ static bool read_time(struct json_token token, int64_t *time_ns) {
 static void find_things_stack_fields(struct event *event,
                                      struct json_token root) {
     struct json_token uplink = find(event, root, "uplink_message");
+    struct json_token ids = find(event, root, "end_device_ids");
 
-    event->device =
-        find(event, find(event, root, "end_device_ids"), "device_id");
+    event->device = find(event, ids, "device_id");
+    event->eui = find(event, ids, "dev_eui");
+    event->application =
+        find(event, find(event, ids, "application_ids"), "application_id");
     event->port = find(event, uplink, "f_port");
     event->payload = find(event, uplink, "frm_payload");
     event->key = find(event, uplink, "app_s_key");
@@ -240,7 +248,27 @@ static int set_time(struct uplink_message *message, const struct event *event,
         return uplink_field_refuse(fault, "time", body_of(given),
                                    UPLINK_TIME_EXPECTED);
     }
+    message->frame.stamp =
+        message->has_time ? UPLINK_STAMP_LINK : UPLINK_STAMP_READER;
     return QRES_OK;
+}
+
+/* An EUI of another form than 16 hexadecimal digits counts as unknown. */
+static struct uplink_identity read_identity(const struct event *event) {
+    struct uplink_identity identity = {0};
+    uint8_t room[STRING_MAX + 1];
+    struct qres_cell text;
+
+    if (read_string(event->eui, room, &text) && text.size == EUI_DIGIT_COUNT) {
+        room[text.size] = '\0';
+        if (strspn((const char *)room, "0123456789abcdefABCDEF") == text.size) {
+            identity.eui = strtoull((const char *)room, NULL, 16);
+        }
+    }
+    if (read_string(event->application, room, &text)) {
+        identity.application = qres_crc32c(0, text.text, text.size);
+    }
+    return identity;
 }
 
 static int read_uplink(const struct event *event,
@@ -256,6 +284,7 @@ static int read_uplink(const struct event *event,
                          "network server decrypt it",
                          (int)message->frame.device.size, message->device);
     }
+    message->frame.identity = read_identity(event);
     result = set_bytes(message, event->payload, fault);
     return result == QRES_OK ? set_time(message, event, fault) : result;
 }

@@ -247,12 +247,20 @@ function qresParseTime(time) {
   );
 }
 
-function qresMakeRow(schema, values, timeMs) {
+function qresMakeRow(schema, values, timeMs, arrivalMs) {
   var row = { time: new Date(Math.round(timeMs)).toISOString() };
 
   schema.columns.forEach(function (column, i) {
     var value = values[i];
 
+    if (column.name === "time") {
+      // The sensor's clock, unless it was not set (7.5).
+      value = (value >>> 0) * column.multiplier * 1000;
+      if (value >= 1e12 && value <= arrivalMs + 864e5) {
+        row.time = new Date(value).toISOString();
+      }
+      return;
+    }
     if (value !== null) {
       value = (value * column.multiplier) / column.divisor;
     }
@@ -271,14 +279,32 @@ function qresMakeData(schema, frame, arrivalMs) {
   var data;
 
   function makeRow(values, i) {
-    var periods = frame.age + last - i;
+    var timeMs = arrivalMs - (frame.age + last - i) * schema.periodMs;
 
-    return qresMakeRow(schema, values, arrivalMs - periods * schema.periodMs);
+    return qresMakeRow(schema, values, timeMs, arrivalMs);
   }
 
   data = last < 0 ? {} : makeRow(frame.rows[last], last);
   data.rows = frame.rows.map(makeRow); // also if a column has this name
   return data;
+}
+
+// A schema frame has no rows, but the hash of the sensor's schema (2.1).
+function qresCheckSchema(bytes) {
+  var hash = bytes[1] + 256 * (bytes[2] + 256 * (bytes[3] + 256 * bytes[4]));
+  var isKnown = QRES_SCHEMAS.some(function (schema) {
+    return schema.hash === hash;
+  });
+
+  if (isKnown) {
+    return { data: { rows: [] } };
+  }
+  return {
+    errors: [
+      "the sensor has an unknown schema, so its rows may be decoded wrongly" +
+        "; run qres uplink formatter with the sensor's exact schema text"
+    ]
+  };
 }
 
 function decodeUplink(input) {
@@ -291,6 +317,9 @@ function decodeUplink(input) {
 
   if (bytes.length === 0) {
     return { data: { rows: [] } }; // an uplink with only MAC commands
+  }
+  if (bytes.length === 5 && bytes[0] === 0) {
+    return qresCheckSchema(bytes);
   }
   if (!schema) {
     return {

@@ -128,6 +128,8 @@ static int parse_line(struct qres_cell line, struct uplink_message *message,
                                    "frame of 1 to 255 bytes and its checksum");
     }
     message->has_time = time.size != 0;
+    message->frame.stamp =
+        message->has_time ? UPLINK_STAMP_LINK : UPLINK_STAMP_READER;
     if (message->has_time &&
         !uplink_field_time(time, &message->frame.time_ns)) {
         return uplink_field_refuse(fault, "time", time, UPLINK_TIME_EXPECTED);
@@ -138,7 +140,8 @@ static int parse_line(struct qres_cell line, struct uplink_message *message,
 
 static void begin_message(struct uplink_message *message,
                           const struct uplink_message_options *options) {
-    message->frame = (struct uplink_frame){.time_ns = options->now_ns};
+    message->frame = (struct uplink_frame){.time_ns = options->now_ns,
+                                           .stamp = UPLINK_STAMP_READER};
     message->has_time = false;
 }
 

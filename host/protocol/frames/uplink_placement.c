@@ -4,12 +4,15 @@
  * Module: protocol/frames. Spec: spec/uplink.md 7.2. A frame with more than one
  * plausible position is held until later frames rule out all but one.
  */
+#include <math.h>
+
 #include "uplink_arrival.h"
 
 #define HELD_COUNT_MAX   16
 #define HELD_AGE_MAX     64 /* valid frames of the device that arrive later */
 #define NEAR_BOOTS       6  /* that are tried, from the one after the current */
 #define WAKE_COUNT_MIN   4  /* more than a few reboots and a duplicate */
+#define REBOOT_PARTNERS  4  /* for a boot that continues the rows of the last */
 #define LONG_BOOT_FRAMES 32 /* more than a new boot plausibly loses at once */
 
 /* A frame that is being placed. */
@@ -21,25 +24,52 @@ struct candidate {
     const struct uplink_schema *schema;
     struct uplink_boot current; /* at its arrival; the count is 0 if none */
     bool could_be_reboot;
+    bool is_final;  /* no further frames are expected */
     bool has_times; /* the device's frames arrive in real time */
 
     struct uplink_boot boot; /* the result */
     struct uplink_fit fit;
     bool is_on_time;
+    bool is_wake;
+    bool is_ambiguous; /* its boot may be the current one after a pause */
 };
 
 enum verdict { HOLD, INSERT, INSERT_DELAYED, OPEN_BOOT };
 
 static bool could_be_reboot(const struct candidate *candidate) {
     const struct uplink_boot *boot = &candidate->current;
+    const struct uplink_entry *entry = candidate->entry;
     double period_ns = boot->schema == candidate->schema
                            ? boot->period_ns
                            : (double)candidate->schema->period_ns;
 
+    if (boot->count != 0 && uplink_has(entry, UPLINK_CLOCKED) &&
+        uplink_has(uplink_boot_tail(boot), UPLINK_CLOCKED) &&
+        uplink_has(entry, UPLINK_MARKED | UPLINK_VERIFIED) &&
+        entry->number < uplink_boot_tail(boot)->number + 1 &&
+        entry->first_ns > uplink_boot_tail(boot)->last_ns) {
+        return true; /* a later row has a lower number */
+    }
     return boot->count == 0 ||
-           uplink_latest_start_ns(candidate->entry, period_ns) +
-                   UPLINK_JITTER_NS >=
+           uplink_latest_start_ns(entry, period_ns) + UPLINK_JITTER_NS >=
                uplink_sent_tail_ns(boot);
+}
+
+/* The device may keep a changed period across a reboot, or return to its first. */
+static enum uplink_relation relate(const struct uplink_device *device,
+                                   const struct uplink_schema *schema,
+                                   struct uplink_entry *first,
+                                   const struct uplink_entry *second,
+                                   bool has_doubts) {
+    enum uplink_relation relation = uplink_relate(
+        schema, (double)schema->period_ns, first, second, has_doubts);
+
+    return relation != UPLINK_ON_TIME && device->stats.period_changes != 0 &&
+                   device->stats.period_ns != 0 &&
+                   uplink_relate(schema, (double)device->stats.period_ns, first,
+                                 second, has_doubts) == UPLINK_ON_TIME
+               ? UPLINK_ON_TIME
+               : relation;
 }
 
 /* ---- evidence for a position -------------------------------------------- */
@@ -129,6 +159,123 @@ static bool fit_by_numbers(struct candidate *candidate) {
            uplink_row_modulus(candidate->entry, tail) / 4;
 }
 
+static bool is_near(const struct candidate *candidate) {
+    return candidate->fit.distance <=
+           (int64_t)UPLINK_GAP_FRAMES_MAX * candidate->entry->count;
+}
+
+/*
+ * Whether the next held frames continue it, but not on time. A backlog or a new
+ * period explains that better than a reboot. One late frame could be of yet
+ * another boot.
+ */
+static bool has_untimely_successor(const struct candidate *candidate) {
+    const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
+    const struct uplink_entry *entry = candidate->entry;
+    const struct uplink_boot *boot = &candidate->boot;
+
+    for (size_t i = 0; i < held->count; i++) {
+        const struct uplink_entry *next = held->items[i];
+        double rows = (double)next->count + next->age - entry->age;
+        double late_ns = (double)(next->arrival_ns - entry->arrival_ns) -
+                         rows * boot->period_ns;
+
+        if (next == entry || uplink_has(next, UPLINK_ECHO) ||
+            next->order < uplink_boot_tail(boot)->order) {
+            continue;
+        }
+        if (next->order < entry->order) {
+            return false; /* that one has to decide */
+        }
+        if (next->bytes[0] != entry->bytes[0] ||
+            uplink_unwrap((int64_t)next->number - entry->number,
+                          uplink_row_modulus(entry, next),
+                          entry->count) != entry->count ||
+            fabs(late_ns) <= uplink_boot_tolerance(boot, rows)) {
+            return false;
+        }
+        if (late_ns < 0 || entry != candidate->entry) {
+            return true;
+        }
+        entry = next;
+    }
+    return false;
+}
+
+/*
+ * Selects the position that its row number and its order of arrival agree on,
+ * next to a placed frame, whatever its time of arrival is.
+ */
+static bool suits_order(struct candidate *candidate) {
+    const struct uplink_list *placed = candidate->placed;
+    const struct uplink_entry *entry = candidate->entry;
+    size_t index = placed->count;
+    const struct uplink_entry *before;
+
+    while (index != 0 &&
+           (placed->items[index - 1]->order > entry->order ||
+            uplink_has(placed->items[index - 1], UPLINK_REPAIRED))) {
+        index--;
+    }
+    if (index == 0) {
+        return false;
+    }
+    before = placed->items[index - 1];
+    candidate->boot = uplink_boot_at(candidate->receiver, placed, index - 1);
+    if (candidate->boot.schema != candidate->schema ||
+        !uplink_boot_fit(&candidate->boot, entry, before,
+                         uplink_end_row(before), &candidate->fit) ||
+        candidate->boot.begin + candidate->fit.index < index ||
+        !is_near(candidate)) {
+        return false;
+    }
+    if (!is_tail(candidate)) {
+        return candidate->fit.distance == 0;
+    }
+    if (index != placed->count) {
+        return false;
+    }
+    if (uplink_has(entry, UPLINK_CLOCKED) &&
+        uplink_has(before, UPLINK_CLOCKED)) {
+        return entry->first_ns >= before->last_ns &&
+               candidate->fit.distance == 0;
+    }
+    /* A gateway's clock is behind, or a new boot has overtaken an earlier one. */
+    return entry->arrival_ns < before->arrival_ns &&
+           (uplink_has(candidate->boot.entries[0], UPLINK_STORED) ||
+            candidate->current.count == 0 || !candidate->could_be_reboot);
+}
+
+/* The same, but it keeps the selected position if it fails. */
+static bool fit_by_order(struct candidate *candidate) {
+    struct candidate copy = *candidate;
+
+    if (!suits_order(&copy)) {
+        return false;
+    }
+    *candidate = copy;
+    return true;
+}
+
+/* Whether a frame that could follow a reboot continues its boot instead. */
+static bool is_late(const struct candidate *candidate) {
+    const struct uplink_boot *boot = &candidate->boot;
+    const struct uplink_entry *tail = uplink_boot_tail(boot);
+
+    if (is_near(candidate) && has_untimely_successor(candidate)) {
+        return true;
+    }
+    if (candidate->fit.distance != 0 ||
+        boot->begin + boot->count != candidate->placed->count) {
+        return false;
+    }
+    /* The frame before it is not on the timeline either, or none will follow. */
+    return (uplink_has(boot->entries[0], UPLINK_STORED) &&
+            !uplink_has(tail, UPLINK_STORED) && uplink_is_timed(tail)) ||
+           (candidate->is_final &&
+            !uplink_has(candidate->entry, UPLINK_PAIRED));
+}
+
 /* For the result of fit_by_numbers(). */
 static bool is_enough(const struct candidate *candidate) {
     const struct uplink_entry *entry = candidate->entry;
@@ -138,6 +285,10 @@ static bool is_enough(const struct candidate *candidate) {
         (double)(tail->arrival_ns - entry->arrival_ns) >
             UPLINK_DELAY_FRAMES_MAX * tail->count * candidate->boot.period_ns) {
         return false; /* it was held until the numbers came round to it */
+    }
+    if (candidate->could_be_reboot && is_tail(candidate) &&
+        is_late(candidate)) {
+        return true;
     }
     if (candidate->could_be_reboot) { /* or else the device paused */
         return uplink_has(entry, UPLINK_PAIRED) && is_tail(candidate) &&
@@ -149,9 +300,27 @@ static bool is_enough(const struct candidate *candidate) {
          (uplink_has(entry, UPLINK_MARKED) && !has_continued(candidate)))) {
         return false;
     }
-    return uplink_is_confirmed(entry) ||
-           candidate->fit.distance <=
-               (int64_t)UPLINK_GAP_FRAMES_MAX * entry->count;
+    return uplink_is_confirmed(entry) || is_near(candidate);
+}
+
+/* Whether it, or a held frame before it, is near the current boot's end. */
+static bool could_continue(const struct candidate *candidate, bool is_exact) {
+    const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
+
+    for (size_t i = 0; i < held->count; i++) {
+        struct candidate other = *candidate;
+
+        other.entry = held->items[i];
+        if (other.entry->order <= candidate->entry->order &&
+            other.entry->order > uplink_boot_tail(&other.current)->order &&
+            other.entry->bytes[0] == candidate->schema->check &&
+            !uplink_has(other.entry, UPLINK_ECHO) && fit_by_numbers(&other) &&
+            is_tail(&other) &&
+            (is_exact ? other.fit.distance == 0 : is_near(&other))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- verdicts ----------------------------------------------------------- */
@@ -169,8 +338,8 @@ static enum verdict judge_new_boot(const struct candidate *candidate,
         enum uplink_relation relation =
             held->items[i] == entry
                 ? UPLINK_UNRELATED
-                : uplink_relate(candidate->schema, held->items[i], entry,
-                                false);
+                : relate(candidate->device, candidate->schema, held->items[i],
+                         entry, false);
 
         neighbours += relation == UPLINK_ADJACENT;
         partners += relation == UPLINK_ON_TIME;
@@ -185,25 +354,19 @@ static enum verdict judge_new_boot(const struct candidate *candidate,
     if (candidate->has_times && !candidate->could_be_reboot) {
         needed = 3;
     }
+    if (candidate->is_ambiguous && !candidate->is_final &&
+        candidate->current.begin + candidate->current.count ==
+            candidate->placed->count) {
+        needed = REBOOT_PARTNERS;
+        neighbours = 0;
+    }
     /* If the period differs from the schema's, no frame is on time. */
-    partners += neighbours >= 2 ? 2 : 0;
+    partners +=
+        neighbours >= 2 ? (uplink_has(entry, UPLINK_MARKED) ? 3 : 2) : 0;
     return uplink_is_confirmed(entry) && !has_continued(candidate) &&
                    partners >= needed
                ? OPEN_BOOT
                : HOLD;
-}
-
-static bool is_first_frame(const struct uplink_entry *entry) {
-    return uplink_has(entry, UPLINK_MARKED) && entry->number == 0;
-}
-
-/* Whether both begin a boot, with time for all rows of the later one. */
-static bool is_next_wake(const struct uplink_schema *schema,
-                         const struct uplink_entry *earlier,
-                         const struct uplink_entry *later) {
-    return is_first_frame(earlier) && is_first_frame(later) &&
-           (double)(later->arrival_ns - earlier->arrival_ns) >=
-               (double)later->count * (double)schema->period_ns / 2;
 }
 
 /* A sensor that loses its memory in sleep sends nothing but first frames. */
@@ -211,23 +374,24 @@ static bool is_wake(const struct candidate *candidate) {
     const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
     const struct uplink_boot *boot = &candidate->current;
     const struct uplink_schema *schema = candidate->schema;
-    size_t count = 2; /* of first frames in succession */
+    const struct uplink_entry *later = candidate->entry;
+    size_t count = 1; /* of first frames in succession */
 
-    if (boot->count != 1 ||
-        !is_next_wake(schema, boot->entries[0], candidate->entry)) {
-        return false;
-    }
-    for (size_t i = boot->begin;
-         i != 0 && count < WAKE_COUNT_MIN &&
-         is_next_wake(schema, candidate->placed->items[i - 1],
-                      candidate->placed->items[i]);
-         i--) {
+    for (size_t i = boot->begin + boot->count;
+         i-- != 0 && count < WAKE_COUNT_MIN &&
+         uplink_is_next_wake(schema, candidate->placed->items[i], later);) {
+        later = candidate->placed->items[i];
         count++;
     }
-    for (size_t i = 0; i < held->count; i++) {
-        count += is_next_wake(schema, candidate->entry, held->items[i]);
+    if (uplink_has(candidate->entry, UPLINK_ECHO) && count == 1) {
+        return false;
     }
-    return count >= WAKE_COUNT_MIN;
+    for (size_t i = 0; i < held->count; i++) {
+        count += held->items[i]->bytes[0] == schema->check &&
+                 uplink_is_next_wake(schema, candidate->entry, held->items[i]);
+    }
+    return count >=
+           (uplink_has(candidate->entry, UPLINK_ECHO) ? WAKE_COUNT_MIN : 2);
 }
 
 /* A sensor with a constant reading repeats its frames after a reboot. */
@@ -241,41 +405,66 @@ static enum verdict judge_echo(struct candidate *candidate) {
     if (!candidate->could_be_reboot) {
         return HOLD;
     }
-    return is_wake(candidate) ? OPEN_BOOT : judge_new_boot(candidate, true);
+    return candidate->is_wake ? OPEN_BOOT : judge_new_boot(candidate, true);
 }
 
 /* A frame may also seem early for the current boot, if that was delayed. */
-static enum verdict judge_delayed(const struct candidate *candidate) {
+static enum verdict judge_delayed(struct candidate *candidate) {
     struct candidate early = *candidate;
 
     if (candidate->boot.begin == candidate->current.begin) {
         return is_tail(candidate) ? INSERT : INSERT_DELAYED;
     }
-    return fit_by_numbers(&early) && is_tail(&early) && early.fit.distance == 0
-               ? HOLD
-               : INSERT_DELAYED;
+    if (!fit_by_numbers(&early) || !is_tail(&early) ||
+        !could_continue(&early, false)) {
+        return INSERT_DELAYED;
+    }
+    *candidate = early;
+    return is_near(candidate) && has_untimely_successor(candidate) ? INSERT
+                                                                   : HOLD;
+}
+
+/* Whether a wrong time of arrival explains it better than a long gap does. */
+static bool could_be_misdated(const struct candidate *candidate) {
+    const struct uplink_entry *entry = candidate->entry;
+    const struct uplink_fit *fit = &candidate->fit;
+    double rows = (double)(fit->row + entry->count - 1 + entry->age -
+                           uplink_sent_row(fit->reference));
+    double error =
+        fabs((double)(entry->arrival_ns - fit->reference->arrival_ns) /
+                 candidate->boot.period_ns -
+             rows);
+
+    return error > 1 && candidate->current.count != 0 &&
+           could_continue(candidate, error <= 1 + rows / 100);
 }
 
 /* The tolerance for a long gap can exceed all that the boot had sent before. */
 static bool could_hide_reboot(const struct candidate *candidate) {
-    const struct uplink_entry *entry = candidate->entry;
-    const struct uplink_fit *fit = &candidate->fit;
-
     return candidate->could_be_reboot && is_tail(candidate) &&
-           fit->distance > (int64_t)UPLINK_GAP_FRAMES_MAX * entry->count &&
-           fit->row == entry->number;
+           !is_near(candidate) &&
+           (candidate->fit.row == candidate->entry->number ||
+            could_be_misdated(candidate));
 }
 
 static enum verdict judge(struct candidate *candidate) {
     size_t delayed_count;
 
+    candidate->is_wake = candidate->could_be_reboot && is_wake(candidate);
     candidate->is_on_time = find_boots(candidate, uplink_fit_on_time, 1) != 0 &&
                             !could_hide_reboot(candidate);
     if (uplink_has(candidate->entry, UPLINK_ECHO)) {
         return judge_echo(candidate);
     }
+    if (!(candidate->is_on_time && is_near(candidate)) &&
+        fit_by_order(candidate)) {
+        return is_tail(candidate) ? INSERT : INSERT_DELAYED;
+    }
     if (candidate->is_on_time) {
         return INSERT;
+    }
+    if (candidate->is_wake) {
+        return OPEN_BOOT;
     }
     delayed_count =
         candidate->has_times ? find_boots(candidate, uplink_fit_delayed, 2) : 0;
@@ -289,6 +478,8 @@ static enum verdict judge(struct candidate *candidate) {
         if (!candidate->could_be_reboot) {
             return HOLD;
         }
+        candidate->is_ambiguous =
+            is_tail(candidate) && could_continue(candidate, false);
         delayed_count += uplink_fit_delayed(&candidate->boot, candidate->entry,
                                             &candidate->fit);
     }
@@ -297,7 +488,9 @@ static enum verdict judge(struct candidate *candidate) {
 
 /* Among foreign frames, about one in a hundred decodes by chance. */
 static bool is_beyond_doubt(const struct candidate *candidate) {
-    return uplink_has(candidate->entry, UPLINK_MARKED | UPLINK_PAIRED) ||
+    return uplink_has(candidate->entry,
+                      UPLINK_MARKED | UPLINK_PAIRED | UPLINK_VERIFIED) ||
+           candidate->is_wake ||
            (candidate->fit.distance == 0 &&
             (candidate->is_on_time || !candidate->has_times));
 }
@@ -326,9 +519,33 @@ static bool is_stale(const struct uplink_device *device,
     return is_older;
 }
 
+/* If there was no reboot, the frames on one side of it have wrong times. */
+static void cast_doubt(const struct candidate *candidate) {
+    const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
+    const struct uplink_boot *boot = &candidate->boot;
+    const struct uplink_entry *entry = candidate->entry;
+    const struct uplink_entry *last = uplink_timed_edge(boot, true);
+    double rows = (double)(candidate->fit.row + entry->count - 1 + entry->age -
+                           uplink_sent_row(last));
+    int64_t shift_ns =
+        llround(fmin(fabs((double)entry->arrival_ns -
+                          uplink_sent_tail_ns(boot) - rows * boot->period_ns) +
+                         UPLINK_CLOCK_ERROR * fabs(rows) * boot->period_ns,
+                     UPLINK_TIME_MAX_NS));
+
+    for (size_t i = 0; i < held->count; i++) {
+        held->items[i]->uncertainty_ns = shift_ns;
+    }
+    for (size_t i = 0; i < boot->count; i++) {
+        if (!uplink_has(boot->entries[i], UPLINK_STORED)) {
+            boot->entries[i]->uncertainty_ns = shift_ns;
+        }
+    }
+}
+
 /* Places the held frame at `index` if it can, and then sets `is_placed`. */
 static int try_held(const struct uplink_receiver *receiver,
-                    struct uplink_device *device, size_t index,
+                    struct uplink_device *device, size_t index, bool is_final,
                     bool *is_placed) {
     struct uplink_list *held = &device->lists[UPLINK_HELD];
     struct uplink_entry *entry = held->items[index];
@@ -336,6 +553,7 @@ static int try_held(const struct uplink_receiver *receiver,
                                   .device = device,
                                   .placed = &device->lists[UPLINK_PLACED],
                                   .entry = entry,
+                                  .is_final = is_final,
                                   .schema = receiver->schemas[entry->bytes[0]]};
     enum verdict verdict;
 
@@ -349,6 +567,10 @@ static int try_held(const struct uplink_receiver *receiver,
         verdict != HOLD && (device->doubts == 0 || is_beyond_doubt(&candidate));
     if (!*is_placed) {
         return QRES_OK;
+    }
+    if (verdict == OPEN_BOOT && candidate.is_ambiguous &&
+        fit_by_numbers(&candidate)) {
+        cast_doubt(&candidate);
     }
     entry = uplink_list_take(held, index);
     entry->flags |= verdict == INSERT_DELAYED ? UPLINK_DELAYED : 0;
@@ -370,8 +592,8 @@ static void find_pairs(const struct uplink_schema *schema,
     bool is_paired = false;
 
     for (size_t i = 0; i < held->count - 1; i++) {
-        if (uplink_relate(schema, held->items[i], entry, device->doubts != 0) !=
-            UPLINK_UNRELATED) {
+        if (relate(device, schema, held->items[i], entry,
+                   device->doubts != 0) != UPLINK_UNRELATED) {
             held->items[i]->flags |= UPLINK_PAIRED;
             is_paired = true;
         }
@@ -380,14 +602,14 @@ static void find_pairs(const struct uplink_schema *schema,
 }
 
 int uplink_place_held(const struct uplink_receiver *receiver,
-                      struct uplink_device *device) {
+                      struct uplink_device *device, bool is_final) {
     struct uplink_list *held = &device->lists[UPLINK_HELD];
     int result = QRES_OK;
 
     for (size_t i = 0; i < held->count && result == QRES_OK;) {
         bool is_placed;
 
-        result = try_held(receiver, device, i, &is_placed);
+        result = try_held(receiver, device, i, is_final, &is_placed);
         i = is_placed ? 0 : i + 1;
     }
     while (held->count != 0 &&
@@ -414,7 +636,8 @@ static bool is_duplicate(const struct uplink_schema *schema,
         return false;
     }
     entry->flags |= UPLINK_ECHO;
-    return (double)(entry->arrival_ns - twin->arrival_ns) <= UPLINK_JITTER_NS ||
+    return uplink_has(entry, UPLINK_CLOCKED) ||
+           (double)(entry->arrival_ns - twin->arrival_ns) <= UPLINK_JITTER_NS ||
            uplink_latest_start_ns(entry, (double)schema->period_ns) +
                    UPLINK_JITTER_NS <
                (double)twin->arrival_ns;
@@ -435,10 +658,11 @@ int uplink_place(const struct uplink_receiver *receiver,
     }
     result = uplink_list_append(held, entry);
     if (result == QRES_OK) {
-        result = try_held(receiver, device, held->count - 1, &is_placed);
+        result = try_held(receiver, device, held->count - 1, false, &is_placed);
     }
     if (result == QRES_OK && !is_placed) {
         find_pairs(schema, device);
     }
-    return result == QRES_OK ? uplink_place_held(receiver, device) : result;
+    return result == QRES_OK ? uplink_place_held(receiver, device, false)
+                             : result;
 }

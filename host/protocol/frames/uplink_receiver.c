@@ -5,12 +5,25 @@
  */
 #include "uplink_receiver.h"
 
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "uplink_device.h"
+#include "uplink_boot.h"
+#include "uplink_notice.h"
 
-#define DOUBTS 64 /* after a frame that may be foreign */
+#define DOUBTS        64 /* after a frame that may be foreign */
+#define NAME_KEPT_MAX (UPLINK_DEVICE_NAME_MAX - 17) /* before "@" and an EUI */
+
+/* No frame of a device with rows after 2020 arrives before 2010. */
+#define DATE_KNOWN_NS    (INT64_C(1577836800) * SERIES_SECOND_NS)
+#define DATE_POSSIBLE_NS (INT64_C(1262304000) * SERIES_SECOND_NS)
+
+#define PATIENCE_FRAMES     4
+#define PATIENCE_MIN_NS     60e9
+#define PATIENCE_GAP_MAX_NS 86400e9 /* of the time between two frames */
 
 struct uplink_receiver *
 uplink_receiver_create(const struct uplink_receiver_config *config) {
@@ -83,17 +96,84 @@ static int accept_parity(struct uplink_device *device,
     return QRES_OK;
 }
 
-/* After a wrong checksum, the firmware has another schema with this check. */
+/* The check byte of the schema that a frame is of, or tells of. */
+static uint8_t check_of(const struct uplink_entry *entry) {
+    uint32_t hash;
+
+    return uplink_is_schema_frame(uplink_bytes(entry), &hash)
+               ? uplink_check_byte(hash)
+               : entry->bytes[0];
+}
+
+/*
+ * The firmware has another schema with this check byte. Held frames may be its
+ * first ones, so they wait too.
+ */
+static int wait_for_other_schema(struct uplink_receiver *receiver,
+                                 struct uplink_device *device,
+                                 struct uplink_entry *evidence) {
+    struct uplink_list *held = &device->lists[UPLINK_HELD];
+    uint8_t check = check_of(evidence);
+    int result = wait_for_schema(receiver, device, evidence);
+
+    device->doubts = device->stats.boots != 0 ? DOUBTS : device->doubts;
+    for (size_t i = 0; i < held->count && result == QRES_OK;) {
+        const struct uplink_entry *entry = held->items[i];
+
+        if (device->wrong_check == check && entry->bytes[0] == check &&
+            !uplink_has(entry, UPLINK_MARKED | UPLINK_VERIFIED | UPLINK_ECHO)) {
+            result =
+                wait_for_schema(receiver, device, uplink_list_take(held, i));
+        } else {
+            i++;
+        }
+    }
+    return result;
+}
+
+static int accept_schema_frame(struct uplink_receiver *receiver,
+                               struct uplink_device *device,
+                               struct uplink_entry *entry, uint32_t hash) {
+    uint8_t check = uplink_check_byte(hash);
+    const struct uplink_schema *schema = receiver->schemas[check];
+
+    if (schema == NULL || schema->hash != hash) {
+        device->wrong_check = schema != NULL ? check : device->wrong_check;
+        return wait_for_other_schema(receiver, device, entry);
+    }
+    device->wrong_check =
+        device->wrong_check != check ? device->wrong_check : 0;
+    device->announced_check = check;
+    free(entry);
+    return QRES_OK;
+}
+
+/* Repairs what the newly placed frames allow, and places what that allows. */
+static int repair(struct uplink_receiver *receiver,
+                  struct uplink_device *device) {
+    int result = uplink_assign_parity(receiver, device);
+
+    while (result == QRES_OK && device->needs_repair) {
+        RETURN_IF_ERROR(uplink_repair(receiver, device));
+        result = uplink_place_held(receiver, device, false);
+    }
+    return result;
+}
+
 static int accept_frame(struct uplink_receiver *receiver,
                         struct uplink_device *device,
                         struct uplink_entry *entry) {
     uint8_t check = entry->bytes[0];
     const struct uplink_schema *schema = receiver->schemas[check];
+    uint32_t hash;
+    int result;
 
-    int result = schema != NULL
-                     ? uplink_entry_decode(entry, schema, &receiver->rows)
-                     : QRES_E_FOUND;
-
+    if (uplink_is_schema_frame(uplink_bytes(entry), &hash)) {
+        return accept_schema_frame(receiver, device, entry, hash);
+    }
+    result = schema != NULL
+                 ? uplink_entry_decode(entry, schema, &receiver->rows)
+                 : QRES_E_FOUND;
     if (result == QRES_E_CHECKSUM) {
         device->wrong_check = check;
     } else if (result == QRES_OK && uplink_has(entry, UPLINK_MARKED) &&
@@ -101,8 +181,7 @@ static int accept_frame(struct uplink_receiver *receiver,
         device->wrong_check = 0;
     }
     if (schema == NULL || device->wrong_check == check) {
-        device->doubts = device->stats.boots != 0 ? DOUBTS : device->doubts;
-        return wait_for_schema(receiver, device, entry);
+        return wait_for_other_schema(receiver, device, entry);
     }
     if (result != QRES_OK && !uplink_is_parity(schema, uplink_bytes(entry))) {
         device->doubts = DOUBTS;
@@ -113,17 +192,17 @@ static int accept_frame(struct uplink_receiver *receiver,
         return QRES_OK;
     }
     entry->order = ++device->order;
-    result = result == QRES_OK ? uplink_place(receiver, device, entry)
-                               : accept_parity(device, entry);
     if (result == QRES_OK) {
-        result = uplink_assign_parity(receiver, device);
+        entry->flags |= device->announced_check == check ? UPLINK_VERIFIED : 0;
+        device->announced_check = 0;
     }
-    while (result == QRES_OK && device->needs_repair) {
-        result = uplink_repair(receiver, device);
-        result =
-            result == QRES_OK ? uplink_place_held(receiver, device) : result;
+    RETURN_IF_ERROR(result == QRES_OK ? uplink_place(receiver, device, entry)
+                                      : accept_parity(device, entry));
+    RETURN_IF_ERROR(repair(receiver, device));
+    if (!device->has_legacy_frames) {
+        uplink_store(receiver, device, UPLINK_ON_EVIDENCE);
     }
-    return result;
+    return QRES_OK;
 }
 
 /* ---- devices ------------------------------------------------------------ */
@@ -144,6 +223,47 @@ static size_t find_device(const struct uplink_receiver *receiver,
         }
     }
     return low;
+}
+
+/* Returns NULL if there is none with this name. */
+static struct uplink_device *lookup(const struct uplink_receiver *receiver,
+                                    struct qres_cell name) {
+    size_t index = find_device(receiver, name);
+
+    return index != receiver->devices.count &&
+                   qres_cell_same(receiver->devices.items[index]->stats.device,
+                                  name)
+               ? receiver->devices.items[index]
+               : NULL;
+}
+
+static bool are_different(struct uplink_identity a, struct uplink_identity b) {
+    if (a.eui != 0 && b.eui != 0) {
+        return a.eui != b.eui;
+    }
+    return a.application != 0 && b.application != 0 &&
+           a.application != b.application;
+}
+
+/* The first device with a name keeps it, and the others get a suffix. */
+static struct qres_cell resolve_name(const struct uplink_receiver *receiver,
+                                     const struct uplink_frame *frame,
+                                     char room[UPLINK_DEVICE_NAME_MAX + 1]) {
+    const struct uplink_identity *identity = &frame->identity;
+    const struct uplink_device *first = lookup(receiver, frame->device);
+    int size = (int)frame->device.size;
+
+    if (identity->eui == 0 && identity->application == 0) {
+        return frame->device;
+    }
+    (void)snprintf(room, UPLINK_DEVICE_NAME_MAX + 1, "%.*s@%016" PRIX64,
+                   size < NAME_KEPT_MAX ? size : NAME_KEPT_MAX,
+                   (const char *)frame->device.text,
+                   identity->eui != 0 ? identity->eui : identity->application);
+    return lookup(receiver, qres_cell_of(room)) != NULL ||
+                   (first != NULL && are_different(first->identity, *identity))
+               ? qres_cell_of(room)
+               : frame->device;
 }
 
 /* A valid frame may replace a device that has never sent a row. */
@@ -182,56 +302,189 @@ static bool make_room(struct uplink_receiver *receiver,
     return true;
 }
 
-int uplink_receiver_put(struct uplink_receiver *receiver,
-                        const struct uplink_frame *frame) {
-    const struct uplink_receiver_config *config = &receiver->config;
-    size_t index = find_device(receiver, frame->device);
-    struct uplink_device *device;
-    struct uplink_entry *entry;
+static int put_entry(struct uplink_receiver *receiver,
+                     struct uplink_device *device,
+                     const struct uplink_frame *frame) {
+    struct uplink_entry *entry =
+        uplink_entry_create(frame->bytes, frame->time_ns);
+    int result;
 
-    if (frame->time_ns < 0 || frame->time_ns > UPLINK_TIME_MAX_NS) {
-        config->discard(config->context, frame,
-                        "its time of arrival is before 1970 or after 2191");
-        return QRES_OK;
-    }
-    if (index != receiver->devices.count &&
-        qres_cell_compare(receiver->devices.items[index]->stats.device,
-                          frame->device) == 0) {
-        device = receiver->devices.items[index];
-    } else if (make_room(receiver, frame)) {
-        device = uplink_device_create(
-            receiver, find_device(receiver, frame->device), frame->device);
-    } else {
-        config->discard(config->context, frame,
-                        "the limit on devices is reached");
-        return QRES_OK;
-    }
-    entry = device != NULL ? uplink_entry_create(frame->bytes, frame->time_ns)
-                           : NULL;
     if (entry == NULL) {
         return QRES_E_MEMORY;
     }
     device->stats.frames++;
+    device->silent_since_ms = 0;
+    device->has_legacy_frames |= frame->stamp == UPLINK_STAMP_LEGACY;
+    entry->flags = frame->stamp == UPLINK_STAMP_READER ? UPLINK_UNSTAMPED : 0;
     if (frame->time_ns > device->stats.last_frame_ns) {
         device->stats.last_frame_ns = frame->time_ns;
+    } else if (frame->time_ns < DATE_POSSIBLE_NS &&
+               device->stats.last_frame_ns > DATE_KNOWN_NS &&
+               frame->stamp != UPLINK_STAMP_LEGACY) {
+        entry->arrival_ns = device->stats.last_frame_ns;
+        entry->flags |= UPLINK_MISDATED;
     }
-    return accept_frame(receiver, device, entry);
+    result = accept_frame(receiver, device, entry);
+    if (!device->has_legacy_frames) {
+        uplink_forget(receiver, device);
+    }
+    return result;
+}
+
+int uplink_receiver_put(struct uplink_receiver *receiver,
+                        const struct uplink_frame *given) {
+    const struct uplink_receiver_config *config = &receiver->config;
+    char name[UPLINK_DEVICE_NAME_MAX + 1];
+    struct uplink_frame frame = *given;
+    const struct uplink_device *first;
+    struct uplink_device *device;
+    bool is_new;
+
+    frame.device = resolve_name(receiver, given, name);
+    if (frame.time_ns < 0 || frame.time_ns > UPLINK_TIME_MAX_NS) {
+        config->discard(config->context, &frame,
+                        "its time of arrival is before 1970 or after 2191");
+        return QRES_OK;
+    }
+    device = lookup(receiver, frame.device);
+    is_new = device == NULL;
+    if (is_new && !make_room(receiver, &frame)) {
+        config->discard(config->context, &frame,
+                        "the limit on devices is reached");
+        return QRES_OK;
+    }
+    if (is_new) {
+        device = uplink_device_create(
+            receiver, find_device(receiver, frame.device), frame.device);
+    }
+    if (device == NULL) {
+        return QRES_E_MEMORY;
+    }
+    if (frame.identity.eui != 0) {
+        device->identity.eui = frame.identity.eui;
+    }
+    if (frame.identity.application != 0) {
+        device->identity.application = frame.identity.application;
+    }
+    first = is_new ? lookup(receiver, given->device) : NULL;
+    if (first != NULL && first != device) {
+        uplink_notice_namesake(receiver, device, first);
+    }
+    return put_entry(receiver, device, &frame);
+}
+
+/* ---- the end of a wait -------------------------------------------------- */
+
+static void flush_device(struct uplink_receiver *receiver,
+                         struct uplink_device *device,
+                         enum uplink_urgency urgency) {
+    if (device->has_new_rows || urgency != UPLINK_AT_FLUSH) {
+        uplink_store(receiver, device,
+                     device->has_legacy_frames ? UPLINK_AT_ONCE : urgency);
+        uplink_forget(receiver, device);
+    }
+    device->has_new_rows = device->has_legacy_frames = false;
+}
+
+static int flush_all(struct uplink_receiver *receiver,
+                     enum uplink_urgency urgency, struct fault *fault) {
+    struct fault own;
+
+    for (size_t i = 0; i < receiver->devices.count; i++) {
+        flush_device(receiver, receiver->devices.items[i], urgency);
+    }
+    own = receiver->row_fault;
+    receiver->row_fault = (struct fault){0};
+    if (fault->result == QRES_OK) {
+        *fault = own;
+    }
+    return own.result;
 }
 
 int uplink_receiver_flush(struct uplink_receiver *receiver,
                           struct fault *fault) {
-    int result = QRES_OK;
+    return flush_all(receiver, UPLINK_AT_FLUSH, fault);
+}
 
+int uplink_receiver_end(struct uplink_receiver *receiver, struct fault *fault) {
+    return flush_all(receiver, UPLINK_AT_END, fault);
+}
+
+int uplink_receiver_settle(struct uplink_receiver *receiver,
+                           struct qres_cell name) {
     for (size_t i = 0; i < receiver->devices.count; i++) {
-        if (receiver->devices.items[i]->has_new_rows) {
-            int code =
-                uplink_store(receiver, receiver->devices.items[i], fault);
+        struct uplink_device *device = receiver->devices.items[i];
 
-            result = result != QRES_OK ? result : code;
+        if (name.size != 0 && !qres_cell_same(device->stats.device, name)) {
+            continue;
+        }
+        RETURN_IF_ERROR(uplink_place_held(receiver, device, true));
+        RETURN_IF_ERROR(repair(receiver, device));
+        flush_device(receiver, device, UPLINK_AT_ONCE);
+    }
+    return QRES_OK;
+}
+
+static size_t count_held(const struct uplink_device *device) {
+    const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
+    size_t count = device->lists[UPLINK_HELD].count;
+
+    for (size_t i = 0; i < placed->count; i++) {
+        count += !uplink_has(placed->items[i], UPLINK_STORED);
+    }
+    return count;
+}
+
+/* The longest that one of its latest frames took to fill, or to follow. */
+static double find_frame_duration_ns(const struct uplink_receiver *receiver,
+                                     const struct uplink_device *device) {
+    const struct uplink_entry *before = NULL;
+    double longest_ns = 0;
+
+    for (size_t kind = UPLINK_PLACED; kind <= UPLINK_HELD; kind++) {
+        const struct uplink_list *list = &device->lists[kind];
+
+        for (size_t i = list->count > PATIENCE_FRAMES
+                            ? list->count - PATIENCE_FRAMES
+                            : 0;
+             i < list->count; before = list->items[i++]) {
+            const struct uplink_entry *entry = list->items[i];
+            const struct uplink_schema *schema =
+                receiver->schemas[entry->bytes[0]];
+            double period_ns =
+                fmax((double)device->stats.period_ns,
+                     schema != NULL ? (double)schema->period_ns : 0);
+
+            longest_ns = fmax(longest_ns, entry->count * period_ns);
+            if (before != NULL) {
+                longest_ns =
+                    fmax(longest_ns,
+                         fmin((double)(entry->arrival_ns - before->arrival_ns),
+                              PATIENCE_GAP_MAX_NS));
+            }
         }
     }
-    return result;
+    return longest_ns;
 }
+
+bool uplink_receiver_is_overdue(struct uplink_receiver *receiver, size_t index,
+                                uint64_t now_ms) {
+    struct uplink_device *device = receiver->devices.items[index];
+
+    if (device->silent_since_ms == 0) {
+        device->silent_since_ms = count_held(device) != 0 ? now_ms : UINT64_MAX;
+    }
+    if (device->silent_since_ms >= now_ms ||
+        1e6 * (double)(now_ms - device->silent_since_ms) <
+            fmax(PATIENCE_MIN_NS,
+                 PATIENCE_FRAMES * find_frame_duration_ns(receiver, device))) {
+        return false;
+    }
+    device->silent_since_ms = UINT64_MAX;
+    return true;
+}
+
+/* ---- statistics --------------------------------------------------------- */
 
 size_t uplink_receiver_device_count(const struct uplink_receiver *receiver) {
     return receiver->devices.count;
@@ -247,10 +500,10 @@ uplink_receiver_stats(const struct uplink_receiver *receiver, size_t index) {
     for (size_t i = 0; i < placed->count; i++) {
         stats.lost_rows += placed->items[i]->gap;
     }
-    stats.held_frames = device->lists[UPLINK_HELD].count;
+    stats.held_frames = count_held(device);
     stats.waiting_frames = waiting->count;
     stats.waiting_check =
-        waiting->count != 0 ? waiting->items[waiting->count - 1]->bytes[0] : 0;
+        waiting->count != 0 ? check_of(waiting->items[waiting->count - 1]) : 0;
     return stats;
 }
 
@@ -280,10 +533,21 @@ static int retire_frames(struct uplink_receiver *receiver,
             }
         }
     }
+    if (is_changed[device->announced_check]) {
+        device->announced_check = 0;
+    }
     if (is_changed[device->wrong_check]) {
         device->wrong_check = 0;
     }
     return result;
+}
+
+static bool is_known_hash(const struct uplink_receiver *receiver,
+                          const struct uplink_entry *entry) {
+    uint32_t hash;
+
+    return uplink_is_schema_frame(uplink_bytes(entry), &hash) &&
+           receiver->schemas[uplink_check_byte(hash)]->hash == hash;
 }
 
 static int release_frames(struct uplink_receiver *receiver,
@@ -294,7 +558,7 @@ static int release_frames(struct uplink_receiver *receiver,
     int result = QRES_OK;
 
     for (size_t i = 0; i < waiting->count; i++) {
-        uint8_t check = waiting->items[i]->bytes[0];
+        uint8_t check = check_of(waiting->items[i]);
 
         are_all_known &= is_changed[check] && receiver->schemas[check] != NULL;
     }
@@ -303,12 +567,15 @@ static int release_frames(struct uplink_receiver *receiver,
     }
     for (size_t i = 0, left = waiting->count; left != 0 && result == QRES_OK;
          left--) {
-        uint8_t check = waiting->items[i]->bytes[0];
+        uint8_t check = check_of(waiting->items[i]);
 
-        if (is_changed[check] && receiver->schemas[check] != NULL) {
+        /* Release 0.4 let all schema frames wait. */
+        if (receiver->schemas[check] != NULL &&
+            (is_changed[check] || is_known_hash(receiver, waiting->items[i]))) {
             struct uplink_entry *entry = uplink_list_take(waiting, i);
 
-            entry->flags = UPLINK_RELEASED;
+            entry->flags &= UPLINK_UNSTAMPED | UPLINK_MISDATED;
+            entry->flags |= UPLINK_RELEASED;
             receiver->waiting_count--;
             result = accept_frame(receiver, device, entry);
         } else {
@@ -316,6 +583,22 @@ static int release_frames(struct uplink_receiver *receiver,
         }
     }
     return result;
+}
+
+/* Frames cannot wait for their times beyond the life of their schema. */
+static void store_before_change(struct uplink_receiver *receiver,
+                                const bool is_changed[UPLINK_CHECK_COUNT]) {
+    for (size_t i = 0; i < receiver->devices.count; i++) {
+        struct uplink_device *device = receiver->devices.items[i];
+        const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
+
+        for (size_t k = 0; k < placed->count; k++) {
+            if (is_changed[placed->items[k]->bytes[0]] &&
+                !uplink_has(placed->items[k], UPLINK_STORED)) {
+                uplink_store(receiver, device, UPLINK_AT_ONCE);
+            }
+        }
+    }
 }
 
 static int parse_schemas(const char *const *texts, size_t count,
@@ -347,17 +630,18 @@ int uplink_receiver_configure(struct uplink_receiver *receiver,
         free_schemas(others);
         return result;
     }
-    result = uplink_receiver_flush(receiver, fault);
-    receiver->device_max = device_max != 0 ? device_max : UPLINK_DEVICE_COUNT;
     for (size_t check = 1; check < UPLINK_CHECK_COUNT; check++) {
-        struct uplink_schema *old = receiver->schemas[check];
+        const struct uplink_schema *old = receiver->schemas[check];
 
         is_changed[check] = old == NULL || others[check] == NULL
                                 ? old != others[check]
                                 : strcmp(old->text, others[check]->text) != 0;
-        receiver->schemas[check] = others[check];
-        free(old);
     }
+    store_before_change(receiver, is_changed);
+    result = uplink_receiver_flush(receiver, fault);
+    receiver->device_max = device_max != 0 ? device_max : UPLINK_DEVICE_COUNT;
+    free_schemas(receiver->schemas);
+    memcpy(receiver->schemas, others, sizeof others);
     for (size_t i = 0; i < receiver->devices.count; i++) {
         struct uplink_device *device = receiver->devices.items[i];
         int retired = retire_frames(receiver, device, is_changed);
@@ -366,6 +650,8 @@ int uplink_receiver_configure(struct uplink_receiver *receiver,
             retired != QRES_OK) {
             result = fault_code(fault, QRES_E_MEMORY);
         }
+        uplink_forget(receiver, device);
+        device->silent_since_ms = 0;
     }
     return result;
 }

@@ -162,7 +162,7 @@ static bool is_taken(const struct uplink_schema *schema, const char *name) {
             return true;
         }
     }
-    return strcmp(name, "time") == 0 || strcmp(name, "device") == 0;
+    return strcmp(name, "device") == 0;
 }
 
 static int read_column(const char **at, struct uplink_schema *schema,
@@ -183,8 +183,7 @@ static int read_column(const char **at, struct uplink_schema *schema,
     }
     if (is_taken(schema, column->name)) {
         return refuse(fault, entry,
-                      "names must differ from each other, from 'time' and "
-                      "from 'device'");
+                      "names must differ from each other and from 'device'");
     }
     if (!read_factor(at, '*', &column->multiplier) ||
         !read_factor(at, '/', &column->divisor) ||
@@ -197,6 +196,16 @@ static int read_column(const char **at, struct uplink_schema *schema,
         return refuse(fault, entry,
                       "the numbers after '=' are not a valid prior; copy the "
                       "schema that qres uplink plan prints");
+    }
+    if (strcmp(column->name, "time") == 0) {
+        if (column->divisor != 1 || schema->period_ns < SERIES_SECOND_NS) {
+            return refuse(fault, entry,
+                          "the time column counts whole seconds since 1970, so "
+                          "it has no divisor and requires a period of at least "
+                          "1s");
+        }
+        schema->has_clock = true;
+        schema->clock_column = schema->column_count;
     }
     schema->column_count++;
     return QRES_OK;
@@ -224,10 +233,12 @@ int uplink_schema_parse(const char *text, struct uplink_schema *schema,
                       "columns must follow the period; in a shell, quote the "
                       "whole schema, as in '60s temp/100 hum'");
     }
+    if (result == QRES_OK && schema->column_count == 1 && schema->has_clock) {
+        return refuse(fault, "time", "add a column with readings");
+    }
     memcpy(schema->text, text, size);
     schema->hash = uplink_hash(0, (const uint8_t *)text, size);
-    schema->check = (uint8_t)(schema->hash >> 24);
-    schema->check = schema->check == 0 ? 1 : schema->check;
+    schema->check = uplink_check_byte(schema->hash);
     return result;
 }
 

@@ -38,9 +38,21 @@ struct uplink_schema {
     uint8_t check; /* the first byte of its frames; never 0 */
     uint8_t group; /* data frames per parity frame; 0: no parity */
     int64_t period_ns;
+    bool has_clock;      /* a column named `time` gives each row its time */
+    size_t clock_column; /* its index */
     size_t column_count;
     struct uplink_column columns[UPLINK_COLUMN_COUNT_MAX];
 };
+
+static inline bool uplink_is_clock(const struct uplink_schema *schema,
+                                   size_t column) {
+    return schema->has_clock && column == schema->clock_column;
+}
+
+/* The first byte of the frames of the schema with this hash. */
+static inline uint8_t uplink_check_byte(uint32_t hash) {
+    return hash >> 24 != 0 ? (uint8_t)(hash >> 24) : 1;
+}
 
 /* Returns 0, or QRES_E_ARG with the offending entry and a remedy in `fault`. */
 int uplink_schema_parse(const char *text, struct uplink_schema *schema,

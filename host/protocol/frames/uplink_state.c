@@ -1,24 +1,25 @@
 /*
  * uplink_state.c: saves and restores the state of a receiver.
  *
- * Module: protocol/frames. Spec: spec/uplink.md 7.5. The same functions do
+ * Module: protocol/frames. Spec: spec/uplink.md 7.7. The same functions do
  * both, so that the two directions cannot differ.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "qres/bits.h"
-#include "uplink_device.h"
+#include "uplink_timeline.h"
 
-#define VERSION        1
+#define VERSION        2
 #define POSITION_MAX   (INT64_C(1) << 60)
 #define TIMESTAMP_MAX  (INT64_MAX / 8 * 7)
-#define FLAGS_MAX      (2 * UPLINK_SPENT - 1)
+#define FLAGS_MAX      (2 * UPLINK_CLOCKED - 1)
 #define LIST_COUNT_MAX (1 << 24)
 
 struct transfer {
     struct qres_buffer *out; /* NULL when restoring */
     struct qres_reader in;
+    int64_t version;
     int result;
 };
 
@@ -59,6 +60,15 @@ static struct qres_cell text(struct transfer *transfer, struct qres_cell value,
     return value;
 }
 
+static void transfer_timeline(struct transfer *io,
+                              struct uplink_timeline *timeline) {
+    timeline->row = integer(io, timeline->row, -POSITION_MAX, POSITION_MAX);
+    timeline->time_ns = integer(io, timeline->time_ns, 0, TIMESTAMP_MAX);
+    timeline->period_ns = integer(io, timeline->period_ns, 0, POSITION_MAX);
+    timeline->wander_ppm = (uint32_t)natural(
+        io, timeline->wander_ppm, (int64_t)(1e6 * UPLINK_WANDER_MAX) + 1);
+}
+
 static void transfer_entry(struct transfer *io, struct uplink_entry *entry) {
     entry->arrival_ns = integer(io, entry->arrival_ns, 0, UPLINK_TIME_MAX_NS);
     entry->order = integer(io, entry->order, 0, POSITION_MAX);
@@ -73,6 +83,38 @@ static void transfer_entry(struct transfer *io, struct uplink_entry *entry) {
     entry->age = (uint16_t)natural(io, entry->age, UINT16_MAX);
     entry->count = (uint8_t)natural(io, entry->count, UPLINK_ROW_COUNT_MAX);
     entry->flags = (uint16_t)natural(io, entry->flags, FLAGS_MAX);
+    if (io->version >= 2) {
+        entry->uncertainty_ns =
+            integer(io, entry->uncertainty_ns, 0, UPLINK_TIME_MAX_NS);
+        transfer_timeline(io, &entry->timeline);
+    }
+}
+
+/* What version 2 adds. */
+static void transfer_reports(struct transfer *io,
+                             struct uplink_device *device) {
+    struct uplink_device_stats *stats = &device->stats;
+    struct uplink_doubt *doubt = &stats->last_doubt;
+    uint64_t *counts[] = {&stats->doubtful_rows, &stats->period_changes,
+                          &doubt->row_count};
+    int64_t *times_ns[] = {&doubt->first_ns, &doubt->last_ns,
+                           &doubt->uncertainty_ns, &stats->period_ns,
+                           &device->reported_period_ns};
+
+    device->identity.eui = (uint64_t)integer(io, (int64_t)device->identity.eui,
+                                             INT64_MIN, INT64_MAX);
+    device->identity.application =
+        (uint32_t)natural(io, device->identity.application, UINT32_MAX);
+    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
+        *counts[i] = natural(io, *counts[i], INT64_MAX);
+    }
+    for (size_t i = 0; i < sizeof times_ns / sizeof *times_ns; i++) {
+        *times_ns[i] = integer(io, *times_ns[i], 0, TIMESTAMP_MAX);
+    }
+    device->announced_check =
+        (uint8_t)natural(io, device->announced_check, UINT8_MAX);
+    stats->is_unverified = natural(io, stats->is_unverified, 1) != 0;
+    device->lacks_clock = natural(io, device->lacks_clock, 1) != 0;
 }
 
 static void transfer_device(struct transfer *io, struct uplink_device *device) {
@@ -95,6 +137,9 @@ static void transfer_device(struct transfer *io, struct uplink_device *device) {
     device->doubts = (uint8_t)natural(io, device->doubts, UINT8_MAX);
     device->wrong_check = (uint8_t)natural(io, device->wrong_check, UINT8_MAX);
     device->has_forgotten = natural(io, device->has_forgotten, 1) != 0;
+    if (io->version >= 2) {
+        transfer_reports(io, device);
+    }
 }
 
 /* ---- saving ------------------------------------------------------------- */
@@ -115,7 +160,7 @@ static void save_device(struct transfer *io, struct uplink_device device) {
 
 int uplink_receiver_save(const struct uplink_receiver *receiver,
                          struct qres_buffer *out) {
-    struct transfer io = {.out = out};
+    struct transfer io = {.out = out, .version = VERSION};
     size_t count = 0;
 
     for (size_t check = 0; check < UPLINK_CHECK_COUNT; check++) {
@@ -249,7 +294,7 @@ int uplink_receiver_load(struct uplink_receiver *receiver,
 
     QRES_ASSERT(receiver->devices.count == 0);
     qres_reader_init(&io.in, state.text, state.size);
-    (void)integer(&io, 0, VERSION, VERSION);
+    io.version = integer(&io, 0, 1, VERSION);
     load_configuration(&io, receiver);
     for (uint64_t left = natural(&io, 0, INT32_MAX);
          left != 0 && io.result == QRES_OK; left--) {

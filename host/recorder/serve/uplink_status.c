@@ -11,7 +11,7 @@
 #include "uplink_input.h"
 #include "wall_clock.h"
 
-enum { FIGURE_COUNT = 10 };
+enum { FIGURE_COUNT = 12 };
 
 /* In the order of list_figures(). */
 static const struct {
@@ -35,9 +35,14 @@ static const struct {
     {"frames_waiting", "qres_uplink_frames_waiting", "gauge",
      "Frames that wait for an unknown schema."},
     {"frames_held", "qres_uplink_frames_held", "gauge",
-     "Frames that wait for a later frame to confirm their position."},
+     "Frames that wait for a later frame to confirm their position or "
+     "time."},
     {"boots", "qres_uplink_boots_total", "counter",
      "Boots of the device that its frames have shown."},
+    {"rows_doubtful", "qres_uplink_rows_doubtful_total", "counter",
+     "Rows whose timestamps may be wrong by more than one sampling period."},
+    {"period_changes", "qres_uplink_period_changes_total", "counter",
+     "Lasting changes of the device's sampling period."},
     {NULL, "qres_uplink_last_frame_timestamp_seconds", "gauge",
      "Unix time at which the latest frame of the device arrived."}};
 
@@ -52,15 +57,38 @@ static void list_figures(const struct uplink_device_stats *stats,
                                           (int64_t)stats->waiting_frames,
                                           (int64_t)stats->held_frames,
                                           (int64_t)stats->boots,
+                                          (int64_t)stats->doubtful_rows,
+                                          (int64_t)stats->period_changes,
                                           series_seconds(stats->last_frame_ns)};
 
     memcpy(out, values, sizeof values);
 }
 
+static void write_time(struct json *json, const char *key, int64_t time_ns) {
+    char time[40];
+
+    (void)wall_clock_format(series_seconds(time_ns), WALL_CLOCK_SECOND, time,
+                            sizeof time);
+    json_text(json, key, time);
+}
+
+static void write_doubt(const struct uplink_doubt *doubt, struct json *json) {
+    if (doubt->row_count == 0) {
+        json_null(json, "last_doubtful");
+        return;
+    }
+    json_open(json, "last_doubtful", '{');
+    json_count(json, "rows", doubt->row_count);
+    write_time(json, "from", doubt->first_ns);
+    write_time(json, "to", doubt->last_ns);
+    json_integer(json, "uncertainty_s",
+                 series_seconds(doubt->uncertainty_ns + SERIES_SECOND_NS - 1));
+    json_close(json, '}');
+}
+
 static void write_device(const struct uplink_device_stats *stats,
                          struct json *json) {
     int64_t values[FIGURE_COUNT];
-    char time[40];
 
     list_figures(stats, values);
     json_open(json, NULL, '{');
@@ -72,9 +100,11 @@ static void write_device(const struct uplink_device_stats *stats,
     }
     json_count_or_null(json, "waiting_check", stats->waiting_frames != 0,
                        stats->waiting_check);
-    (void)wall_clock_format(series_seconds(stats->last_frame_ns),
-                            WALL_CLOCK_SECOND, time, sizeof time);
-    json_text(json, "last_frame", time);
+    write_time(json, "last_frame", stats->last_frame_ns);
+    json_count_or_null(json, "period_ms", stats->period_ns != 0,
+                       (uint64_t)(stats->period_ns + 500000) / 1000000);
+    write_doubt(&stats->last_doubt, json);
+    json_bool(json, "schema_unverified", stats->is_unverified);
     json_close(json, '}');
 }
 

@@ -11,6 +11,7 @@
 #include "measurement_input.h"
 #include "parts.h"
 #include "predictive_input.h"
+#include "source_table.h"
 #include "text_input.h"
 #include "uplink_input.h"
 
@@ -208,7 +209,8 @@ void source_close(struct source *source) {
     /* A file that grows may end its last line later: the next run reads it. */
     text_input_settle(source, !source->is_replayable);
     if (source->uplinks != NULL) {
-        uplink_input_close(source->uplinks);
+        uplink_input_close(source->uplinks, source->type == &stdin_source ||
+                                                source->stream.config.is_test);
     }
     source_time_update(source);
     stream_end(&source->stream);

@@ -94,6 +94,16 @@ static void on_discard(void *context, const struct uplink_frame *frame,
     }
 }
 
+static void on_notice(void *context, const char *text,
+                      const struct uplink_doubt *doubt) {
+    struct uplink_executor *executor = context;
+
+    (void)doubt;
+    if (!is_stored(executor)) {
+        uplink_log_notice(executor->log, text);
+    }
+}
+
 /* ---- records ------------------------------------------------------------ */
 
 static int configure(struct uplink_executor *executor,
@@ -137,6 +147,10 @@ int uplink_executor_run(struct uplink_executor *executor,
     } else if (record->kind == JOURNAL_FLUSH) {
         result = uplink_receiver_flush(executor->receiver, fault);
         executor->flushed_count = executor->record_count + 1;
+    } else if (record->kind == JOURNAL_END) {
+        result = uplink_receiver_end(executor->receiver, fault);
+    } else if (record->kind == JOURNAL_TIMEOUT) {
+        result = uplink_receiver_settle(executor->receiver, record->data);
     } else if (record->kind == JOURNAL_REJECTED) {
         result = reject(executor, record->data, record->reason);
     }
@@ -164,10 +178,12 @@ int uplink_executor_save(const struct uplink_executor *executor,
 /* ---- life cycle --------------------------------------------------------- */
 
 int uplink_executor_reset(struct uplink_executor *executor) {
-    const struct uplink_receiver_config config = {on_row, on_discard, executor};
+    const struct uplink_receiver_config config = {on_row, on_discard, executor,
+                                                  on_notice};
 
     uplink_executor_free(executor);
-    *executor = (struct uplink_executor){.stream = executor->stream};
+    *executor = (struct uplink_executor){.stream = executor->stream,
+                                         .log = executor->log};
     executor->receiver = uplink_receiver_create(&config);
     return executor->receiver != NULL ? QRES_OK : QRES_E_MEMORY;
 }

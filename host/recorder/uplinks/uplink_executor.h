@@ -9,10 +9,12 @@
 
 #include "stream.h"
 #include "journal_record.h"
+#include "uplink_log.h"
 
-/* Zeroed, with `stream` filled in, is ready for uplink_executor_reset(). */
+/* Zeroed, with `stream` and `log` set, is ready for uplink_executor_reset(). */
 struct uplink_executor {
     struct stream *stream; /* receives the rows and the lines of text */
+    struct uplink_log *log;
     struct uplink_receiver *receiver;
     uint64_t record_count; /* executed, also by earlier runs */
     uint64_t message_count;

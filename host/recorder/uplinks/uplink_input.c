@@ -374,6 +374,7 @@ struct uplink_input *uplink_input_open(struct stream *stream,
     input->stream = input->executor.stream = stream;
     input->settings = settings;
     input->journal.lock = -1;
+    input->executor.log = &input->log;
     input->log.stream = stream->config.name;
     stream->config.journal = &input->journal;
     stream->has_logged_text = true; /* rejections have their own message */
@@ -400,7 +401,30 @@ struct uplink_input *uplink_input_open(struct stream *stream,
 
 /* ---- life cycle --------------------------------------------------------- */
 
+/* Rows wait for evidence of their times only while it can be expected. */
+static void time_out_devices(struct uplink_input *input) {
+    struct uplink_receiver *receiver = input->executor.receiver;
+    uint64_t now_ms = 1 + monotonic_ms() * wall_clock_speed();
+
+    for (size_t i = 0; i < uplink_receiver_device_count(receiver); i++) {
+        if (uplink_receiver_is_overdue(receiver, i, now_ms)) {
+            const struct journal_record record = {
+                .kind = JOURNAL_TIMEOUT,
+                .data = uplink_receiver_stats(receiver, i).device};
+
+            if (queue_record(input, &record)) {
+                schedule_flush(input);
+            }
+        }
+    }
+}
+
 void uplink_input_tick(struct uplink_input *input) {
+    /* The evidence may be among input that is still to be read. */
+    if (!input->is_closed && !input->stream->is_failing &&
+        !input->stream->has_backlog) {
+        time_out_devices(input);
+    }
     uplink_log_update(&input->log, input->executor.receiver);
     /* Unlike rows, lines would be stored twice, so they are worth a sync. */
     if (!input->is_closed &&
@@ -409,7 +433,11 @@ void uplink_input_tick(struct uplink_input *input) {
     }
 }
 
-void uplink_input_close(struct uplink_input *input) {
+void uplink_input_close(struct uplink_input *input, bool has_ended) {
+    if (has_ended) {
+        (void)queue_record(input,
+                           &(struct journal_record){.kind = JOURNAL_END});
+    }
     queue_flush(input);
     input->is_closed = true;
     uv_close((uv_handle_t *)&input->timer, NULL);

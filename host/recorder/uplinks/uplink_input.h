@@ -38,10 +38,13 @@ bool uplink_input_try(struct uplink_input *input, struct qres_cell message);
 void uplink_input_put(struct uplink_input *input, struct qres_cell message);
 /* After each commit of the stream: executes the records that are synced. */
 void uplink_input_advance(struct uplink_input *input);
-/* Once a second: logs what has happened to the devices. */
+/* Once a second: logs changes, and ends the waits of silent devices. */
 void uplink_input_tick(struct uplink_input *input);
-/* No more messages follow. Further commits store the rest. */
-void uplink_input_close(struct uplink_input *input);
+/*
+ * No more messages follow. Further commits store the rest. `has_ended`: the
+ * input has ended, and is not merely interrupted until the next start.
+ */
+void uplink_input_close(struct uplink_input *input, bool has_ended);
 /* At exit: logs what is not stored, and returns whether messages were lost. */
 bool uplink_input_report_loss(struct uplink_input *input);
 /* After the event loop has ended and the stream is closed. Accepts NULL. */

@@ -1,5 +1,5 @@
 /*
- * uplink_log.c: logs new devices, reboots and frames without a schema.
+ * uplink_log.c: logs new devices, reboots and the problems of devices.
  *
  * Module: recorder/uplinks.
  */
@@ -83,6 +83,12 @@ void uplink_log_skip(struct uplink_log *log,
     remember(log, receiver, false);
 }
 
+void uplink_log_notice(struct uplink_log *log, const char *text) {
+    if (admit(log)) {
+        news("%s: %s", log->stream, text);
+    }
+}
+
 void uplink_log_update(struct uplink_log *log,
                        const struct uplink_receiver *receiver) {
     if (llabs(wall_clock_s() - log->minute_start_s) >= 60) {
@@ -115,7 +121,8 @@ void uplink_log_end(struct uplink_log *log,
     }
     if (waiting + held != 0) {
         news("%s: frames kept for the next start: %zu waiting for their "
-             "schema, %zu held until a later frame confirms their position",
+             "schema, %zu held until a later frame confirms their position "
+             "or time",
              log->stream, waiting, held);
     }
 }

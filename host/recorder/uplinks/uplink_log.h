@@ -1,5 +1,5 @@
 /*
- * uplink_log.h: logs new devices, reboots and frames without a schema.
+ * uplink_log.h: logs new devices, reboots and the problems of devices.
  *
  * Module: recorder/uplinks. It compares the receiver's statistics with those of
  * the last call, and writes a limited number of lines per minute.
@@ -24,6 +24,8 @@ struct uplink_log {
 /* Takes the devices and their boots as known, but not their waiting frames. */
 void uplink_log_skip(struct uplink_log *log,
                      const struct uplink_receiver *receiver);
+/* Logs a sentence of the receiver. */
+void uplink_log_notice(struct uplink_log *log, const char *text);
 void uplink_log_update(struct uplink_log *log,
                        const struct uplink_receiver *receiver);
 /* The same, followed by the number of frames that stay in the journal. */
