@@ -58,7 +58,9 @@ def check_minutes(node, minutes, device="a"):
 
 def decode(text, schema):
     words = [BUILD / "qres", "uplink", "decode", "--schema", schema]
-    return subprocess.run(words, input=text, capture_output=True, text=True, check=False)
+    return subprocess.run(
+        words, input=text, capture_output=True, text=True, check=False
+    )
 
 
 def node_status(node):

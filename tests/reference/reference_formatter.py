@@ -300,7 +300,8 @@ def evaluate(engine, suites):
 
 def main():
     check_refusals()
-    suites = [*golden_suites(), limits_suite(), values_suite(), clock_suite(), times_suite()]
+    suites = [*golden_suites(), limits_suite(), values_suite(), times_suite()]
+    suites.append(clock_suite())
     suites += [random_suite(seed) for seed in range(24)]
     failures = 0
     for number, engine in enumerate(sys.argv[2:], 1):

@@ -374,6 +374,29 @@ static void test_backlog(void **state) {
     }
 }
 
+/* Between two such frames, a backlog gains less than a poll may be late. */
+static void test_backlog_of_single_rows(void **state) {
+    (void)state;
+    for (size_t i = 0; i < LEAD_COUNT; i++) {
+        start(PLAIN, 0);
+        send_frames(lead_counts[i]);
+        keep_frames(100);
+        send_frames(10);
+        expect_exact_rows();
+    }
+}
+
+static void test_backlog_after_new_frames(void **state) {
+    (void)state;
+    start(PLAIN, 9);
+    send_frames(10);
+    world.backlog_end_ns = world.now_ns + 435 * MINUTE;
+    send_frames(40);
+    world.backlog_end_ns = 0;
+    send_frames(6);
+    expect_exact_rows();
+}
+
 static void test_wrong_gateway_clock(void **state) {
     static const int64_t errors_ns[] = {
         TO_1980,      30 * MINUTE, -30 * MINUTE, 20 * SECOND,
@@ -597,7 +620,7 @@ static void draw_event(void) {
 static void draw_history(uint64_t seed) {
     static const char *const schemas[] = {PLAIN, PARITY, PLAIN, PARITY,
                                           CLOCKED};
-    static const uint16_t waits[] = {2, 4, 9, 9, 15};
+    static const uint16_t waits[] = {2, 4, 9, 0, 15};
 
     start(schemas[seed % 5], waits[seed / 5 % 5]);
     world.random = seed * UINT64_C(0x9e3779b97f4a7c15);
@@ -608,7 +631,7 @@ static void draw_history(uint64_t seed) {
     for (unsigned i = 0; i < 12; i++) {
         draw_event();
         send_frames(4 + (size_t)below(8));
-        send_rows(below(world.sender.wait));
+        send_rows(below(world.sender.wait + 1));
     }
     send_frames(20);
 }
@@ -671,6 +694,8 @@ int main(void) {
 
     ROWS_TEST(&rows, test_late_frame);
     ROWS_TEST(&rows, test_backlog);
+    ROWS_TEST(&rows, test_backlog_of_single_rows);
+    ROWS_TEST(&rows, test_backlog_after_new_frames);
     ROWS_TEST(&rows, test_wrong_gateway_clock);
     ROWS_TEST(&rows, test_wrong_date_lasts);
     ROWS_TEST(&rows, test_poll_between_samples);

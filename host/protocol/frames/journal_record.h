@@ -30,7 +30,7 @@ struct journal_record {
     uint32_t device_max;       /* CONFIGURE */
     struct uplink_frame frame; /* PUT */
     const char *reason;        /* REJECTED */
-    /* The saved receiver, the NUL-terminated schemas, the message, or the name of the device that timed out. */
+    /* The saved receiver, NUL-terminated schemas, a message or a device. */
     struct qres_cell data;
 };
 

@@ -82,12 +82,13 @@ struct uplink_device {
     int64_t reported_period_ns; /* 0: the schema's */
     uint64_t silent_since_ms; /* not saved; see uplink_receiver_is_overdue() */
     uint8_t announced_check;  /* of a schema frame, up to the next data frame */
-    bool lacks_clock;       /* the newest rows have none, unlike their schema */
-    bool has_legacy_frames; /* since the last flush */
-    uint8_t doubts;         /* frames to be placed under stricter rules */
-    uint8_t wrong_check;    /* of a frame with a wrong checksum; or 0 */
-    bool has_forgotten;     /* frames have left UPLINK_PLACED */
-    bool has_new_rows;      /* since the last flush */
+    bool lacks_clock; /* the newest rows have none, unlike their schema */
+    bool was_reported_unverified; /* not saved, so each run reports it */
+    bool has_legacy_frames;       /* since the last flush */
+    uint8_t doubts;               /* frames to be placed under stricter rules */
+    uint8_t wrong_check;          /* of a frame with a wrong checksum; or 0 */
+    bool has_forgotten;           /* frames have left UPLINK_PLACED */
+    bool has_new_rows;            /* since the last flush */
     bool needs_repair;
 };
 

@@ -55,7 +55,7 @@ static bool could_be_reboot(const struct candidate *candidate) {
                uplink_sent_tail_ns(boot);
 }
 
-/* The device may keep a changed period across a reboot, or return to its first. */
+/* A reboot may keep a changed period, or restore that of the schema. */
 static enum uplink_relation relate(const struct uplink_device *device,
                                    const struct uplink_schema *schema,
                                    struct uplink_entry *first,
@@ -171,35 +171,40 @@ static bool is_near(const struct candidate *candidate) {
  */
 static bool has_untimely_successor(const struct candidate *candidate) {
     const struct uplink_list *held = &candidate->device->lists[UPLINK_HELD];
-    const struct uplink_entry *entry = candidate->entry;
+    const struct uplink_entry *first = candidate->entry;
+    const struct uplink_entry *entry = first;
     const struct uplink_boot *boot = &candidate->boot;
+    size_t slow_count = 0;
+    double rows = 0;
 
-    for (size_t i = 0; i < held->count; i++) {
+    for (size_t i = 0; i < held->count && slow_count < 2; i++) {
         const struct uplink_entry *next = held->items[i];
-        double rows = (double)next->count + next->age - entry->age;
-        double late_ns = (double)(next->arrival_ns - entry->arrival_ns) -
-                         rows * boot->period_ns;
+        double step = (double)next->count + next->age - entry->age;
+        double late_ns;
 
-        if (next == entry || uplink_has(next, UPLINK_ECHO) ||
+        if (next == first || uplink_has(next, UPLINK_ECHO) ||
             next->order < uplink_boot_tail(boot)->order) {
             continue;
         }
-        if (next->order < entry->order) {
-            return false; /* that one has to decide */
-        }
-        if (next->bytes[0] != entry->bytes[0] ||
+        /* An earlier held frame has to decide for itself. */
+        if (next->order < entry->order || next->bytes[0] != entry->bytes[0] ||
             uplink_unwrap((int64_t)next->number - entry->number,
                           uplink_row_modulus(entry, next),
-                          entry->count) != entry->count ||
-            fabs(late_ns) <= uplink_boot_tolerance(boot, rows)) {
+                          entry->count) != entry->count) {
             return false;
         }
-        if (late_ns < 0 || entry != candidate->entry) {
+        rows += step;
+        late_ns = (double)(next->arrival_ns - first->arrival_ns) -
+                  rows * boot->period_ns;
+        if (-late_ns > uplink_boot_tolerance(boot, rows)) {
             return true;
         }
+        slow_count += late_ns > uplink_boot_tolerance(boot, rows) &&
+                      (double)(next->arrival_ns - entry->arrival_ns) >
+                          step * boot->period_ns * (1 + UPLINK_CLOCK_ERROR);
         entry = next;
     }
-    return false;
+    return slow_count >= 2;
 }
 
 /*
@@ -230,9 +235,12 @@ static bool suits_order(struct candidate *candidate) {
         return false;
     }
     if (!is_tail(candidate)) {
-        return candidate->fit.distance == 0;
+        return candidate->fit.distance == 0 ||
+               (uplink_has(entry, UPLINK_PAIRED) &&
+                candidate->boot.begin + candidate->fit.index == index);
     }
-    if (index != placed->count) {
+    if (candidate->boot.begin + candidate->boot.count != placed->count ||
+        placed->items[placed->count - 1]->order > entry->order) {
         return false;
     }
     if (uplink_has(entry, UPLINK_CLOCKED) &&
@@ -240,7 +248,7 @@ static bool suits_order(struct candidate *candidate) {
         return entry->first_ns >= before->last_ns &&
                candidate->fit.distance == 0;
     }
-    /* A gateway's clock is behind, or a new boot has overtaken an earlier one. */
+    /* A gateway's clock is behind, or a new boot overtook an earlier one. */
     return entry->arrival_ns < before->arrival_ns &&
            (uplink_has(candidate->boot.entries[0], UPLINK_STORED) ||
             candidate->current.count == 0 || !candidate->could_be_reboot);
@@ -269,11 +277,22 @@ static bool is_late(const struct candidate *candidate) {
         boot->begin + boot->count != candidate->placed->count) {
         return false;
     }
-    /* The frame before it is not on the timeline either, or none will follow. */
+    /* The frame before it is off the timeline too, or none will follow. */
     return (uplink_has(boot->entries[0], UPLINK_STORED) &&
             !uplink_has(tail, UPLINK_STORED) && uplink_is_timed(tail)) ||
            (candidate->is_final &&
             !uplink_has(candidate->entry, UPLINK_PAIRED));
+}
+
+/* A gateway may pass on new frames before those that it has stored. */
+static bool fills_gap(const struct candidate *candidate) {
+    const struct uplink_fit *fit = &candidate->fit;
+
+    return !is_tail(candidate) && fit->index != 0 && fit->distance == 0 &&
+           candidate->has_times &&
+           (uplink_has(candidate->entry, UPLINK_PAIRED) ||
+            uplink_has(candidate->boot.entries[fit->index - 1],
+                       UPLINK_DELAYED));
 }
 
 /* For the result of fit_by_numbers(). */
@@ -294,6 +313,9 @@ static bool is_enough(const struct candidate *candidate) {
         return uplink_has(entry, UPLINK_PAIRED) && is_tail(candidate) &&
                candidate->fit.distance == 0 &&
                tail->number > LONG_BOOT_FRAMES * (uint32_t)tail->count;
+    }
+    if (fills_gap(candidate)) {
+        return true;
     }
     if (!is_tail(candidate) &&
         (candidate->has_times ||

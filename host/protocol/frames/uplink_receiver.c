@@ -332,45 +332,45 @@ static int put_entry(struct uplink_receiver *receiver,
 }
 
 int uplink_receiver_put(struct uplink_receiver *receiver,
-                        const struct uplink_frame *given) {
+                        const struct uplink_frame *frame) {
     const struct uplink_receiver_config *config = &receiver->config;
     char name[UPLINK_DEVICE_NAME_MAX + 1];
-    struct uplink_frame frame = *given;
+    struct uplink_frame named = *frame;
     const struct uplink_device *first;
     struct uplink_device *device;
     bool is_new;
 
-    frame.device = resolve_name(receiver, given, name);
-    if (frame.time_ns < 0 || frame.time_ns > UPLINK_TIME_MAX_NS) {
-        config->discard(config->context, &frame,
+    named.device = resolve_name(receiver, frame, name);
+    if (named.time_ns < 0 || named.time_ns > UPLINK_TIME_MAX_NS) {
+        config->discard(config->context, &named,
                         "its time of arrival is before 1970 or after 2191");
         return QRES_OK;
     }
-    device = lookup(receiver, frame.device);
+    device = lookup(receiver, named.device);
     is_new = device == NULL;
-    if (is_new && !make_room(receiver, &frame)) {
-        config->discard(config->context, &frame,
+    if (is_new && !make_room(receiver, &named)) {
+        config->discard(config->context, &named,
                         "the limit on devices is reached");
         return QRES_OK;
     }
     if (is_new) {
         device = uplink_device_create(
-            receiver, find_device(receiver, frame.device), frame.device);
+            receiver, find_device(receiver, named.device), named.device);
     }
     if (device == NULL) {
         return QRES_E_MEMORY;
     }
-    if (frame.identity.eui != 0) {
-        device->identity.eui = frame.identity.eui;
+    if (named.identity.eui != 0) {
+        device->identity.eui = named.identity.eui;
     }
-    if (frame.identity.application != 0) {
-        device->identity.application = frame.identity.application;
+    if (named.identity.application != 0) {
+        device->identity.application = named.identity.application;
     }
-    first = is_new ? lookup(receiver, given->device) : NULL;
+    first = is_new ? lookup(receiver, frame->device) : NULL;
     if (first != NULL && first != device) {
         uplink_notice_namesake(receiver, device, first);
     }
-    return put_entry(receiver, device, &frame);
+    return put_entry(receiver, device, &named);
 }
 
 /* ---- the end of a wait -------------------------------------------------- */
@@ -498,7 +498,9 @@ uplink_receiver_stats(const struct uplink_receiver *receiver, size_t index) {
     struct uplink_device_stats stats = device->stats;
 
     for (size_t i = 0; i < placed->count; i++) {
-        stats.lost_rows += placed->items[i]->gap;
+        if (uplink_has(placed->items[i], UPLINK_STORED)) {
+            stats.lost_rows += placed->items[i]->gap;
+        }
     }
     stats.held_frames = count_held(device);
     stats.waiting_frames = waiting->count;

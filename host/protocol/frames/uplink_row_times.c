@@ -275,10 +275,10 @@ bool uplink_row_times_fit(const struct uplink_device *device, size_t index,
         later_rows = 1;
     }
     step_ns = (upper_ns - lower_ns) / (rows + later_rows);
-    step_ns = step_ns < STEP_NS ? step_ns : STEP_NS;
     if (step_ns <= 0) {
         return false;
     }
+    step_ns = step_ns < STEP_NS ? step_ns : STEP_NS;
     first_ns = lower_ns + (rows - frame->count + 1) * step_ns;
     squeeze(frame->count, first_ns, upper_ns - later_rows * step_ns, step_ns,
             times);

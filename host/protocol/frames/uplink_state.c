@@ -275,7 +275,7 @@ static void load_configuration(struct transfer *io,
         struct qres_cell schema =
             text(io, (struct qres_cell){0}, UPLINK_SCHEMA_MAX + 1);
 
-        if (io->result == QRES_OK && schema.text[schema.size - 1] != '\0') {
+        if (schema.text == NULL || schema.text[schema.size - 1] != '\0') {
             fail(io, QRES_E_DATA);
         }
         schemas[i] = (const char *)schema.text;

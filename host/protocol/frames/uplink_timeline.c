@@ -13,7 +13,8 @@
 
 #define EVIDENCE_COUNT 16 /* frames */
 /* The frames that have to agree. */
-#define KNEE_COUNT  3 /* on a line that meets the timeline */
+#define LINE_COUNT  3 /* on a first timeline, or on drift */
+#define KNEE_COUNT  4 /* on a line that meets the timeline */
 #define START_COUNT 4 /* on a first timeline that is not obvious */
 #define PAUSE_COUNT 5 /* on a later line */
 #define BACK_COUNT  8 /* on an earlier line */
@@ -22,6 +23,7 @@
 #define SPEEDUP_MAX   128 /* of a new period that is believed at once */
 #define CRYSTAL_ERROR 1e-4
 #define DRIFT_MAX     0.01 /* of the period, from one frame to the next */
+#define SCATTER_ERROR 0.25 /* of a period that scattered arrivals suggest */
 #define WANDER_DECAY  0.9  /* per frame */
 #define SMOOTHING     300  /* jitters, over which the period is averaged */
 
@@ -40,7 +42,7 @@ struct evidence {
 struct consensus {
     struct uplink_line line;
     size_t count;
-    size_t oldest[KNEE_COUNT]; /* in the evidence; the first is the oldest */
+    size_t oldest[LINE_COUNT]; /* in the evidence; the first is the oldest */
 };
 
 /* ---- lines -------------------------------------------------------------- */
@@ -142,7 +144,7 @@ static struct evidence gather(const struct uplink_pending *pending) {
     struct evidence evidence = {.pending = pending,
                                 .line = uplink_line_of(&pending->timeline),
                                 .wander = pending->timeline.wander_ppm / 1e6};
-    size_t found[EVIDENCE_COUNT];
+    size_t found[EVIDENCE_COUNT] = {0};
     int64_t later_row = INT64_MAX;
     size_t count = 0;
 
@@ -348,7 +350,7 @@ static bool follow_drift(const struct evidence *evidence,
         return false;
     }
     for (size_t i = evidence->count - 1;
-         i != 0 && evidence->count - i <= KNEE_COUNT; i--) {
+         i != 0 && evidence->count - i <= LINE_COUNT; i--) {
         if (!has_grown(evidence, i, rate)) {
             return false;
         }
@@ -479,7 +481,7 @@ static bool start_with_consensus(const struct evidence *evidence,
     double period_ns = found.line.period_ns;
     double change = 0;
 
-    if (found.count < KNEE_COUNT ||
+    if (found.count < LINE_COUNT ||
         !(is_near(period_ns, known_ns) || is_near(period_ns, nominal_ns) ||
           (found.count >= START_COUNT &&
            period_ns > fmin(known_ns, nominal_ns) / BACKLOG_SPEED))) {
@@ -522,7 +524,8 @@ static bool start(const struct evidence *evidence,
 /* ---- without agreement -------------------------------------------------- */
 
 /*
- * Whether the frame at `last` is in a backlog. That differs from a fast sensor only in that it ends.
+ * Whether the frame at `last` is in a backlog. That differs from a fast sensor
+ * only in that it ends.
  */
 static bool is_in_backlog(const struct uplink_pending *pending, size_t last) {
     struct uplink_entry *const *frames = pending->boot->entries;
@@ -584,6 +587,7 @@ static bool follow_envelope(const struct evidence *evidence,
                             struct uplink_decision *decision) {
     const struct uplink_pending *pending = evidence->pending;
     struct uplink_line line;
+    double known_ns = evidence->line.period_ns;
     double shift_ns;
     bool is_supported;
 
@@ -600,6 +604,11 @@ static bool follow_envelope(const struct evidence *evidence,
         return false;
     }
     is_supported = 2 * count_in_period(evidence, line) > evidence->count;
+    if (!is_supported && fabs(line.period_ns / known_ns - 1) < SCATTER_ERROR) {
+        line = line_at(evidence->frames[find_earliest(evidence, known_ns, 0,
+                                                      evidence->count)],
+                       known_ns);
+    }
     shift_ns =
         pending->first != 0
             ? uplink_line_lateness(evidence->line, line.row, line.time_ns)
@@ -669,7 +678,14 @@ uplink_timeline_settle(const struct uplink_pending *pending, int64_t limit_ns) {
     }
     for (size_t i = pending->first; i < boot->count; i++) {
         if (!uplink_has(boot->entries[i], UPLINK_MISDATED)) {
-            error_ns = fmax(error_ns, fabs(lateness(line, boot->entries[i])));
+            double late_ns = lateness(line, boot->entries[i]);
+
+            /* A pause would have delayed the last frame too. */
+            error_ns =
+                fmax(error_ns, pending->first == 0 || i + 1 == boot->count ||
+                                       uplink_has(tail, UPLINK_MISDATED)
+                                   ? fabs(late_ns)
+                                   : -late_ns);
         }
     }
     error_ns +=

@@ -12,7 +12,7 @@
 
 #define WINDOW_FRAMES 48 /* that are remembered, besides those of one parity */
 #define YOUNG_FRAMES  4  /* of a boot, which one wrong clock may have stamped */
-#define MARGIN_NS     3e9 /* the jitter of a timeline, and the rounding of rows */
+#define MARGIN_NS     3e9  /* for the jitter of a timeline, and rounding */
 #define PENDING_MAX   4096 /* frames of a boot that wait for their times */
 
 /* One pass over the placed frames of a device. */
@@ -112,7 +112,8 @@ static void note_state(const struct storing *storing,
     bool lacks_clock =
         boot->schema->has_clock && !uplink_has(entry, UPLINK_CLOCKED);
 
-    if (is_unverified && !device->stats.is_unverified) {
+    if (is_unverified && !device->was_reported_unverified) {
+        device->was_reported_unverified = true;
         uplink_notice_unverified(storing->receiver, device, boot->schema);
     }
     if (lacks_clock && !device->lacks_clock) {
@@ -387,30 +388,44 @@ static void doubt_young_boot(struct storing *storing, size_t last,
     }
 }
 
+/* Reports the stored rows whose times the decision calls into question. */
+static void doubt_stored_rows(struct storing *storing,
+                              const struct uplink_pending *pending,
+                              const struct uplink_decision *decision) {
+    const struct uplink_boot *boot = pending->boot;
+    struct uplink_entry *const *last = boot->entries + decision->end - 1;
+    double shift_ns = decision->uncertainty_ns;
+
+    if (pending->first == 0) {
+        /* It may be the rest of the boot before it. */
+        if (boot->begin != 0) {
+            doubt_young_boot(storing, boot->begin - 1,
+                             (double)boot->entries[0]->uncertainty_ns);
+        }
+    } else if (decision->end >= 2 * pending->first && shift_ns != 0 &&
+               !uplink_is_burst(boot->schema, last[-1], last[0])) {
+        shift_ns =
+            fmax(shift_ns, earliness(boot->entries[pending->first],
+                                     uplink_line_of(&pending->timeline)));
+        doubt_young_boot(storing, boot->begin + pending->first - 1, shift_ns);
+    }
+}
+
 static bool store_decided(struct storing *storing,
                           const struct uplink_pending *pending,
                           const struct uplink_decision *decision) {
     const struct uplink_boot *boot = pending->boot;
+    struct uplink_line line = uplink_line_of(&decision->timeline);
+    double *error_ns = &storing->times.uncertainty_ns;
 
-    if (pending->first != 0 && decision->end >= 2 * pending->first) {
-        doubt_young_boot(storing, boot->begin + pending->first - 1,
-                         decision->uncertainty_ns);
-    } else if (pending->first == 0 && boot->begin != 0) {
-        /* It may be the rest of the boot before it. */
-        doubt_young_boot(storing, boot->begin - 1,
-                         (double)boot->entries[0]->uncertainty_ns);
-    }
+    doubt_stored_rows(storing, pending, decision);
     for (size_t i = pending->first; i < decision->end; i++) {
-        struct uplink_line line = uplink_line_of(&decision->timeline);
-
         bridge(storing, boot, i, line);
-        /* An early frame at the start may be the only one of another boot. */
-        if (pending->first == 0) {
-            storing->times.uncertainty_ns +=
-                fmax(0, earliness(boot->entries[i], line));
+        *error_ns = fmax(*error_ns, decision->uncertainty_ns);
+        /* An early frame may be of another boot, or from before a pause. */
+        if (pending->first == 0 || decision->uncertainty_ns > line.period_ns) {
+            *error_ns = fmax(*error_ns, earliness(boot->entries[i], line));
         }
-        storing->times.uncertainty_ns =
-            fmax(storing->times.uncertainty_ns, decision->uncertainty_ns);
         if (!store_frame(storing, boot, i, &decision->timeline)) {
             return false;
         }
