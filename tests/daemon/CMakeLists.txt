@@ -45,6 +45,7 @@ recorder_tests(extended configuration hours command_line device_input predictive
   shared_log)
 recorder_test(durability GROUP extended COST 140 ARGS 12)
 recorder_test(uplinks GROUP peers)
+recorder_test(uplink_times GROUP main)
 recorder_test(uplink_journal GROUP peers ARGS 6)
 long_recorder_test(recorder recorder test_recorder.py 1000
   loses_nothing_when_killed reads_each_line_once gathers_each_line_once

@@ -33,6 +33,24 @@ static int count_characters(const char *string) {
     return count;
 }
 
+static void print_uplink_timing(const char *device) {
+    const char *doubt = json_member(device, "last_doubtful");
+    const char *unverified = json_member(device, "schema_unverified");
+
+    if (json_number(device, "period_changes") != 0) {
+        (void)printf(", period changed to %g s",
+                     (double)json_number(device, "period_ms") / 1000);
+    }
+    print_count(device, "rows_doubtful", "row", " with a doubtful time");
+    if (doubt != NULL && *doubt == '{') {
+        (void)printf(" (the latest by up to %lld s)",
+                     (long long)json_number(doubt, "uncertainty_s"));
+    }
+    if (unverified != NULL && *unverified == 't') {
+        (void)printf(", schema unverified");
+    }
+}
+
 static void print_uplink_device(const char *device) {
     long long rows = json_number(device, "rows_received");
 
@@ -51,6 +69,7 @@ static void print_uplink_device(const char *device) {
                      (unsigned long long)json_number(device, "waiting_check"));
     }
     print_count(device, "boots", "boot", "");
+    print_uplink_timing(device);
     (void)printf(", last frame ");
     json_print(json_member(device, "last_frame"), stdout);
     (void)putchar('\n');
