@@ -144,7 +144,8 @@ add_wasm_objects(mixing_objects decoder ${mixing_sources}
 list(FILTER small_objects EXCLUDE REGEX "/symbol_coder\\.o$")
 set(libc_pattern "/decoder_memory\\.c$")
 set(libc_sources ${sources})
-list(FILTER sources EXCLUDE REGEX ${libc_pattern})
+list(FILTER sources EXCLUDE REGEX "${libc_pattern}|/decoder_prior\\.c$")
+add_wasm_objects(override decoder decoder/decoder_prior.c)
 add_wasm_objects(decoder_objects decoder ${sources}
   ${host_directory_shape}/column_cells.c ${host_directory_table}/table_decoder.c)
 # Without LTO: code generation adds calls of these functions.
@@ -156,9 +157,10 @@ list(FILTER decoder_rooms EXCLUDE REGEX "/(batch_cast|cell_writer|\
 column_cells|fault|input|json_rows|no_files|pipeline|result|table_decoder|\
 text_pipeline|threads)\\.o$")
 set(WASM_LIBC "")
+list(TRANSFORM smaller REPLACE "^-ocimfs=.*" -ocimfs=100)
 list(APPEND smaller --flatten --local-cse --rereloop -Oz -Oz --converge)
 add_wasm_program(program qres-decoder
-  FIRST -inline-threshold=-5 LAST -inline-threshold=-15
+  FIRST -inline-threshold=-5 LAST -inline-threshold=-15 OVERRIDE ${override}
   BITCODE ${decoder_objects} ${decoder_rooms})
 add_wasm_module(qres-decoder ${program} ${libc_objects} ${port_objects})
 set(smaller)
