@@ -282,6 +282,14 @@ def tend_needs_no_source(node: Node) -> None:
     assert len(node.query("m")[1:]) == 9
 
 
+def tend_without_settings_keeps_days_apart(node: Node) -> None:
+    """Otherwise keep-size could only delete the whole month."""
+    for day in range(-3, 0):
+        run(node, day, f"m,id=a v={day}i\n")
+    assert node.end(node.start("--tend", QRES_CLOCK=clock(at(40)))) == 0, node.said
+    assert len(list(node.state.glob("archive/m/series/**/*.qres"))) == 3
+
+
 CASES = (
     random_clocks_never_shorten_retention,
     wrong_starts_delete_nothing,
@@ -298,6 +306,7 @@ CASES = (
     unlistable_stream_misses_no_correction,
     unlistable_archive_is_not_taken_for_a_new_one,
     tend_needs_no_source,
+    tend_without_settings_keeps_days_apart,
 )
 
 if __name__ == "__main__":

@@ -174,6 +174,8 @@ bool settings_target_stream(const struct settings *settings, const char *target,
                             char name[STREAM_NAME_SIZE]);
 /* The same test, with `column` as for settings_speaker(). */
 bool settings_has_speaker(const struct settings *settings, const char **column);
+/* Whether there is anything to record; `--tend` also runs without. */
+bool settings_have_source(const struct settings *settings);
 /* Whether they go together; call it when all were taken. */
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]);
 /* Logs the warnings, and streams that `state` has under a truncated name. */

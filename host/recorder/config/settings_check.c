@@ -95,9 +95,13 @@ static bool check_http(const struct settings *settings,
     return true;
 }
 
+bool settings_have_source(const struct settings *settings) {
+    return settings->count != 0 || settings->join_count != 0 ||
+           settings_accept_measurements(settings);
+}
+
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]) {
-    if (settings->count == 0 && settings->join_count == 0 &&
-        !settings_accept_measurements(settings)) {
+    if (!settings_have_source(settings)) {
         return refuse(reason,
                       "nothing to record: add a source with --stdin, "
                       "--follow, --udp, --post, --topic or --influx yes");

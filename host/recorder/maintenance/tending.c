@@ -223,6 +223,14 @@ static void compact_series(const struct upkeep *upkeep, const char *stream) {
                                            .keep_size = settings->keep_size};
     struct fault fault = {0};
 
+    /*
+     * Retention deletes whole segments. Without the recorder's settings its
+     * limits are unknown, so no segment may grow beyond a day.
+     */
+    if (!settings_have_source(settings) && settings->keep_days == 0 &&
+        settings->keep_size == 0) {
+        compaction.keep_days = 1;
+    }
     if (series_store_compact(upkeep->state, stream, &compaction, &fault) !=
         QRES_OK) {
         news("%s: some series were not compacted: %s; their rows are kept, and "
