@@ -103,6 +103,39 @@ def repeated_timestamp_is_reported(node):
     assert [row["v"] for row in values(node, "u")] == [0, 1, 2]
 
 
+def send_datagrams(port, rows):
+    with socket.socket(type=socket.SOCK_DGRAM) as sender:
+        for time_s, name, value in rows:
+            text = json.dumps({"time": time_s, "id": name, "v": value}) + "\n"
+            sender.sendto(text.encode(), ("127.0.0.1", port))
+
+
+def retry_of_one_tick_adds_no_row(node):
+    (port,) = free_ports(1)
+    node.start("--udp", f"u={port}", "--key", "u=id")
+    node.wait_for(node.status)
+    rows = [(HOUR_S, "a", 0), (HOUR_S + 1, "a", 1), (HOUR_S + 1, "a", 2)]
+    send_datagrams(port, rows)
+    node.wait_for(lambda: node.has_safe("u", 3))
+    time.sleep(2.5)  # longer than a tick
+    send_datagrams(port, rows[1:])
+    node.wait_for(lambda: node.has_safe("u", 5))
+    assert [row["v"] for row in values(node, "u")] == [0, 2]
+
+
+def retired_devices_do_not_end_the_check_for_stale_times(node):
+    (port,) = free_ports(1)
+    for name in "abcdefg":
+        process = node.start("--udp", f"u={port}", "--key", "u=id", "--max-series", "2")
+        node.wait_for(node.status)
+        send_datagrams(port, [(HOUR_S, name, 1), (HOUR_S, name, 2)])
+        node.hear(process, "get their time of arrival")
+        node.wait_for(lambda: node.has_safe("u", 2))
+        process.terminate()
+        assert node.end(process) == 0, node.said
+    assert len(values(node, "u")) == 14
+
+
 def each_timestamp_has_its_own_format(node):
     record(node, "time,v\n2025-06-01T10:00:00Z,1\n2025-06-01 10:00:04,2\n"
            f"{HOUR_S + 5},3\n{HOUR_S + 6}000,4\n")
@@ -436,6 +469,8 @@ CASES = (
     time_setting_selects_the_timestamp,
     arrival_time_replaces_every_timestamp,
     repeated_timestamp_is_reported,
+    retry_of_one_tick_adds_no_row,
+    retired_devices_do_not_end_the_check_for_stale_times,
     each_timestamp_has_its_own_format,
     date_order_follows_from_the_rows,
     ambiguous_dates_are_logged_or_configured,

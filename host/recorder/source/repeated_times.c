@@ -30,17 +30,20 @@ static uint32_t checksum_of(const struct series_value *value) {
 
 /* The series of each field of a row, or NULL. */
 static const uint32_t *number_series(struct repeated_times *times,
-                                     const struct series_row *row,
-                                     struct series_budget *budget) {
+                                     const struct series_row *row) {
     struct fault ignored = {0};
     const uint32_t *numbers;
 
-    return series_index_add(&times->index, budget, row, &numbers, &ignored) ==
+    return series_index_add(&times->index, NULL, row, &numbers, &ignored) ==
                        QRES_OK &&
                    ARRAY_PAD(&times->series,
                              series_index_count(&times->index)) == QRES_OK
                ? numbers
                : NULL;
+}
+
+static uint64_t bit_of(uint32_t checksum) {
+    return UINT64_C(1) << checksum % 64;
 }
 
 /* The ticks of a backlog are old, but arrive quickly one after another. */
@@ -58,21 +61,42 @@ static enum time_repeat judge(const struct series_time *last,
         return REPEAT_NONE;
     }
     return is_near(row->time_ns, now_ns, TICK_NS) ||
+                   (last->replaced & bit_of(checksum_of(value))) != 0 ||
                    (last->has_advanced &&
                     is_near(last->arrival_ns, now_ns, TICK_NS))
                ? REPEAT_REPLACES
                : REPEAT_STALE;
 }
 
+static int format_times(const struct repeated_times *times, bool only_stale,
+                        struct qres_buffer *out);
+
+/* Forgets all but the stale series, and those too if they are over `most`. */
+static void make_room(struct repeated_times *times, uint32_t most) {
+    struct qres_buffer stale = {0};
+    int result = format_times(times, true, &stale);
+
+    repeated_times_free(times);
+    if (result == QRES_OK && stale.size != 0) {
+        repeated_times_parse(times, qres_buffer_view(&stale));
+    }
+    if (times->series.count > most) {
+        repeated_times_free(times);
+    }
+    qres_buffer_free(&stale);
+}
+
 enum time_repeat repeated_times_add(struct repeated_times *times,
                                     const struct series_row *row,
                                     int64_t now_ns, uint32_t series_max) {
     enum time_repeat found = REPEAT_NONE;
-    uint32_t count = series_index_count(&times->index);
-    struct series_budget budget = {count,
-                                   count > series_max ? count : series_max};
-    const uint32_t *numbers = number_series(times, row, &budget);
+    const uint32_t *numbers;
 
+    /* At least half of these belong to retired or refused devices. */
+    if (times->series.count / 2 >= series_max) {
+        make_room(times, series_max);
+    }
+    numbers = number_series(times, row);
     for (size_t i = 0; numbers != NULL && i < row->field_count; i++) {
         enum time_repeat repeat = judge(&times->series.items[numbers[i]], row,
                                         &row->fields[i].value, now_ns);
@@ -92,6 +116,8 @@ enum time_repeat repeated_times_add(struct repeated_times *times,
                                          .has_advanced =
                                              last->arrival_ns != 0 &&
                                              last->time_ns < row->time_ns};
+        } else if (found == REPEAT_REPLACES) {
+            last->replaced |= bit_of(last->checksum);
         }
         last->checksum = checksum_of(value);
         last->is_stale = found == REPEAT_STALE;
@@ -101,8 +127,8 @@ enum time_repeat repeated_times_add(struct repeated_times *times,
 
 /* ---- the stored form ---------------------------------------------------- */
 
-int repeated_times_format(const struct repeated_times *times,
-                          struct qres_buffer *out) {
+static int format_times(const struct repeated_times *times, bool only_stale,
+                        struct qres_buffer *out) {
     struct series_record_writer writer = {0};
 
     for (uint32_t i = 0; i < times->series.count; i++) {
@@ -119,7 +145,8 @@ int repeated_times_format(const struct repeated_times *times,
 
         if (last->arrival_ns == 0 ||
             (!last->is_stale &&
-             is_near(last->time_ns, last->arrival_ns, OLD_NS))) {
+             (only_stale ||
+              is_near(last->time_ns, last->arrival_ns, OLD_NS)))) {
             continue;
         }
         series_index_at(&times->index, i, &key, &name);
@@ -130,10 +157,15 @@ int repeated_times_format(const struct repeated_times *times,
     return QRES_OK;
 }
 
+int repeated_times_format(const struct repeated_times *times,
+                          struct qres_buffer *out) {
+    return format_times(times, false, out);
+}
+
 static int restore_row(void *context, const struct series_row *row,
                        struct fault *fault) {
     struct repeated_times *times = context;
-    const uint32_t *numbers = number_series(times, row, NULL);
+    const uint32_t *numbers = number_series(times, row);
 
     (void)fault;
     if (numbers != NULL && row->field_count == 1 &&
@@ -159,4 +191,5 @@ void repeated_times_parse(struct repeated_times *times,
 void repeated_times_free(struct repeated_times *times) {
     series_index_free(&times->index);
     ARRAY_FREE(&times->series);
+    *times = (struct repeated_times){0};
 }

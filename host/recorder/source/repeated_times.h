@@ -20,6 +20,7 @@ enum time_repeat {
 struct series_time {
     int64_t time_ns;
     int64_t arrival_ns; /* of its first row; 0: there is none */
+    uint64_t replaced;  /* a bit for each replaced value, to know retries */
     uint32_t checksum;  /* of the value that is stored at that time */
     bool has_advanced;  /* it followed an earlier one */
     bool is_stale;
@@ -31,7 +32,7 @@ struct repeated_times {
     ARRAY(struct series_time) series; /* numbered by the index */
 };
 
-/* Takes the next row. Series beyond `series_max` or memory are not checked. */
+/* Takes the next row. Remembers up to twice `series_max` series. */
 enum time_repeat repeated_times_add(struct repeated_times *times,
                                     const struct series_row *row,
                                     int64_t now_ns, uint32_t series_max);
