@@ -196,6 +196,8 @@ def test_empty_column_receives_text(directory):
     second.assign(v="bad").to_csv("new.csv", index=False)
     before = Path("t.qres").read_bytes()
     assert "cannot hold" in command("append", "t.qres", "new.csv", check=False)
+    second.assign(note=["ERR", *range(len(second) - 1)]).to_csv("new.csv", index=False)
+    assert 'cannot hold "ERR"' in command("append", "t.qres", "new.csv", check=False)
     assert Path("t.qres").read_bytes() == before
 
 

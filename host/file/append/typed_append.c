@@ -173,6 +173,24 @@ static int widen_column(const struct append_job *job,
     return result;
 }
 
+/* One ERR among readings must not make them strings. */
+static bool is_mostly_numbers(const struct batch_view *view) {
+    const struct batch_type real = {.kind = QRES_F64};
+    size_t number_count = 0;
+    size_t value_count = 0;
+
+    for (size_t i = 0; i < view->count; i++) {
+        struct batch_type type = view->type;
+        struct batch_value value = batch_value_at(&type, view->cells, i);
+
+        value_count += value.form != BATCH_NULL;
+        number_count +=
+            value.form == BATCH_TEXT &&
+            batch_text_read(value.text, false, &real, &type, &value);
+    }
+    return 2 * number_count > value_count;
+}
+
 /*
  * Gives a column of numbers without values the first type that holds the new
  * cells. A file without rows has declared its types, and a timestamp column
@@ -202,8 +220,14 @@ static int retype_column(const struct append_job *job,
         const struct batch_type type = batch_type_of(&choices[i], &logical);
         size_t row;
 
+        if (type.kind == QRES_TEXT && is_mostly_numbers(view)) {
+            return QRES_E_RANGE;
+        }
         RETURN_IF_ERROR(batch_column_reset(out, type.kind));
         result = batch_cast(view, &type, out, &row);
+        if (result == QRES_E_RANGE) {
+            continue;
+        }
         field->kind = choices[i].kind;
         field->zone = choices[i].zone;
         schema->types[column] = logical;
