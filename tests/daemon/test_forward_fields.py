@@ -79,6 +79,7 @@ def first_word_alone_decides_no_type(node: Node) -> None:
         broker.publish([("m/a", "error"), ("m/a", '{"temp":"kaputt","hum":1}')])
         north.wait(sent=1, backlog=0)
         north.stop()
+        assert "text values not yet sent" in north.node.said, north.node.said
         north.start(*source).hear("subscribed to")
         broker.publish([(f"m/{i}", str(i)) for i in range(20)])
         broker.publish([("m/b", '{"temp":2}')])

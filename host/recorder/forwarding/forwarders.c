@@ -297,6 +297,11 @@ void forwarders_close(struct forwarders *set) {
              total->backlog != 0
                  ? "; the rest will be sent after the next start"
                  : "");
+        if (total->held != 0) {
+            news("%s: text values not yet sent to %s, because the type of "
+                 "their field is unknown: %" PRIu64 "; a later run sends them",
+                 set->site, set->list[i].url, total->held);
+        }
     }
     free(set->list);
 }
