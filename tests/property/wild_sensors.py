@@ -50,8 +50,8 @@ def watch(sensors, cell, per_hour=1):
         subprocess.run([QRES, "watch", "in.csv", "--fill", "out.csv"], **run)
         with open(f"{folder}/out.csv") as filled:
             rows = list(csv.DictReader(filled))
-    events = {sensor["name"]: [(x["kind"], x["from"], x["to"]) for x in sensor["events"]]
-              for sensor in json.loads(report.stdout)["columns"]}
+    events = {one["name"]: [(x["kind"], x["from"], x["to"]) for x in one["events"]]
+              for one in json.loads(report.stdout)["columns"]}
     return events, rows, truth
 
 
@@ -148,7 +148,7 @@ for first in (0, 900):
                 check_estimates, wild, first, sensors, 1, False)
 CASES |= {
     "a code and one neighbour": (check_estimates, lambda n: "-999.9", 0, "ab"),
-    "a code among frequent readings": (check_estimates, lambda n: "-999.9", 0, "abc", 6),
+    "a code every 120 rows": (check_estimates, lambda n: "-999.9", 0, "abc", 6),
     "a zero among readings": (check_estimates, lambda n: "0.0", 900, "abc", 1, False),
     "an offset after early wild values": (check_offset_is_found,),
     "an offset of 273": (check_large_offset_is_found,),
