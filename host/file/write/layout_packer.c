@@ -6,6 +6,7 @@
 #include "layout_packer.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "layout_converter.h"
@@ -206,6 +207,16 @@ static int pack_converted(struct layout_packer *packer, struct pack_job *job,
     return result;
 }
 
+static void note_similar_names(struct pack_counts *counts,
+                               const struct qres_layout_columns *columns) {
+    for (size_t i = 0; i < 2 && columns->similar[0].size != 0; i++) {
+        (void)snprintf(counts->similar[i], sizeof counts->similar[i], "%.*s",
+                       (int)columns->similar[i].size,
+                       (const char *)columns->texts.data +
+                           columns->similar[i].from);
+    }
+}
+
 static int pack_scanned(struct layout_packer *packer) {
     struct pack_job job = packer->job;
     struct qres_dialect dialect = {0};
@@ -229,6 +240,9 @@ static int pack_scanned(struct layout_packer *packer) {
         job.rewrite = &rewrite;
         job.start = &start;
         result = pack_converted(packer, &job, columns);
+    }
+    if (NATIVE_ONLY(result == QRES_OK && differs)) {
+        note_similar_names(packer->counts, columns);
     }
     qres_layout_guard_close(&packer->guard);
     ARRAY_FREE(&rewrite.layout.edits);

@@ -91,6 +91,8 @@ struct pack_counts {
     bool has_short_dates;       /* see time_warning_may_apply */
     uint64_t misplaced; /* rows below a header row that could not be matched */
     uint64_t ragged; /* rows with other cell counts, stored as malformed rows */
+    /* Two names in different header rows that may be one column; or "". */
+    char similar[2][64];
 };
 
 /*

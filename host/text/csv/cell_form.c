@@ -116,6 +116,19 @@ static bool is_of_value(struct qres_cell cell, size_t at) {
            is_ascii_digit(text[next]);
 }
 
+/* The size of a no-break space between two digits, as in thousands; or 0. */
+static size_t digit_space_size(struct qres_cell cell, size_t at) {
+    size_t size = cell.text[at] == 0xc2 ? 2 : 3;
+
+    return at != 0 && at + size < cell.size &&
+                   is_ascii_digit(cell.text[at - 1]) &&
+                   is_ascii_digit(cell.text[at + size]) &&
+                   memcmp(cell.text + at,
+                          size == 2 ? "\xc2\xa0" : "\xe2\x80\xaf", size) == 0
+               ? size
+               : 0;
+}
+
 enum qres_cell_form qres_cell_form_of(struct qres_cell cell) {
     bool digits = false;
     bool letters = false;
@@ -130,10 +143,13 @@ enum qres_cell_form qres_cell_form_of(struct qres_cell cell) {
 
         if (is_ascii_digit(byte)) {
             digits = true;
+        } else if (byte >= 0x80 && digit_space_size(cell, i) != 0) {
+            i += digit_space_size(cell, i) - 1;
         } else if (is_letter(byte)) {
             letters = letters || !is_of_value(cell, i);
-        } else if ((byte == ':' || byte == '/' || byte == '-') && i != 0 &&
-                   is_ascii_digit(cell.text[i - 1])) {
+        } else if ((byte == ':' || byte == '/' ||
+                    (byte == '-' && i + 1 < cell.size)) &&
+                   i != 0 && is_ascii_digit(cell.text[i - 1])) {
             joined = true;
         }
     }
@@ -205,8 +221,9 @@ bool qres_cell_is_unit(struct qres_cell cell) {
     for (size_t i = 0; i < cell.size; i++) {
         uint8_t byte = cell.text[i];
 
-        /* 0xc2 begins a degree sign and a micro sign. */
-        if (byte == '%' || byte == '/' || byte == '^' || byte == 0xc2) {
+        /* 0xc2 begins a degree sign and a micro sign, or a no-break space. */
+        if (byte == '%' || byte == '/' || byte == '^' ||
+            (byte == 0xc2 && qres_cell_byte(cell, i + 1) != 0xa0)) {
             return true;
         }
     }

@@ -14,6 +14,7 @@
 #include "native_only.h"
 #include "nmea_log.h"
 #include "preamble.h"
+#include "preamble_line.h"
 #include "table_sections.h"
 #include "text_coder.h"
 #include "qres/bits.h"
@@ -389,6 +390,28 @@ static int find_text_header(struct qres_dialect *dialect, struct qres_cut *cut,
     return find_header(header, cut, dialect->columns, text.text, text.size);
 }
 
+/* Whether a text is the four header lines of a TOA5 file, without rows. */
+static bool find_empty_toa5(struct qres_dialect *dialect, struct qres_cut *cut,
+                            struct qres_header *header, struct qres_cell text) {
+    struct qres_data_run run;
+    size_t names = 0;
+
+    if (!qres_line_is_toa5(text) || text.text[text.size - 1] != '\n' ||
+        qres_lines_count(text.text, text.size) != 4) {
+        return false;
+    }
+    (void)qres_line_next(text, &names);
+    qres_data_run_find(
+        &run, (struct qres_cell){text.text + names, text.size - names});
+    if (run.from != run.to) {
+        return false;
+    }
+    find_separator(dialect, cut, 0, text.text + names, text.size - names);
+    *header = (struct qres_header){
+        .from = names, .rows_from = text.size, .is_there = true};
+    return true;
+}
+
 /* Finds the delimiter and the preamble, from header->rows_from on. */
 static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
                        struct qres_header *header, struct qres_cell text) {
@@ -398,6 +421,9 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
     struct qres_data_run run;
     int result = QRES_OK;
 
+    if (from == 0 && find_empty_toa5(dialect, cut, header, text)) {
+        return QRES_OK;
+    }
     qres_data_run_find(&run, rest);
     if (run.rows == 0) {
         return find_text_header(dialect, cut, header, text);

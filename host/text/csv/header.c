@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "text_line.h"
 
 #define LINES_MAX 100
 
@@ -323,6 +324,29 @@ static bool names_words(const struct lines *lines, uint32_t index) {
                                                    ' ', line->size) == NULL));
 }
 
+/* Without rows, names such as "X (m/s^2)" must not pass for codes. */
+static bool is_header_alone(const struct lines *lines, uint32_t index) {
+    uint32_t evidence = 0;
+
+    if (lines->rows != 0 || lines->columns < 2) {
+        return false;
+    }
+    for (uint32_t i = 0; i < lines->columns; i++) {
+        struct qres_cell cell = cell_of(lines, index, i);
+
+        if (qres_role_is_value(qres_cell_role_of(cell))) {
+            return false;
+        }
+        if (qres_cell_starts_time_name(cell)) {
+            evidence += 2;
+        } else if (cell.size != 0) {
+            evidence += qres_cell_is_name(cell) ||
+                        is_byte_in(cell.text[cell.size - 1], ")]");
+        }
+    }
+    return evidence >= 2;
+}
+
 /* ---- the head -------------------------------------------------------- */
 
 static uint32_t count_cells(const struct lines *lines, uint32_t index) {
@@ -434,7 +458,7 @@ static uint32_t find_names(const struct lines *lines) {
             continue;
         }
         verdict = judge_line(lines, i);
-        if (verdict.sum <= 0 &&
+        if (verdict.sum <= 0 && !is_header_alone(lines, i) &&
             !(verdict.sum == 0 && is_first && names_words(lines, i))) {
             if (line->is_marked || (names == UINT32_MAX && verdict.names)) {
                 continue;

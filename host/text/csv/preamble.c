@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "native_only.h"
 #include "upper_lines.h"
 
 static void doubt(const struct upper_lines *lines, enum qres_head_doubt cause,
@@ -250,6 +251,38 @@ static void doubt_missing_header(const struct upper_lines *lines,
     }
 }
 
+/* Without a header row, a line of values above a title may be a row. */
+static void doubt_omitted_rows(const struct upper_lines *lines, uint32_t rows) {
+    for (uint32_t i = 0; i < rows; i++) {
+        struct qres_line_facts line = upper_facts(lines, i);
+
+        if (line.marker == 0 && line.words == 0 && line.values >= 3 &&
+            line.matches == line.values) {
+            doubt(lines, QRES_DOUBT_ROW, i);
+            return;
+        }
+    }
+}
+
+/* A first row such as "*A,1.5" begins like a comment. */
+static void doubt_marked_row(const struct upper_lines *lines, uint32_t names,
+                             uint32_t rows) {
+    struct qres_line_facts line;
+
+    if (rows <= names + 1 || lines->profile.column[0].role != QRES_ROLE_WORD) {
+        return;
+    }
+    line = upper_facts(lines, rows - 1);
+    if (line.marker == 0) {
+        return;
+    }
+    line.marker = 0;
+    line.has_data_word = true;
+    if (upper_is_like_data(lines, &line)) {
+        doubt(lines, QRES_DOUBT_ROW, rows - 1);
+    }
+}
+
 /* ---- the choice ---------------------------------------------------------- */
 
 /* Below its first line, TOA5 has names, units and statistics, even if empty. */
@@ -317,9 +350,12 @@ static void choose_lines(const struct upper_lines *lines) {
                        (line.text[0] != '#' ? qres_line_marker_size(line) : 0);
         header->is_there = true;
         rows = skip_descriptions(lines, names, first);
+        if (NATIVE_ONLY(rows != 0)) {
+            doubt_marked_row(lines, names, rows);
+        }
     } else {
         rows = skip_titles(lines, 0, first);
-        if (rows == first &&
+        if (rows <= first &&
             qres_line_is_numeric_title(&lines->profile, lines->text,
                                        upper_start(lines, rows))) {
             size_t at = upper_start(lines, rows);
@@ -331,6 +367,9 @@ static void choose_lines(const struct upper_lines *lines) {
         }
         if (rows != 0) {
             doubt_missing_header(lines, rows);
+        }
+        if (NATIVE_ONLY(rows != 0)) {
+            doubt_omitted_rows(lines, rows);
         }
     }
     header->rows_from = upper_start(lines, rows);

@@ -120,6 +120,17 @@ static bool is_quantity(struct qres_cell word) {
     return at != 0 && word.size - at <= 4;
 }
 
+/* Above integers, the mark in 94,255 may separate thousands. */
+static size_t title_digits(const struct qres_column_profile *column,
+                           struct qres_cell number) {
+    size_t digits = integer_digits(number);
+
+    return column->fractions == 0 && number.size > 4 &&
+                   is_byte_in(number.text[number.size - 4], ".,")
+               ? digits + 3
+               : digits;
+}
+
 static void compare_cell(struct qres_line_facts *facts,
                          const struct qres_row_profile *profile, uint32_t index,
                          struct qres_cell cell) {
@@ -146,7 +157,7 @@ static void compare_cell(struct qres_line_facts *facts,
     facts->values++;
     facts->matches += role == column->role && is_written_alike(column, cell);
     facts->oversized += role == QRES_ROLE_NUMBER && role == column->role &&
-                        integer_digits(cell) >= column->digits_max + 2;
+                        title_digits(column, cell) >= column->digits_max + 2;
 }
 
 static bool is_repetition(const struct qres_cell *cells, uint32_t index) {

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "header.h"
+#include "native_only.h"
 
 #define SAMPLE_ROWS       64
 #define SAMPLE_CELLS      4096 /* wide tables need fewer rows */
@@ -186,6 +187,65 @@ uint32_t qres_layout_columns_find(const struct qres_layout_columns *columns,
     return QRES_NO_COLUMN;
 }
 
+/* The next character of a name that tells it from others; 0 at its end. */
+static uint8_t next_significant(struct qres_cell name, size_t *at) {
+    while (*at < name.size) {
+        uint8_t byte = name.text[(*at)++];
+        uint8_t next = qres_cell_byte(name, *at);
+
+        if (byte == 0xc2 && next == 0xa0) {
+            byte = ' ';
+            *at += 1;
+        } else if (byte == 0xef && (next == 0xbc || next == 0xbd)) {
+            /* U+FF01 to U+FF5E are the full-width forms of ASCII. */
+            byte = (uint8_t)((next - 0xbc) * 64 + ' ' +
+                             (qres_cell_byte(name, *at + 1) & 0x3f));
+            *at += 2;
+        } else if ((byte >= 0xc3 && byte <= 0xc5) ||
+                   (byte < 0x80 && next == 0xcc)) {
+            /* Any accented letter, composed or with a combining mark. */
+            *at += byte < 0x80 ? 2 : 1;
+            byte = 0xc3;
+        }
+        if (byte != 0 && !is_byte_in(byte, " ._")) {
+            return byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
+        }
+    }
+    return 0;
+}
+
+static bool names_resemble(struct qres_cell a, struct qres_cell b) {
+    size_t a_at = 0;
+    size_t b_at = 0;
+    uint8_t byte;
+
+    do {
+        byte = next_significant(a, &a_at);
+        if (byte != next_significant(b, &b_at)) {
+            return false;
+        }
+    } while (byte != 0);
+    return !qres_cell_same(a, b);
+}
+
+/* `count`: the columns before the header row that has just been matched. */
+static void note_similar(struct qres_layout_columns *columns, uint32_t count) {
+    for (uint32_t i = count; i < columns->count; i++) {
+        struct qres_span added = qres_layout_column(columns, i)->name;
+
+        for (uint32_t k = 0; k < count && columns->similar[0].size == 0; k++) {
+            const struct qres_layout_column *old =
+                qres_layout_column(columns, k);
+
+            if (!old->is_taken && names_resemble(text_of(columns, old->name),
+                                                 text_of(columns, added))) {
+                columns->similar[0] = old->name;
+                columns->similar[1] = added;
+            }
+        }
+    }
+}
+
 /* ---- what the columns contain ---------------------------------------- */
 
 struct tally {
@@ -336,6 +396,7 @@ int qres_layout_columns_match(struct qres_layout_columns *columns,
                               const struct qres_split_line *names,
                               const struct qres_split_line *units,
                               struct u32_array *order) {
+    uint32_t count = columns->count;
     int result = QRES_OK;
 
     order->count = 0;
@@ -345,6 +406,9 @@ int qres_layout_columns_match(struct qres_layout_columns *columns,
     for (uint32_t i = 0; result == QRES_OK && i < names->filled; i++) {
         result = take_column(columns, qres_split_name(names, i),
                              qres_split_cell(units, i), order);
+    }
+    if (NATIVE_ONLY(columns->count > count)) {
+        note_similar(columns, count);
     }
     /* Unnamed last columns of the first header row stay in use. */
     while (result == QRES_OK && find_free(columns, no_text) != QRES_NO_COLUMN) {

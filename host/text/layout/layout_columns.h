@@ -46,6 +46,11 @@ struct qres_layout_columns {
     uint32_t limit;       /* no column is added beyond this count */
     bool has_units;       /* a units row follows the first header row */
     bool has_values;      /* a column contains numbers or timestamps */
+    /*
+     * In `texts`: a name, and one that replaces it in a later header row but
+     * differs only in case, spacing or the form of its letters. Size 0: none.
+     */
+    struct qres_span similar[2];
 };
 
 /*
