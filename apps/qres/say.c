@@ -13,6 +13,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <wchar.h>
 
@@ -89,13 +90,13 @@ void say_other_extension(const char *output, const char *format, bool is_json) {
 
     for (size_t i = 0;
          dot != NULL && i < sizeof extensions / sizeof *extensions; i++) {
-        if (strcmp(dot, extensions[i]) == 0) {
+        if (strcasecmp(dot, extensions[i]) == 0) {
             say("%s: written uncompressed %s, despite the file extension; "
                 "rename it, or convert it with another tool",
                 output, format);
         }
     }
-    if (dot != NULL && strcmp(dot, ".json") == 0 && !is_json) {
+    if (dot != NULL && strcasecmp(dot, ".json") == 0 && !is_json) {
         say("%s: not written as JSON, despite the file extension; use .jsonl "
             "for JSON Lines",
             output);
