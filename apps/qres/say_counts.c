@@ -11,6 +11,7 @@
 
 #include "packer.h"
 #include "table_head.h"
+#include "text_doubts.h"
 #include "unconverted.h"
 #include "time_warning.h"
 
@@ -26,6 +27,12 @@ void say_mended(const char *name, const struct pack_counts *counts) {
             " row%s below it stored as malformed, which queries omit; "
             "match the columns by name with `qres compress --join`",
             name, counts->misplaced, counts->misplaced == 1 ? "" : "s");
+    }
+    if (counts->similar[0][0] != '\0') {
+        say("%s: warning: a later header row has \"%s\" instead of \"%s\", so "
+            "they are two columns; if they are one, correct the name and "
+            "compress the file again",
+            name, counts->similar[1], counts->similar[0]);
     }
     if (counts->ragged != 0) {
         say("%s: warning: %" PRIu64 " row%s with fewer or more cells stored as "
@@ -132,7 +139,8 @@ void say_unconverted(void *context, const struct qres_error *notice) {
         say("%.*s; CSV output keeps the original text",
             (int)(remedy - notice->text), notice->text);
     } else if ((strstr(notice->text, TIME_GUESS_WARNING) != NULL ||
-                strstr(notice->text, UNCONVERTED_PADDED_REMEDY) != NULL) &&
+                strstr(notice->text, TEXT_DOUBTS_TYPE_REMEDY) != NULL ||
+                strstr(notice->text, TEXT_DOUBTS_INPUT_REMEDY) != NULL) &&
                !was_said(notice->text)) {
         say("%s", notice->text);
     }

@@ -213,7 +213,7 @@ static void files_read_as_text(struct qres_file *file, uint32_t field) {
         file->printer.source.kind == SOURCE_CSV) {
         file->fields[field].kind = QRES_TEXT;
         file->fields[field].unit = NULL;
-        file->printer.meanings.known.of[field].is_padded = false;
+        file_meanings_confirm_text(&file->printer.meanings, field);
     }
 }
 

@@ -188,6 +188,9 @@ static void find_kinds(struct qres_file *file, const char *letters) {
             if (printer->meanings.known.of[i].is_declared) {
                 continue;
             }
+            if (letters[i] == FIELDS_NOTE_TEXT) {
+                file_meanings_confirm_text(&printer->meanings, i);
+            }
         }
         if (letters[i] == FIELDS_NOTE_TIME) {
             declare_time(printer, i);

@@ -179,7 +179,14 @@ def test_word_among_numbers(directory):
             save_compressed(f"{bad}/{day}.csv",
                             day_text(day, word="ERR" * (day == bad), count=144))
         for source in f"{bad}/*.qres", [f"{bad}/{day}.qres" for day in (1, 2, 3)]:
-            expect(source, 432, 'column "v" has ')
+            for reader in READERS:
+                with warnings.catch_warnings(record=True) as caught:
+                    warnings.simplefilter("always")
+                    assert reader(source) == 432
+                # The file with the word may report its own cause as well.
+                messages = [str(one.message) for one in caught
+                            if 'such as "ERR" are not numbers' not in str(one.message)]
+                assert messages and all('column "v" has ' in text for text in messages)
     qres.write("a.qres", {"v": np.array([1.5])})
     qres.write("b.qres", {"v": ["ERR"]})
     qres.write("c.qres", {"v": np.array([np.nan])})

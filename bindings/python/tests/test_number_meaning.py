@@ -66,7 +66,9 @@ def test_guessed_unix_times_are_reported(tmp_path):
 def test_possible_thousands_are_text(tmp_path):
     for first in (100, 900, 990):
         cells = [f"{first + 7 * i:,}".replace(",", ".") for i in range(300)]
-        assert READERS[1](qres.open(write_csv(tmp_path / "a.csv", cells)), "v") == cells
+        table = qres.open(write_csv(tmp_path / "a.csv", cells))
+        with noticed("ambiguous decimal mark"):
+            assert READERS[1](table, "v") == cells
         table = qres.open(write_csv(tmp_path / "a.csv", ["0.125", *cells]))
         assert READERS[1](table, "v")[1:] == [float(cell) for cell in cells]
 

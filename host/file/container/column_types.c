@@ -11,6 +11,7 @@
 
 #include "chunks.h"
 #include "group_index.h"
+#include "meaning_counts.h"
 #include "source_format.h"
 
 #define TYPES_TAG_SIZE (sizeof COLUMN_TYPES_TAG - 1)
@@ -48,6 +49,9 @@ static char find_type_letter(const char *name, size_t size) {
                  {"datetime", COLUMN_TYPE_TIMESTAMP},
                  {"auto", COLUMN_TYPE_INFERRED}};
 
+    for (; size != 0 && name[0] == ' '; size--) {
+        name++;
+    }
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (strlen(known[i].name) == size &&
             strncasecmp(known[i].name, name, size) == 0) {
@@ -216,17 +220,27 @@ int column_types_read(char **types, uint32_t count, const struct input *in,
 
 /* ---- their effect ------------------------------------------------------- */
 
-static struct qres_meaning declare_number(const struct qres_meaning *inferred,
-                                          uint8_t kind) {
+static struct qres_meaning declare_number(const struct file_meanings *meanings,
+                                          uint32_t column, uint8_t kind) {
+    const struct qres_meaning *inferred = &meanings->known.of[column];
+    const uint64_t *counts = meanings->known.counts[column].count;
     /* The marks of a text column may be in doubt, so 1,020 is not guessed. */
     bool is_doubtful = inferred->kind == QRES_MEANING_TEXT && !inferred->mixed;
+    struct qres_meaning declared = {.kind = kind,
+                                    .unit = inferred->unit,
+                                    .comma = inferred->comma,
+                                    .is_ungrouped =
+                                        inferred->is_ungrouped || is_doubtful,
+                                    .is_unit_rare = inferred->is_unit_rare};
 
-    return (struct qres_meaning){.kind = kind,
-                                 .unit = inferred->unit,
-                                 .comma = inferred->comma,
-                                 .is_ungrouped =
-                                     inferred->is_ungrouped || is_doubtful,
-                                 .is_unit_rare = inferred->is_unit_rare};
+    /* If three digits follow every mark, the type tells what the mark is. */
+    if (file_meanings_doubts_mark(meanings, column) &&
+        counts[COUNT_POINT] + counts[COUNT_COMMA] == 0 &&
+        (counts[COUNT_POINT_3] == 0) != (counts[COUNT_COMMA_3] == 0)) {
+        declared.is_ungrouped = kind == QRES_MEANING_REAL;
+        declared.comma = (counts[COUNT_COMMA_3] != 0) == declared.is_ungrouped;
+    }
+    return declared;
 }
 
 void column_types_apply(const char *types, struct file_meanings *meanings) {
@@ -240,10 +254,10 @@ void column_types_apply(const char *types, struct file_meanings *meanings) {
             *meaning = (struct qres_meaning){.kind = QRES_MEANING_TEXT};
             break;
         case COLUMN_TYPE_INTEGER:
-            *meaning = declare_number(meaning, QRES_MEANING_INTEGER);
+            *meaning = declare_number(meanings, i, QRES_MEANING_INTEGER);
             break;
         case COLUMN_TYPE_REAL:
-            *meaning = declare_number(meaning, QRES_MEANING_REAL);
+            *meaning = declare_number(meanings, i, QRES_MEANING_REAL);
             break;
         default:
             if (meaning->kind != QRES_MEANING_TIME) {

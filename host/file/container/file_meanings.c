@@ -160,6 +160,30 @@ void file_meanings_declare(struct file_meanings *meanings, uint32_t column,
     }
 }
 
+void file_meanings_confirm_text(struct file_meanings *meanings,
+                                uint32_t column) {
+    if (column < meanings->count &&
+        meanings->known.of[column].kind == QRES_MEANING_TEXT) {
+        meanings->known.of[column].is_declared = true;
+    }
+}
+
+bool file_meanings_doubts_mark(const struct file_meanings *meanings,
+                               uint32_t column) {
+    const struct qres_meaning_counts *counts = &meanings->known.counts[column];
+    const struct qres_marks marks = {0};
+    struct qres_meaning_counts unmarked = *counts;
+    struct qres_meaning decided;
+
+    /* Would it be numbers if its marks were no obstacle? */
+    unmarked.count[COUNT_POINT] = unmarked.count[COUNT_POINT_3] = 0;
+    unmarked.count[COUNT_COMMA] = unmarked.count[COUNT_COMMA_3] = 0;
+    qres_meaning_counts_decide(&unmarked, &marks, &decided);
+    return meanings->known.of[column].kind == QRES_MEANING_TEXT &&
+           !meanings->known.of[column].exact &&
+           counts->count[COUNT_STRING] == 0 && decided.kind > QRES_MEANING_TEXT;
+}
+
 bool file_meanings_has_digit_strings(const struct file_meanings *meanings,
                                      uint32_t column) {
     return column < meanings->count &&

@@ -32,6 +32,15 @@ int file_meanings_read(struct file_meanings *meanings, struct input *in,
  */
 void file_meanings_declare(struct file_meanings *meanings, uint32_t column,
                            bool is_real);
+/* The column is meant to be text, so readers do not warn that it is. */
+void file_meanings_confirm_text(struct file_meanings *meanings,
+                                uint32_t column);
+/*
+ * Whether the column is text although it has only numbers with one unit,
+ * because '.' or ',' may or may not be their decimal mark.
+ */
+bool file_meanings_doubts_mark(const struct file_meanings *meanings,
+                               uint32_t column);
 /* Whether the column has JSON strings that look like numbers. */
 bool file_meanings_has_digit_strings(const struct file_meanings *meanings,
                                      uint32_t column);

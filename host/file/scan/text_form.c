@@ -226,20 +226,25 @@ static int note_unconverted(struct printer *printer, uint32_t index,
                             struct qres_cell cell) {
     bool has_numbers = meaning->kind == QRES_MEANING_INTEGER ||
                        meaning->kind == QRES_MEANING_REAL || meaning->epoch;
+    bool is_time;
 
     if (printer->job->unconverted == NULL) {
         return QRES_OK;
     }
-    if (NATIVE_ONLY(meaning->is_padded)) {
+    if (NATIVE_ONLY(meaning->kind == QRES_MEANING_TEXT)) {
         return unconverted_add_text(printer->job->unconverted, printer, index,
                                     cell);
     }
-    if (!has_numbers || !unconverted_is_notable(printer, index, cell)) {
+    /* Timestamps are printed as they are, so only words are noticed. */
+    is_time = NATIVE_ONLY(meaning->kind == QRES_MEANING_TIME && !has_numbers &&
+                          qres_cell_form_of(cell) == QRES_CELL_WORD);
+    if (!(has_numbers || is_time) ||
+        !unconverted_is_notable(printer, index, cell)) {
         return QRES_OK;
     }
     printer->counts->text_cells++;
     return unconverted_add(printer->job->unconverted, printer, index, cell,
-                           false);
+                           is_time);
 }
 
 static int put_json_timestamp(struct printer *printer, uint32_t index,

@@ -10,20 +10,19 @@
 #include <string.h>
 
 #include "cell_form.h"
-#include "column_role.h"
 #include "native_only.h"
 #include "number_text.h"
 #include "printer.h"
+#include "text_doubts.h"
 
-#define QUOTE_SIZE  64
 #define REPORTS_MAX 20 /* columns; the others are summed up */
 
 struct unconverted_column {
     uint64_t count;
-    char name[QUOTE_SIZE];
-    char example[QUOTE_SIZE]; /* the first cell */
-    const char *expected;     /* "a number"; NULL: the cells are zero-padded */
-    bool is_identifier;       /* so zero-padded cells are not reported */
+    char name[TEXT_DOUBTS_QUOTE_SIZE];
+    char example[TEXT_DOUBTS_QUOTE_SIZE]; /* the first cell */
+    const char *expected;                 /* "a number" */
+    struct text_doubts *doubts; /* of cells returned as text; or NULL */
 };
 
 static struct qres_cell name_of(const struct printer *printer, uint32_t index,
@@ -43,21 +42,6 @@ bool unconverted_is_notable(const struct printer *printer, uint32_t index,
                            name_of(printer, index, room));
 }
 
-/* Truncates between characters, and replaces control characters. */
-static void quote(struct qres_cell text, char out[QUOTE_SIZE]) {
-    size_t size = text.size < QUOTE_SIZE ? text.size : QUOTE_SIZE - 1;
-
-    while (size != 0 && size < text.size && (text.text[size] & 0xc0) == 0x80) {
-        size--;
-    }
-    for (size_t i = 0; i < size; i++) {
-        uint8_t byte = text.text[i];
-
-        out[i] = (char)(byte < ' ' || byte == 0x7f ? '?' : byte);
-    }
-    out[size] = '\0';
-}
-
 static bool reserve_unconverted(struct unconverted *cells, uint32_t count) {
     if (cells->columns == NULL) {
         cells->columns = calloc(count, sizeof *cells->columns);
@@ -66,20 +50,39 @@ static bool reserve_unconverted(struct unconverted *cells, uint32_t count) {
     return cells->columns != NULL;
 }
 
+static bool reserve_doubts(struct unconverted_column *column) {
+    if (column->doubts == NULL) {
+        column->doubts = calloc(1, sizeof *column->doubts);
+    }
+    return column->doubts != NULL;
+}
+
 int unconverted_move(struct unconverted *to, uint32_t count, uint32_t target,
                      struct unconverted *from, uint32_t index) {
-    if (from->columns == NULL || from->columns[index].count == 0) {
+    struct unconverted_column *source =
+        from->columns != NULL ? &from->columns[index] : NULL;
+    struct unconverted_column *column;
+
+    if (source == NULL || (source->count == 0 && source->doubts == NULL)) {
         return QRES_OK;
     }
     if (!reserve_unconverted(to, count)) {
         return QRES_E_MEMORY;
     }
-    if (to->columns[target].count == 0) {
-        to->columns[target] = from->columns[index];
-    } else {
-        to->columns[target].count += from->columns[index].count;
+    column = &to->columns[target];
+    if (source->doubts != NULL) {
+        if (!reserve_doubts(column)) {
+            return QRES_E_MEMORY;
+        }
+        text_doubts_move(column->doubts, source->doubts);
     }
-    from->columns[index].count = 0;
+    if (column->count == 0) {
+        memcpy(column->name, source->name, sizeof column->name);
+        memcpy(column->example, source->example, sizeof column->example);
+        column->expected = source->expected;
+    }
+    column->count += source->count;
+    source->count = 0;
     return QRES_OK;
 }
 
@@ -102,8 +105,8 @@ int unconverted_add(struct unconverted *cells, const struct printer *printer,
     }
     column = &cells->columns[index];
     if (column->count++ == 0) {
-        quote(name_of(printer, index, room), column->name);
-        quote(qres_number_text_bare(cell), column->example);
+        text_doubts_quote(name_of(printer, index, room), column->name);
+        text_doubts_quote(qres_number_text_bare(cell), column->example);
         column->expected = is_time                               ? "a timestamp"
                            : is_declared_integer(printer, index) ? "an integer"
                                                                  : "a number";
@@ -119,25 +122,22 @@ int unconverted_add_text(struct unconverted *cells,
         file_meanings_of(&printer->meanings, stored);
     struct unconverted_column *column;
     char room[COLUMN_NAME_SIZE];
-    struct qres_cell name;
+    struct qres_cell name = {NULL, 0};
 
-    if (meaning == NULL || !meaning->is_padded ||
-        file_meanings_has_digit_strings(&printer->meanings, stored)) {
+    if (meaning == NULL || meaning->kind != QRES_MEANING_TEXT ||
+        meaning->is_declared) {
         return QRES_OK;
     }
-    if (!reserve_unconverted(cells, printer->chosen_count)) {
+    if (!reserve_unconverted(cells, printer->chosen_count) ||
+        !reserve_doubts(&cells->columns[index])) {
         return QRES_E_MEMORY;
     }
     column = &cells->columns[index];
-    cell = qres_number_text_bare(cell);
-    if (column->count != 0 || column->is_identifier || cell.size == 0) {
-        return QRES_OK;
+    if (!column->doubts->is_open) {
+        name = name_of(printer, index, room);
+        text_doubts_quote(name, column->name);
     }
-    name = name_of(printer, index, room);
-    column->is_identifier = qres_column_is_identifier(name) ||
-                            qres_column_role(name, false) == QRES_ROLE_TIME;
-    column->count = !column->is_identifier;
-    quote(name, column->name);
+    text_doubts_add(column->doubts, &printer->meanings, stored, name, cell);
     return QRES_OK;
 }
 
@@ -145,13 +145,6 @@ static void describe(const struct unconverted_column *column, const char *fate,
                      char *text, size_t size) {
     bool is_one = column->count == 1;
 
-    if (NATIVE_ONLY(column->expected == NULL)) {
-        (void)snprintf(text, size,
-                       "column \"%s\" is read as text because some of its "
-                       "numbers have leading zeros" UNCONVERTED_PADDED_REMEDY,
-                       column->name);
-        return;
-    }
     (void)snprintf(
         text, size,
         "column \"%s\": %llu cell%s \"%s\", could not be converted to %s and "
@@ -161,22 +154,51 @@ static void describe(const struct unconverted_column *column, const char *fate,
         is_one ? "was" : "were", fate);
 }
 
+static void report_doubts(const struct unconverted *cells,
+                          void (*report)(const void *context, const char *text),
+                          const void *context) {
+    uint32_t found = 0;
+    char text[400];
+
+    for (uint32_t i = 0; i < cells->count; i++) {
+        const struct text_doubts *doubts = cells->columns[i].doubts;
+        const char *name = cells->columns[i].name;
+
+        if (doubts == NULL) {
+            continue;
+        }
+        if (text_doubts_describe(doubts, name, text, sizeof text) &&
+            found++ < REPORTS_MAX) {
+            report(context, text);
+        }
+        if (text_doubts_describe_total(doubts, name, text, sizeof text)) {
+            report(context, text);
+        }
+    }
+    if (found > REPORTS_MAX) {
+        (void)snprintf(
+            text, sizeof text,
+            "%u more column(s) have numbers or timestamps but are "
+            "read as text; choose their types" TEXT_DOUBTS_TYPE_REMEDY,
+            (unsigned)(found - REPORTS_MAX));
+        report(context, text);
+    }
+}
+
 void unconverted_report(struct unconverted *cells, const char *fate,
                         void (*report)(const void *context, const char *text),
                         const void *context) {
     uint64_t other_cells = 0;
     uint32_t found = 0;
-    uint32_t padded = 0;
     char text[400];
 
     for (uint32_t i = 0; i < cells->count; i++) {
         const struct unconverted_column *column = &cells->columns[i];
-        uint32_t *seen = column->expected != NULL ? &found : &padded;
 
-        if (column->count != 0 && (*seen)++ < REPORTS_MAX) {
+        if (column->count != 0 && found++ < REPORTS_MAX) {
             describe(column, fate, text, sizeof text);
             report(context, text);
-        } else if (column->expected != NULL) {
+        } else {
             other_cells += column->count;
         }
     }
@@ -188,17 +210,16 @@ void unconverted_report(struct unconverted *cells, const char *fate,
                        (unsigned)(found - REPORTS_MAX), fate);
         report(context, text);
     }
-    if (NATIVE_ONLY(padded > REPORTS_MAX)) {
-        (void)snprintf(text, sizeof text,
-                       "%u more column(s) are read as text because of leading "
-                       "zeros" UNCONVERTED_PADDED_REMEDY,
-                       (unsigned)(padded - REPORTS_MAX));
-        report(context, text);
+    if (NATIVE_ONLY(cells->count != 0)) {
+        report_doubts(cells, report, context);
     }
     unconverted_free(cells);
 }
 
 void unconverted_free(struct unconverted *cells) {
+    for (uint32_t i = 0; NATIVE_ONLY(i < cells->count); i++) {
+        free(cells->columns[i].doubts);
+    }
     free(cells->columns);
     memset(cells, 0, sizeof *cells);
 }

@@ -11,10 +11,6 @@
 /* Ends each report. The command and the bindings substitute their own. */
 #define UNCONVERTED_REMEDY "; select the column with QRES_AS_TEXT to read them"
 
-/* Ends the report of a text column that consists of zero-padded numbers. */
-#define UNCONVERTED_PADDED_REMEDY                                              \
-    "; choose integer, real or text with --column-types"
-
 struct printer;
 struct unconverted_column;
 
@@ -34,8 +30,8 @@ bool unconverted_is_notable(const struct printer *printer, uint32_t index,
 int unconverted_add(struct unconverted *cells, const struct printer *printer,
                     uint32_t index, struct qres_cell cell, bool is_time);
 /*
- * Sees a cell that is returned as text, and reports its column if it may be
- * zero-padded measurements. Returns 0 or QRES_E_MEMORY.
+ * Sees a cell that is returned as text, and reports its column if that was
+ * probably not intended; see text_doubts.h. Returns 0 or QRES_E_MEMORY.
  */
 int unconverted_add_text(struct unconverted *cells,
                          const struct printer *printer, uint32_t index,

@@ -390,6 +390,9 @@ int schema_record_meanings(const struct schema_record *record,
     meanings->count = result == QRES_OK ? record->column_count : 0;
     for (uint32_t i = 0; i < meanings->count; i++) {
         meanings->known.of[i] = record->columns[i].meaning;
+        if (NATIVE_ONLY(record->has_state)) {
+            meanings->known.counts[i] = record->columns[i].counts;
+        }
         meanings->known.counts[i].count[COUNT_STRING] =
             record->columns[i].has_digit_strings;
     }

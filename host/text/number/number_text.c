@@ -101,6 +101,20 @@ struct qres_cell qres_number_text_bare(struct qres_cell cell) {
     return cell;
 }
 
+struct qres_cell qres_number_text_lead_sign(struct qres_cell cell,
+                                            uint8_t room[QRES_SHAPE_CELL_MAX]) {
+    struct qres_cell bare = qres_number_text_bare(cell);
+    size_t opening = bare.size != 0 && bare.text[0] == '(';
+
+    if (bare.size < 2 || bare.size > QRES_SHAPE_CELL_MAX ||
+        bare.text[bare.size - 1] != (opening != 0 ? ')' : '-')) {
+        return cell;
+    }
+    room[0] = '-';
+    memcpy(room + 1, bare.text + opening, bare.size - 1 - opening);
+    return (struct qres_cell){room, bare.size - opening};
+}
+
 /* A unit ends in a digit after its letters only: m3. */
 static bool may_have_unit(struct qres_cell cell) {
     return !is_ascii_digit(cell.text[cell.size - 1]) ||

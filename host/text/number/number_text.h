@@ -33,6 +33,9 @@ struct qres_cell qres_number_text_bare(struct qres_cell cell);
 bool qres_number_text_read(struct qres_number_text *figure,
                            struct qres_cell cell, bool comma,
                            char out[QRES_SHAPE_CELL_MAX]);
+/* Writes (1.5) and 1.5- as -1.5 into `room`. Returns other cells unchanged. */
+struct qres_cell qres_number_text_lead_sign(struct qres_cell cell,
+                                            uint8_t room[QRES_SHAPE_CELL_MAX]);
 /* The text of a unit; "" is 0. */
 const char *qres_number_text_unit(uint8_t unit);
 /* The unit that is spelled so; 0 if it is unknown. */

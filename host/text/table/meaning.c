@@ -146,7 +146,12 @@ bool qres_meaning_convert(const struct qres_meaning *meaning,
                           struct qres_cell cell,
                           char out[QRES_SHAPE_CELL_MAX]) {
     struct qres_number_text figure;
+    uint8_t room[QRES_SHAPE_CELL_MAX];
 
+    if (NATIVE_ONLY(meaning->is_declared &&
+                    meaning->kind != QRES_MEANING_TEXT)) {
+        cell = qres_number_text_lead_sign(cell, room);
+    }
     return qres_number_text_read(&figure, cell, meaning->comma, out) &&
            (figure.unit == 0 ||
             qres_number_text_same_unit(figure.unit, meaning->unit)) &&
