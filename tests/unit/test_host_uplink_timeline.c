@@ -360,6 +360,16 @@ static void test_late_frame(void **state) {
     }
 }
 
+/* Nothing shows how the clock drifted before the first prompt frame. */
+static void expect_backlog(bool is_long_and_first) {
+    if (is_long_and_first) {
+        expect_rows(0);
+        assert_true(got.stats.doubtful_rows != 0);
+    } else {
+        expect_exact_rows();
+    }
+}
+
 static void test_backlog(void **state) {
     static const int64_t frame_counts[] = {2, 6, 30, 300};
 
@@ -369,7 +379,7 @@ static void test_backlog(void **state) {
         send_frames(lead_counts[i / 8]);
         keep_frames(frame_counts[i / 2 % 4]);
         send_frames(3);
-        expect_exact_rows();
+        expect_backlog(i / 8 == 0 && frame_counts[i / 2 % 4] > 6);
         assert_int_equal(got.stats.boots, 1);
     }
 }
@@ -382,7 +392,7 @@ static void test_backlog_of_single_rows(void **state) {
         send_frames(lead_counts[i]);
         keep_frames(100);
         send_frames(10);
-        expect_exact_rows();
+        expect_backlog(i == 0);
     }
 }
 
@@ -410,6 +420,28 @@ static void test_wrong_gateway_clock(void **state) {
         send_frames(3);
         expect_exact_rows();
         assert_int_equal(got.stats.boots, 1);
+    }
+}
+
+/* It is followed like a pause, and reported when the arrivals return. */
+static void test_wrong_clock_lasts(void **state) {
+    static const int64_t errors_ns[] = {3 * MINUTE,  30 * MINUTE,  9 * HOUR,
+                                        -3 * MINUTE, -30 * MINUTE, -9 * HOUR};
+    static const size_t frame_counts[] = {5, 6, 8, 12, 20, 150};
+
+    (void)state;
+    for (size_t i = 0; i < 72; i++) {
+        start(PLAIN, 9);
+        send_frames(i < 36 ? 12 : 80);
+        disturb(&world.misdating_ns, errors_ns[i % 6], frame_counts[i / 6 % 6]);
+        send_frames(80);
+        assert_true(play());
+        assert_int_equal(got.wrong_count, 0);
+        assert_int_equal(find_misplaced(), -1);
+        /* Only so many frames older than all remembered ones are held. */
+        assert_true(
+            got.stored_count == (size_t)world.row_count ||
+            (errors_ns[i % 6] == -9 * HOUR && frame_counts[i / 6 % 6] > 16));
     }
 }
 
@@ -652,6 +684,42 @@ static uint64_t from_environment(const char *name, uint64_t otherwise) {
     return getenv(name) != NULL ? strtoull(getenv(name), NULL, 10) : otherwise;
 }
 
+/* Plays a history, and prints what is wrong with the outcome. */
+static bool passes(uint64_t seed) {
+    bool is_same;
+    int32_t row;
+
+    draw_history(seed);
+    is_same = play();
+    row = find_misplaced();
+    if (is_same && got.wrong_count == 0 && row < 0) {
+        return true;
+    }
+    printf("# seed %" PRIu64 ": %s, %zu wrong rows, row %d is %.0f s off\n",
+           seed, is_same ? "same at any speed" : "depends on the speed",
+           got.wrong_count, row, row >= 0 ? (double)error_ns(row) / 1e9 : 0);
+    return false;
+}
+
+/* Rare coincidences of faults, which a few hundred seeds do not include. */
+static void test_overlapping_faults(void **state) {
+    static const uint32_t seeds[] = {
+        486,   1028,  1272,  1336,  1447,  1577,  1628,  1955,  2640,  2946,
+        3136,  3673,  4453,  5022,  5133,  5146,  5177,  5297,  5608,  5670,
+        5916,  5997,  6108,  6617,  6881,  6887,  7038,  8270,  8673,  8928,
+        9148,  9570,  9773,  9871,  9921,  9948,  10336, 10778, 11201, 11397,
+        11413, 11537, 11996, 12013, 12596, 12823, 13291, 13323, 13462, 13675,
+        14296, 14778, 15257, 15423, 15445, 15478, 15821, 16128, 16175, 16297,
+        16493, 16911, 17337, 18133, 18142, 18837, 19073, 21221, 22116, 22125,
+        23317, 24351, 24396, 24643, 26697, 26888, 27703, 28067, 28977, 30218,
+        36717, 40531, 42900, 45885, 47972, 48248, 48670, 49118, 49228};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i += THINNED) {
+        assert_true(passes(seeds[i]));
+    }
+}
+
 static void test_random_histories(void **state) {
     uint64_t first = from_environment("UPLINK_SEED", 1);
     uint64_t count = from_environment("UPLINK_SEEDS", 200 / THINNED);
@@ -663,20 +731,7 @@ static void test_random_histories(void **state) {
     (void)state;
     printf("# seeds %" PRIu64 " to %" PRIu64 "\n", first, first + count - 1);
     for (uint64_t seed = first; seed < first + count; seed++) {
-        bool is_same;
-        int32_t row;
-
-        draw_history(seed);
-        is_same = play();
-        row = find_misplaced();
-        if (!is_same || got.wrong_count != 0 || row >= 0) {
-            printf("# seed %" PRIu64
-                   ": %s, %zu wrong rows, row %d is %.0f s off\n",
-                   seed, is_same ? "same at any speed" : "depends on the speed",
-                   got.wrong_count, row,
-                   row >= 0 ? (double)error_ns(row) / 1e9 : 0);
-            failures++;
-        }
+        failures += !passes(seed);
         stored += (double)got.stored_count;
         doubtful += (double)got.stats.doubtful_rows;
         missing += (double)count_missing();
@@ -697,6 +752,7 @@ int main(void) {
     ROWS_TEST(&rows, test_backlog_of_single_rows);
     ROWS_TEST(&rows, test_backlog_after_new_frames);
     ROWS_TEST(&rows, test_wrong_gateway_clock);
+    ROWS_TEST(&rows, test_wrong_clock_lasts);
     ROWS_TEST(&rows, test_wrong_date_lasts);
     ROWS_TEST(&rows, test_poll_between_samples);
     ROWS_TEST(&rows, test_new_period);
@@ -707,6 +763,7 @@ int main(void) {
     ROWS_TEST(&rows, test_clock_column);
     ROWS_TEST(&rows, test_clock_is_not_set);
     ROWS_TEST(&rows, test_clock_is_set_back);
+    ROWS_TEST(&rows, test_overlapping_faults);
     ROWS_TEST(&rows, test_random_histories);
     return rows_run("uplink_timeline", &rows);
 }

@@ -146,6 +146,15 @@ bool uplink_fit_delayed(const struct uplink_boot *boot,
            fit->distance <= (int64_t)UPLINK_DELAY_FRAMES_MAX * entry->count;
 }
 
+int64_t uplink_gap_between(const struct uplink_entry *earlier,
+                           const struct uplink_entry *later) {
+    return earlier->bytes[0] == later->bytes[0]
+               ? uplink_unwrap((int64_t)later->number - earlier->number -
+                                   earlier->count,
+                               uplink_row_modulus(earlier, later), 0)
+               : -1;
+}
+
 bool uplink_is_next_wake(const struct uplink_schema *schema,
                          const struct uplink_entry *earlier,
                          const struct uplink_entry *later) {

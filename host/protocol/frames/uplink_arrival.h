@@ -64,4 +64,8 @@ enum uplink_relation uplink_relate(const struct uplink_schema *schema,
                                    const struct uplink_entry *second,
                                    bool has_doubts);
 
+/* The rows between two frames by their numbers; negative if none can be. */
+int64_t uplink_gap_between(const struct uplink_entry *earlier,
+                           const struct uplink_entry *later);
+
 #endif

@@ -38,6 +38,13 @@ struct uplink_timeline {
     uint32_t wander_ppm; /* recent change of the period per frame */
 };
 
+/* The latest time at which a timeline followed a pause or a clock. */
+struct uplink_jump {
+    int64_t shift_ns;      /* 0: there is none that could still be undone */
+    int64_t time_ns;       /* of the last row that was doubtful because of it */
+    uint64_t certain_rows; /* of the device at that time */
+};
+
 /* A frame, and what is known of it so far. */
 struct uplink_entry {
     int64_t arrival_ns;
@@ -79,6 +86,7 @@ struct uplink_device {
     int64_t order;                    /* of the latest valid frame */
     int64_t latest_ns;                /* the highest timestamp of a row */
     struct uplink_identity identity;
+    struct uplink_jump jump;
     int64_t reported_period_ns; /* 0: the schema's */
     uint64_t silent_since_ms; /* not saved; see uplink_receiver_is_overdue() */
     uint8_t announced_check;  /* of a schema frame, up to the next data frame */

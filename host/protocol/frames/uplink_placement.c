@@ -179,7 +179,8 @@ static bool has_untimely_successor(const struct candidate *candidate) {
 
     for (size_t i = 0; i < held->count && slow_count < 2; i++) {
         const struct uplink_entry *next = held->items[i];
-        double step = (double)next->count + next->age - entry->age;
+        int64_t gap = uplink_gap_between(entry, next);
+        double step = (double)(gap + next->count + next->age - entry->age);
         double late_ns;
 
         if (next == first || uplink_has(next, UPLINK_ECHO) ||
@@ -187,10 +188,8 @@ static bool has_untimely_successor(const struct candidate *candidate) {
             continue;
         }
         /* An earlier held frame has to decide for itself. */
-        if (next->order < entry->order || next->bytes[0] != entry->bytes[0] ||
-            uplink_unwrap((int64_t)next->number - entry->number,
-                          uplink_row_modulus(entry, next),
-                          entry->count) != entry->count) {
+        if (next->order < entry->order || gap < 0 ||
+            gap > (int64_t)UPLINK_GAP_FRAMES_MAX * next->count) {
             return false;
         }
         rows += step;
@@ -528,6 +527,21 @@ static void find_current_boot(struct candidate *candidate) {
     }
 }
 
+/* Whether it continues the last frame, by a clock that is right again. */
+static bool undoes_jump(const struct uplink_device *device,
+                        const struct uplink_entry *entry) {
+    const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
+    const struct uplink_entry *tail = placed->items[placed->count - 1];
+    double rows = (double)(uplink_gap_between(tail, entry) + entry->count +
+                           entry->age - tail->age);
+    double period_ns = (double)device->stats.period_ns;
+
+    return device->jump.shift_ns > 0 && rows > 0 &&
+           fabs((double)(entry->arrival_ns - tail->arrival_ns) +
+                (double)device->jump.shift_ns - rows * period_ns) <=
+               entry->count * period_ns;
+}
+
 /* Whether it may repeat a forgotten frame, or take the times of its rows. */
 static bool is_stale(const struct uplink_device *device,
                      const struct uplink_entry *entry) {
@@ -538,7 +552,34 @@ static bool is_stale(const struct uplink_device *device,
     for (size_t i = 0; i < placed->count && is_older; i++) {
         is_older = entry->arrival_ns < placed->items[i]->arrival_ns;
     }
-    return is_older;
+    return is_older && (placed->count == 0 || !undoes_jump(device, entry));
+}
+
+/* Whether it is near the end of the frame that was received before it. */
+static bool follows_latest(const struct uplink_device *device,
+                           const struct uplink_entry *entry) {
+    const struct uplink_entry *latest = NULL;
+    int64_t gap;
+
+    for (size_t kind = UPLINK_PLACED; kind <= UPLINK_HELD; kind++) {
+        const struct uplink_list *list = &device->lists[kind];
+
+        if (list->count != 0 &&
+            (latest == NULL ||
+             list->items[list->count - 1]->order > latest->order)) {
+            latest = list->items[list->count - 1];
+        }
+    }
+    gap = latest != NULL ? uplink_gap_between(latest, entry) : -1;
+    return gap >= 0 && gap <= (int64_t)UPLINK_GAP_FRAMES_MAX * entry->count;
+}
+
+/* Only its date is wrong, if later frames leave a gap where it was received. */
+static enum verdict judge_stale(struct candidate *candidate) {
+    return !uplink_has(candidate->entry, UPLINK_ECHO) &&
+                   fit_by_order(candidate) && !is_tail(candidate)
+               ? INSERT_DELAYED
+               : HOLD;
 }
 
 /* If there was no reboot, the frames on one side of it have wrong times. */
@@ -584,7 +625,8 @@ static int try_held(const struct uplink_receiver *receiver,
     candidate.has_times =
         uplink_has_times(candidate.schema, candidate.placed,
                          candidate.current.begin + candidate.current.count);
-    verdict = is_stale(device, entry) ? HOLD : judge(&candidate);
+    verdict =
+        is_stale(device, entry) ? judge_stale(&candidate) : judge(&candidate);
     *is_placed =
         verdict != HOLD && (device->doubts == 0 || is_beyond_doubt(&candidate));
     if (!*is_placed) {
@@ -672,7 +714,8 @@ int uplink_place(const struct uplink_receiver *receiver,
     bool is_placed = false;
     int result;
 
-    if (is_duplicate(schema, device, entry) || is_stale(device, entry)) {
+    if (is_duplicate(schema, device, entry) ||
+        (is_stale(device, entry) && !follows_latest(device, entry))) {
         uplink_device_discard(receiver, device, entry,
                               "it is older than all frames that the receiver "
                               "remembers, so it may be a duplicate");

@@ -96,10 +96,13 @@ static void transfer_reports(struct transfer *io,
     struct uplink_device_stats *stats = &device->stats;
     struct uplink_doubt *doubt = &stats->last_doubt;
     uint64_t *counts[] = {&stats->doubtful_rows, &stats->period_changes,
-                          &doubt->row_count};
-    int64_t *times_ns[] = {&doubt->first_ns, &doubt->last_ns,
-                           &doubt->uncertainty_ns, &stats->period_ns,
-                           &device->reported_period_ns};
+                          &doubt->row_count, &device->jump.certain_rows};
+    int64_t *times_ns[] = {&doubt->first_ns,
+                           &doubt->last_ns,
+                           &doubt->uncertainty_ns,
+                           &stats->period_ns,
+                           &device->reported_period_ns,
+                           &device->jump.time_ns};
 
     device->identity.eui = (uint64_t)integer(io, (int64_t)device->identity.eui,
                                              INT64_MIN, INT64_MAX);
@@ -111,6 +114,8 @@ static void transfer_reports(struct transfer *io,
     for (size_t i = 0; i < sizeof times_ns / sizeof *times_ns; i++) {
         *times_ns[i] = integer(io, *times_ns[i], 0, TIMESTAMP_MAX);
     }
+    device->jump.shift_ns = integer(io, device->jump.shift_ns,
+                                    -UPLINK_TIME_MAX_NS, UPLINK_TIME_MAX_NS);
     device->announced_check =
         (uint8_t)natural(io, device->announced_check, UINT8_MAX);
     stats->is_unverified = natural(io, stats->is_unverified, 1) != 0;

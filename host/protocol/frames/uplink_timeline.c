@@ -19,9 +19,8 @@
 #define PAUSE_COUNT 5 /* on a later line */
 #define BACK_COUNT  8 /* on an earlier line */
 
-#define BACKLOG_SPEED 16  /* the least, in multiples of real time */
-#define SPEEDUP_MAX   128 /* of a new period that is believed at once */
-#define CRYSTAL_ERROR 1e-4
+#define BACKLOG_SPEED 16   /* the least, in multiples of real time */
+#define SPEEDUP_MAX   128  /* of a new period that is believed at once */
 #define DRIFT_MAX     0.01 /* of the period, from one frame to the next */
 #define SCATTER_ERROR 0.25 /* of a period that scattered arrivals suggest */
 #define WANDER_DECAY  0.9  /* per frame */
@@ -102,7 +101,7 @@ static bool is_punctual(const struct evidence *evidence,
                           line.period_ns / 2);
 
     return fabs(lateness(line, frame)) <=
-           lost_ns + tolerance(evidence, CRYSTAL_ERROR, line.period_ns,
+           lost_ns + tolerance(evidence, UPLINK_CRYSTAL_ERROR, line.period_ns,
                                span_ns(line, frame));
 }
 
@@ -275,27 +274,41 @@ static bool can_confirm(const struct uplink_boot *boot, size_t index) {
            (uplink_is_timed(boot->entries[index]) || index + 1 == boot->count);
 }
 
-/* One frame may agree by chance, after many early ones or a long drift. */
+/*
+ * One frame may agree by chance: after a long drift, after many that do not, or
+ * in a backlog. Late frames count only against a timeline of few frames.
+ */
 static void assess(const struct evidence *evidence,
                    struct uplink_decision *decision) {
     const struct uplink_pending *pending = evidence->pending;
+    const struct uplink_schema *schema = pending->boot->schema;
     struct uplink_entry *const *frames = pending->boot->entries;
-    size_t early_count = 0;
+    size_t last = decision->end - 1;
+    size_t count = 0;
     double early_ns = 0;
+    double worst_ns = 0;
 
-    for (size_t i = pending->first; i < decision->end; i++) {
+    for (size_t i = pending->first; i <= last; i++) {
         double late_ns = lateness(evidence->line, frames[i]);
 
-        if (late_ns < 0 && !is_in_period(evidence->line, frames[i]) &&
-            !uplink_has(frames[i], UPLINK_MISDATED)) {
+        if (!is_in_period(evidence->line, frames[i]) &&
+            !uplink_has(frames[i], UPLINK_MISDATED) &&
+            (late_ns < 0 ||
+             (pending->first < PAUSE_COUNT &&
+              !uplink_is_burst(schema, frames[i - 1], frames[i])))) {
             early_ns = fmax(early_ns, -late_ns);
-            early_count++;
+            worst_ns = fmax(worst_ns, fabs(late_ns));
+            count++;
         }
     }
-    decision->uncertainty_ns =
-        (early_count >= PAUSE_COUNT ? early_ns : 0) +
-        evidence->wander * (double)(decision->end - pending->first - 1) *
-            span_ns(evidence->line, frames[decision->end - 1]);
+    if (count >= PAUSE_COUNT) {
+        decision->uncertainty_ns = worst_ns;
+    } else if (uplink_is_burst(schema, frames[last - 1], frames[last])) {
+        decision->uncertainty_ns = early_ns;
+    }
+    decision->drift_ns = evidence->wander *
+                         (double)(decision->end - pending->first - 1) *
+                         span_ns(evidence->line, frames[decision->end - 1]);
 }
 
 static bool follow_punctual(const struct evidence *evidence,
@@ -381,6 +394,7 @@ static bool follow_change(const struct evidence *evidence,
     struct consensus found = find_consensus(evidence);
     double period_ns = evidence->line.period_ns;
     double late_ns;
+    double speed_max;
     bool is_knee;
 
     if (found.count < KNEE_COUNT ||
@@ -390,8 +404,9 @@ static bool follow_change(const struct evidence *evidence,
     }
     late_ns = lateness(evidence->line, latest(evidence));
     is_knee = has_knee(evidence, &found);
-    if (found.line.period_ns < period_ns * (late_ns > 0 ? 1 - UPLINK_CLOCK_ERROR
-                                                        : 1.0 / SPEEDUP_MAX)) {
+    speed_max = is_knee && found.oldest[0] == 0 ? SPEEDUP_MAX : BACKLOG_SPEED;
+    if (found.line.period_ns <
+        period_ns * (late_ns > 0 ? 1 - UPLINK_CLOCK_ERROR : 1 / speed_max)) {
         return false; /* a backlog that is catching up */
     }
     if (!is_knee && found.count < (-late_ns > uplink_usual_error_ns(period_ns)
@@ -502,22 +517,25 @@ static bool start_with_consensus(const struct evidence *evidence,
 static bool start(const struct evidence *evidence,
                   struct uplink_decision *decision) {
     const struct uplink_boot *boot = evidence->pending->boot;
+    const struct uplink_entry *first = boot->entries[0];
     double nominal_ns = (double)boot->schema->period_ns;
+    struct uplink_line line;
 
     if (evidence->count < 2) {
         return false;
     }
-    if (start_with_period(evidence, nominal_ns, decision)) {
-        return true;
-    }
-    if (!start_with_period(evidence, evidence->line.period_ns, decision) &&
+    if (!start_with_period(evidence, nominal_ns, decision) &&
+        !start_with_period(evidence, evidence->line.period_ns, decision) &&
         !start_with_consensus(evidence, nominal_ns, decision)) {
         return false;
     }
-    /* A clock that is off may also have drifted during an initial backlog. */
-    decision->uncertainty_ns =
-        (DRIFT_MAX + 2e-6 * decision->timeline.wander_ppm) *
-        span_ns(uplink_line_of(&decision->timeline), boot->entries[0]);
+    /* The clock may have drifted before its first prompt frame. */
+    line = uplink_line_of(&decision->timeline);
+    decision->drift_ns = 2e-6 * decision->timeline.wander_ppm *
+                         (double)(line.row - first->row) * line.period_ns;
+    if (line.period_ns != nominal_ns || !is_punctual(evidence, line, first)) {
+        decision->drift_ns += DRIFT_MAX * span_ns(line, first);
+    }
     return true;
 }
 

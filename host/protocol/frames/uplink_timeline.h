@@ -8,6 +8,7 @@
 
 #include "uplink_boot.h"
 
+#define UPLINK_CRYSTAL_ERROR 1e-4
 #define UPLINK_WANDER_MAX    0.06
 #define UPLINK_PERIOD_CHANGE 0.05 /* the least that is reported */
 
@@ -30,7 +31,8 @@ struct uplink_pending {
 struct uplink_decision {
     size_t end;
     struct uplink_timeline timeline;
-    double uncertainty_ns;
+    double uncertainty_ns; /* because arrivals contradict each other */
+    double drift_ns;       /* the error that the measured wander can cause */
 };
 
 static inline struct uplink_line

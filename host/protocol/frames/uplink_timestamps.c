@@ -7,12 +7,11 @@
 #include <string.h>
 
 #include "uplink_arrival.h"
+#include "uplink_doubt.h"
 #include "uplink_notice.h"
 #include "uplink_row_times.h"
 
 #define WINDOW_FRAMES 48 /* that are remembered, besides those of one parity */
-#define YOUNG_FRAMES  4  /* of a boot, which one wrong clock may have stamped */
-#define MARGIN_NS     3e9  /* for the jitter of a timeline, and rounding */
 #define PENDING_MAX   4096 /* frames of a boot that wait for their times */
 
 /* One pass over the placed frames of a device. */
@@ -20,7 +19,7 @@ struct storing {
     struct uplink_receiver *receiver;
     struct uplink_device *device;
     struct uplink_list *placed;
-    struct uplink_doubt doubt; /* that is not reported yet */
+    struct uplink_doubts doubts;
     struct uplink_row_times times;
 };
 
@@ -28,51 +27,7 @@ static bool is_stored(const struct uplink_entry *entry) {
     return uplink_has(entry, UPLINK_STORED);
 }
 
-static double usual_error_ns(const struct uplink_entry *entry) {
-    return uplink_usual_error_ns((double)entry->timeline.period_ns);
-}
-
-static bool is_doubtful(const struct uplink_entry *entry) {
-    return (double)entry->uncertainty_ns > usual_error_ns(entry);
-}
-
 /* ---- reports ------------------------------------------------------------ */
-
-static void report_doubt(struct storing *storing) {
-    if (storing->doubt.row_count != 0) {
-        storing->device->stats.doubtful_rows += storing->doubt.row_count;
-        storing->device->stats.last_doubt = storing->doubt;
-        uplink_notice_doubt(storing->receiver, storing->device,
-                            &storing->doubt);
-    }
-    storing->doubt = (struct uplink_doubt){0};
-}
-
-/* Doubtful frames in succession are reported together. */
-static void note_uncertainty(struct storing *storing,
-                             struct uplink_entry *entry,
-                             double uncertainty_ns) {
-    int64_t error_ns =
-        llround(fmin(uncertainty_ns + usual_error_ns(entry) + MARGIN_NS,
-                     UPLINK_TIME_MAX_NS));
-    struct uplink_doubt *doubt = &storing->doubt;
-
-    entry->uncertainty_ns = llround(fmin(uncertainty_ns, UPLINK_TIME_MAX_NS));
-    if (!is_doubtful(entry)) {
-        report_doubt(storing);
-        return;
-    }
-    if (doubt->row_count == 0 || entry->first_ns < doubt->first_ns) {
-        doubt->first_ns = entry->first_ns;
-    }
-    if (entry->last_ns > doubt->last_ns) {
-        doubt->last_ns = entry->last_ns;
-    }
-    if (error_ns > doubt->uncertainty_ns) {
-        doubt->uncertainty_ns = error_ns;
-    }
-    doubt->row_count += entry->count;
-}
 
 static void note_period(const struct storing *storing,
                         const struct uplink_schema *schema, int64_t period_ns) {
@@ -208,11 +163,11 @@ static bool store_frame(struct storing *storing, const struct uplink_boot *boot,
     *(uplink_has(entry, UPLINK_REPAIRED) ? &device->stats.repaired_rows
                                          : &device->stats.received_rows) +=
         entry->count;
-    note_uncertainty(storing, entry,
-                     uplink_has(entry, UPLINK_CLOCKED)
-                         ? storing->times.uncertainty_ns
-                         : fmax(storing->times.uncertainty_ns,
-                                (double)entry->uncertainty_ns));
+    uplink_doubt_note(&storing->doubts, boot->begin + index,
+                      uplink_has(entry, UPLINK_CLOCKED)
+                          ? storing->times.uncertainty_ns
+                          : fmax(storing->times.uncertainty_ns,
+                                 (double)entry->uncertainty_ns));
     for (size_t i = boot->begin + index + 1;
          i < storing->placed->count && is_newest; i++) {
         is_newest = !is_stored(storing->placed->items[i]);
@@ -329,6 +284,10 @@ static struct uplink_timeline fill_gap(struct storing *storing,
     double error_ns = (double)next->uncertainty_ns;
     double early_ns;
 
+    if (index != 0 && !uplink_is_timed(boot->entries[index - 1])) {
+        error_ns =
+            fmax(error_ns, (double)boot->entries[index - 1]->uncertainty_ns);
+    }
     timeline.row = next->row;
     timeline.time_ns = next->first_ns;
     early_ns = earliness(entry, uplink_line_of(&timeline));
@@ -366,51 +325,6 @@ static bool store_gaps(struct storing *storing, const struct uplink_boot *boot,
     return true;
 }
 
-/* If a timeline rests on few frames, those that contradict it may be right. */
-static void doubt_young_boot(struct storing *storing, size_t last,
-                             double shift_ns) {
-    struct uplink_entry *const *entries = storing->placed->items;
-    size_t first = last;
-
-    while (first != 0 && last - first < YOUNG_FRAMES &&
-           entries[first - 1]->boot == entries[last]->boot) {
-        first--;
-    }
-    if (last - first == YOUNG_FRAMES ||
-        uplink_has(entries[first], UPLINK_TRIMMED | UPLINK_CLOCKED)) {
-        return;
-    }
-    for (size_t i = first; i <= last; i++) {
-        if (is_stored(entries[i]) && !is_doubtful(entries[i]) &&
-            shift_ns > usual_error_ns(entries[i])) {
-            note_uncertainty(storing, entries[i], shift_ns);
-        }
-    }
-}
-
-/* Reports the stored rows whose times the decision calls into question. */
-static void doubt_stored_rows(struct storing *storing,
-                              const struct uplink_pending *pending,
-                              const struct uplink_decision *decision) {
-    const struct uplink_boot *boot = pending->boot;
-    struct uplink_entry *const *last = boot->entries + decision->end - 1;
-    double shift_ns = decision->uncertainty_ns;
-
-    if (pending->first == 0) {
-        /* It may be the rest of the boot before it. */
-        if (boot->begin != 0) {
-            doubt_young_boot(storing, boot->begin - 1,
-                             (double)boot->entries[0]->uncertainty_ns);
-        }
-    } else if (decision->end >= 2 * pending->first && shift_ns != 0 &&
-               !uplink_is_burst(boot->schema, last[-1], last[0])) {
-        shift_ns =
-            fmax(shift_ns, earliness(boot->entries[pending->first],
-                                     uplink_line_of(&pending->timeline)));
-        doubt_young_boot(storing, boot->begin + pending->first - 1, shift_ns);
-    }
-}
-
 static bool store_decided(struct storing *storing,
                           const struct uplink_pending *pending,
                           const struct uplink_decision *decision) {
@@ -418,19 +332,19 @@ static bool store_decided(struct storing *storing,
     struct uplink_line line = uplink_line_of(&decision->timeline);
     double *error_ns = &storing->times.uncertainty_ns;
 
-    doubt_stored_rows(storing, pending, decision);
     for (size_t i = pending->first; i < decision->end; i++) {
         bridge(storing, boot, i, line);
-        *error_ns = fmax(*error_ns, decision->uncertainty_ns);
-        /* An early frame may be of another boot, or from before a pause. */
-        if (pending->first == 0 || decision->uncertainty_ns > line.period_ns) {
-            *error_ns = fmax(*error_ns, earliness(boot->entries[i], line));
-        }
+        *error_ns =
+            fmax(*error_ns,
+                 uplink_doubt_bound(
+                     pending, decision, i,
+                     storing->times.times_ns[boot->entries[i]->count - 1]));
         if (!store_frame(storing, boot, i, &decision->timeline)) {
             return false;
         }
     }
     boot->entries[decision->end - 1]->timeline = decision->timeline;
+    uplink_doubt_note_jump(&storing->doubts, pending, decision);
     return true;
 }
 
@@ -610,13 +524,15 @@ static void store_boots(struct storing *storing, enum uplink_urgency urgency) {
 
 void uplink_store(struct uplink_receiver *receiver,
                   struct uplink_device *device, enum uplink_urgency urgency) {
-    struct storing storing = {.receiver = receiver,
-                              .device = device,
-                              .placed = &device->lists[UPLINK_PLACED]};
+    struct storing storing = {
+        .receiver = receiver,
+        .device = device,
+        .placed = &device->lists[UPLINK_PLACED],
+        .doubts = {.receiver = receiver, .device = device}};
 
     if (find_unstored(storing.placed, 0) != storing.placed->count) {
         store_boots(&storing, urgency);
-        report_doubt(&storing);
+        uplink_doubt_report(&storing.doubts);
     }
 }
 
