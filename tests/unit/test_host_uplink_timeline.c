@@ -425,7 +425,7 @@ static void test_wrong_gateway_clock(void **state) {
 
 /* It is followed like a pause, and reported when the arrivals return. */
 static void test_wrong_clock_lasts(void **state) {
-    static const int64_t errors_ns[] = {3 * MINUTE,  30 * MINUTE,  9 * HOUR,
+    static const int64_t errors_ns[] = {3 * MINUTE,  30 * MINUTE,  24 * HOUR,
                                         -3 * MINUTE, -30 * MINUTE, -9 * HOUR};
     static const size_t frame_counts[] = {5, 6, 8, 12, 20, 150};
 
@@ -438,6 +438,8 @@ static void test_wrong_clock_lasts(void **state) {
         assert_true(play());
         assert_int_equal(got.wrong_count, 0);
         assert_int_equal(find_misplaced(), -1);
+        assert_true(got.stats.doubtful_rows <=
+                    10 * (frame_counts[i / 6 % 6] + 20));
         /* Only so many frames older than all remembered ones are held. */
         assert_true(
             got.stored_count == (size_t)world.row_count ||
@@ -506,6 +508,19 @@ static void test_pause(void **state) {
     assert_int_equal(got.stats.doubtful_rows, 50);
     assert_in_range(got.stats.last_doubt.uncertainty_ns, 30 * MINUTE,
                     32 * MINUTE);
+}
+
+/* Such frames come as fast as a backlog at the schema's period. */
+static void test_doubt_ends_at_a_short_period(void **state) {
+    (void)state;
+    start(PLAIN, 9);
+    send_frames(10);
+    world.period_ns = 2 * SECOND;
+    send_frames(40);
+    world.now_ns += 30 * MINUTE;
+    send_frames(100);
+    expect_rows(0);
+    assert_in_range(got.stats.doubtful_rows, 10, 100);
 }
 
 static void test_drift(void **state) {
@@ -757,6 +772,7 @@ int main(void) {
     ROWS_TEST(&rows, test_poll_between_samples);
     ROWS_TEST(&rows, test_new_period);
     ROWS_TEST(&rows, test_pause);
+    ROWS_TEST(&rows, test_doubt_ends_at_a_short_period);
     ROWS_TEST(&rows, test_drift);
     ROWS_TEST(&rows, test_silence_ends_the_wait);
     ROWS_TEST(&rows, test_uneven_sampling_is_stored);

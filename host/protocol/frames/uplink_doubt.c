@@ -42,6 +42,12 @@ static double residual_ns(const struct uplink_entry *entry, int64_t last_ns,
 
 /* ---- bounds ------------------------------------------------------------- */
 
+static bool is_in_backlog(const struct uplink_entry *before,
+                          const struct uplink_entry *frame, double step_ns) {
+    return fabs((double)(frame->arrival_ns - before->arrival_ns)) <
+           frame->count * step_ns / UPLINK_BACKLOG_SPEED;
+}
+
 static bool is_crystal(const struct uplink_boot *boot, int64_t measured_ns) {
     return fabs((double)measured_ns / (double)boot->schema->period_ns - 1) <=
            UPLINK_CRYSTAL_ERROR;
@@ -66,7 +72,7 @@ static double bound_drift(const struct uplink_pending *pending,
                          uplink_end_row(boot->entries[pending->first - 1])) *
                 step_ns;
     /* The end of a backlog may be punctual by chance. */
-    if (ahead_ns < 0 || uplink_is_burst(boot->schema, last[-1], last[0])) {
+    if (ahead_ns < 0 || is_in_backlog(last[-1], last[0], step_ns)) {
         ahead_ns = behind_ns;
     }
     return fmin(DRIFT_RATE * behind_ns * ahead_ns / 2,
@@ -149,10 +155,9 @@ double uplink_doubt_bound(const struct uplink_pending *pending,
     double error_ns = fmax(fabs(own_ns), fabs(before_ns));
 
     if (index != 0 && is_doubtful(before)) { /* it may be punctual by chance */
-        error_ns =
-            fmax(error_ns, uplink_is_burst(pending->boot->schema, before, frame)
-                               ? (double)before->uncertainty_ns
-                               : -2 * own_ns);
+        error_ns = fmax(error_ns, is_in_backlog(before, frame, line.period_ns)
+                                      ? (double)before->uncertainty_ns
+                                      : -2 * own_ns);
     }
     if (decision->uncertainty_ns <= usual_ns &&
         shift_ns <= usual_ns + UPLINK_PERIOD_CHANGE * rows * line.period_ns &&
@@ -189,6 +194,12 @@ static void add_frame(struct uplink_doubts *doubts,
              UPLINK_TIME_MAX_NS));
     struct uplink_doubt *range = &doubts->range;
 
+    /* A range across a long gap would include the rows that fill it later. */
+    if (fmax((double)(entry->first_ns - range->last_ns),
+             (double)(range->first_ns - entry->last_ns)) >
+        UPLINK_DELAY_FRAMES_MAX * entry->count * period_ns(entry)) {
+        uplink_doubt_report(doubts);
+    }
     if (range->row_count == 0 || entry->first_ns < range->first_ns) {
         range->first_ns = entry->first_ns;
     }
@@ -281,10 +292,12 @@ static void doubt_young_timeline(struct uplink_doubts *doubts, size_t last,
 
     for (;; first--) {
         const struct uplink_entry *entry = placed->items[first];
-        size_t before = find_adjacent(placed, entry, -1);
         bool is_off =
             fabs(residual_ns(entry, entry->last_ns, period_ns(entry))) >
             usual_error_ns(entry);
+        size_t before = is_off && first != last
+                            ? SIZE_MAX
+                            : find_adjacent(placed, entry, -1);
 
         count += has_arrival(entry) && !is_off;
         if (count > YOUNG_FRAMES || uplink_has(entry, UPLINK_TRIMMED)) {
@@ -405,15 +418,17 @@ void uplink_doubt_note_jump(struct uplink_doubts *doubts,
         first--;
     }
     raise_doubt(doubts, first, last, fabs(shift_ns));
-    if (count_certain(&device->stats) > jump.certain_rows && first == 0) {
+    if (first == 0 && jump.time_ns < placed[0]->first_ns &&
+        count_certain(&device->stats) > jump.certain_rows) {
         /* The rows of the frames that are forgotten. */
-        uint64_t count = count_certain(&device->stats) - jump.certain_rows;
-
-        device->stats.doubtful_rows += count;
-        doubts->range.row_count += count;
-        doubts->range.first_ns = jump.time_ns < doubts->range.first_ns
-                                     ? jump.time_ns
-                                     : doubts->range.first_ns;
+        uplink_doubt_report(doubts);
+        doubts->range = (struct uplink_doubt){
+            .row_count = count_certain(&device->stats) - jump.certain_rows,
+            .first_ns = jump.time_ns,
+            .last_ns = placed[0]->first_ns,
+            .uncertainty_ns = llround(fmin(
+                fabs(shift_ns) + usual_ns + MARGIN_NS, UPLINK_TIME_MAX_NS))};
+        device->stats.doubtful_rows += doubts->range.row_count;
     }
     device->jump = (struct uplink_jump){0};
 }

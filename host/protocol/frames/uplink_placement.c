@@ -577,7 +577,8 @@ static bool follows_latest(const struct uplink_device *device,
 /* Only its date is wrong, if later frames leave a gap where it was received. */
 static enum verdict judge_stale(struct candidate *candidate) {
     return !uplink_has(candidate->entry, UPLINK_ECHO) &&
-                   fit_by_order(candidate) && !is_tail(candidate)
+                   fit_by_order(candidate) && !is_tail(candidate) &&
+                   candidate->fit.distance == 0
                ? INSERT_DELAYED
                : HOLD;
 }

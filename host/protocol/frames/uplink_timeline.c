@@ -19,7 +19,6 @@
 #define PAUSE_COUNT 5 /* on a later line */
 #define BACK_COUNT  8 /* on an earlier line */
 
-#define BACKLOG_SPEED 16   /* the least, in multiples of real time */
 #define SPEEDUP_MAX   128  /* of a new period that is believed at once */
 #define DRIFT_MAX     0.01 /* of the period, from one frame to the next */
 #define SCATTER_ERROR 0.25 /* of a period that scattered arrivals suggest */
@@ -404,7 +403,8 @@ static bool follow_change(const struct evidence *evidence,
     }
     late_ns = lateness(evidence->line, latest(evidence));
     is_knee = has_knee(evidence, &found);
-    speed_max = is_knee && found.oldest[0] == 0 ? SPEEDUP_MAX : BACKLOG_SPEED;
+    speed_max =
+        is_knee && found.oldest[0] == 0 ? SPEEDUP_MAX : UPLINK_BACKLOG_SPEED;
     if (found.line.period_ns <
         period_ns * (late_ns > 0 ? 1 - UPLINK_CLOCK_ERROR : 1 / speed_max)) {
         return false; /* a backlog that is catching up */
@@ -499,7 +499,7 @@ static bool start_with_consensus(const struct evidence *evidence,
     if (found.count < LINE_COUNT ||
         !(is_near(period_ns, known_ns) || is_near(period_ns, nominal_ns) ||
           (found.count >= START_COUNT &&
-           period_ns > fmin(known_ns, nominal_ns) / BACKLOG_SPEED))) {
+           period_ns > fmin(known_ns, nominal_ns) / UPLINK_BACKLOG_SPEED))) {
         return false;
     }
     if (fabs(lateness(found.line, frames[oldest[1]])) > evidence->jitter_ns) {

@@ -11,6 +11,7 @@
 #define UPLINK_CRYSTAL_ERROR 1e-4
 #define UPLINK_WANDER_MAX    0.06
 #define UPLINK_PERIOD_CHANGE 0.05 /* the least that is reported */
+#define UPLINK_BACKLOG_SPEED 16   /* the least, in multiples of real time */
 
 /* The time of any row, from one row and a constant period. */
 struct uplink_line {
