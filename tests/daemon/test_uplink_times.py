@@ -148,16 +148,16 @@ def new_periods_and_doubtful_rows_are_reported(node):
 
 def a_silent_device_does_not_keep_its_rows(node):
     port, now = free_ports(1)[0], int(time.time())
-    frames = arrive(sample(range(50)), {4: START_S + 58 * 60})
+    frames = arrive(sample(range(60)), {5: START_S + 68 * 60})
     record(node, lines(frames), *options(SCHEMA))
     assert "1 held until a later frame" in node.said, node.said
-    check_minutes(node, range(40))
+    check_minutes(node, range(50))
     process = serve(node, port, *options(SCHEMA), QRES_CLOCK=f"{now},{now},10000")
     node.hear(process, "10 rows with a doubtful time")
     process.kill()
     node.end(process)
     record(node, "", *options(SCHEMA))
-    check_minutes(node, range(50))
+    check_minutes(node, range(60))
 
 
 def a_clock_column_is_the_time_of_its_row(node):

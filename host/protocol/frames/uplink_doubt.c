@@ -333,7 +333,10 @@ static void doubt_since_gap(struct uplink_doubts *doubts, size_t last,
 }
 
 static uint64_t count_certain(const struct uplink_device_stats *stats) {
-    return stats->received_rows + stats->repaired_rows - stats->doubtful_rows;
+    uint64_t count =
+        stats->received_rows + stats->repaired_rows - stats->doubtful_rows;
+
+    return count <= INT64_MAX ? count : 0; /* a saved state may be damaged */
 }
 
 static void remember_jump(struct uplink_device *device,
