@@ -275,7 +275,8 @@ def tend_needs_no_source(node: Node) -> None:
     node.wait_for(lambda: any(s["rows_safe"] for s in node.status().get("streams", ())))
     node.kill()
     before = node.query("x", "--columns", "v")
-    assert node.end(node.start("--tend", QRES_CLOCK=clock(at(3)))) == 0, node.said
+    process = node.start("--tend", "--keep-days", "365", QRES_CLOCK=clock(at(3)))
+    assert node.end(process) == 0, node.said
     assert "x: compacted 2026-12-20" in node.printed, node.printed
     assert "m: compacted series" in node.printed, node.printed
     assert node.query("x", "--columns", "v") == before
@@ -286,7 +287,9 @@ def tend_without_settings_keeps_days_apart(node: Node) -> None:
     """Otherwise keep-size could only delete the whole month."""
     for day in range(-3, 0):
         run(node, day, f"m,id=a v={day}i\n")
+        run(node, day + 0.01, f"m,id=b v={day}i\n")
     assert node.end(node.start("--tend", QRES_CLOCK=clock(at(40)))) == 0, node.said
+    assert "m: compacted series" in node.printed, node.printed
     assert len(list(node.state.glob("archive/m/series/**/*.qres"))) == 3
 
 

@@ -65,8 +65,8 @@ int watch_mark_outliers(struct watcher *watcher, size_t sensor) {
  */
 static unsigned find_contradiction(const struct qres_watch *watch,
                                    const int32_t *theirs, int32_t reference) {
-    int64_t errors[QRES_WATCH_PEERS];
-    unsigned bits[QRES_WATCH_PEERS];
+    int64_t errors[QRES_WATCH_PEERS] = {0};
+    unsigned bits[QRES_WATCH_PEERS] = {0};
     uint64_t limit = 0;
     size_t count = 0;
 

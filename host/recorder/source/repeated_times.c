@@ -90,13 +90,13 @@ enum time_repeat repeated_times_add(struct repeated_times *times,
                                     const struct series_row *row,
                                     int64_t now_ns, uint32_t series_max) {
     enum time_repeat found = REPEAT_NONE;
-    const uint32_t *numbers;
+    const uint32_t *numbers = number_series(times, row);
 
-    /* At least half of these belong to retired or refused devices. */
-    if (times->series.count / 2 >= series_max) {
+    /* Then over half of them belong to retired or refused devices. */
+    if (times->series.count > 2 * (uint64_t)series_max) {
         make_room(times, series_max);
+        numbers = number_series(times, row);
     }
-    numbers = number_series(times, row);
     for (size_t i = 0; numbers != NULL && i < row->field_count; i++) {
         enum time_repeat repeat = judge(&times->series.items[numbers[i]], row,
                                         &row->fields[i].value, now_ns);
