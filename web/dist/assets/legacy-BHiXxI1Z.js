@@ -1,0 +1,1 @@
+import{Ft as e}from"./index-D7nPok5w.js";e();

@@ -1,1 +1,0 @@
-import{xt as e}from"./index-BF1e4-VX.js";e();
