@@ -51,9 +51,11 @@ qres_test(property.stream_faults GROUP main
 qres_test(long.stream_faults LABELS long:stream_faults TIMEOUT 3600
   COMMAND stream_faults 1000000)
 
-qres_test(long.uplink_times LABELS long:uplink_times TIMEOUT 3600
-  COMMAND ${CMAKE_COMMAND} -E env UPLINK_SEEDS=20000
-          $<TARGET_FILE:test_host_uplink_timeline>)
+if(TARGET test_host_uplink_timeline) # requires cmocka
+  qres_test(long.uplink_times LABELS long:uplink_times TIMEOUT 3600
+    COMMAND ${CMAKE_COMMAND} -E env UPLINK_SEEDS=20000
+            $<TARGET_FILE:test_host_uplink_timeline>)
+endif()
 
 add_executable(lattices lattices.c)
 target_link_libraries(lattices PRIVATE libqres qres_flags m)
