@@ -18,16 +18,22 @@ WARNING = "retention waits"
 # Adds the seconds in the file "shift" to the wall clock and, like a virtual machine
 # or faketime, those in "shift-all" to the monotonic clock too.
 SHIFTED_CLOCK = """
-#include <stdio.h>
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
+/* Allocates nothing: the allocator of a sanitizer reads the clock. */
 static long read_shift(const char *name) {
-    FILE *file = fopen(name, "re");
+    char text[32] = "";
+    long file = syscall(SYS_openat, AT_FDCWD, name, O_RDONLY | O_CLOEXEC);
     long shift = 0;
-    if (file != NULL && (fscanf(file, "%ld", &shift), fclose(file))) return 0;
-    return shift;
+    if (file < 0) return 0;
+    syscall(SYS_read, file, text, sizeof text - 1);
+    syscall(SYS_close, file);
+    for (char *at = text + (text[0] == '-'); *at >= '0' && *at <= '9'; at++)
+        shift = 10 * shift + (*at - '0');
+    return text[0] == '-' ? -shift : shift;
 }
 int gettimeofday(struct timeval *now, void *zone) {
     syscall(SYS_gettimeofday, now, zone);
