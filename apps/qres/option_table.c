@@ -41,8 +41,8 @@
     "i16le=2 i32le=3 i64le=4 u16le=6 u32le=7 u64le=8 f32=9 f64=10"
 
 /* 256 * major + minor: QRES_FORMAT. The last is the newest. */
-#define FORMAT_CHOICES "0.2=2 1.0=256 1.1=257 1.2=258 1.3=259"
-_Static_assert(QRES_FORMAT_NEWEST == 259, "FORMAT_CHOICES lacks a version");
+#define FORMAT_CHOICES "0.2=2 1.0=256 1.1=257 1.2=258 1.3=259 1.4=260"
+_Static_assert(QRES_FORMAT_NEWEST == 260, "FORMAT_CHOICES lacks a version");
 
 static const struct cli_option option_table[] = {
     /* Output */
@@ -123,11 +123,11 @@ static const struct cli_option option_table[] = {
      "store only the digest of the prior; readers then require --prior",
      FIELD(prior_by_digest), KNOWN_BY(COMPRESS), 0, OPTION_FLAG},
     {"for", "VERSION", FORMAT_CHOICES,
-     "write a file that readers of format 0.2, 1.0, 1.1, 1.2 or 1.3 can open "
-     "(default: 1.3)",
+     "write a file that readers of format 0.2, or 1.0 to 1.4, can open "
+     "(default: 1.4)",
      FIELD(format), KNOWN_BY(COMPRESS), 0, OPTION_CHOICE},
     {"for", "VERSION", FORMAT_CHOICES,
-     "fail unless readers of format 0.2, 1.0, 1.1, 1.2 or 1.3 can open FILE, "
+     "fail unless readers of format 0.2, or 1.0 to 1.4, can open FILE, "
      "whose format never changes",
      FIELD(format), KNOWN_BY(APPEND), 0, OPTION_CHOICE},
 
@@ -415,7 +415,7 @@ static const struct cli_option last_option_table[] = {
 
     /* Common options */
     {"for", "VERSION", FORMAT_CHOICES,
-     "format version (0.2, or 1.0 to 1.3); has no effect on this command",
+     "format version (0.2, or 1.0 to 1.4); has no effect on this command",
      FIELD(format),
      KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(GENE) | KNOWN_BY(STREAM), 0,
      OPTION_CHOICE},

@@ -24,10 +24,11 @@ extern "C" {
 /* ---- pages ------------------------------------------------------------ */
 
 enum qres_level {
-    QRES_LEVEL_FAST,   /* 0: adaptive Rice */
-    QRES_LEVEL_EDGE,   /* 1: adaptive range coder */
-    QRES_LEVEL_BEST,   /* 2: a mix of many predictions, the smallest */
-    QRES_LEVEL_ARCHIVE /* 3: lanes, read at the speed of memory */
+    QRES_LEVEL_FAST,    /* 0: adaptive Rice, for microcontrollers */
+    QRES_LEVEL_EDGE,    /* 1: adaptive range coder */
+    QRES_LEVEL_BEST,    /* 2: a mix of many predictions, the smallest */
+    QRES_LEVEL_ARCHIVE, /* 3: lanes; small, and fast to read */
+    QRES_LEVEL_QUICK    /* 4: split Rice; the fastest to write and to read */
 };
 #define QRES_LEVEL_DEFAULT QRES_LEVEL_EDGE
 
@@ -48,6 +49,7 @@ enum qres_method {
     QRES_METHOD_SWIFT,
     QRES_METHOD_LISTED,      /* lanes, and a list of corrections */
     QRES_METHOD_TRANSFORMED, /* see qres/transform.h */
+    QRES_METHOD_QUICK,       /* see qres/quick.h */
     QRES_METHOD_COUNT
 };
 

@@ -26,7 +26,7 @@ extern "C" {
 
 /* The version of the specification that this library implements. */
 #define QRES_SPEC_MAJOR 1
-#define QRES_SPEC_MINOR 3
+#define QRES_SPEC_MINOR 4
 
 /* A format version as a number. A file records the oldest version that can read
  * it. This library reads FIRST, and 1.0 to NEWEST. */
@@ -35,6 +35,7 @@ extern "C" {
 #define QRES_FORMAT_LANES         QRES_FORMAT(1, 1) /* for QRES_LEVEL_ARCHIVE */
 #define QRES_FORMAT_SWIFT         QRES_FORMAT(1, 1) /* for swift pages */
 #define QRES_FORMAT_TRANSFORMS    QRES_FORMAT(1, 3) /* qres/transform.h */
+#define QRES_FORMAT_QUICK         QRES_FORMAT(1, 4) /* for QRES_LEVEL_QUICK */
 #define QRES_FORMAT_NEWEST        QRES_FORMAT(QRES_SPEC_MAJOR, QRES_SPEC_MINOR)
 
 /* ---- chunks -------------------------------------------------------------- */
@@ -189,7 +190,7 @@ struct qres_crew {
 
 /* ---- streaming encoder --------------------------------------------------- */
 
-/* The search for transformed pages, which require level 1 or higher and
+/* The search for transformed pages, which require a level from 1 to 3 and
  * QRES_FORMAT_TRANSFORMS. At QRES_LEVEL_BEST, any search is thorough. */
 enum qres_transforms {
     QRES_TRANSFORMS_OFF,

@@ -14,9 +14,10 @@
 
 const char *method_name(enum qres_method method) {
     static const char *const names[QRES_METHOD_COUNT] = {
-        "raw",    "constant", "packed", "rice",  "range",  "mix",
-        "smooth", "direct",   "lanes",  "swift", "listed", "transformed"};
-    _Static_assert(QRES_METHOD_COUNT == 12, "a name for each");
+        "raw",    "constant",    "packed", "rice",  "range",
+        "mix",    "smooth",      "direct", "lanes", "swift",
+        "listed", "transformed", "quick"};
+    _Static_assert(QRES_METHOD_COUNT == 13, "a name for each");
 
     return names[method];
 }
@@ -34,7 +35,8 @@ const char *method_words(enum qres_method method) {
         "lanes",
         "single lane",
         "lanes with correction list",
-        "transformed"};
+        "transformed",
+        "split Rice codes"};
 
     return words[method];
 }
