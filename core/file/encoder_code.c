@@ -162,6 +162,7 @@ static void fill_input(const struct qres_encoder *encoder,
     input->count = group->row_count;
     input->level = encoder->level;
     input->may_be_swift = encoder->is_swift;
+    input->is_brief = encoder->level == QRES_LEVEL_ARCHIVE;
     for (unsigned i = 0; i < column->reference_count; i++) {
         input->links.references[i] = group->slots[column->references[i]].signal;
     }

@@ -54,7 +54,8 @@ void qres_encoder_relate(struct qres_encoder *encoder,
                                          count,
                                          group->row_count,
                                          is_thorough(encoder, group),
-                                         encoder->blob_max == 0};
+                                         encoder->blob_max == 0,
+                                         encoder->level == QRES_LEVEL_ARCHIVE};
 
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;

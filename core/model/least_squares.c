@@ -367,9 +367,9 @@ static void quantise(struct qres_fixed_plan *plan,
     } while (!fits && fraction-- > 0);
 }
 
-void qres_fixed_plan_fit(struct qres_fixed_plan *plan,
-                         const struct qres_squares_input *input,
-                         struct qres_squares *squares) {
+static void fit_in_passes(struct qres_fixed_plan *plan,
+                          const struct qres_squares_input *input,
+                          unsigned passes, struct qres_squares *squares) {
     struct equations *memory = (void *)squares->memory;
     unsigned count = qres_fixed_plan_count(plan);
     size_t samples;
@@ -389,11 +389,23 @@ void qres_fixed_plan_fit(struct qres_fixed_plan *plan,
     memset(memory->terms, 0, sizeof memory->terms);
     plan->fraction = 0;
     memset(plan->coefficients, 0, sizeof plan->coefficients);
-    for (unsigned pass = 0; pass < PASS_COUNT; pass++) {
+    for (unsigned pass = 0; pass < passes; pass++) {
         gather_equations(plan, input, samples << pass, memory);
         normalise(memory, count);
         factorise(memory, count);
         substitute(memory, count);
         quantise(plan, memory, count);
     }
+}
+
+void qres_fixed_plan_fit(struct qres_fixed_plan *plan,
+                         const struct qres_squares_input *input,
+                         struct qres_squares *squares) {
+    fit_in_passes(plan, input, PASS_COUNT, squares);
+}
+
+void qres_fixed_plan_fit_brief(struct qres_fixed_plan *plan,
+                               const struct qres_squares_input *input,
+                               struct qres_squares *squares) {
+    fit_in_passes(plan, input, 1, squares);
 }

@@ -390,6 +390,10 @@ struct qres_squares_input {
 QRES_API void qres_fixed_plan_fit(struct qres_fixed_plan *plan,
                                   const struct qres_squares_input *input,
                                   struct qres_squares *memory);
+/* The same, several times faster and less precisely. */
+QRES_API void qres_fixed_plan_fit_brief(struct qres_fixed_plan *plan,
+                                        const struct qres_squares_input *input,
+                                        struct qres_squares *squares);
 
 #ifdef __cplusplus
 }

@@ -105,6 +105,7 @@ struct qres_transform_table {
     uint32_t row_count;
     uint8_t is_thorough;      /* 0: keep only strong relations */
     uint8_t keeps_predictors; /* 1: then displace no existing reference */
+    uint8_t is_brief;         /* 1: use smaller samples */
 };
 
 /* Shorter row groups are not worth the search. */

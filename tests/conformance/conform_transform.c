@@ -78,7 +78,7 @@ static void fold_relations(struct conform *c, struct buffers *b,
     struct qres_transform_plan plans[2] = {{0}, {0}};
     const int64_t *cells[] = {b->operand, b->cells};
     const struct qres_transform_table table = {columns, plans, cells, 2,
-                                               COUNT,   1,     0};
+                                               COUNT,   1,     0,     0};
 
     draw(b, shape);
     qres_transform_relate(&table, b->work);
