@@ -281,12 +281,15 @@ struct qres_table_column {
     uint32_t missing_count;     /* encoder: cells without a number */
     struct qres_buffer text;    /* words, free text or nudges; or empty */
     struct qres_buffer escapes; /* often empty */
+    /* encoder: the rows whose cells needed the general parser */
+    struct u32_array general_rows;
 };
 
 /* Whether a writer may use the forms of format 1.3, and whether it has. */
 struct qres_text_forms {
     bool allows_series;
     bool has_series;
+    bool is_quick; /* takes the first form that applies, without a search */
 };
 
 struct qres_table_group {
@@ -379,6 +382,8 @@ void qres_table_encoder_limit(struct qres_table_encoder *encoder,
  */
 void qres_table_encoder_format(struct qres_table_encoder *encoder,
                                unsigned format);
+/* From here on, detects shapes on samples and does not search for forms. */
+void qres_table_encoder_quick(struct qres_table_encoder *encoder);
 const struct qres_dialect *
 qres_table_encoder_dialect(const struct qres_table_encoder *encoder);
 /*

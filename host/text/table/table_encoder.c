@@ -28,6 +28,7 @@ struct qres_table_encoder {
     struct cell_array cells;    /* [rows] of one column */
     unsigned format;            /* whose readers know the shapes */
     bool shaped;                /* the columns have shapes */
+    bool is_quick;
 };
 
 /* ---- cells ----------------------------------------------------------- */
@@ -337,7 +338,8 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
         return QRES_OK;
     }
     encoder->group.forms = (struct qres_text_forms){
-        .allows_series = encoder->format >= QRES_FORMAT_TRANSFORMS};
+        .allows_series = encoder->format >= QRES_FORMAT_TRANSFORMS,
+        .is_quick = encoder->is_quick};
     result = pack_odd(encoder);
     if (encoder->shaped) {
         read_numbers(encoder);
@@ -490,6 +492,10 @@ void qres_table_encoder_limit(struct qres_table_encoder *encoder,
 void qres_table_encoder_format(struct qres_table_encoder *encoder,
                                unsigned format) {
     encoder->format = format;
+}
+
+void qres_table_encoder_quick(struct qres_table_encoder *encoder) {
+    encoder->is_quick = true;
 }
 
 const struct qres_dialect *

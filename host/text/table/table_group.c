@@ -22,6 +22,7 @@ void qres_table_group_free(struct qres_table_group *group) {
         free(column->cells);
         qres_buffer_free(&column->text);
         qres_buffer_free(&column->escapes);
+        ARRAY_FREE(&column->general_rows);
     }
     free(group->column);
     qres_buffer_free(&group->odd);
