@@ -50,7 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct dice dice = {data, size};
     struct dice changes = dice_part(&dice, 48);
     struct qres_cell lines[LINES_MAX] = {{0}};
-    struct qres_text_forms forms = {true, true};
+    struct qres_text_forms forms = {.allows_series = true, .has_series = true};
     struct qres_buffer page = {0};
     size_t count = split_lines(dice, lines);
 

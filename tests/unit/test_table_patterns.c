@@ -78,7 +78,7 @@ static void pages_follow_the_specification(void **state) {
 }
 
 static size_t packed_size(bool allows_series, bool expects_series) {
-    struct qres_text_forms forms = {allows_series, false};
+    struct qres_text_forms forms = {.allows_series = allows_series};
     struct qres_buffer page = {0};
     size_t size;
 
