@@ -16,6 +16,7 @@ from tree import door_rooms, files, own_names, text
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+SIMD = ROOT / "include" / "qres" / "simd.h"  # for qres.c only
 INCLUDE = re.compile(r'^#include "([^"]+)"[^\n]*\n', re.MULTILINE)
 SYSTEM = re.compile(r"^#include <([^>]+)>[^\n]*\n", re.MULTILINE)
 MACRO = re.compile(r"^#define (\w+)", re.MULTILINE)
@@ -53,7 +54,7 @@ def doors(order):
 
     for room in order:
         for name in sorted(rooms):
-            if rooms[name] == room:
+            if rooms[name] == room and name != SIMD.stem:
                 place(name)
     return placed
 
@@ -105,7 +106,7 @@ def make_source(order):
                 users.setdefault(name, set()).add(path)
     body = "".join(make_room(room, names, users) for room in order)
     # System headers stay where they are: some are for one CPU only.
-    return '#include "qres.h"\n\n' + body
+    return '#include "qres.h"\n\n' + INCLUDE.sub("", text(SIMD)) + body
 
 
 def main():

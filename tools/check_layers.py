@@ -12,9 +12,9 @@ import tree
 # What core may take from the compiler; string.h only for the mem functions.
 FREESTANDING = {"stdarg.h", "stdbool.h", "stddef.h", "stdint.h", "limits.h",
                 "string.h"}
-# Vectors of a kind of CPU; a kernel is a file core/*/*_<name>.h.
-KERNELS = {"emmintrin.h": "_sse2.h", "immintrin.h": "_avx2.h",
-           "arm_neon.h": "_neon.h"}
+# Vectors of a kind of CPU; a kernel is a file core/*/*_<name>.h, or uses simd.h.
+KERNELS = {"emmintrin.h": "_sse2.h", "immintrin.h": ("_avx2.h", "simd.h"),
+           "arm_neon.h": ("_neon.h", "simd.h"), "wasm_simd128.h": "simd.h"}
 # The simulator is deterministic: no clock, no socket.
 SIM_FORBIDDEN = re.compile(r"^(time|unistd|poll|netdb)\.h$|^(sys|netinet)/")
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]', re.MULTILINE)

@@ -18,7 +18,7 @@
 extern "C" {
 #endif
 
-#define QRES_KERNEL_AVX2 1u
+#define QRES_KERNEL_AVX2 1u /* with BMI1 and BMI2 */
 
 /* In front of a function that may use AVX2; not there: no such kernels. */
 #if defined(__x86_64__) && defined(__SSE2__) && defined(__GNUC__)
@@ -38,7 +38,10 @@ extern "C" {
  */
 static inline uint32_t qres_kernels_here(void) {
 #if defined(QRES_AVX2)
-    return __builtin_cpu_supports("avx2") != 0 ? QRES_KERNEL_AVX2 : 0;
+    return __builtin_cpu_supports("avx2") && __builtin_cpu_supports("bmi") &&
+                   __builtin_cpu_supports("bmi2")
+               ? QRES_KERNEL_AVX2
+               : 0;
 #else
     return 0;
 #endif
