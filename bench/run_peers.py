@@ -1,270 +1,174 @@
 #!/usr/bin/env python3
-"""run_peers.py: compares QRES with other compressors in one run.
+"""run_peers.py: compares the ratio and speed of QRES and other codecs in one run.
 
-Usage: run_peers.py QRES [DATA]
+Arrays go through the installed Python package, and CSV files through the command.
+A complete run writes bench/results/peers.md and peers.svg; a subset is only printed.
+The exit code is 77 if data or a package is missing. docs/concepts/benchmarks.md
+describes the method.
 
-Writes results/peers.md and peers.svg. DATA is the directory of the public datasets;
-without it the exit code is 77. Requires numpy, and skips those of pcodec, zstandard,
-blosc2 and fpzip that are not installed.
-
-Every compressor receives the same float32 values, one array per column, and must
-restore them bit for bit. blosc2 shuffles bytes before zstd -9. Speeds are MB of
-float32 per second of CPU time on one thread, the best of five warm runs. `qres bench`
-measures QRES in the same way, including the choice of transforms; like `compress`,
-it encodes from interleaved rows. All datasets have equal weight.
+Example: run_peers.py build/release/qres --only float32 --codecs 'quick|pco 8|zstd -3'
 """
 
-from __future__ import annotations
-
-import json
-import lzma
-import math
-import pathlib
+import argparse
 import re
-import subprocess
+import shutil
 import sys
-import time
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
-from functools import partial
-from typing import TypeVar
-
-import figures
+import tempfile
+from collections.abc import Iterable, Iterator
+from importlib.metadata import version
+from pathlib import Path
+from statistics import geometric_mean
 
 try:
-    import numpy as np
-except ImportError:
-    print("SKIPPED: numpy is not installed", file=sys.stderr)
+    from peers import timed_codecs, workloads
+    from peers.front_chart import draw_chart
+    from peers.timed_codecs import Result
+except ImportError as missing:
+    print(f"SKIPPED: {missing}; see docs/concepts/benchmarks.md", file=sys.stderr)
     sys.exit(77)
 
-RUNS = 5
-LEVELS = {"0": "fast", "1": "edge", "2": "best", "3": "archive"}
-SLOW = 2e6  # bytes a second below which a coder runs once
-CLOCK_LEAST = 1e-4  # s, as a look at the clock takes up to 1e-6
+HERE = Path(__file__).resolve().parent
+PACKAGES = ("pcodec", "zstandard", "lz4", "blosc2", "vortex-data", "pyarrow")
+WORKLOADS = {"float32": "float32 arrays", "float64": "float64 arrays",
+             "short": "Columns of 1,000 float32 values", "csv": "Real CSV files",
+             "large": "Large synthetic CSV file"}
 
-T = TypeVar("T")
-Coder = tuple[Callable[[np.ndarray], bytes],
-              Callable[[bytes, np.ndarray], np.ndarray]]
-
-
-@dataclass
-class Result:
-    raw: int = 0
-    coded: int = 0
-    write_s: float = 0
-    read_s: float = 0
-
-    def figures(self) -> tuple[float, float, float]:
-        return (self.raw / self.coded, self.raw / self.write_s / 1e6,
-                self.raw / self.read_s / 1e6)
+Results = dict[str, dict[str, Result]]  # by codec and dataset
 
 
-def from_bytes(data: bytes, like: np.ndarray) -> np.ndarray:
-    return np.frombuffer(data, like.dtype)
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("qres", help="the qres command")
+    add("data", nargs="?", type=Path, default=HERE.parents[1] / "shared/data",
+        help="directory of the public datasets")
+    add("--corpus", type=Path, help="contains arrays/ and tables/ (DATA/../corpus)")
+    add("--tables", type=Path, help="directory of .csv or .csv.xz files (CORPUS/tables)")
+    add("--only", nargs="+", choices=WORKLOADS, help="workloads to measure")
+    add("--codecs", default="", metavar="REGEX", help="codecs to measure")
+    add("--sets", default="", metavar="REGEX", help="datasets to measure")
+    add("--verbose", action="store_true", help="print the results of each dataset")
+    options = parser.parse_args()
+    options.corpus = options.corpus or options.data.parent / "corpus"
+    options.tables = options.tables or options.corpus / "tables"
+    return options
 
 
-def coders() -> Iterator[tuple[str, Coder]]:
-    """Those whose packages are there."""
-    try:
-        from pcodec import ChunkConfig, standalone
+def measure(workload: str, options: argparse.Namespace,
+            scratch: Path) -> Iterator[tuple[str, str, Result]]:
+    """Runs all codecs on one dataset before the next, because speeds drift."""
+    def chosen(dataset: str, codecs: Iterable[str]) -> list[str]:
+        return [name for name in codecs
+                if re.search(options.codecs, name) and re.search(options.sets, dataset)]
 
-        def read_pco(data: bytes, like: np.ndarray) -> np.ndarray:
-            out = np.empty_like(like)
-            standalone.simple_decompress_into(data, out)
-            return out
-
-        config = ChunkConfig(compression_level=12)
-        yield "pco -12", (lambda x: standalone.simple_compress(x, config),
-                          read_pco)
-    except ImportError:
-        print("pcodec is not installed; skipping pco", file=sys.stderr)
-    try:
-        import zstandard
-
-        def write_zstd(level: int, x: np.ndarray) -> bytes:
-            return zstandard.ZstdCompressor(level=level).compress(x.tobytes())
-
-        for level in (3, 19):
-            yield f"zstd -{level}", (
-                partial(write_zstd, level), lambda b, x: from_bytes(
-                    zstandard.ZstdDecompressor().decompress(b), x))
-    except ImportError:
-        print("zstandard is not installed; skipping zstd", file=sys.stderr)
-    yield "xz -6", (lambda x: lzma.compress(x.tobytes(), preset=6),
-                    lambda b, x: from_bytes(lzma.decompress(b), x))
-    try:
-        import blosc2
-
-        blosc2.set_nthreads(1)
-        yield "blosc2", (
-            lambda x: blosc2.compress2(
-                x.tobytes(), typesize=4, clevel=9, codec=blosc2.Codec.ZSTD,
-                filters=[blosc2.Filter.SHUFFLE], nthreads=1),
-            lambda b, x: from_bytes(blosc2.decompress2(b, nthreads=1), x))
-    except ImportError:
-        print("blosc2 is not installed; skipping it", file=sys.stderr)
-    try:
-        import fpzip
-
-        yield "fpzip", (lambda x: fpzip.compress(x, precision=0),
-                        lambda b, x: fpzip.decompress(b).reshape(-1))
-    except ImportError:
-        print("fpzip is not installed; skipping it", file=sys.stderr)
+    if workload in ("csv", "large"):
+        commands, path = timed_codecs.command_codecs(options.qres), scratch / "table.csv"
+        for dataset, text in (workloads.real_csv(options.tables) if workload == "csv"
+                              else workloads.large_csv(options.data)):
+            path.write_bytes(text)
+            for name in chosen(dataset, commands):
+                yield name, dataset, timed_codecs.measure_file(name, commands[name], path)
+        return
+    codecs = timed_codecs.array_codecs(scratch)
+    for dataset, arrays in (
+            workloads.short_columns(options.data, options.corpus) if workload == "short"
+            else workloads.whole_arrays(options.data, options.corpus, int(workload[-2:]))):
+        for name in chosen(dataset, codecs):
+            yield name, dataset, timed_codecs.measure_arrays(name, codecs[name], arrays)
 
 
-def fastest(work: Callable[[], T], size: int) -> tuple[float, T]:
-    """Short work is done several times between two looks at the clock."""
-    start = time.thread_time()
-    result = work()
-    best = time.thread_time() - start
-    for _ in range(1, RUNS if best * SLOW < size else 1):
-        times = 1 + int(CLOCK_LEAST / max(best, 1e-7))
-        start = time.thread_time()
-        for _ in range(times):
-            result = work()
-        best = min(best, (time.thread_time() - start) / times)
-    return max(best, 1e-7), result
+def means(results: Results) -> dict[str, Result]:
+    return {name: Result(*map(geometric_mean, zip(*datasets.values())))
+            for name, datasets in results.items()}
 
 
-def measure(coder: Coder, columns: list[np.ndarray]) -> Result:
-    total = Result()
-    for x in columns:
-        write, data = fastest(partial(coder[0], x), x.nbytes)
-        read, back = fastest(partial(coder[1], data, x), x.nbytes)
-        if back.tobytes() != x.tobytes():
-            raise SystemExit("a coder did not give back what it got")
-        total.raw += x.nbytes
-        total.coded += len(data)
-        total.write_s += write
-        total.read_s += read
-    return total
+def cells(result: Result) -> list[str]:
+    return [f"{result.ratio:.2f}",
+            *(f"{speed:,.{int(speed < 10)}f}" for speed in result[1:])]
 
 
-def ours(qres: str, level: str, files: list[pathlib.Path]) -> Result:
-    """`qres bench` decodes and compares as well."""
-    best = Result(write_s=math.inf, read_s=math.inf)
-    for _ in range(1 if level == "2" else RUNS):
-        run = subprocess.run(
-            [qres, "bench", "--summary", "--json", "--level", level, *files],
-            capture_output=True, text=True, check=True)
-        report = json.loads(run.stdout)
-        mine = report["coders"][0]
-        best.raw, best.coded = report["raw_bytes"], mine["coded_bytes"]
-        best.write_s = min(best.write_s, best.raw / mine["encode_mb_s"] / 1e6)
-        best.read_s = min(best.read_s, best.raw / mine["decode_mb_s"] / 1e6)
-    return best
+def section(title: str, header: list[str], rows: Iterable[list[str]]) -> str:
+    lines = [header, ["---", *["---:"] * (len(header) - 1)], *rows]
+    return f"\n## {title}\n\n" + "".join(f"| {' | '.join(line)} |\n" for line in lines)
 
 
-def columns_of(files: list[pathlib.Path]) -> list[np.ndarray]:
-    columns = []
-    for path in files:
-        table = np.genfromtxt(path, delimiter=",", skip_header=1, ndmin=2,
-                              missing_values="NA")
-        table = table if table.shape[0] > 1 else table.T
-        columns += [np.ascontiguousarray(column, np.float32)
-                    for column in table.T]
-    return columns
+def relative_rows(measured: dict[str, Results]) -> Iterator[list[str]]:
+    for level in ("QRES quick", "QRES archive"):
+        for rival in ("pco 8", "zstd -3"):
+            for workload, results in measured.items():
+                mean = means(results)
+                if level in mean and rival in mean:
+                    yield [f"{level} / {rival}: {WORKLOADS[workload]}",
+                           *(f"{a / b:.2f}" for a, b in zip(mean[level], mean[rival]))]
 
 
-# ---- the picture ------------------------------------------------------------
-
-LEFT, TOP, WIDTH, HEIGHT = 60, 30, 620, 330
-
-
-def draw(points: dict[str, tuple[float, float, float]]) -> str:
-    """Ratio against reading speed, which is on a scale of logarithms."""
-    slowest = min(p[2] for p in points.values()) / 1.5
-    fastest_read = max(p[2] for p in points.values()) * 2.5
-    top = max(p[0] for p in points.values()) * 1.08
-
-    def x_of(speed: float) -> float:
-        return LEFT + WIDTH * (math.log(speed / slowest)
-                               / math.log(fastest_read / slowest))
-
-    def y_of(ratio: float) -> float:
-        return TOP + HEIGHT * (1 - (ratio - 1) / (top - 1))
-
-    out = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{LEFT + WIDTH + 20}"'
-           f' height="{TOP + HEIGHT + 50}" font-family="Helvetica, Arial, '
-           'sans-serif" font-size="13"><rect width="100%" height="100%" '
-           'fill="#ffffff"/>']
-
-    def text(x: float, y: float, words: str, more: str = "") -> None:
-        out.append(f'<text x="{x:.1f}" y="{y:.1f}" fill="#424a53" {more}>'
-                   f'{words}</text>')
-
-    text(LEFT, 18, "Compression ratio on 18 float32 datasets; higher and further "
-         "right is better", 'font-weight="bold"')
-    for whole in range(1, int(top) + 1):
-        y = y_of(whole)
-        out.append(f'<path d="M{LEFT} {y:.1f}h{WIDTH}" stroke="#e3e6ea"/>')
-        text(LEFT - 10, y + 4, str(whole), 'text-anchor="end"')
-    for tick in (1, 3, 10, 30, 100, 300, 1000, 3000, 10000):
-        if slowest < tick < fastest_read:
-            x = x_of(tick)
-            out.append(f'<path d="M{x:.1f} {TOP}v{HEIGHT}" stroke="#e3e6ea"/>')
-            text(x, TOP + HEIGHT + 18, f"{tick:,}", 'text-anchor="middle"')
-    text(LEFT + WIDTH / 2, TOP + HEIGHT + 40, "Decompression speed, MB/s of float32, "
-         "one thread", 'text-anchor="middle"')
-    names: list[tuple[float, float]] = []
-    for name, (ratio, _, speed) in sorted(points.items(),
-                                          key=lambda point: -point[1][0]):
-        colour = "#0b62d6" if name.startswith("qres") else "#8a929c"
-        x, y = x_of(speed), y_of(ratio)
-        out.append(f'<circle cx="{x:.1f}" cy="{y:.1f}" r="5" fill="{colour}"/>')
-        while any(abs(x - a) < 80 and abs(y - b) < 13 for a, b in names):
-            y += 1
-        names.append((x, y))
-        text(x + 9, y + 4, name)
-    return "\n".join(out) + "\n</svg>\n"
+def summarise(measured: dict[str, Results]) -> str:
+    return "".join(
+        section(f"{WORKLOADS[workload]} (n = {max(map(len, results.values()))})",
+                ["Codec", "Ratio", "Write, MB/s", "Read, MB/s"],
+                ([name, *cells(mean)] for name, mean in means(results).items()))
+        for workload, results in measured.items()
+    ) + section("Relative to pco and zstd",
+                ["Above 1, QRES is better", "Ratio", "Write speed", "Read speed"],
+                relative_rows(measured))
 
 
 def processor() -> str:
     """The CPU model as Linux reports it, and whether it has AVX2."""
-    path = pathlib.Path("/proc/cpuinfo")
+    path = Path("/proc/cpuinfo")
     info = path.read_text() if path.exists() else ""
     model = re.search(r"^model name\s*: (.*)$", info, re.MULTILINE)
     return (f"{model[1] if model else 'an unknown CPU'}, "
             f"{'with' if ' avx2 ' in info else 'without'} AVX2")
 
 
+def write_results(measured: dict[str, Results]) -> None:
+    page = (
+        "# QRES and other compressors\n\n"
+        "Written by `bench/run_peers.py build/release/qres` on one thread of\n"
+        f"{processor()}. All round trips were verified.\n"
+        "Figures are geometric means over n datasets; `archive` is the default level.\n"
+        "[Benchmarks](../../docs/concepts/benchmarks.md) describes the method.\n\n"
+        f"Versions: {', '.join(f'{name} {version(name)}' for name in PACKAGES)}.\n\n"
+        "![Compression ratio against write and read speed](peers.svg)\n"
+    ) + summarise(measured)
+    for workload in ("float32", "float64", "csv"):
+        results = measured[workload]
+        names = [name for name in ("QRES quick", "QRES archive", "pco 8", "zstd -3")
+                 if name in results]
+        page += section(
+            f"{WORKLOADS[workload]}: ratio / write / read", ["Dataset", *names],
+            ([dataset, *(" / ".join(cells(results[name][dataset])) for name in names)]
+             for dataset in results["zstd -3"]))
+    (HERE / "results/peers.md").write_text(page)
+    front = {name.replace("archive", "default"): mean
+             for name, mean in means(measured["float32"]).items()}
+    (HERE / "results/peers.svg").write_text(draw_chart(
+        f"Lossless compression of {len(measured['float32']['zstd -3'])} float32 datasets",
+        {name: (mean.write, mean.ratio) for name, mean in front.items()},
+        {name: (mean.read, mean.ratio) for name, mean in front.items()}))
+
+
 def main() -> int:
-    qres, data = figures.arguments(__doc__ or "")
-    results: dict[str, dict[str, Result]] = {}
-    peers = list(coders())
-    for name in figures.SETS:
-        files = figures.files_of(data, name)
-        columns = columns_of(files)
-        rows = {f"qres {word}": ours(qres, level, files)
-                for level, word in LEVELS.items()}
-        rows |= {peer: measure(coder, columns) for peer, coder in peers}
-        results[name] = rows
-        print(name, {k: f"{r.figures()[0]:.2f}" for k, r in rows.items()},
-              flush=True)
-    names = list(next(iter(results.values())))
-
-    def mean(name: str, figure: int) -> float:
-        return math.exp(sum(math.log(rows[name].figures()[figure])
-                            for rows in results.values()) / len(results))
-
-    means = {name: (mean(name, 0), mean(name, 1), mean(name, 2))
-             for name in names}
-    out = ["# QRES and other compressors\n\nWritten by `bench/run_peers.py "
-           f"build/release/qres` on one thread of\n{processor()}. "
-           "[Benchmarks](../../docs/concepts/benchmarks.md)\ndescribes the method.\n\n"
-           "Geometric means over the 18 public datasets as float32:\n\n"
-           "| compressor | ratio | compress, MB/s | decompress, MB/s |"
-           "\n|---|---:|---:|---:|\n"]
-    out += [f"| {name} | {ratio:.2f} | {write:,.{int(write < 10)}f} | "
-            f"{read:,.{int(read < 10)}f} |\n"
-            for name, (ratio, write, read) in means.items()]
-    out.append("\nCompression ratio by dataset:\n\n| dataset | " + " | ".join(names)
-               + " |\n|---|" + "---:|" * len(names) + "\n")
-    for set_name, rows in results.items():
-        cells = (f"{rows[name].figures()[0]:.2f}" for name in names)
-        out.append(f"| {set_name} | {' | '.join(cells)} |\n")
-    (figures.HERE / "results/peers.md").write_text("".join(out))
-    (figures.HERE / "results/peers.svg").write_text(draw(means))
+    options = parse_arguments()
+    absent = [str(path) for path in (options.data, options.corpus / "arrays",
+                                     options.tables) if not path.is_dir()]
+    absent += [] if shutil.which("zstd") else ["the zstd command"]
+    if absent:
+        print(f"SKIPPED: cannot find {', '.join(absent)}", file=sys.stderr)
+        return 77
+    measured: dict[str, Results] = {}
+    with tempfile.TemporaryDirectory() as scratch:
+        for workload in options.only or WORKLOADS:
+            print(f"measuring: {WORKLOADS[workload]}", file=sys.stderr)
+            for name, dataset, result in measure(workload, options, Path(scratch)):
+                measured.setdefault(workload, {}).setdefault(name, {})[dataset] = result
+                if options.verbose:
+                    print(f"{dataset:18}{name:16}", " / ".join(cells(result)), flush=True)
+    print(summarise(measured), end="")
+    if not (options.only or options.codecs or options.sets):
+        write_results(measured)
     return 0
 
 

@@ -1,0 +1,1 @@
+"""__init__.py: the codecs, inputs and reports of run_peers.py."""

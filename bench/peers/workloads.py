@@ -1,0 +1,47 @@
+"""workloads.py: the arrays and CSV files that are measured."""
+
+import lzma
+from collections.abc import Iterator
+from pathlib import Path
+
+import numpy as np
+from pyarrow import csv
+from real_tables.corpus_files import Array, read_arrays
+
+PUBLIC_SETS = ("jena_2016h1", "etth1", "household", "beijing_pm25", "airquality_uci",
+               "daphnet_acc", "mitbih_100", "wafer", "ecg5000")
+SHORT_COUNT = 1000
+REPETITIONS = 20
+
+
+def whole_arrays(data: Path, corpus: Path, bits: int) -> Iterator[tuple[str, list[Array]]]:
+    for name in PUBLIC_SETS:
+        columns = csv.read_csv(data / f"{name}.csv").columns
+        yield name, [np.stack([one.to_numpy().astype(f"float{bits}") for one in columns], 1)]
+    yield from read_arrays(corpus / "arrays", bits)
+
+
+def short_columns(data: Path, corpus: Path) -> Iterator[tuple[str, list[Array]]]:
+    for name, arrays in whole_arrays(data, corpus, 32):
+        yield name, [arrays[0][:SHORT_COUNT, 0].copy()]
+
+
+def real_csv(directory: Path) -> Iterator[tuple[str, bytes]]:
+    for path in sorted([*directory.glob("*.csv"), *directory.glob("*.csv.xz")]):
+        text = path.read_bytes()
+        yield path.name.split(".")[0], (lzma.decompress(text) if path.suffix == ".xz"
+                                        else text)
+
+
+def large_csv(data: Path) -> Iterator[tuple[str, bytes]]:
+    """Repeats the weather rows, with continuing times and noise in the last digit."""
+    header, body = (data / "jena_2016h1.csv").read_bytes().split(b"\n", 1)
+    text = np.frombuffer(bytearray(body * REPETITIONS), "u1")
+    last = np.flatnonzero((text == ord(",")) | (text == ord("\n"))) - 1
+    # A new trailing zero would change the format of a number.
+    last = last[(text[last] > ord("1")) & (text[last] < ord("9"))]
+    text[last] = text[last] + np.random.default_rng(1).integers(-1, 2, len(last))
+    rows = text.tobytes().splitlines(keepends=True)
+    times = np.datetime64("2016-01-01T00:00:00") + 600 * np.arange(len(rows))
+    yield "weather", b"time," + header + b"\n" + b"".join(
+        time + b"," + row for time, row in zip(times.astype("S19").tolist(), rows))
