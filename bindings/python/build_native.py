@@ -123,8 +123,18 @@ int anomaly_scan_open(struct anomaly_scan **, const struct anomaly_request *,
 void anomaly_scan_close(struct anomaly_scan *);
 _Bool files_is_complete(const struct qres_file *file);
 _Bool files_may_have_grown(const struct qres_file *file);
-int files_restore_array(void **, size_t *, const struct qres_options *,
-                        struct qres_error *);
+struct array_call {
+    int (*progress)(void *, uint64_t, uint64_t);
+    void *context;
+    _Bool is_throttled;
+    uint64_t threads;
+    uint8_t *result;
+    size_t result_size;
+    struct qres_error error;
+};
+int files_compress_array(struct array_call *, const uint8_t *head, const void *samples,
+                         size_t size, const char *level, const char *max_error);
+int files_restore_array(struct array_call *, const void *bytes, size_t size);
 void free(void *);
 struct series_request {
     const char *state;
@@ -159,6 +169,7 @@ CODE = """
 #include "arrow_abi.h"
 #include "dataset_select.h"
 #include "dataset_times.h"
+#include "files_arrays.h"
 #include "files_arrow.h"
 #include "files_dates.h"
 #include "files_door.h"

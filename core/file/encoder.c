@@ -10,6 +10,10 @@
 
 #include <string.h>
 
+/* Each column passes over the rows, so they are loaded in cached tiles. */
+#define LOAD_TILE_SIZE     16384
+#define LOAD_TILE_ROWS_MIN 64
+
 /* The group that fills next; what is coded needs its cells no more. */
 static struct gathered *filling(const struct qres_encoder *encoder) {
     return &encoder->ring[encoder->out_end != 0 ? 0 : encoder->gathered];
@@ -141,9 +145,11 @@ int qres_encoder_push(struct qres_encoder *encoder, const uint8_t *rows,
         return QRES_E_STATE;
     }
     while (error == QRES_OK && *taken < row_count && encoder->out_end == 0) {
+        size_t tile = LOAD_TILE_SIZE / encoder->row_size + LOAD_TILE_ROWS_MIN;
         size_t room = encoder->rows - encoder->row_count;
         size_t count = row_count - *taken < room ? row_count - *taken : room;
 
+        count = count < tile ? count : tile;
         load_rows(encoder, rows + *taken * encoder->row_size, count);
         *taken += count;
         if (encoder->row_count == encoder->rows) {

@@ -52,6 +52,12 @@ void qres_type_load(enum qres_type type, const uint8_t *samples, size_t stride,
     QRES_ASSERT(width != 0 && stride >= width);
     if (width == 2) { /* what sensors have comes first */
         load_cells(samples, 2, is_signed, stride, count, cells);
+#ifndef QRES_SMALL /* compilers vectorise these */
+    } else if (type == QRES_TYPE_F32 && stride == 4) {
+        load_cells(samples, 4, 0, 4, count, cells);
+    } else if (width == 8 && stride == 8) {
+        load_cells(samples, 8, 0, 8, count, cells);
+#endif
     } else if (width == 1) {
         load_cells(samples, 1, is_signed, stride, count, cells);
     } else if (width == 4) {

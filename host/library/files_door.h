@@ -104,13 +104,6 @@ void files_say_unsplit(const struct qres_file *file,
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts);
 void files_say_malformed(const struct qres_file *file, uint64_t row_count);
-/*
- * Restores the .npy file of options->bytes into memory, which the caller frees.
- * QRES_E_ARG: the input is not an array.
- */
-int files_restore_array(void **npy, size_t *size,
-                        const struct qres_options *options,
-                        struct qres_error *error);
 /* One notice per column; see unconverted_report. */
 void files_say_cells(const struct qres_file *file, struct unconverted *cells,
                      const char *fate);

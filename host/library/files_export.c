@@ -12,9 +12,6 @@
 #include "native_only.h"
 #include "unpacker.h"
 
-#define THREADED_SIZE_MIN                                                      \
-    262144 /* compressed bytes that repay starting threads */
-
 struct export {
     const struct qres_file *file;
     struct input in; /* with a position of its own */
@@ -56,36 +53,6 @@ static int export_original(struct export *export,
     result = unpack(&job, &counts, &export->fault);
     qres_threads_close(threads);
     return result;
-}
-
-int files_restore_array(void **npy, size_t *size,
-                        const struct qres_options *options,
-                        struct qres_error *error) {
-    const struct qres_file file = {.options = *options};
-    struct unpack_counts counts;
-    struct fault fault = {0};
-    struct output out;
-    struct input in;
-    struct unpack_job job = {.in = &in,
-                             .out = &out,
-                             .progress = {options->progress, options->context},
-                             .wanted = SOURCE_NPY,
-                             .reserves = true};
-
-    input_memory(&in, options->bytes, (size_t)options->size);
-    output_memory(&out);
-    job.threads =
-        options->size >= THREADED_SIZE_MIN ? files_threads(&file) : NULL;
-    if (fault_code(&fault, unpack(&job, &counts, &fault)) == QRES_OK) {
-        *size = (size_t)out.size;
-        /* The unused room matters only for short arrays. */
-        *npy = *size < (size_t)1 << 20 ? realloc(out.memory, *size + 1) : NULL;
-        *npy = *npy != NULL ? *npy : out.memory;
-        out.memory = NULL;
-    }
-    qres_threads_close(job.threads);
-    output_close(&out);
-    return files_fail(in.name, &fault, error);
 }
 
 void files_say_malformed(const struct qres_file *file, uint64_t row_count) {

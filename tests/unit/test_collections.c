@@ -4,7 +4,9 @@
  * Tests: host/base/collections.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "interleave.h"
 #include "name_table.h"
 #include "rows.h"
 
@@ -191,6 +193,45 @@ static void refilling_forgets_removed_keys(void **state) {
     hash_table_free(&table);
 }
 
+/* The buffers are unaligned, and end where the samples do. */
+static void check_interleaving(size_t width, size_t count, size_t row_count) {
+    size_t stride = row_count * width + 3;
+    size_t size = row_count * count * width;
+    uint8_t *from = malloc(count * stride - 2);
+    uint8_t *to = malloc(size + 1);
+    struct sample_columns columns = {from + 1, stride, width, count, row_count};
+    size_t wrong = 0;
+
+    for (uint32_t i = 0; i < count * stride - 2; i++) {
+        from[i] = (uint8_t)(i * UINT64_C(2654435761) >> 16);
+    }
+    interleave_samples(&columns, to + 1);
+    for (size_t i = 0; i < size; i++) {
+        size_t row = i / width / count;
+        size_t column = i / width % count;
+
+        wrong +=
+            to[1 + i] != from[1 + column * stride + row * width + i % width];
+    }
+    assert_int_equal(wrong, 0);
+    free(from);
+    free(to);
+}
+
+static void interleaves_every_shape(void **state) {
+    static const size_t row_counts[] = {0, 1, 2, 4, 15, 16, 1040, 2083};
+
+    (void)state;
+    for (size_t width = 1; width <= 8; width *= 2) {
+        for (size_t i = 0; i < sizeof row_counts / sizeof *row_counts; i++) {
+            for (size_t count = 1; count <= 9; count++) {
+                check_interleaving(width, count, row_counts[i]);
+            }
+        }
+        check_interleaving(width, 601, 37);
+    }
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -200,5 +241,6 @@ int main(void) {
     ROWS_TEST(&rows, rejects_sizes_that_overflow);
     ROWS_TEST(&rows, numbers_names_by_first_appearance);
     ROWS_TEST(&rows, refilling_forgets_removed_keys);
+    ROWS_TEST(&rows, interleaves_every_shape);
     return rows_run("collections", &rows);
 }

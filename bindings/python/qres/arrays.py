@@ -6,6 +6,7 @@ behind its header, which NumPy skips.
 """
 
 import ast
+import functools
 import io
 import math
 import re
@@ -14,7 +15,8 @@ from typing import Any, Optional
 import numpy as np
 
 from ._native import ffi, lib
-from .calls import Calls, Progress
+from .array_calls import call_array
+from .calls import Progress, encode_text
 from .casting import round_float16
 from .errors import DataError, UsageError
 from .masked import pack_masked, unpack_masked
@@ -25,6 +27,7 @@ REMARK = re.compile(rb"# qres (.*)\n")
 PLAIN_HEAD = re.compile(rb"\x93NUMPY\x01\x00..\{'descr': '([<|][fiu]\d)', "
                         rb"'fortran_order': False, 'shape': \((\d+),( \d+)?\), \} *\n",
                         re.DOTALL)
+PLAIN_HEAD_SIZE = 128
 COLUMNS_MAX = 4096
 # The bound of the real and of the imaginary part: just below 1 / sqrt(2).
 COMPLEX_SHARE = 0.7071
@@ -39,7 +42,7 @@ def flat(array: np.ndarray) -> np.ndarray:
         array = array.view("i8")
     elif kind == "b":
         array = array.view("u1")
-    elif array.dtype == np.float16:
+    elif kind == "f" and array.itemsize == 2:
         array = array.view("u2")
     elif kind not in "iuf" or array.dtype.itemsize > 8:
         raise UsageError(f"cannot compress an array of {array.dtype}: expected "
@@ -51,11 +54,10 @@ def flat(array: np.ndarray) -> np.ndarray:
 
 def npy_head(array: np.ndarray, plain: np.ndarray) -> bytes:
     """A header as np.save writes it, with a remark if it does not say all."""
-    shape, dtype = array.shape, np.lib.format.dtype_to_descr(array.dtype)
     text = (f"{{'descr': {plain.dtype.str!r}, 'fortran_order': False, "
             f"'shape': {plain.shape!r}, }}")
-    if (plain.shape, plain.dtype) != (shape, array.dtype):
-        text += f" # qres {(dtype, shape)!r}"
+    if (plain.shape, plain.dtype) != (array.shape, array.dtype):
+        text += f" # qres {(np.lib.format.dtype_to_descr(array.dtype), array.shape)!r}"
     text += " " * (-(10 + len(text) + 1) % 64) + "\n"
     return (b"\x93NUMPY\x01\x00" + len(text).to_bytes(2, "little")
             + text.encode("ascii"))
@@ -73,22 +75,18 @@ def read_bound(max_error: Any) -> float:
     return bound
 
 
-def pack(array: np.ndarray, bound: Optional[float], level: Optional[str],
+def pack(array: np.ndarray, mask: Any, bound: Optional[float], level: Optional[str],
          threads: Optional[int], progress: Optional[Progress]) -> bytes:
     """Compresses a contiguous array; `bound` applies to `flat(array)`."""
-    plain = flat(np.ma.getdata(array))
-    if np.ma.is_masked(array):
-        return pack_masked(array, plain, bound, level, threads, progress)
-    calls = Calls("compress", progress)
-    options = calls.options(threads=threads)
-    data = calls.hold(npy_head(array, plain) + plain.tobytes())
-    options.bytes, options.size = data, len(data)
-    how = ffi.new("struct qres_compression *",
-                  {"write": lib.on_write, "level": calls.text(level, "level"),
-                   "max_error": calls.text(
-                       None if bound is None else repr(bound))})
-    calls.run(lib.qres_compress_file, ffi.NULL, ffi.NULL, how, options, ffi.NULL)
-    return b"".join(calls.bytes)
+    plain = flat(array)
+    if mask is not None and mask.any():
+        return pack_masked(np.ma.MaskedArray(array, mask), plain, bound, level, threads,
+                           progress)
+    return bytes(call_array(
+        "compress", threads, progress, lib.files_compress_array,
+        npy_head(array, plain), ffi.from_buffer(plain), plain.nbytes,
+        ffi.NULL if level is None else encode_text(level, "level"),
+        ffi.NULL if bound is None else repr(bound).encode()))
 
 
 def compress(array: Any, *, max_error: Optional[float] = None,
@@ -117,27 +115,35 @@ def compress(array: Any, *, max_error: Optional[float] = None,
     """
     mask = np.ma.getmask(array) if isinstance(array, np.ma.MaskedArray) else None
     array = np.asarray(array)
-    array = np.ascontiguousarray(
-        array, array.dtype.newbyteorder("<")).reshape(array.shape)
+    array = np.asarray(array, array.dtype.newbyteorder("<"), order="C")
     bound = 0.0 if max_error is None else read_bound(max_error)
+    if not bound:
+        return pack(array, mask, None, level, threads, progress)
     candidates = [array]
-    if bound and array.dtype == np.float16:  # stored as bit patterns
+    if array.dtype == np.float16:  # stored as bit patterns
         candidates.append(round_float16(array, bound))
     if array.dtype == np.float16 or array.dtype.kind not in "iufc":
         bound = 0
     elif array.dtype.kind == "c":
         bound *= COMPLEX_SHARE
-    return min((pack(each if mask is None else np.ma.MaskedArray(each, mask),
-                     bound or None, level, threads, progress)
+    return min((pack(each, mask, bound or None, level, threads, progress)
                 for each in candidates), key=len)
 
 
-def read_head(data: Any) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
-    """The samples' offset, an empty array of their type, the shape, Fortran order."""
-    plain = PLAIN_HEAD.match(data)
-    if plain and plain.end() == 10 + int.from_bytes(data[8:10], "little"):
-        sizes = (int(plain[2]), int(plain[3])) if plain[3] else (int(plain[2]),)
-        return plain.end(), np.empty(0, plain[1]), sizes, False
+Layout = tuple[tuple[int, ...], Any, int, Any]
+"""The shape, the dtype, the offset of the samples, and the order: "C" or "F"."""
+
+
+@functools.lru_cache(maxsize=64)
+def read_plain_head(head: bytes) -> Optional[Layout]:
+    plain = PLAIN_HEAD.fullmatch(head)
+    if not plain or len(head) != 10 + int.from_bytes(head[8:10], "little"):
+        return None
+    shape = (int(plain[2]), int(plain[3])) if plain[3] else (int(plain[2]),)
+    return shape, np.dtype(plain[1].decode()), len(head), "C"
+
+
+def read_head(data: Any) -> Layout:
     stream = io.BytesIO(data[:1 << 16])
     version = np.lib.format.read_magic(stream)
     read = (np.lib.format.read_array_header_1_0 if version == (1, 0)
@@ -147,7 +153,10 @@ def read_head(data: Any) -> tuple[int, np.ndarray, tuple[int, ...], bool]:
     if remark:
         name, shape = ast.literal_eval(remark[1].decode("ascii"))
         dtype = np.dtype(name)
-    return stream.tell(), np.empty(0, dtype), shape, is_fortran
+    if (dtype.hasobject
+            or math.prod(shape) * dtype.itemsize != len(data) - stream.tell()):
+        raise DataError("corrupt data: the NumPy header does not match the samples")
+    return shape, dtype, stream.tell(), "F" if is_fortran else "C"
 
 
 def decompress(data: Any, *, threads: Optional[int] = None,
@@ -169,21 +178,16 @@ def decompress(data: Any, *, threads: Optional[int] = None,
             array.
         UsageError: An argument is invalid.
     """
-    calls = Calls("decompress", progress)
-    options = calls.options(threads=threads)
-    held = calls.hold(data)
-    options.bytes, options.size, options.only_qres = held, len(held), 1
-    place, size = ffi.new("void **"), ffi.new("size_t *")
+    held = data if isinstance(data, bytes) else ffi.from_buffer(data)
     try:
-        npy = calls.create(place, lib.free, lib.files_restore_array, place, size,
-                           options)
-    except UsageError:
+        npy = call_array("decompress", threads, progress, lib.files_restore_array,
+                         held, len(held))
+    except UsageError as error:
+        if error.code != lib.QRES_E_ARG:
+            raise
         if not File("memory", data, None, {}).look().is_typed:
             raise DataError("the data is not an array; read it with "
                             "qres.open") from None
         return unpack_masked(data, threads, progress)
-    whole = ffi.buffer(npy, size[0])
-    begin, kind, shape, is_fortran = read_head(whole)
-    count = math.prod(shape)
-    return np.frombuffer(whole, kind.dtype, count, begin).reshape(
-        shape, order="F" if is_fortran else "C")
+    shape, dtype, begin, order = read_plain_head(npy[:PLAIN_HEAD_SIZE]) or read_head(npy)
+    return np.ndarray(shape, dtype, npy, begin, None, order)

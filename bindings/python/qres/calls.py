@@ -21,6 +21,7 @@ Progress = Callable[[int, int], Any]
 """Called with the work done and the total, which is 0 if it is unknown."""
 
 SHOW_AFTER = 2.0  # seconds of work
+PROCESSORS = os.cpu_count() or 1
 
 
 class Line:
@@ -54,6 +55,17 @@ def usual_progress(what: str) -> Optional[Line]:
     return Line(what) if looks else None
 
 
+def check_count(name: str, value: Any) -> None:
+    if value is not None and not (hasattr(value, "__index__") and 0 <= value < 1 << 63):
+        raise UsageError(f"invalid {name} {value!r}: expected a non-negative integer")
+
+
+def encode_text(text: Any, what: str) -> bytes:
+    if not isinstance(text, (str, bytes, os.PathLike)):
+        raise UsageError(f"invalid {what} {text!r}: expected a string")
+    return os.fsencode(text)
+
+
 class Calls:
     """Who is told, during all calls that belong to a file."""
 
@@ -74,9 +86,7 @@ class Calls:
         """A string for C that lives as long as this object."""
         if text is None:
             return ffi.NULL
-        if not isinstance(text, (str, bytes, os.PathLike)):
-            raise UsageError(f"invalid {what} {text!r}: expected a string")
-        self.keep.append(ffi.new("char[]", os.fsencode(text)))
+        self.keep.append(ffi.new("char[]", encode_text(text, what)))
         return self.keep[-1]
 
     def hold(self, data: Any) -> Any:
@@ -92,17 +102,14 @@ class Calls:
                 header: Union[int, str, None] = None, skip: int = 0,
                 encoding: Optional[str] = None,
                 column_types: Optional[str] = None) -> Any:
-        for name, value in (("threads", threads), ("memory_max", memory_max),
-                            ("skip", skip)):
-            if value is not None and not (hasattr(value, "__index__") and
-                                          0 <= value < 1 << 63):
-                raise UsageError(f"invalid {name} {value!r}: expected a non-negative "
-                                 "integer")
+        check_count("threads", threads)
+        check_count("memory_max", memory_max)
+        check_count("skip", skip)
         options = ffi.new("struct qres_options *")
         options.progress = lib.on_progress
         options.notice = lib.on_notice
         options.context = self.handle
-        options.threads = (threads or os.cpu_count() or 1) - 1
+        options.threads = (threads or PROCESSORS) - 1
         options.time = self.text(time, "time")
         options.time_format = self.text(time_format, "time_format")
         options.prior = self.text(prior, "prior")

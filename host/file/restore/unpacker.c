@@ -7,6 +7,8 @@
 
 #include "array.h"
 #include "group_index.h"
+#include "huge_pages.h"
+#include "interleave.h"
 #include "text_pipeline.h"
 
 #include <stdio.h>
@@ -72,9 +74,10 @@ static int write_head(struct restorer *restorer, struct fault *fault) {
     }
     if (NATIVE_ONLY(restorer->job->reserves) &&
         array->rows < SIZE_MAX / 2 / qres_array_row_size(array)) {
-        (void)output_room(restorer->job->out,
-                          array->head.size +
-                              (size_t)array->rows * qres_array_row_size(array));
+        size_t size =
+            array->head.size + (size_t)array->rows * qres_array_row_size(array);
+
+        huge_pages_request(output_room(restorer->job->out, size), size);
     }
     return output_write(restorer->job->out, array->head.data, array->head.size,
                         fault);
@@ -246,9 +249,48 @@ static int make_room(struct restorer *restorer, size_t rows, size_t row_size,
     return QRES_OK;
 }
 
+/* The width of all samples; 0 if the columns differ. */
+static size_t common_width(const struct qres_schema *schema) {
+    for (uint32_t i = 1; i < schema->column_count; i++) {
+        if (schema->columns[i].type != schema->columns[0].type) {
+            return 0;
+        }
+    }
+    return qres_type_width((enum qres_type)schema->columns[0].type);
+}
+
+/* Pages decode fastest into contiguous columns, which are then interleaved. */
+static int decode_sample_rows(struct restorer *restorer,
+                              const struct file_group *group, size_t row_size,
+                              struct fault *fault) {
+    struct file_reader *reader = &restorer->reader;
+    struct file_samples samples = {.cells = restorer->cells};
+    struct sample_columns columns = {.width = common_width(&reader->schema),
+                                     .count = reader->schema.column_count,
+                                     .row_count = group->view.row_count};
+
+    if (columns.count == 1 || columns.width == 0) {
+        samples.bytes = restorer->rows;
+        samples.row_size = row_size;
+        return file_reader_columns(reader, group, &samples, fault);
+    }
+    /* An odd multiple of 16 rows spreads the columns over the cache sets. */
+    samples.array_rows = ((columns.row_count + 15) / 16 | 1) * 16;
+    restorer->columns.size = 0;
+    if (qres_buffer_put(&restorer->columns, NULL,
+                        samples.array_rows * row_size) != QRES_OK) {
+        return fault_memory(fault);
+    }
+    samples.bytes = restorer->columns.data;
+    RETURN_IF_ERROR(file_reader_columns(reader, group, &samples, fault));
+    columns.bytes = samples.bytes;
+    columns.stride = samples.array_rows * columns.width;
+    interleave_samples(&columns, restorer->rows);
+    return QRES_OK;
+}
+
 static int restore_samples(struct restorer *restorer, struct fault *fault) {
     const struct qres_schema *schema = &restorer->reader.schema;
-    struct file_samples samples = {0};
     struct file_group group;
     size_t row_size = 0;
     int result =
@@ -263,13 +305,9 @@ static int restore_samples(struct restorer *restorer, struct fault *fault) {
     }
     if (result == QRES_OK) {
         result = make_room(restorer, group.view.row_count, row_size, fault);
-        samples.cells = restorer->cells;
-        samples.bytes = restorer->rows;
-        samples.row_size = row_size;
     }
     if (result == QRES_OK) {
-        result =
-            file_reader_columns(&restorer->reader, &group, &samples, fault);
+        result = decode_sample_rows(restorer, &group, row_size, fault);
     }
     if (result == QRES_OK) {
         restorer->counts->rows += group.view.row_count;
@@ -364,5 +402,6 @@ int unpack(const struct unpack_job *job, struct unpack_counts *counts,
     file_reader_close(&restorer.reader);
     free(restorer.cells);
     free(restorer.own_rows);
+    qres_buffer_free(&restorer.columns);
     return result;
 }

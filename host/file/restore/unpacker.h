@@ -57,6 +57,7 @@ struct restorer {
     uint8_t *rows; /* in the output if that is memory, else own_rows */
     uint8_t *own_rows;
     size_t row_room;
+    struct qres_buffer columns; /* samples that wait to be interleaved */
     struct table_restorer table;
     struct typed_table typed; /* is restored as CSV */
     struct typed_export export;

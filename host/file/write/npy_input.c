@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "interleave.h"
+
 /* Large enough to read 1 KiB at a time from each of 4,096 columns. */
 #define NPY_BLOCK_SIZE ((size_t)4 << 20)
 
@@ -29,20 +31,15 @@ static int interleave_columns(struct npy_input *input, uint64_t first,
                               size_t rows, struct fault *fault) {
     const struct qres_array *array = input->array;
     size_t width = qres_type_width(array->type);
-    size_t row_size = qres_array_row_size(array);
+    const struct sample_columns columns = {input->column, rows * width, width,
+                                           array->channels, rows};
 
     for (uint32_t i = 0; i < array->channels; i++) {
-        int result = read_stored(input, (i * array->rows + first) * width,
-                                 input->column, rows * width, fault);
-
-        if (result != QRES_OK) {
-            return result;
-        }
-        for (size_t row = 0; row < rows; row++) {
-            memcpy(input->block + row * row_size + i * width,
-                   input->column + row * width, width);
-        }
+        RETURN_IF_ERROR(read_stored(input, (i * array->rows + first) * width,
+                                    input->column + i * columns.stride,
+                                    columns.stride, fault));
     }
+    interleave_samples(&columns, input->block);
     return QRES_OK;
 }
 
@@ -143,7 +140,7 @@ int npy_input_open(struct npy_input *input, const struct qres_array *array,
         .array = array, .stored = *job->in, .spool = {.fd = -1}};
     input->block_rows = NPY_BLOCK_SIZE / qres_array_row_size(array);
     input->block = malloc(NPY_BLOCK_SIZE);
-    input->column = malloc(input->block_rows * qres_type_width(array->type));
+    input->column = malloc(NPY_BLOCK_SIZE);
     if (input->block == NULL || input->column == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }

@@ -15,7 +15,7 @@ struct npy_input {
     struct input stored; /* the file as it is; can seek */
     struct output spool; /* holds it if the original input cannot seek */
     uint8_t *block;      /* converted rows, [block_rows] at most */
-    uint8_t *column;     /* Fortran order: one column of the block */
+    uint8_t *column;     /* Fortran order: the block by columns */
     size_t block_rows;
     uint64_t block_offset; /* of the block, in bytes after the header */
     size_t block_size;

@@ -284,13 +284,10 @@ static int read_header(const struct pack_job *job, struct pack_counts *counts,
                                          qres_result_text(result));
 }
 
-static int push_rows(struct packer *packer, uint8_t *rows, size_t count,
+static int push_rows(struct packer *packer, const uint8_t *rows, size_t count,
                      size_t row_size, struct fault *fault) {
     int result = QRES_OK;
 
-    if (packer->bound != NULL) {
-        bound_samples_round(packer->bound, rows, count);
-    }
     while (count != 0 && result == QRES_OK) {
         size_t taken;
 
@@ -325,12 +322,28 @@ static int refuse_rest(const struct pack_counts *counts,
         rest, samples->row_size);
 }
 
+/* Like pack_read, but an input in memory lends its bytes. */
+static int borrow_piece(const struct pack_job *job, struct pack_counts *counts,
+                        const uint8_t **piece, size_t size, size_t *got,
+                        struct fault *fault) {
+    struct input *in = job->in;
+    uint64_t left = in->size - in->offset;
+
+    *piece = in->memory + in->offset;
+    *got = left < size ? (size_t)left : size;
+    input_seek(in, in->offset + *got);
+    counts->bytes += *got;
+    return progress_tell(&job->progress, counts->bytes, in->size, fault);
+}
+
 static int push_all(const struct pack_job *job, struct pack_counts *counts,
                     const struct samples *samples, struct packer *packer,
                     struct fault *fault) {
     size_t row_size = samples->row_size;
     size_t room = row_size * (PIECE_SIZE / row_size + 1);
     uint8_t *piece = malloc(room);
+    bool can_borrow = job->in->memory != NULL && job->in->source == NULL &&
+                      packer->bound == NULL;
     size_t got = room;
     int result = QRES_OK;
 
@@ -339,13 +352,19 @@ static int push_all(const struct pack_job *job, struct pack_counts *counts,
     }
     while (result == QRES_OK && got == room) {
         uint64_t left = samples->row_limit - counts->rows;
+        const uint8_t *rows = piece;
         size_t count;
 
-        result = pack_read(job, counts, piece, room, &got, fault);
+        result = can_borrow && counts->bytes >= job->before_size
+                     ? borrow_piece(job, counts, &rows, room, &got, fault)
+                     : pack_read(job, counts, piece, room, &got, fault);
         count = got / row_size;
         count = count < left ? count : (size_t)left;
+        if (result == QRES_OK && packer->bound != NULL) {
+            bound_samples_round(packer->bound, piece, count);
+        }
         if (result == QRES_OK) {
-            result = push_rows(packer, piece, count, row_size, fault);
+            result = push_rows(packer, rows, count, row_size, fault);
             counts->rows += count;
         }
         if (result == QRES_OK && (got != count * row_size ||
@@ -357,6 +376,20 @@ static int push_all(const struct pack_job *job, struct pack_counts *counts,
     }
     free(piece);
     return result;
+}
+
+/*
+ * Sizes the encoder for an array that is shorter than a row group. A smaller
+ * allocation stays in the heap, so the next call has no page faults. The spare
+ * row keeps the output the same: a full row group suggests that more follow.
+ */
+static int fit_group(struct pack_job *job, struct qres_encoder_config *config,
+                     uint64_t row_count, struct fault *fault) {
+    RETURN_IF_ERROR(check_group(job, config, fault));
+    if (row_count < config->rows) {
+        job->group = (uint32_t)row_count + 1;
+    }
+    return QRES_OK;
 }
 
 static int code_samples(const struct pack_job *wanted,
@@ -392,6 +425,9 @@ static int code_samples(const struct pack_job *wanted,
     if (bound_is_chosen(&job.choice)) {
         result = bound_samples_open(&bound, &job, counts, columns,
                                     config.column_count, fault);
+    }
+    if (result == QRES_OK) {
+        result = fit_group(&job, &config, samples->row_limit, fault);
     }
     if (result == QRES_OK) {
         result = packer_open(&packer, &job, &config, fault);

@@ -257,7 +257,6 @@ int qres_array_write_npy(const struct qres_array *array,
     char channels[16] = "";
     uint8_t head[10] = {0x93, 'N', 'U', 'M', 'P', 'Y', 1, 0, 0, 0};
     int size;
-    size_t before = out->size;
     size_t total;
     int result;
 
@@ -277,14 +276,11 @@ int qres_array_write_npy(const struct qres_array *array,
     total = sizeof head + (size_t)size + 1;
     total += (HEAD_ALIGN - total % HEAD_ALIGN) % HEAD_ALIGN;
     qres_store16(head + 8, (uint16_t)(total - sizeof head));
+    total -= sizeof head;
+    memset(text + size, ' ', total - (size_t)size);
+    text[total - 1] = '\n';
     result = qres_buffer_put(out, head, sizeof head);
-    if (result == QRES_OK) {
-        result = qres_buffer_put(out, text, (size_t)size);
-    }
-    while (result == QRES_OK && out->size - before + 1 < total) {
-        result = qres_buffer_put(out, " ", 1);
-    }
-    return result == QRES_OK ? qres_buffer_put(out, "\n", 1) : result;
+    return result == QRES_OK ? qres_buffer_put(out, text, total) : result;
 }
 
 /* ---- the array as a note of a file ------------------------------------- */
