@@ -29,22 +29,34 @@ except ImportError as missing:
 
 HERE = Path(__file__).resolve().parent
 PACKAGES = ("pcodec", "zstandard", "lz4", "blosc2", "vortex-data", "pyarrow")
-WORKLOADS = {"float32": "float32 arrays", "float64": "float64 arrays",
-             "short": "Columns of 1,000 float32 values", "csv": "Real CSV files",
-             "large": "Large synthetic CSV file"}
+WORKLOADS = {
+    "float32": "float32 arrays",
+    "float64": "float64 arrays",
+    "short": "Columns of 1,000 float32 values",
+    "csv": "Real CSV files",
+    "large": "Large synthetic CSV file",
+}
 
 Results = dict[str, dict[str, Result]]  # by codec and dataset
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     add = parser.add_argument
     add("qres", help="the qres command")
-    add("data", nargs="?", type=Path, default=HERE.parents[1] / "shared/data",
-        help="directory of the public datasets")
+    add(
+        "data",
+        nargs="?",
+        type=Path,
+        default=HERE.parents[1] / "shared/data",
+        help="directory of the public datasets",
+    )
     add("--corpus", type=Path, help="contains arrays/ and tables/ (DATA/../corpus)")
-    add("--tables", type=Path, help="directory of .csv or .csv.xz files (CORPUS/tables)")
+    add(
+        "--tables", type=Path, help="directory of .csv or .csv.xz files (CORPUS/tables)"
+    )
     add("--only", nargs="+", choices=WORKLOADS, help="workloads to measure")
     add("--codecs", default="", metavar="REGEX", help="codecs to measure")
     add("--sets", default="", metavar="REGEX", help="datasets to measure")
@@ -55,37 +67,58 @@ def parse_arguments() -> argparse.Namespace:
     return options
 
 
-def measure(workload: str, options: argparse.Namespace,
-            scratch: Path) -> Iterator[tuple[str, str, Result]]:
+def measure(
+    workload: str, options: argparse.Namespace, scratch: Path
+) -> Iterator[tuple[str, str, Result]]:
     """Runs all codecs on one dataset before the next, because speeds drift."""
+
     def chosen(dataset: str, codecs: Iterable[str]) -> list[str]:
-        return [name for name in codecs
-                if re.search(options.codecs, name) and re.search(options.sets, dataset)]
+        return [
+            name
+            for name in codecs
+            if re.search(options.codecs, name) and re.search(options.sets, dataset)
+        ]
 
     if workload in ("csv", "large"):
-        commands, path = timed_codecs.command_codecs(options.qres), scratch / "table.csv"
-        for dataset, text in (workloads.real_csv(options.tables) if workload == "csv"
-                              else workloads.large_csv(options.data)):
+        commands, path = (
+            timed_codecs.command_codecs(options.qres),
+            scratch / "table.csv",
+        )
+        for dataset, text in (
+            workloads.real_csv(options.tables)
+            if workload == "csv"
+            else workloads.large_csv(options.data)
+        ):
             path.write_bytes(text)
             for name in chosen(dataset, commands):
-                yield name, dataset, timed_codecs.measure_file(name, commands[name], path)
+                yield (
+                    name,
+                    dataset,
+                    timed_codecs.measure_file(name, commands[name], path),
+                )
         return
     codecs = timed_codecs.array_codecs(scratch)
     for dataset, arrays in (
-            workloads.short_columns(options.data, options.corpus) if workload == "short"
-            else workloads.whole_arrays(options.data, options.corpus, int(workload[-2:]))):
+        workloads.short_columns(options.data, options.corpus)
+        if workload == "short"
+        else workloads.whole_arrays(options.data, options.corpus, int(workload[-2:]))
+    ):
         for name in chosen(dataset, codecs):
             yield name, dataset, timed_codecs.measure_arrays(name, codecs[name], arrays)
 
 
 def means(results: Results) -> dict[str, Result]:
-    return {name: Result(*map(geometric_mean, zip(*datasets.values())))
-            for name, datasets in results.items()}
+    return {
+        name: Result(*map(geometric_mean, zip(*datasets.values())))
+        for name, datasets in results.items()
+    }
 
 
 def cells(result: Result) -> list[str]:
-    return [f"{result.ratio:.2f}",
-            *(f"{speed:,.{int(speed < 10)}f}" for speed in result[1:])]
+    return [
+        f"{result.ratio:.2f}",
+        *(f"{speed:,.{int(speed < 10)}f}" for speed in result[1:]),
+    ]
 
 
 def section(title: str, header: list[str], rows: Iterable[list[str]]) -> str:
@@ -99,19 +132,25 @@ def relative_rows(measured: dict[str, Results]) -> Iterator[list[str]]:
             for workload, results in measured.items():
                 mean = means(results)
                 if level in mean and rival in mean:
-                    yield [f"{level} / {rival}: {WORKLOADS[workload]}",
-                           *(f"{a / b:.2f}" for a, b in zip(mean[level], mean[rival]))]
+                    yield [
+                        f"{level} / {rival}: {WORKLOADS[workload]}",
+                        *(f"{a / b:.2f}" for a, b in zip(mean[level], mean[rival])),
+                    ]
 
 
 def summarise(measured: dict[str, Results]) -> str:
     return "".join(
-        section(f"{WORKLOADS[workload]} (n = {max(map(len, results.values()))})",
-                ["Codec", "Ratio", "Write, MB/s", "Read, MB/s"],
-                ([name, *cells(mean)] for name, mean in means(results).items()))
+        section(
+            f"{WORKLOADS[workload]} (n = {max(map(len, results.values()))})",
+            ["Codec", "Ratio", "Write, MB/s", "Read, MB/s"],
+            ([name, *cells(mean)] for name, mean in means(results).items()),
+        )
         for workload, results in measured.items()
-    ) + section("Relative to pco and zstd",
-                ["Above 1, QRES is better", "Ratio", "Write speed", "Read speed"],
-                relative_rows(measured))
+    ) + section(
+        "Relative to pco and zstd",
+        ["Above 1, QRES is better", "Ratio", "Write speed", "Read speed"],
+        relative_rows(measured),
+    )
 
 
 def processor() -> str:
@@ -119,8 +158,10 @@ def processor() -> str:
     path = Path("/proc/cpuinfo")
     info = path.read_text() if path.exists() else ""
     model = re.search(r"^model name\s*: (.*)$", info, re.MULTILINE)
-    return (f"{model[1] if model else 'an unknown CPU'}, "
-            f"{'with' if ' avx2 ' in info else 'without'} AVX2")
+    return (
+        f"{model[1] if model else 'an unknown CPU'}, "
+        f"{'with' if ' avx2 ' in info else 'without'} AVX2"
+    )
 
 
 def write_results(measured: dict[str, Results]) -> None:
@@ -135,25 +176,44 @@ def write_results(measured: dict[str, Results]) -> None:
     ) + summarise(measured)
     for workload in ("float32", "float64", "csv"):
         results = measured[workload]
-        names = [name for name in ("QRES quick", "QRES archive", "pco 8", "zstd -3")
-                 if name in results]
+        names = [
+            name
+            for name in ("QRES quick", "QRES archive", "pco 8", "zstd -3")
+            if name in results
+        ]
         page += section(
-            f"{WORKLOADS[workload]}: ratio / write / read", ["Dataset", *names],
-            ([dataset, *(" / ".join(cells(results[name][dataset])) for name in names)]
-             for dataset in results["zstd -3"]))
+            f"{WORKLOADS[workload]}: ratio / write / read",
+            ["Dataset", *names],
+            (
+                [
+                    dataset,
+                    *(" / ".join(cells(results[name][dataset])) for name in names),
+                ]
+                for dataset in results["zstd -3"]
+            ),
+        )
     (HERE / "results/peers.md").write_text(page)
-    front = {name.replace("archive", "default"): mean
-             for name, mean in means(measured["float32"]).items()}
-    (HERE / "results/peers.svg").write_text(draw_chart(
-        f"Lossless compression of {len(measured['float32']['zstd -3'])} float32 datasets",
-        {name: (mean.write, mean.ratio) for name, mean in front.items()},
-        {name: (mean.read, mean.ratio) for name, mean in front.items()}))
+    count = len(measured["float32"]["zstd -3"])
+    front = {
+        name.replace("archive", "default"): mean
+        for name, mean in means(measured["float32"]).items()
+    }
+    (HERE / "results/peers.svg").write_text(
+        draw_chart(
+            f"Lossless compression of {count} float32 datasets",
+            {name: (mean.write, mean.ratio) for name, mean in front.items()},
+            {name: (mean.read, mean.ratio) for name, mean in front.items()},
+        )
+    )
 
 
 def main() -> int:
     options = parse_arguments()
-    absent = [str(path) for path in (options.data, options.corpus / "arrays",
-                                     options.tables) if not path.is_dir()]
+    absent = [
+        str(path)
+        for path in (options.data, options.corpus / "arrays", options.tables)
+        if not path.is_dir()
+    ]
     absent += [] if shutil.which("zstd") else ["the zstd command"]
     if absent:
         print(f"SKIPPED: cannot find {', '.join(absent)}", file=sys.stderr)
@@ -165,7 +225,9 @@ def main() -> int:
             for name, dataset, result in measure(workload, options, Path(scratch)):
                 measured.setdefault(workload, {}).setdefault(name, {})[dataset] = result
                 if options.verbose:
-                    print(f"{dataset:18}{name:16}", " / ".join(cells(result)), flush=True)
+                    print(
+                        f"{dataset:18}{name:16}", " / ".join(cells(result)), flush=True
+                    )
     print(summarise(measured), end="")
     if not (options.only or options.codecs or options.sets):
         write_results(measured)

@@ -17,8 +17,9 @@ def text(x: float, y: float, words: str, more: str = "", colour: str = INK) -> s
 
 
 def overlap(a: Box, b: Box) -> float:
-    return (max(0, a[2] + b[2] - abs(a[0] - b[0]))
-            * max(0, a[3] + b[3] - abs(a[1] - b[1])))
+    return max(0, a[2] + b[2] - abs(a[0] - b[0])) * max(
+        0, a[3] + b[3] - abs(a[1] - b[1])
+    )
 
 
 def place_labels(points: Points, left: float) -> dict[str, Box]:
@@ -28,10 +29,18 @@ def place_labels(points: Points, left: float) -> dict[str, Box]:
         half = len(name) * LETTER_WIDTH / 2 + 2
         taken = [(a, b, 12.0, 6.0) for other, (a, b) in points.items() if other != name]
         taken += [box for other, box in labels.items() if other != name]
-        shifts = [(half + 7, 0), (-half - 7, 0), (0.0, -14), (0.0, 14),
-                  *((side * (half + 5), dy) for side in (1, -1) for dy in (-8, 8))]
-        boxes = [(x + dx, y + dy, half, 7.0) for dx, dy in shifts
-                 if left - 10 < x + dx - half and x + dx + half < left + WIDTH + 10]
+        shifts = [
+            (half + 7, 0),
+            (-half - 7, 0),
+            (0.0, -14),
+            (0.0, 14),
+            *((side * (half + 5), dy) for side in (1, -1) for dy in (-8, 8)),
+        ]
+        boxes = [
+            (x + dx, y + dy, half, 7.0)
+            for dx, dy in shifts
+            if left - 10 < x + dx - half and x + dx + half < left + WIDTH + 10
+        ]
         costs = [sum(overlap(box, other) for other in taken) for box in boxes]
         labels[name] = boxes[costs.index(min(costs))]
     return labels
@@ -48,8 +57,10 @@ def draw_panel(title: str, values: Points, left: float) -> Iterator[str]:
     def y_of(ratio: float) -> float:
         return float(TOP + HEIGHT * (top - ratio) / (top - 1))
 
-    yield (f'<rect x="{left}" y="{TOP}" width="{WIDTH}" height="{HEIGHT}" '
-           f'fill="#fafbfc" stroke="{GRID}"/>')
+    yield (
+        f'<rect x="{left}" y="{TOP}" width="{WIDTH}" height="{HEIGHT}" '
+        f'fill="#fafbfc" stroke="{GRID}"/>'
+    )
     for ratio in range(1, int(top) + 1):
         yield f'<path d="M{left} {y_of(ratio):.1f}h{WIDTH}" stroke="{GRID}"/>'
         yield text(left - 10, y_of(ratio) + 4, str(ratio))
@@ -57,32 +68,62 @@ def draw_panel(title: str, values: Points, left: float) -> Iterator[str]:
         if slowest < tick < fastest:
             yield f'<path d="M{x_of(tick):.1f} {TOP}v{HEIGHT}" stroke="{GRID}"/>'
             yield text(x_of(tick), TOP + HEIGHT + 17, f"{tick:,}")
-    yield text(left + WIDTH / 2, TOP + HEIGHT + 40, f"{title}, MB/s (log scale)",
-               'font-size="14"')
-    points = {name: (x_of(speed), y_of(ratio)) for name, (speed, ratio) in values.items()}
+    yield text(
+        left + WIDTH / 2,
+        TOP + HEIGHT + 40,
+        f"{title}, MB/s (log scale)",
+        'font-size="14"',
+    )
+    points = {
+        name: (x_of(speed), y_of(ratio)) for name, (speed, ratio) in values.items()
+    }
     for name, (centre, y, half, _) in place_labels(points, left).items():
         is_qres, x = name.startswith("QRES"), points[name][0]
-        anchor, at = (("start", centre - half + 2) if centre > x else
-                      ("end", centre + half - 2) if centre < x else ("middle", x))
-        yield (f'<circle cx="{x:.1f}" cy="{points[name][1]:.1f}" '
-               f'r="{5.5 if is_qres else 4}" fill="{BLUE if is_qres else GREY}"/>')
-        yield text(at, y + 4, name,
-                   f'text-anchor="{anchor}"' + ' font-weight="bold"' * is_qres,
-                   BLUE if is_qres else INK)
+        anchor, at = (
+            ("start", centre - half + 2)
+            if centre > x
+            else ("end", centre + half - 2)
+            if centre < x
+            else ("middle", x)
+        )
+        yield (
+            f'<circle cx="{x:.1f}" cy="{points[name][1]:.1f}" '
+            f'r="{5.5 if is_qres else 4}" fill="{BLUE if is_qres else GREY}"/>'
+        )
+        yield text(
+            at,
+            y + 4,
+            name,
+            f'text-anchor="{anchor}"' + ' font-weight="bold"' * is_qres,
+            BLUE if is_qres else INK,
+        )
 
 
 def draw_chart(title: str, writing: Points, reading: Points) -> str:
     width, height = LEFT + 2 * WIDTH + GAP + 16, TOP + HEIGHT + 54
-    return "\n".join([
-        (f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
-         f'viewBox="0 0 {width} {height}" font-family="Helvetica, Arial, sans-serif" '
-         'font-size="12" text-anchor="middle">'),
-        '<rect width="100%" height="100%" fill="#ffffff"/>',
-        text(width / 2, 26, title, 'font-size="16" font-weight="bold"'),
-        text(width / 2, 46, "Geometric means, CPU time on one thread. "
-             "Higher and further right is better."),
-        text(-TOP - HEIGHT / 2, 24, "Compression ratio",
-             'font-size="14" transform="rotate(-90)"'),
-        *draw_panel("Write speed", writing, LEFT),
-        *draw_panel("Read speed", reading, LEFT + WIDTH + GAP),
-        "</svg>\n"])
+    return "\n".join(
+        [
+            (
+                f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
+                f'viewBox="0 0 {width} {height}" font-family="Helvetica, Arial, sans-serif" '
+                'font-size="12" text-anchor="middle">'
+            ),
+            '<rect width="100%" height="100%" fill="#ffffff"/>',
+            text(width / 2, 26, title, 'font-size="16" font-weight="bold"'),
+            text(
+                width / 2,
+                46,
+                "Geometric means, CPU time on one thread. "
+                "Higher and further right is better.",
+            ),
+            text(
+                -TOP - HEIGHT / 2,
+                24,
+                "Compression ratio",
+                'font-size="14" transform="rotate(-90)"',
+            ),
+            *draw_panel("Write speed", writing, LEFT),
+            *draw_panel("Read speed", reading, LEFT + WIDTH + GAP),
+            "</svg>\n",
+        ]
+    )

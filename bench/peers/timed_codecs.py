@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
+from statistics import median_low
 from typing import Any, NamedTuple
 
 import blosc2
@@ -23,7 +24,8 @@ LEVELS = ("quick", "archive", "fast", "edge")
 # Work is repeated for this long and, unless it is slow, at least this often.
 MEASURED_S = 0.02
 RUNS_MIN = 3
-SLOW_S = 0.25
+SLOW_S = 0.1
+RUN_MIN_S = 0.0002  # reading the clock takes about a microsecond
 
 
 class Result(NamedTuple):
@@ -56,28 +58,41 @@ class Codec:
 
 
 def qres_codec(level: str) -> Codec:
-    return Codec(lambda array: qres.compress(array, level=level, threads=1),
-                 lambda data: qres.decompress(data, threads=1), lambda array: [array])
+    return Codec(
+        lambda array: qres.compress(array, level=level, threads=1),
+        lambda data: qres.decompress(data, threads=1),
+        lambda array: [array],
+    )
 
 
 def pco_codec(level: int) -> Codec:
     config = ChunkConfig(compression_level=level)
-    return Codec(lambda column: standalone.simple_compress(column, config),
-                 standalone.simple_decompress)
+    return Codec(
+        lambda column: standalone.simple_compress(column, config),
+        standalone.simple_decompress,
+    )
 
 
 def zstd_codec(level: int) -> Codec:
-    return Codec(zstandard.ZstdCompressor(level=level).compress,
-                 zstandard.ZstdDecompressor().decompress)
+    return Codec(
+        zstandard.ZstdCompressor(level=level).compress,
+        zstandard.ZstdDecompressor().decompress,
+    )
 
 
 def blosc_codec(codec: Any, *filters: Any) -> Codec:
     return Codec(
         lambda column: blosc2.compress2(
-            column, typesize=column.itemsize, codec=codec, clevel=1, nthreads=1,
+            column,
+            typesize=column.itemsize,
+            codec=codec,
+            clevel=1,
+            nthreads=1,
             filters=[blosc2.Filter.SHUFFLE, *filters],
-            filters_meta=[0] + [column.itemsize] * len(filters)),
-        lambda data: blosc2.decompress2(data, nthreads=1))
+            filters_meta=[0] + [column.itemsize] * len(filters),
+        ),
+        lambda data: blosc2.decompress2(data, nthreads=1),
+    )
 
 
 def write_parquet(table: Any) -> Any:
@@ -92,8 +107,12 @@ def compact_vortex_codec(scratch: Path) -> Codec:
         vortex.io.VortexWriteOptions.compact().write(table, str(path))
         return path
 
-    return Codec(write, lambda path: vortex.open(str(path)).to_arrow().read_all(),
-                 make_table, lambda path: path.stat().st_size)
+    return Codec(
+        write,
+        lambda path: vortex.open(str(path)).to_arrow().read_all(),
+        make_table,
+        lambda path: path.stat().st_size,
+    )
 
 
 def array_codecs(scratch: Path) -> dict[str, Codec]:
@@ -106,13 +125,18 @@ def array_codecs(scratch: Path) -> dict[str, Codec]:
         "lz4": Codec(lz4.block.compress, lz4.block.decompress),
         "Blosc2 zstd": blosc_codec(blosc2.Codec.ZSTD, blosc2.Filter.BYTEDELTA),
         "Blosc2 lz4": blosc_codec(blosc2.Codec.LZ4),
-        "Vortex": Codec(lambda table: vortex.compress(vortex.array(table)),
-                        lambda data: data.to_arrow_table(), make_table,
-                        lambda data: data.nbytes),
+        "Vortex": Codec(
+            lambda table: vortex.compress(vortex.array(table)),
+            lambda data: data.to_arrow_table(),
+            make_table,
+            lambda data: data.nbytes,
+        ),
         "Vortex compact": compact_vortex_codec(scratch),
         "Parquet zstd": Codec(
             write_parquet,
-            lambda data: parquet.ParquetFile(data).read(use_threads=False), make_table),
+            lambda data: parquet.ParquetFile(data).read(use_threads=False),
+            make_table,
+        ),
     }
 
 
@@ -120,33 +144,45 @@ def command_codecs(program: str) -> dict[str, tuple[list[str], list[str]]]:
     """Commands that compress and restore the named file to standard output."""
     zstd = ["zstd", "-qc", "--single-thread"]
     return {
-        **{f"QRES {level}": ([program, "compress", "--level", level, "-o", "-"],
-                             [program, "decompress", "-o", "-"]) for level in LEVELS},
+        **{
+            f"QRES {level}": (
+                [program, "compress", "--level", level, "-o", "-"],
+                [program, "decompress", "-o", "-"],
+            )
+            for level in LEVELS
+        },
         "zstd -3": ([*zstd, "-3"], [*zstd, "-d"]),
     }
 
 
-def fastest(work: Callable[[], Any], clock: Callable[[], float]) -> tuple[float, Any]:
+def timed(work: Callable[[], Any], clock: Callable[[], float]) -> tuple[float, Any]:
+    """The median time: on a virtual machine, the shortest one can be zero."""
     times: list[float] = []
-    total = 0.0
+    total, repeats = 0.0, 1
     while total < (SLOW_S if len(times) < RUNS_MIN else MEASURED_S):
-        result = None  # freed before the next run
         start = clock()
-        result = work()
-        times.append(clock() - start)
-        total += times[-1]
-    return min(times), result
+        for _ in range(repeats):
+            result = None  # freed before the next run
+            result = work()
+        elapsed = clock() - start
+        if elapsed < RUN_MIN_S:
+            repeats *= 2
+        else:
+            times.append(elapsed / repeats)
+            total += elapsed
+    return median_low(times), result
 
 
 def measure_arrays(name: str, codec: Codec, arrays: list[Array]) -> Result:
     inputs = [part for array in arrays for part in codec.prepare(array)]
-    write_s, packed = fastest(lambda: list(map(codec.write, inputs)), time.process_time)
-    read_s, restored = fastest(lambda: list(map(codec.read, packed)), time.process_time)
+    write_s, packed = timed(lambda: list(map(codec.write, inputs)), time.process_time)
+    read_s, restored = timed(lambda: list(map(codec.read, packed)), time.process_time)
     if list(map(contents, restored)) != list(map(contents, inputs)):
         raise SystemExit(f"{name}: the restored values differ from the input")
     size = sum(array.nbytes for array in arrays)
-    return Result(size / sum(map(codec.size, packed)), size / write_s / 1e6,
-                  size / read_s / 1e6)
+    return Result(
+        size / sum(map(codec.size, packed)), size / write_s / 1e6, size / read_s / 1e6
+    )
 
 
 def children_time() -> float:
@@ -156,17 +192,22 @@ def children_time() -> float:
 
 def run_command(command: list[str], source: Path, target: Path) -> None:
     with target.open("wb") as out:
-        done = subprocess.run([*command, source], stdout=out, stderr=subprocess.PIPE,
-                              check=False)
+        done = subprocess.run(
+            [*command, source], stdout=out, stderr=subprocess.PIPE, check=False
+        )
     if done.returncode != 0:
         raise SystemExit(done.stderr.decode(errors="replace"))
 
 
-def measure_file(name: str, commands: tuple[list[str], list[str]], path: Path) -> Result:
+def measure_file(
+    name: str, commands: tuple[list[str], list[str]], path: Path
+) -> Result:
     packed, restored = path.with_suffix(".packed"), path.with_suffix(".restored")
-    write_s, _ = fastest(lambda: run_command(commands[0], path, packed), children_time)
-    read_s, _ = fastest(lambda: run_command(commands[1], packed, restored), children_time)
+    write_s, _ = timed(lambda: run_command(commands[0], path, packed), children_time)
+    read_s, _ = timed(lambda: run_command(commands[1], packed, restored), children_time)
     if restored.read_bytes() != path.read_bytes():
         raise SystemExit(f"{name}: the restored file differs from the input")
     size = path.stat().st_size
-    return Result(size / packed.stat().st_size, size / write_s / 1e6, size / read_s / 1e6)
+    return Result(
+        size / packed.stat().st_size, size / write_s / 1e6, size / read_s / 1e6
+    )

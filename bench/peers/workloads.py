@@ -8,16 +8,30 @@ import numpy as np
 from pyarrow import csv
 from real_tables.corpus_files import Array, read_arrays
 
-PUBLIC_SETS = ("jena_2016h1", "etth1", "household", "beijing_pm25", "airquality_uci",
-               "daphnet_acc", "mitbih_100", "wafer", "ecg5000")
+PUBLIC_SETS = (
+    "jena_2016h1",
+    "etth1",
+    "household",
+    "beijing_pm25",
+    "airquality_uci",
+    "daphnet_acc",
+    "mitbih_100",
+    "motestrain",
+    "ecg5000",
+)
 SHORT_COUNT = 1000
 REPETITIONS = 20
 
 
-def whole_arrays(data: Path, corpus: Path, bits: int) -> Iterator[tuple[str, list[Array]]]:
+def whole_arrays(
+    data: Path, corpus: Path, bits: int
+) -> Iterator[tuple[str, list[Array]]]:
     for name in PUBLIC_SETS:
         columns = csv.read_csv(data / f"{name}.csv").columns
-        yield name, [np.stack([one.to_numpy().astype(f"float{bits}") for one in columns], 1)]
+        yield (
+            name,
+            [np.stack([one.to_numpy().astype(f"float{bits}") for one in columns], 1)],
+        )
     yield from read_arrays(corpus / "arrays", bits)
 
 
@@ -29,8 +43,10 @@ def short_columns(data: Path, corpus: Path) -> Iterator[tuple[str, list[Array]]]
 def real_csv(directory: Path) -> Iterator[tuple[str, bytes]]:
     for path in sorted([*directory.glob("*.csv"), *directory.glob("*.csv.xz")]):
         text = path.read_bytes()
-        yield path.name.split(".")[0], (lzma.decompress(text) if path.suffix == ".xz"
-                                        else text)
+        yield (
+            path.name.split(".")[0],
+            (lzma.decompress(text) if path.suffix == ".xz" else text),
+        )
 
 
 def large_csv(data: Path) -> Iterator[tuple[str, bytes]]:
@@ -43,5 +59,12 @@ def large_csv(data: Path) -> Iterator[tuple[str, bytes]]:
     text[last] = text[last] + np.random.default_rng(1).integers(-1, 2, len(last))
     rows = text.tobytes().splitlines(keepends=True)
     times = np.datetime64("2016-01-01T00:00:00") + 600 * np.arange(len(rows))
-    yield "weather", b"time," + header + b"\n" + b"".join(
-        time + b"," + row for time, row in zip(times.astype("S19").tolist(), rows))
+    yield (
+        "weather",
+        b"time,"
+        + header
+        + b"\n"
+        + b"".join(
+            time + b"," + row for time, row in zip(times.astype("S19").tolist(), rows)
+        ),
+    )
