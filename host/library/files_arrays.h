@@ -24,8 +24,8 @@ struct array_call {
 
 /*
  * Compresses little-endian samples in C order to the bytes of a .qres file.
- * `head` is their .npy header, of version 1. `level` and `max_error` may be NULL, and are as
- * in struct qres_compression. Returns 0, or the code of call->error.
+ * `head` is their .npy header, of version 1. `level` and `max_error` may be
+ * NULL, as in struct qres_compression. Returns 0, or the code of call->error.
  */
 int files_compress_array(struct array_call *call, const uint8_t *head,
                          const void *samples, size_t size, const char *level,

@@ -8,7 +8,15 @@ and the progress line.
 from typing import Any, Optional
 
 from ._native import ffi, lib
-from .calls import PROCESSORS, Calls, Line, Progress, check_count, text_of, usual_progress
+from .calls import (
+    PROCESSORS,
+    Calls,
+    Line,
+    Progress,
+    check_count,
+    text_of,
+    usual_progress,
+)
 from .errors import make_error
 
 
@@ -20,8 +28,10 @@ class ArrayCall:
         self.progress: Optional[Progress] = None
         self.line: Optional[Line] = None
         self.calls = Calls(self.what, self.report)
-        self.native = ffi.new("struct array_call *", {"progress": lib.on_progress,
-                                                      "context": self.calls.handle})
+        self.native = ffi.new(
+            "struct array_call *",
+            {"progress": lib.on_progress, "context": self.calls.handle},
+        )
 
     def report(self, done: int, total: int) -> None:
         if self.progress is None:
@@ -33,8 +43,13 @@ class ArrayCall:
 IDLE: list[ArrayCall] = []  # pop and append are atomic
 
 
-def call_array(what: str, threads: Optional[int], progress: Optional[Progress],
-               function: Any, *arguments: Any) -> Any:
+def call_array(
+    what: str,
+    threads: Optional[int],
+    progress: Optional[Progress],
+    function: Any,
+    *arguments: Any,
+) -> Any:
     """Runs a function of files_arrays.h, and returns a buffer that owns its result."""
     check_count("threads", threads)
     try:

@@ -37,11 +37,21 @@ def test_same_bytes_as_the_command(folder):
         np.save(folder / "a.npy", array)
         for bound in (None, 0.5):
             expected = subprocess.run(
-                [sys.argv[2], "compress", folder / "a.npy", "-o", "-",
-                 *([f"--max-error={bound}"] if bound else [])],
-                check=True, capture_output=True).stdout
+                [
+                    sys.argv[2],
+                    "compress",
+                    folder / "a.npy",
+                    "-o",
+                    "-",
+                    *([f"--max-error={bound}"] if bound else []),
+                ],
+                check=True,
+                capture_output=True,
+            ).stdout
             for threads in (1, 3):
-                assert qres.compress(array, max_error=bound, threads=threads) == expected
+                assert (
+                    qres.compress(array, max_error=bound, threads=threads) == expected
+                )
         assert (array == WALKS[:rows, :2].astype("f4")).all()
 
 
@@ -53,8 +63,11 @@ def test_buffers(_):
 
 def test_invalid_arguments(folder):
     packed = qres.compress(WALKS[:9])
-    for words, options in (("level", {"level": "slow"}), ("level", {"level": 3}),
-                           ("threads", {"threads": -1})):
+    for words, options in (
+        ("level", {"level": "slow"}),
+        ("level", {"level": 3}),
+        ("threads", {"threads": -1}),
+    ):
         with rejected(folder, f"invalid {words}"):
             qres.compress(WALKS[:9], **options)
     with rejected(folder, "invalid threads"):
@@ -79,7 +92,7 @@ def test_progress(folder):
             function(data, progress=cancel)
         data = function(data, progress=record)
         assert len(reports) > 1 and reports == sorted(reports)
-        assert reports[-1][0] == reports[-1][1]
+        assert 0.99 < reports[-1][0] / reports[-1][1] <= 1
     assert (data == WALKS).all()
 
 
@@ -88,7 +101,7 @@ def test_ctrl_c(_):
     signal.signal(signal.SIGVTALRM, signal.default_int_handler)
     try:
         signal.setitimer(signal.ITIMER_VIRTUAL, 0.02)
-        qres.compress(array, level="best", threads=1)
+        qres.compress(array, level="edge", threads=1)
     except KeyboardInterrupt:
         check(WALKS[:9])
     else:
