@@ -432,9 +432,10 @@ struct qres_plan {
     uint64_t field_count;
     uint64_t mode; /* enum qres_mode; default QRES_NEW */
     /*
-     * "fast", "edge", "best" or "archive". NULL: "archive" for a plan with
-     * fields in mode QRES_NEW or QRES_REPLACE, and when appending to a typed
-     * table that already uses it; otherwise "edge".
+     * "quick" (the fastest), "archive", "best" (the smallest), "edge" or
+     * "fast". NULL: "archive" for a plan with fields in mode QRES_NEW or
+     * QRES_REPLACE, "archive" or "quick" when appending to a typed table that
+     * already uses it, and otherwise "edge".
      */
     const char *level;
     const char *max_error; /* error bound: "0.05", "temp=0.05"; NULL: exact */

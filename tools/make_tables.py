@@ -252,7 +252,24 @@ def spill_table():
     return text + "};\n"
 
 
+def unary_table() -> str:
+    """The set bits of each byte, which end the unary codes of quick pages."""
+    bits = [[i for i in range(8) if byte >> i & 1] for byte in range(256)]
+    words = [f"0x{int.from_bytes(bytes(each), 'little'):016x}" for each in bits]
+    counts = [str(len(each)) for each in bits]
+    text = banner("unary_table.h", "the set bits of each byte.", "quick", "1")
+    text += "/* Their positions, one per byte, and their number. */\n"
+    for name, values, width in (("uint64_t unary_positions", words, 3),
+                                ("uint8_t unary_counts", counts, 16)):
+        text += f"static const {name}[256] = {{\n"
+        for i in range(0, 256, width):
+            text += f"    {', '.join(values[i:i + width])},\n"
+        text += "};\n"
+    return text
+
+
 TABLES = {
+    "core/quick/unary_table.h": unary_table,
     "core/lanes/refill_table.h": refill_table,
     "core/lanes/spill_table.h": spill_table,
     "core/model/surprise_table.h": surprise_table,

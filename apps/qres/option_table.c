@@ -32,9 +32,16 @@
      KNOWN_BY(STREAM) | DETECTORS | KNOWN_BY(PROOF))
 #define ALL ((1u << COMMAND_COUNT) - 1)
 
-#define LEVEL_CHOICES   "0=0 1=1 2=2 3=3 fast=0 edge=1 best=2 archive=3"
+#define LEVEL_CHOICES                                                          \
+    "0=0 1=1 2=2 3=3 4=4 fast=0 edge=1 best=2 archive=3 quick=4"
 #define VIEW_CHOICES    "f32=0 f64=1 text=2"
 #define STREAM_ROWS_MAX "1048576" /* the limit of struct qres_stream_link */
+
+#define LEVEL_HELP                                                             \
+    "compression level: quick or 4 (the fastest to write and to read), "       \
+    "archive or 3 (small, and fast to read), best or 2 (the smallest; very "   \
+    "slow), edge or 1 (for gateways with little memory), fast or 0 (for "      \
+    "microcontrollers; not fast on a computer). "
 
 #define TYPE_CHOICES                                                           \
     "i8=1 i16=2 i32=3 i64=4 u8=5 u16=6 u32=7 u64=8 f32le=9 f64le=10 "          \
@@ -78,26 +85,21 @@ static const struct cli_option option_table[] = {
 
     /* Compression */
     {"level", "LEVEL", LEVEL_CHOICES,
-     "compression level: 0 or fast (for small devices), 1 or edge, 2 or best "
-     "(smallest, slowest), 3 or archive (fastest to read). The default is "
-     "archive, or edge with --prior or with --for below 1.1",
+     LEVEL_HELP
+     "The default is archive, or edge with --prior or with --for below 1.1",
      FIELD(level), KNOWN_BY(COMPRESS), 0, OPTION_CHOICE},
     {"level", "LEVEL", LEVEL_CHOICES,
-     "compression level: 0 or fast (for small devices), 1 or edge, 2 or best "
-     "(smallest, slowest), 3 or archive (fastest to read). The default is "
-     "archive if FILE uses it, otherwise edge; archive requires a FILE of "
-     "format 1.1 or later",
+     LEVEL_HELP "The default is archive or quick if FILE uses it, otherwise "
+                "edge. Level archive requires a FILE of format 1.1 or later, "
+                "and quick one of format 1.4",
      FIELD(level), KNOWN_BY(APPEND), 0, OPTION_CHOICE},
-    {"level", "LEVEL", LEVEL_CHOICES,
-     "compression level: 0 or fast (for small devices), 1 or edge, 2 or best "
-     "(smallest, slowest), 3 or archive (fastest to read). The default is "
-     "archive",
+    {"level", "LEVEL", LEVEL_CHOICES, LEVEL_HELP "The default is archive",
      FIELD(level), KNOWN_BY(BENCH), 0, OPTION_CHOICE},
     {"level", "LEVEL", "0=0 1=1 fast=0 edge=1",
      "compression level: 0 or fast (needs less memory), 1 or edge (default)",
      FIELD(level), KNOWN_BY(PACKETS), 0, OPTION_CHOICE},
     {"group", "ROWS", "65536",
-     "rows per row group, at most 65536 (default: 65536 at levels 2 and 3, "
+     "rows per row group, at most 65536 (default: 65536 at levels 2 to 4, "
      "otherwise 16384; fewer for wide tables)",
      FIELD(group), CODERS, 0, OPTION_COUNT},
     {"threads", "N", NULL,

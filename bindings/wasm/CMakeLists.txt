@@ -88,7 +88,7 @@ set(small -Oz ${bitcode} -fmerge-all-constants)
 file(GLOB sources CONFIGURE_DEPENDS ${root}/core/*/*.c)
 list(FILTER sources EXCLUDE REGEX "/logistic\\.c$")
 set(decoding "/core/(base|bits|codec|file|fix|front|grid|hash|lanes|model|\
-range|residual|transform)/[a-z_0-9]+\\.c$")
+quick|range|residual|transform)/[a-z_0-9]+\\.c$")
 set(mixing "/core/mix/[a-z_0-9]+\\.c$")
 foreach(part decoding mixing)
   set(${part}_sources ${sources})

@@ -155,7 +155,7 @@ static void give_signal(const struct page *page, unsigned method) {
         return;
     }
     if (method == QRES_METHOD_RAW || method == QRES_METHOD_CONSTANT ||
-        method == QRES_METHOD_SMOOTH) {
+        method == QRES_METHOD_SMOOTH || method == QRES_METHOD_QUICK) {
         memset(page->links->signal, 0,
                page->count * sizeof *page->links->signal);
     } else {
@@ -170,13 +170,20 @@ static int encode_raw(const struct page *page, const int64_t *cells,
     return encode_plain(page, cells, page->count, QRES_METHOD_RAW, out);
 }
 
+static int encode_coded(struct page *page, const struct qres_page_input *input,
+                        struct qres_writer *out, uint8_t *method) {
+    return input->level == QRES_LEVEL_QUICK
+               ? qres_page_quick_encode(page, input->cells, out, method)
+               : qres_page_smallest_encode(page, input, out, method);
+}
+
 static int encode(const struct qres_page_input *input, int is_plain, void *work,
                   struct qres_writer *out, struct qres_page_summary *summary) {
     struct page state;
     int error;
 
     if (input->count == 0 || input->count > QRES_ROWS_MAX ||
-        input->level > QRES_LEVEL_ARCHIVE ||
+        input->level > QRES_LEVEL_QUICK ||
         input->column->type >= QRES_TYPE_BYTES ||
         !has_links(input->column, &input->links) ||
         qres_page_init(&state, input->column, input->count, work) != QRES_OK) {
@@ -195,8 +202,7 @@ static int encode(const struct qres_page_input *input, int is_plain, void *work,
         error =
             encode_plain(&state, input->cells, 1, QRES_METHOD_CONSTANT, out);
     } else if (is_plain ||
-               qres_page_smallest_encode(&state, input, out,
-                                         &summary->method) != QRES_OK) {
+               encode_coded(&state, input, out, &summary->method) != QRES_OK) {
         error = encode_raw(&state, input->cells, out, &summary->method);
     } else {
         error = QRES_OK;
@@ -376,6 +382,10 @@ static int decode_any(struct page *page, struct qres_reader *in,
         if (error == QRES_OK) {
             qres_page_samples_put(page, cells, 0, page->count);
         }
+    } else if (method == QRES_METHOD_QUICK) {
+        error = head != method ? QRES_E_VERSION
+                               : qres_page_quick_decode(page, in, cells);
+        give_signal(page, method);
     } else {
         known |= method == QRES_METHOD_RANGE || method == QRES_METHOD_LANES
                      ? PAGE_IS_FORWARD

@@ -349,4 +349,10 @@ qres_page_rice_parameter(const struct qres_model *model) {
     return k < 63 ? k : 63;
 }
 
+/* QRES_E_SPACE unless the page is smaller than a raw one. */
+int qres_page_quick_encode(struct page *page, const int64_t *cells,
+                           struct qres_writer *out, uint8_t *method);
+int qres_page_quick_decode(const struct page *page, struct qres_reader *in,
+                           int64_t *cells);
+
 #endif

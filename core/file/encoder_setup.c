@@ -86,17 +86,24 @@ static int is_format(unsigned format) {
 
 /* The lowest version that reads the file. */
 static unsigned needed_format(const struct qres_encoder_config *config) {
-    unsigned least = config->level == QRES_LEVEL_ARCHIVE ? QRES_FORMAT_LANES
-                                                         : QRES_FORMAT_FIRST;
+    unsigned least = config->level == QRES_LEVEL_QUICK     ? QRES_FORMAT_QUICK
+                     : config->level == QRES_LEVEL_ARCHIVE ? QRES_FORMAT_LANES
+                                                           : QRES_FORMAT_FIRST;
 
     return config->needs > least ? config->needs : least;
+}
+
+/* Whether the level uses neither transforms nor other columns. */
+static int is_columnwise(const struct qres_encoder_config *config) {
+    return config->level == QRES_LEVEL_FAST ||
+           config->level == QRES_LEVEL_QUICK;
 }
 
 static int check_config(const struct qres_encoder_config *config) {
     if (config->columns == NULL || config->column_count == 0 ||
         config->column_count > QRES_COLUMNS_MAX ||
-        config->level > QRES_LEVEL_ARCHIVE ||
-        config->note_size > QRES_NOTE_MAX || config->note_max > QRES_NOTE_MAX ||
+        config->level > QRES_LEVEL_QUICK || config->note_size > QRES_NOTE_MAX ||
+        config->note_max > QRES_NOTE_MAX ||
         config->blob_max > QRES_PAYLOAD_MAX ||
         crew_check(&config->crew) != QRES_OK || !is_format(config->format) ||
         !is_format(config->needs) ||
@@ -195,7 +202,7 @@ static void place_benches(struct qres_encoder *encoder, uint32_t count,
 static void place_transforms(struct qres_encoder *encoder,
                              const struct qres_encoder_config *config,
                              struct carver *carver) {
-    if (!config->transforms || config->level == QRES_LEVEL_FAST ||
+    if (!config->transforms || is_columnwise(config) ||
         (config->format != 0 && config->format < QRES_FORMAT_TRANSFORMS) ||
         encoder->rows < QRES_TRANSFORM_ROWS_MIN) {
         return;
@@ -302,13 +309,21 @@ static void keep_column(struct qres_encoder *encoder,
 }
 
 /* A front end with a step is the caller's choice, others are looked for. */
-static void take_front(struct stream_column *stream) {
+static void take_front(struct stream_column *stream, unsigned level) {
     struct qres_front *front = &stream->column.front;
 
     stream->given = front->step != 0;
     stream->known = stream->given;
     if (!stream->given) {
         memset(front, 0, sizeof *front);
+    }
+    /* Quick pages choose their own mapping; the schema only has to be valid. */
+    if (!stream->given && level == QRES_LEVEL_QUICK) {
+        stream->known = 1;
+        if (stream->column.type == QRES_TYPE_F32 ||
+            stream->column.type == QRES_TYPE_F64) {
+            front->base = QRES_BASE_ORDERED;
+        }
     }
 }
 
@@ -334,7 +349,7 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
         struct stream_column *stream = &encoder->streams[i];
 
         stream->column = config->columns[i];
-        take_front(stream);
+        take_front(stream, encoder->level);
         stream->column.reference_count = 0;
         stream->column.prior = config->prior.bytes;
         stream->blob = NULL;
@@ -347,7 +362,7 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
     }
     encoder->crew = config->crew;
     encoder->page = (uint16_t)config->column_count;
-    encoder->no_cross = config->no_cross || config->level == QRES_LEVEL_FAST;
+    encoder->no_cross = config->no_cross || is_columnwise(config);
     encoder->linked = encoder->no_cross;
     /* A prior is for range pages. */
     encoder->is_swift = config->format >= QRES_FORMAT_SWIFT &&
@@ -433,7 +448,7 @@ int qres_encoder_change(struct qres_encoder *encoder, uint32_t index,
     encoder->row_size += qres_type_width((enum qres_type)column.type) -
                          qres_type_width((enum qres_type)stream->column.type);
     stream->column = column;
-    take_front(stream);
+    take_front(stream, encoder->level);
     encoder->schema_due = 1;
     return QRES_OK;
 }

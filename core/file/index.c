@@ -6,6 +6,7 @@
 #include "index.h"
 
 #include "qres/fix.h"
+#include "qres/simd.h"
 
 #include <string.h>
 
@@ -22,29 +23,81 @@ static inline int order_of(enum qres_type type, int64_t cell, int64_t *order) {
     return qres_type_order(type, cell, order);
 }
 
+static inline void extend_range(struct qres_index_column *column,
+                                int64_t order) {
+    column->min = order < column->min ? order : column->min;
+    column->max = order > column->max ? order : column->max;
+}
+
+#ifdef QRES_SIMD
+
+#define CELL_LANES (SIMD_SIZE / 8)
+
+/*
+ * The vector form of the loop below; returns the number of cells measured. A
+ * binary32 moves to the upper half, where it is ordered like a binary64.
+ */
+QRES_SIMD static size_t measure_vectors(enum qres_type type, int64_t missing,
+                                        const int64_t *cells, size_t count,
+                                        struct qres_index_column *column) {
+    unsigned shift = type == QRES_TYPE_F32 ? 32 : 0;
+    int64_t magnitude = type >= QRES_TYPE_F32 ? INT64_MAX : 0;
+    int64_t infinity = shift != 0 ? 0x7f80000000000000 : 0x7ff0000000000000;
+    int64_t flip = type == QRES_TYPE_U64 ? INT64_MIN : 0;
+    simd_i64 min = (simd_i64)simd_splat64(INT64_MAX);
+    simd_i64 max = ~min;
+    simd_i64 nulls = {0};
+    size_t i = 0;
+
+    for (; i + CELL_LANES <= count; i += CELL_LANES) {
+        simd_i64 x = (simd_i64)simd_load(cells + i);
+        simd_i64 is_omitted = (simd_i64)(x == missing);
+
+        nulls -= is_omitted;
+        x = (simd_i64)((simd_u64)x << shift);
+        is_omitted |= (simd_i64)((x & magnitude) > infinity);
+        x ^= ((simd_i64)(x < 0) & magnitude) ^ flip;
+        min ^= (min ^ x) & ~is_omitted & (simd_i64)(x < min);
+        max ^= (max ^ x) & ~is_omitted & (simd_i64)(x > max);
+    }
+    for (size_t lane = 0; lane < CELL_LANES; lane++) {
+        column->missing += (uint32_t)nulls[lane];
+        if (min[lane] <= max[lane]) {
+            extend_range(column, qres_asr64(min[lane], shift));
+            extend_range(column, qres_asr64(max[lane], shift));
+        }
+    }
+    return i;
+}
+
+#endif
+
 void qres_index_measure(const struct qres_column *of, const int64_t *cells,
                         size_t count, struct qres_index_column *column) {
     enum qres_type type = (enum qres_type)of->type;
     int64_t missing = qres_front_missing(type, &of->front);
-    int64_t min = INT64_MAX;
-    int64_t max = INT64_MIN;
+    struct qres_index_column found = {.min = INT64_MAX, .max = INT64_MIN};
+    size_t i = 0;
 
-    memset(column, 0, sizeof *column);
-    for (size_t i = 0; i < count; i++) {
+#ifdef QRES_SIMD
+    if (simd_is_available()) {
+        i = measure_vectors(type, missing, cells, count, &found);
+    }
+#endif
+    for (; i < count; i++) {
         int64_t order;
 
         if (cells[i] == missing) {
-            column->missing++;
+            found.missing++;
         } else if (order_of(type, cells[i], &order)) {
-            min = order < min ? order : min;
-            max = order > max ? order : max;
+            extend_range(&found, order);
         }
     }
-    if (min <= max) {
-        column->has_range = 1;
-        column->min = min;
-        column->max = max;
+    found.has_range = found.min <= found.max;
+    if (!found.has_range) {
+        found.min = found.max = 0;
     }
+    *column = found;
 }
 
 void qres_index_begin(struct index_writer *index, void *memory, size_t size,

@@ -29,8 +29,8 @@ static int read_target(struct qres_appender *appender, struct input *in,
     result = append_job_open(&job, in, NULL, 0, fault);
     if (result == QRES_OK && job.tail.source.kind == SOURCE_TYPED) {
         appender->found = TARGET_TYPED;
-        if (!appender->has_level && job.has_lanes) {
-            appender->wish.level = QRES_LEVEL_ARCHIVE;
+        if (!appender->has_level) {
+            appender->wish.level = job.level;
         }
         result = typed_append_schema(&job, &appender->table, fault);
     }

@@ -77,12 +77,13 @@ static int choose_level(struct pack_job *job, const char *name,
             fault, QRES_E_ARG,
             "a prior (a model from `qres train`) requires level edge or best");
     }
-    return job->level != QRES_LEVEL_ARCHIVE || has_lanes
+    return job->format >= level_format(job->level)
                ? QRES_OK
                : fault_set(fault, QRES_E_ARG,
-                           "format %u.%u does not support level archive; "
+                           "format %u.%u does not support level %s; "
                            "choose another level or a newer format",
-                           job->format >> 8, job->format & 255u);
+                           job->format >> 8, job->format & 255u,
+                           level_name(job->level));
 }
 
 static int check_how(const struct qres_compression *how, struct fault *fault) {

@@ -55,9 +55,7 @@ static int copy_retyped(struct files_retype *retype,
                         const struct append_job *job,
                         const struct qres_plan *plan,
                         const struct qres_logical *types, struct fault *fault) {
-    const struct pack_job wish = {.out = &retype->out,
-                                  .level = job->has_lanes ? QRES_LEVEL_ARCHIVE
-                                                          : QRES_LEVEL_DEFAULT};
+    const struct pack_job wish = {.out = &retype->out, .level = job->level};
     struct batch_schema schema = {0};
     struct input flushed;
 

@@ -75,10 +75,7 @@ static int add_rows(struct appending *task, const char *path,
     next.in = &task->in;
     next.out = &task->out;
     next.progress = progress_bar_hook(&task->progress);
-    /* A file in lanes goes on in lanes. */
-    next.level = (uint8_t)(!options->has_level && task->job.has_lanes
-                               ? QRES_LEVEL_ARCHIVE
-                               : options->level);
+    next.level = options->has_level ? (uint8_t)options->level : task->job.level;
     next.no_cross = options->no_cross;
     next.group = options->group;
     next.checks_numbers = true;

@@ -387,17 +387,20 @@ enum exit_code run_compress(const struct options *options) {
     if (options->prior_by_digest && options->prior == NULL) {
         return say_usage("compress", "--prior-by-digest requires --prior");
     }
-    if (options->prior != NULL && options->level == QRES_LEVEL_FAST) {
+    if (options->prior != NULL && (options->level == QRES_LEVEL_FAST ||
+                                   options->level == QRES_LEVEL_QUICK)) {
         return say_usage(
             "compress",
-            "--prior cannot be used with --level fast; use edge or best");
+            "--prior cannot be used with --level %s; use edge or best",
+            level_name(options->level));
     }
-    if (options->level == QRES_LEVEL_ARCHIVE && options->format != 0 &&
-        options->format < QRES_FORMAT_LANES) {
+    if (options->format != 0 &&
+        options->format < level_format(options->level)) {
         return say_usage("compress",
-                         "--level archive is not available with --for %u.%u; "
+                         "--level %s is not available with --for %u.%u; "
                          "choose another level or a newer format",
-                         options->format >> 8, options->format & 255);
+                         level_name(options->level), options->format >> 8,
+                         options->format & 255);
     }
     if (options->join || options->source != NULL) {
         struct options one = *options;

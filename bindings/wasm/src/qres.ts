@@ -19,8 +19,8 @@ export type { Logical, TimeUnit };
 export interface CompressOptions {
   /** The file name to show in error messages. Default: "file". */
   name?: string;
-  /** Default: "archive". */
-  level?: "fast" | "edge" | "best" | "archive";
+  /** Default: "archive". "quick" is the fastest, and "best" the smallest. */
+  level?: "fast" | "edge" | "best" | "archive" | "quick";
   /**
    * Absolute error bound for all columns ("0.05") or for each column
    * ("temp_c=0.05,rain_mm=0.1"). Default: lossless.

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "append_encoding.h"
+#include "compress_job.h"
 #include "chunks.h"
 #include "repeat.h"
 #include "typed_import.h"
@@ -82,8 +83,18 @@ static int read_schema(struct append_job *job, uint64_t offset,
     return result;
 }
 
+static uint8_t level_of_page(const struct file_page *page) {
+    unsigned method = page->bytes[0] & 15;
+
+    if (method == QRES_METHOD_LANES || method == QRES_METHOD_LISTED ||
+        qres_transform_level(page->bytes, page->size) == QRES_LEVEL_ARCHIVE) {
+        return QRES_LEVEL_ARCHIVE;
+    }
+    return method == QRES_METHOD_QUICK ? QRES_LEVEL_QUICK : QRES_LEVEL_DEFAULT;
+}
+
 /* A cut may leave a SCHEMA behind the last group. */
-static int look_for_lanes(struct append_job *job, struct fault *fault) {
+static int find_last_level(struct append_job *job, struct fault *fault) {
     const struct group_place *last =
         &job->index.places.items[job->index.places.count - 1];
     struct file_chunk chunk;
@@ -100,12 +111,11 @@ static int look_for_lanes(struct append_job *job, struct fault *fault) {
         struct file_page page;
 
         file_group_page(&group, &page);
-        job->has_lanes |=
-            job->reader.schema.columns[i].type != QRES_TYPE_BYTES &&
-            page.size != 0 &&
-            ((page.bytes[0] & 15) == QRES_METHOD_LANES ||
-             (page.bytes[0] & 15) == QRES_METHOD_LISTED ||
-             qres_transform_level(page.bytes, page.size) == QRES_LEVEL_ARCHIVE);
+        if (job->reader.schema.columns[i].type != QRES_TYPE_BYTES &&
+            page.size != 0 && page.bytes[0] > QRES_METHOD_CONSTANT &&
+            job->level != QRES_LEVEL_ARCHIVE) {
+            job->level = level_of_page(&page);
+        }
     }
     return result;
 }
@@ -131,9 +141,12 @@ static int look_at_end(struct append_job *job, struct input *file,
             &job->head, &job->reader,
             &job->index.places.items[job->index.places.count - 1], fault);
     }
+    /* Raw and constant pages reveal no level, but only quick needs format 1.4. */
+    job->level = job->format == QRES_FORMAT_QUICK ? QRES_LEVEL_QUICK
+                                                  : QRES_LEVEL_DEFAULT;
     if (result == QRES_OK && job->format >= QRES_FORMAT_LANES &&
         job->index.places.count != 0) {
-        result = look_for_lanes(job, fault);
+        result = find_last_level(job, fault);
     }
     if (result == QRES_OK) {
         result = read_schema(job, job->index.schema_offset, fault);
@@ -240,12 +253,12 @@ int append_job_continue(struct append_job *job, struct pack_job *next,
     next->tail = &job->tail;
     next->prior.bytes = job->reader.prior;
     next->format = job->format;
-    if (next->level == QRES_LEVEL_ARCHIVE && job->format < QRES_FORMAT_LANES) {
+    if (job->format < level_format(next->level)) {
         return fault_set(
             fault, QRES_E_VERSION,
             "the existing file has format %u.%u, which does not support level "
-            "archive; use another level, or decompress and recompress the file",
-            job->format >> 8, job->format & 255u);
+            "%s; use another level, or decompress and recompress the file",
+            job->format >> 8, job->format & 255u, level_name(next->level));
     }
     return QRES_OK;
 }

@@ -28,7 +28,7 @@ struct append_job {
     uint16_t format; /* that the file tells: nothing newer may follow */
     bool by_name;    /* the caller's: a typed table matches columns by name */
     bool is_logged;  /* the caller's: a program wrote the text for this file */
-    bool has_lanes;  /* pages of level archive, in the last group */
+    uint8_t level;   /* archive or quick as the last row group, or edge */
     /*
      * The caller's: [APPEND_NAME_SIZE], initially ""; or NULL. If set, a column
      * without values may take any type, and its name is stored here. The output

@@ -74,13 +74,29 @@ void compress_job_close(struct compress_job *job) {
     free(job->first);
 }
 
-int level_choose(const char *name, uint8_t *level, struct fault *fault) {
-    static const char *const names[][2] = {
-        {"0", "fast"}, {"1", "edge"}, {"2", "best"}, {"3", "archive"}};
+static const struct {
+    const char *number;
+    const char *name;
+    unsigned format;
+} levels[] = {{"0", "fast", QRES_FORMAT_FIRST},
+              {"1", "edge", QRES_FORMAT_FIRST},
+              {"2", "best", QRES_FORMAT_FIRST},
+              {"3", "archive", QRES_FORMAT_LANES},
+              {"4", "quick", QRES_FORMAT_QUICK}};
 
+const char *level_name(unsigned level) {
+    return levels[level].name;
+}
+
+unsigned level_format(unsigned level) {
+    return levels[level].format;
+}
+
+int level_choose(const char *name, uint8_t *level, struct fault *fault) {
     *level = QRES_LEVEL_DEFAULT;
-    for (uint8_t i = 0; i < 4 && name != NULL; i++) {
-        if (strcmp(name, names[i][0]) == 0 || strcmp(name, names[i][1]) == 0) {
+    for (uint8_t i = 0; i <= QRES_LEVEL_QUICK && name != NULL; i++) {
+        if (strcmp(name, levels[i].number) == 0 ||
+            strcmp(name, levels[i].name) == 0) {
             *level = i;
             return QRES_OK;
         }
@@ -88,6 +104,6 @@ int level_choose(const char *name, uint8_t *level, struct fault *fault) {
     return name == NULL ? QRES_OK
                         : fault_set(fault, QRES_E_ARG,
                                     "invalid level '%.40s': expected fast, "
-                                    "edge, best or archive",
+                                    "edge, best, archive or quick",
                                     name);
 }

@@ -35,6 +35,10 @@ int compress_job_open(struct compress_job *job,
                       const struct input_choice *choice, struct fault *fault);
 void compress_job_close(struct compress_job *job);
 
+/* The name of an enum qres_level, and the oldest format that supports it. */
+const char *level_name(unsigned level);
+unsigned level_format(unsigned level);
+
 /* "edge" or "1"; NULL: the default. QRES_E_ARG if there is no such level. */
 int level_choose(const char *name, uint8_t *level, struct fault *fault);
 
