@@ -10,19 +10,19 @@
 #include <string.h>
 
 struct quick_decoder {
+    uint32_t low[QUICK_TILE];
+    uint32_t other[QUICK_TILE]; /* the high plane, then the offsets */
+    uint32_t scratch[QUICK_TILE + QUICK_STRIP];
+    int64_t cells[QUICK_TILE];
+    uint32_t gaps[QUICK_TILE];
+    struct quick_stream_reader streams;
+    int64_t entries[QUICK_DICTIONARY_MAX + 1];
     struct quick_header header;
     struct qres_front_map decimal;
     const struct quick_read_kernels *kernels;
     struct qres_reader *in;
     uint64_t patch; /* the last one */
     uint32_t entry_count;
-    _Alignas(QUICK_ALIGNMENT) uint32_t low[QUICK_TILE];
-    uint32_t other[QUICK_TILE]; /* the high plane, then the offsets */
-    uint32_t scratch[QUICK_TILE + QUICK_STRIP];
-    int64_t cells[QUICK_TILE];
-    uint32_t gaps[QUICK_TILE];
-    int64_t entries[QUICK_DICTIONARY_MAX + 1];
-    struct quick_stream_reader streams;
 };
 _Static_assert(sizeof(struct quick_decoder) + QUICK_ALIGNMENT <=
                    QRES_QUICK_WORK_SIZE,

@@ -48,16 +48,7 @@ struct quick_fit {
 };
 
 struct quick_encoder {
-    const struct quick_write_kernels *kernels;
-    uint32_t *planes[QUICK_PLANES];
-    struct quick_sequence direct;
-    struct quick_sequence entries;
-    struct quick_sequence indexes;
-    struct quick_fit fit;
-    uint64_t patch;                 /* the last one */
-    uint32_t patches[QUICK_BLOCKS]; /* a mask */
-    _Alignas(QUICK_ALIGNMENT)
-        uint32_t values[QUICK_PLANES][QUICK_MARGIN + QUICK_TILE];
+    uint32_t values[QUICK_PLANES][QUICK_MARGIN + QUICK_TILE];
     uint32_t residuals[QUICK_TILE];
     int64_t cells[QUICK_TILE];
     union {
@@ -66,6 +57,14 @@ struct quick_encoder {
     };
     struct quick_stream_writer streams;
     struct quick_dictionary dictionary;
+    const struct quick_write_kernels *kernels;
+    uint32_t *planes[QUICK_PLANES];
+    struct quick_sequence direct;
+    struct quick_sequence entries;
+    struct quick_sequence indexes;
+    struct quick_fit fit;
+    uint64_t patch;                 /* the last one */
+    uint32_t patches[QUICK_BLOCKS]; /* a mask */
 };
 
 /* The integer in the planes at row i. */

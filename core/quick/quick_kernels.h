@@ -114,6 +114,10 @@ static inline unsigned quick_first_bit(uint32_t mask) {
     return 31 ^ qres_clz32((mask & (0u - mask)) | 1);
 }
 
+/*
+ * Structs begin with their large arrays, which are then aligned for speed.
+ * _Alignas would make gcc 12 emit aligned loads for other members at -O3.
+ */
 static inline void *quick_align(void *work) {
     return (uint8_t *)work + (0 - (uintptr_t)work) % QUICK_ALIGNMENT;
 }

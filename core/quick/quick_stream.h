@@ -9,19 +9,19 @@
 #include "quick_kernels.h"
 
 struct quick_stream_writer {
-    const struct quick_write_kernels *kernels;
-    _Alignas(QUICK_ALIGNMENT) struct quick_blocks blocks;
+    struct quick_blocks blocks;
     uint32_t zeros[QUICK_BLOCKS];
     uint32_t gaps[QUICK_TILE];
     uint8_t unary[QUICK_UNARY_MAX + 8];
+    const struct quick_write_kernels *kernels;
 };
 
 struct quick_stream_reader {
-    const struct quick_read_kernels *kernels;
-    _Alignas(QUICK_ALIGNMENT) struct quick_blocks blocks;
+    struct quick_blocks blocks;
     uint32_t gaps[QUICK_TILE];
     uint32_t nonzeros[QUICK_TILE];
     uint8_t ends[1 + 8 * QUICK_UNARY_MAX];
+    const struct quick_read_kernels *kernels;
 };
 
 /* Writes `count` values. Overwrites them, and their padding to whole blocks. */
