@@ -1,17 +1,20 @@
 /*
- * test_table_cells.c: cells of a column written one after the other are those
- * that qres_shape_write() gives.
+ * test_table_cells.c: the fast printers and parsers, with and without vectors,
+ * against qres_shape_write() and qres_shape_read().
  *
  * Tests of host/table. Spec: spec/table.md 3.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "cell_class.h"
 #include "cell_writer.h"
+#include "number.h"
 #include "rows.h"
 
-#define SHAPES 1500
-#define CELLS  80
+#define SHAPES  1500
+#define COLUMNS 2000
+#define CELLS   80
 
 struct kind {
     const char *name;
@@ -27,6 +30,11 @@ static const struct kind kinds[] = {
     {"float32 as float64", QRES_SHAPE_WIDENED, QRES_TYPE_F32},
     {"shortest float32", QRES_SHAPE_SHORTEST32, QRES_TYPE_F32},
     {"significant digits", QRES_SHAPE_SIGNIFICANT, QRES_TYPE_I64},
+    {"significant float32", QRES_SHAPE_SIGNIFICANT, QRES_TYPE_F32},
+    {"significant float64", QRES_SHAPE_SIGNIFICANT, QRES_TYPE_F64},
+    {"scientific decimals", QRES_SHAPE_SCIENTIFIC, QRES_TYPE_I64},
+    {"scientific float32", QRES_SHAPE_SCIENTIFIC, QRES_TYPE_F32},
+    {"scientific float64", QRES_SHAPE_SCIENTIFIC, QRES_TYPE_F64},
 };
 
 static unsigned draw(uint64_t *state, unsigned bound) {
@@ -83,8 +91,11 @@ static void draw_shape(uint64_t *state, const struct kind *kind,
         shape->notation =
             (struct qres_notation){.low = (int16_t) - (int)draw(state, 20),
                                    .high = (int16_t)draw(state, 25),
-                                   .exponent = 2,
-                                   .keep = draw(state, 8) == 0};
+                                   .exponent = (uint8_t)(1 + draw(state, 4)),
+                                   .upper = draw(state, 2) == 0,
+                                   .plus = draw(state, 2) == 0,
+                                   .point = draw(state, 2) == 0,
+                                   .keep = draw(state, 4) == 0};
         shape->dress.width = (uint8_t)(draw(state, 8) == 0 ? 12 : 0);
         shape->dress.pad = shape->dress.width != 0 ? QRES_PAD_BEFORE : 0;
         if (shape->kind == QRES_SHAPE_TIME || shape->kind == QRES_SHAPE_EPOCH) {
@@ -176,9 +187,186 @@ static void test_cells(void **context) {
     assert_in_range(written, SHAPES * CELLS / 4, SHAPES * CELLS);
 }
 
+/* ---- whole columns ------------------------------------------------------ */
+
+struct column {
+    struct qres_shape shape;
+    unsigned seed;
+    int64_t values[CELLS];
+    struct qres_span spans[CELLS];
+    uint8_t text[CELLS * (QRES_SHAPE_CELL_MAX + 2) + QRES_CELL_RUN_SLACK];
+};
+
+/* A kernel stops at the first long cell, so a column has one magnitude. */
+static void draw_values(uint64_t *state, struct column *column) {
+    const struct qres_shape *shape = &column->shape;
+    int64_t bound = (int64_t)qres_number_power(1 + draw(state, 18));
+    unsigned step = 1 + draw(state, draw(state, 2) == 0 ? 3 : 5000);
+    uint64_t bits = random_wide(state);
+
+    for (size_t i = 0; i < CELLS; i++) {
+        int64_t *value = &column->values[i];
+
+        bits = shape->kind >= QRES_SHAPE_TIME && i % 16 != 15
+                   ? bits + draw(state, step + 1)
+                   : draw_cell(state, shape, bits);
+        *value = qres_int64(bits);
+        if (shape->type == QRES_TYPE_I64) {
+            *value %= bound;
+        } else if (draw(state, 4) == 0) {
+            *value ^= (int64_t)draw(state, 4);
+        }
+        if (draw(state, 40) == 0) {
+            *value = qres_type_missing(shape->type);
+        }
+    }
+}
+
+static void compare_slots(const struct column *column, bool uses_vectors) {
+    struct qres_cell_slot slots[CELLS + QRES_CELL_SLOT_SLACK];
+    struct qres_cell_writer writer;
+
+    qres_cell_writer_open(&writer, &column->shape);
+    writer.uses_vectors &= uses_vectors;
+    qres_cell_writer_fill(&writer, column->values, CELLS, slots);
+    for (size_t i = 0; i < CELLS; i++) {
+        uint8_t text[QRES_SHAPE_CELL_MAX];
+        size_t size =
+            column->values[i] == qres_type_missing(column->shape.type)
+                ? 0
+                : qres_shape_write(&column->shape, (uint64_t)column->values[i],
+                                   0, text);
+
+        size = size <= QRES_CELL_SLOT_TEXT_MAX ? size : 0;
+        if (slots[i].size != size || memcmp(slots[i].text, text, size) != 0) {
+            fail_msg("seed %u: %.*s is printed as %.*s", column->seed,
+                     (int)size, (char *)text, slots[i].size,
+                     (char *)slots[i].text);
+        }
+    }
+}
+
+/* Inserts, replaces or deletes a byte. */
+static size_t mutate(uint64_t *state, uint8_t *text, size_t size) {
+    static const char bytes[] = "00001234569..,--+eE /:\x80\xb0\xff";
+    size_t at = draw(state, (unsigned)size + 1);
+    size_t removed = at < size && draw(state, 3) != 0;
+    size_t added = removed == 0 || draw(state, 3) != 0;
+
+    memmove(text + at + added, text + at + removed, size - at - removed);
+    memset(text + at, bytes[draw(state, sizeof bytes)], added);
+    return size + added - removed;
+}
+
+/* No delimiter follows a cell: the next bytes must not matter. */
+static void draw_texts(uint64_t *state, struct column *column) {
+    uint32_t from = 0;
+
+    for (size_t i = 0; i < CELLS; i++) {
+        uint8_t *text = column->text + from;
+        size_t size =
+            column->values[i] == qres_type_missing(column->shape.type)
+                ? 0
+                : qres_shape_write(&column->shape, (uint64_t)column->values[i],
+                                   0, text);
+
+        for (unsigned j = 0; j < 2 && draw(state, 2) == 0; j++) {
+            size = mutate(state, text, size);
+        }
+        column->spans[i] = (struct qres_span){from, (uint32_t)size};
+        from += (uint32_t)size;
+    }
+}
+
+static struct qres_cell text_of(const struct column *column, size_t row) {
+    return (struct qres_cell){column->text + column->spans[row].from,
+                              column->spans[row].size};
+}
+
+/* Level quick relies on this instead of printing such cells again. */
+static unsigned check_accepted_cells(struct column *column) {
+    const struct qres_shape *shape = &column->shape;
+    struct qres_cell_column texts = {column->text, column->spans, 1, CELLS};
+    struct qres_cell_run run;
+    int64_t scalar[CELLS];
+    unsigned accepted = 0;
+    bool has_gaps;
+
+    qres_cell_run_open(&run, shape);
+    has_gaps = qres_cell_run_read(&run, &texts, column->values);
+    run.uses_vectors = false;
+    assert_int_equal(qres_cell_run_read(&run, &texts, scalar), has_gaps);
+    for (size_t i = 0; i < CELLS; i++) {
+        struct qres_cell cell = text_of(column, i);
+        bool is_accepted = scalar[i] != qres_type_missing(shape->type);
+        uint8_t room[QRES_SHAPE_CELL_MAX];
+        struct qres_cell printed = {
+            room, qres_shape_write(shape, (uint64_t)scalar[i], 0, room)};
+        uint64_t bits = 0;
+        int nudge = 0;
+
+        if (column->values[i] != scalar[i] ||
+            (is_accepted &&
+             (!qres_cell_same(printed, cell) ||
+              qres_shape_read(shape, cell, &bits, &nudge) != QRES_OK ||
+              qres_int64(bits) != scalar[i]))) {
+            fail_msg("seed %u: %.*s is parsed as %.*s", column->seed,
+                     (int)cell.size, (const char *)cell.text, (int)printed.size,
+                     (char *)room);
+        }
+        accepted += is_accepted;
+    }
+    assert_int_equal(has_gaps, accepted != CELLS);
+    return accepted;
+}
+
+/* Cells of one class differ only in their mantissas. */
+static void check_classes(const struct column *column) {
+    uint8_t mark = column->shape.comma ? ',' : '.';
+    struct qres_number numbers[CELLS] = {{0}};
+    uint64_t keys[CELLS];
+
+    for (size_t i = 0; i < CELLS; i++) {
+        struct qres_cell cell = text_of(column, i);
+
+        (void)qres_number_scan(&numbers[i], cell.text, cell.size, mark);
+        numbers[i].mantissa = numbers[i].mantissa != 0;
+        keys[i] = cell_class_key(cell, mark);
+        for (size_t j = 0; j < i && keys[i] != 0; j++) {
+            if (keys[j] == keys[i]) {
+                assert_memory_equal(&numbers[i], &numbers[j],
+                                    offsetof(struct qres_number, plus) + 1);
+                break;
+            }
+        }
+    }
+}
+
+static void test_columns(void **context) {
+    const struct kind *kind = *context;
+    const unsigned seeds = COLUMNS / THINNED;
+    static struct column column;
+    unsigned accepted = 0;
+
+    for (column.seed = 1; column.seed <= seeds; column.seed++) {
+        uint64_t state = column.seed;
+
+        draw_shape(&state, kind, &column.shape);
+        draw_values(&state, &column);
+        compare_slots(&column, true);
+        compare_slots(&column, false);
+        draw_texts(&state, &column);
+        accepted += check_accepted_cells(&column);
+        compare_slots(&column, true);
+        check_classes(&column);
+    }
+    assert_in_range(accepted, seeds * CELLS / 20, seeds * CELLS);
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TABLE(&rows, test_cells, kinds);
+    ROWS_TABLE(&rows, test_columns, kinds);
     return rows_run("table_cells", &rows);
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "byte_mask.h"
 #include "cell_run.h"
 #include "qres/front.h"
 #include "rows.h"
@@ -79,7 +80,7 @@ static bool is_taken(const struct qres_shape *shape, const char *text,
     memset(room, '7', sizeof room);
     memcpy(room, text, size);
     qres_cell_run_open(&run, shape);
-    qres_cell_run_read(&run, &column, &number);
+    (void)qres_cell_run_read(&run, &column, &number);
     if (number == qres_type_missing((enum qres_type)shape->type)) {
         return false;
     }
@@ -108,7 +109,8 @@ static const struct cell_row cell_rows[] = {
     {"fixed, nine bytes", "123456.78", 'd', true},
     {"fixed, mark in the first word", "1234567890123456", 'm', true},
     {"fixed, 16 digits and sign", "-1234567890123456", 'm', true},
-    {"fixed, 17 digits", "12345678901234567", 'm', false},
+    {"fixed, 17 digits", "12345678901234567", 'm', true},
+    {"fixed, beyond 64 bits", "92345678901234567", 'm', false},
     {"fixed, one decimal too few", "1.5", 'd', false},
     {"fixed, zeros in front", "01.50", 'd', false},
     {"negative zero", "-0.00", 'd', false},
@@ -335,13 +337,13 @@ static void test_random_times(void **state) {
 
 /* Rows that qres_row_cut cuts the same, from the first on. */
 static uint32_t compare_rows(const struct qres_dialect *dialect,
-                             const uint8_t *text, size_t size) {
-    static struct qres_span spans[ROWS_MAX * 8];
-    struct qres_cut cut = {dialect->separator, false, true};
-    size_t used = 3;
-    size_t at = used;
-    uint32_t rows =
-        qres_row_run_cut(dialect, text, size, &used, spans, ROWS_MAX);
+                             const uint8_t *text, size_t size, bool is_flat,
+                             uint32_t kernels) {
+    static struct qres_span spans[ROWS_MAX * 8 + QRES_ROW_RUN_SLACK];
+    struct qres_cut cut = {dialect->separator, is_flat, true};
+    struct qres_row_run run = {dialect, text, size, 3, kernels, is_flat};
+    size_t at = run.used;
+    uint32_t rows = qres_row_run_cut(&run, spans, ROWS_MAX);
 
     for (uint32_t i = 0; i < rows; i++) {
         const struct qres_span *span = &spans[(size_t)i * dialect->columns];
@@ -363,17 +365,35 @@ static uint32_t compare_rows(const struct qres_dialect *dialect,
         }
         at += row.size;
     }
-    assert_int_equal(at, used);
+    assert_int_equal(at, run.used);
     return rows;
 }
 
+static size_t draw_quoted(uint64_t *random, uint8_t *text) {
+    size_t size = 0;
+
+    text[size++] = '"';
+    for (unsigned left = draw(random, draw(random, 20) == 0 ? 150 : 8);
+         left != 0; left--) {
+        text[size++] = (uint8_t) "\",;\r\nabc"[left > 10 ? 1 : draw(random, 8)];
+        text[size] = '"';
+        size += text[size - 1] == '"';
+    }
+    text[size++] = '"';
+    return size;
+}
+
 static size_t draw_row(uint64_t *random, const struct qres_dialect *dialect,
-                       uint8_t *text) {
+                       bool has_quotes, uint8_t *text) {
     size_t size = 0;
 
     for (uint32_t i = 0; i < dialect->columns; i++) {
         if (i != 0) {
             text[size++] = dialect->separator;
+        }
+        if (has_quotes && draw(random, 3) == 0) {
+            size += draw_quoted(random, text + size);
+            continue;
         }
         for (unsigned left = draw(random, 12); left != 0; left--) {
             text[size++] = (uint8_t)('.' + draw(random, 12));
@@ -386,29 +406,62 @@ static size_t draw_row(uint64_t *random, const struct qres_dialect *dialect,
         text[size++] = '\r';
     }
     text[size++] = '\n';
+    if (has_quotes && draw(random, 50) == 0) {
+        size_t at = draw(random, (unsigned)size);
+
+        text[at] = (uint8_t) "\",\r\nx"[draw(random, 5)];
+    }
     return size;
 }
 
 static void test_random_rows(void **state) {
-    static uint8_t text[TEXT_SIZE];
+    static uint8_t text[2 * TEXT_SIZE];
     uint64_t random = 3;
-    uint32_t rows = 0;
+    uint32_t rows[2] = {0, 0};
 
     (void)state;
-    for (unsigned i = 0; i < 2000; i++) {
+    for (unsigned i = 0; i < 4000; i++) {
         struct qres_dialect dialect = {0};
+        bool is_flat = i % 16 < 2;
         size_t size = 3;
+        uint32_t count;
 
         dialect.columns = 1 + draw(&random, 8);
         dialect.separator = (uint8_t) ",;\t"[draw(&random, 3)];
         dialect.separator = dialect.columns == 1 ? 0 : dialect.separator;
         dialect.crlf = draw(&random, 3) == 0;
         while (size < TEXT_SIZE - 200) {
-            size += draw_row(&random, &dialect, text + size);
+            size += draw_row(&random, &dialect, i % 2 != 0, text + size);
         }
-        rows += compare_rows(&dialect, text, size);
+        count = compare_rows(&dialect, text, size, is_flat, 0);
+        assert_int_equal(
+            compare_rows(&dialect, text, size, is_flat, qres_kernels_here()),
+            count);
+        rows[i % 2] += count;
     }
-    assert_true(rows > 40000);
+    assert_true(rows[0] > 40000 && rows[1] > 40000);
+}
+
+static void test_byte_masks(void **state) {
+    uint64_t random = 4;
+
+    (void)state;
+    for (unsigned i = 0; i < 4096; i++) {
+        uint8_t value = (uint8_t)i;
+        uint8_t most = (i & 256) != 0 ? 9 : 0;
+        unsigned size = (i & 512) != 0 ? 64 : 32;
+        uint64_t expected = 0;
+        uint8_t text[64];
+
+        for (unsigned at = 0; at < sizeof text; at++) {
+            text[at] =
+                (uint8_t)(value ^ draw(&random, at % 3 == i % 3 ? 256 : 12));
+            expected |= (uint64_t)(at < size && (text[at] ^ value) <= most)
+                        << at;
+        }
+        assert_true(byte_mask_scalar(text, size, value, most) == expected);
+        assert_true(byte_mask(text, size, value, most) == expected);
+    }
 }
 
 int main(void) {
@@ -420,5 +473,6 @@ int main(void) {
     ROWS_TEST(&rows, test_random_floats);
     ROWS_TEST(&rows, test_random_times);
     ROWS_TEST(&rows, test_random_rows);
+    ROWS_TEST(&rows, test_byte_masks);
     return rows_run("table: runs", &rows);
 }

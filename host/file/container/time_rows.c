@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "column_cells.h"
 #include "date_order.h"
 #include "layout_tracker.h"
 #include "survey.h"
@@ -164,6 +165,56 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
     return QRES_OK;
 }
 
+/*
+ * Extrapolates the rows from `row` on that are in the half day of a linear
+ * anchor, which the row before must be in. Returns the next row.
+ */
+static uint32_t extrapolate_run(struct time_rows *rows, uint32_t row,
+                                uint32_t end) {
+    const struct qres_shape *shape = &rows->stored->shape;
+    const int64_t *cells = rows->stored->cells;
+    const int64_t first = cells[row - 1];
+    const struct qres_moment moment = rows->moments[row - 1];
+    int64_t first_ns;
+    int64_t next_ns;
+    uint64_t steps_max;
+
+    if (!rows->anchor.is_linear ||
+        !qres_shape_time(shape, (uint64_t)first, &first_ns) ||
+        !qres_shape_time(shape, (uint64_t)first + 1, &next_ns) ||
+        first_ns < 0 || first_ns > INT64_MAX - HALF_DAY_NS ||
+        !is_near_anchor(&rows->anchor, first_ns)) {
+        return row;
+    }
+    steps_max = (uint64_t)((HALF_DAY_NS - 1 - first_ns % HALF_DAY_NS) /
+                           (next_ns - first_ns));
+    for (; row < end && (uint64_t)cells[row] - (uint64_t)first <= steps_max;
+         row++) {
+        rows->states[row] = TIME_KNOWN;
+        rows->moments[row] = moment;
+        rows->moments[row].clock_ns = qres_add64_wrap(
+            moment.clock_ns, (cells[row] - first) * (next_ns - first_ns));
+    }
+    return row;
+}
+
+/* Fetches only the texts that are parsed, and those of the last row. */
+static int seek_rows(struct time_rows *rows, struct qres_cell_seeker *seekers,
+                     uint32_t count) {
+    for (uint32_t row = 0; row < count;) {
+        for (uint32_t i = 0; i < rows->key.count; i++) {
+            struct qres_cell cell;
+
+            RETURN_IF_ERROR(qres_cell_seeker_get(&seekers[i], row, &cell));
+            keep_piece(rows, rows->key.columns[i], cell);
+        }
+        rows->states[row] = (uint8_t)read_row_time(rows, row);
+        row = rows->stored != NULL ? extrapolate_run(rows, row + 1, count - 1)
+                                   : row + 1;
+    }
+    return QRES_OK;
+}
+
 int time_rows_open(struct time_rows *rows, const struct qres_dialect *dialect,
                    const struct time_key *key) {
     int result;
@@ -192,6 +243,7 @@ int time_rows_open(struct time_rows *rows, const struct qres_dialect *dialect,
 int time_rows_read(struct time_rows *rows,
                    const struct qres_table_group *group) {
     const struct qres_table_column *column = &group->column[rows->last];
+    struct qres_cell_seeker seekers[TIME_COLUMNS_MAX];
 
     rows->stored = rows->extrapolates && rows->key.count == 1 &&
                            column->shape.type == QRES_TYPE_I64
@@ -209,7 +261,13 @@ int time_rows_read(struct time_rows *rows,
             return QRES_E_MEMORY;
         }
     }
-    return qres_table_decoder_group(rows->decoder, group);
+    for (uint32_t i = 0; i < rows->key.count; i++) {
+        if (!qres_cell_seeker_open(&seekers[i], rows->dialect, group,
+                                   rows->key.columns[i])) {
+            return qres_table_decoder_group(rows->decoder, group);
+        }
+    }
+    return seek_rows(rows, seekers, group->rows);
 }
 
 void time_rows_close(struct time_rows *rows) {

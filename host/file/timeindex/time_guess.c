@@ -10,6 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "column_cells.h"
 #include "time_trial.h"
 
 static void note_clock_number(struct time_guess *guess, struct qres_cell cell) {
@@ -25,12 +26,17 @@ static void note_clock_number(struct time_guess *guess, struct qres_cell cell) {
     guess->has_leading_zero |= cell.size != 0 && cell.text[0] == '0';
 }
 
+/* Rows between the sampled cells of a column that already has a format. */
+static uint32_t sample_step(const struct time_texts *texts) {
+    return texts->groups->table.group.rows / (TIME_TRIES / 2) + 1;
+}
+
 static int look_at_cell(void *context, uint32_t row, uint32_t column,
                         struct qres_cell cell) {
     struct time_texts *texts = context;
     struct time_guess *guess;
     struct qres_moment moment;
-    uint32_t step = texts->groups->table.group.rows / (TIME_TRIES / 2) + 1;
+    uint32_t step = sample_step(texts);
 
     if (texts->pending == 0) {
         return QRES_E_END; /* stops the decoder */
@@ -65,9 +71,53 @@ static int write_nothing(void *context, const uint8_t *text, size_t size) {
     return QRES_OK;
 }
 
+/* Fetches only the sampled cells. False if the column needs the decoder. */
+static bool seek_samples(struct time_texts *texts, uint32_t column) {
+    const struct table_restorer *table = &texts->groups->table;
+    const struct time_guess *guess = &texts->guesses[column];
+    uint32_t step = sample_step(texts);
+    struct qres_cell_seeker seeker;
+    struct qres_cell cell;
+    uint32_t row = 0;
+
+    if (!qres_cell_seeker_open(&seeker, &table->dialect, &table->group,
+                               column)) {
+        return false;
+    }
+    while (row < table->group.rows && guess->tries < TIME_TRIES &&
+           qres_cell_seeker_get(&seeker, row, &cell) == QRES_OK) {
+        (void)look_at_cell(texts, row, column, cell);
+        row +=
+            guess->count != 0 && row >= TIME_TRIES / 2 ? step - row % step : 1;
+    }
+    texts->pending -= guess->tries < TIME_TRIES;
+    return true;
+}
+
+static int look_at_columns(struct time_texts *texts) {
+    const struct table_groups *groups = texts->groups;
+    bool *decoded = calloc((size_t)groups->column_count + 1, sizeof *decoded);
+    struct qres_table_decoder *decoder = NULL;
+    int result = decoded != NULL ? QRES_OK : QRES_E_MEMORY;
+
+    for (uint32_t i = 0; decoded != NULL && i < groups->column_count; i++) {
+        decoded[i] = texts->wanted[i] && !seek_samples(texts, i);
+    }
+    if (result == QRES_OK) {
+        result = qres_table_decoder_open(&decoder, &groups->table.dialect,
+                                         write_nothing, texts);
+    }
+    if (result == QRES_OK && texts->pending != 0) {
+        qres_table_decoder_tell(decoder, decoded, look_at_cell);
+        result = qres_table_decoder_group(decoder, &groups->table.group);
+    }
+    qres_table_decoder_close(decoder);
+    free(decoded);
+    return result;
+}
+
 int time_texts_look(struct time_texts *texts, struct fault *fault) {
     struct table_groups *groups = texts->groups;
-    struct qres_table_decoder *decoder = NULL;
     int result = QRES_E_DATA;
 
     for (size_t i = texts->group;
@@ -92,13 +142,7 @@ int time_texts_look(struct time_texts *texts, struct fault *fault) {
     if (!texts->has_rows) {
         return QRES_OK;
     }
-    result = qres_table_decoder_open(&decoder, &groups->table.dialect,
-                                     write_nothing, texts);
-    if (result == QRES_OK) {
-        qres_table_decoder_tell(decoder, texts->wanted, look_at_cell);
-        result = qres_table_decoder_group(decoder, &groups->table.group);
-    }
-    qres_table_decoder_close(decoder);
+    result = look_at_columns(texts);
     return result == QRES_E_MEMORY ? fault_set(fault, result, "out of memory")
                                    : QRES_OK;
 }

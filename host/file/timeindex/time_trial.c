@@ -60,15 +60,16 @@ static bool is_turn_of_month(int64_t time) {
 }
 
 /* 6 January 23:00, then 6 February 00:00: these were 1 and 2 June. */
-static bool is_swap(int64_t from, int64_t to) {
-    int64_t days = day_of(to) - day_of(from);
+static inline bool is_swap(int64_t from, int64_t to) {
+    bool is_long = (uint64_t)to - (uint64_t)from > LONG_GAP_NS;
+    int64_t days = is_long ? day_of(to) - day_of(from) : 0;
     int day = days >= 28 && days <= 31 ? day_of_month(day_of(from)) : 0;
 
     return day != 0 && day <= 12 && day == day_of_month(day_of(to)) &&
            from % TIME_DAY_NS - to % TIME_DAY_NS >= TIME_DAY_NS / 4 * 3;
 }
 
-static void add_step(struct time_trial *trial, int64_t time) {
+static inline void add_step(struct time_trial *trial, int64_t time) {
     trial->rises += time > trial->last;
     trial->falls += time < trial->last;
     trial->swaps += time > trial->last ? is_swap(trial->last, time)

@@ -206,6 +206,11 @@ void schema_builder_add(struct schema_builder *builder,
     close_on_error(builder, result);
 }
 
+bool schema_builder_fits(uint64_t stored_size, uint32_t column_count) {
+    return stored_size >= SCHEMA_RECORD_FILE_MIN &&
+           stored_size / SCHEMA_RECORD_COLUMN_MIN > column_count;
+}
+
 /*
  * Without a record, a query of one column would read all of them to infer the
  * types. Ambiguous dates are left to inference, which warns of each column.
@@ -213,9 +218,7 @@ void schema_builder_add(struct schema_builder *builder,
 bool schema_builder_is_worthwhile(const struct schema_builder *builder,
                                   uint64_t text_size, uint64_t stored_size) {
     return builder->record.has_state && text_size >= SCHEMA_RECORD_FILE_MIN &&
-           stored_size >= SCHEMA_RECORD_FILE_MIN &&
-           stored_size / SCHEMA_RECORD_COLUMN_MIN >
-               builder->record.column_count;
+           schema_builder_fits(stored_size, builder->record.column_count);
 }
 
 void schema_builder_finish(struct schema_builder *builder,

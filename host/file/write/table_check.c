@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_cells.h"
+#include "fault.h"
 #include "side.h"
 
 static int compare(void *context, const uint8_t *text, size_t size) {
@@ -75,6 +77,73 @@ static int read_column(struct table_check *check,
                : result;
 }
 
+static int compare_source_cell(struct qres_column_cells *cells,
+                               const struct qres_table_group *group,
+                               uint32_t row, uint32_t index) {
+    uint8_t room[QRES_SHAPE_CELL_MAX];
+    struct qres_cell cell;
+
+    RETURN_IF_ERROR(qres_column_cells_take(cells, row, room, &cell));
+    return qres_cell_same(cell, qres_group_source_cell(group, row, index))
+               ? QRES_OK
+               : QRES_E_STATE;
+}
+
+/* The first row is included, as a test of the stored shape. */
+static int compare_general_cells(struct qres_column_cells *cells,
+                                 const struct qres_table_group *group,
+                                 uint32_t index) {
+    const struct qres_table_column *column = &group->column[index];
+    const struct u32_array *general = &column->general_rows;
+    uint32_t first_rows =
+        column->shape.kind >= QRES_SHAPE_WORDS ? group->rows : 1;
+    uint8_t *offsets = cells->ulp_offsets.data;
+
+    for (uint32_t row = 0; row < first_rows; row++) {
+        RETURN_IF_ERROR(compare_source_cell(cells, group, row, index));
+    }
+    for (size_t i = 0; i < general->count; i++) {
+        uint32_t row = general->items[i];
+
+        RETURN_IF_ERROR(row != 0 ? compare_source_cell(cells, group, row, index)
+                                 : QRES_OK);
+        if (offsets != NULL) {
+            offsets[row] = 0;
+        }
+    }
+    /* No other cell may have a ULP offset or an escape. */
+    for (size_t row = 0; row < cells->ulp_offsets.size; row++) {
+        if (cells->ulp_offsets.data[row] != 0) {
+            return QRES_E_STATE;
+        }
+    }
+    return cells->escapes.next == cells->escapes.count ? QRES_OK : QRES_E_STATE;
+}
+
+/*
+ * Omits null markers and the cells that qres_cell_run_read accepted, which
+ * print as they were read. The group must have no odd rows.
+ */
+static int check_general_cells(const struct table_check *check,
+                               const struct qres_table_group *group) {
+    const struct qres_roll no_odd_rows = {0};
+    struct qres_buffer text = {0};
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
+        struct qres_column_cells cells = {0};
+
+        result = qres_column_cells_open(&cells, &check->group.column[i],
+                                        group->rows, &no_odd_rows, &text);
+        if (result == QRES_OK) {
+            result = compare_general_cells(&cells, group, i);
+        }
+        qres_column_cells_close(&cells);
+    }
+    qres_buffer_free(&text);
+    return result == QRES_OK || result == QRES_E_MEMORY ? result : QRES_E_STATE;
+}
+
 int table_check_group(struct table_check *check,
                       const struct qres_table_group *group,
                       const struct qres_buffer *side, bool is_rounded) {
@@ -86,6 +155,10 @@ int table_check_group(struct table_check *check,
     }
     if (result == QRES_OK) {
         result = side_unpack(&check->group, side->data, side->size);
+    }
+    if (result == QRES_OK && group->forms.is_quick && !is_rounded &&
+        check->group.odd.size == group->is_open) {
+        return check_general_cells(check, group);
     }
     check->expected = is_rounded ? NULL : group->text;
     check->left = is_rounded ? 0 : group->text_size;

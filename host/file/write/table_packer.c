@@ -190,6 +190,7 @@ static int begin(struct table_packer *table,
         result = qres_dialect_pack(table->dialect, &table->head);
     }
     if (result == QRES_OK && job.tail == NULL && job.level >= QRES_LEVEL_BEST &&
+        job.level != QRES_LEVEL_QUICK &&
         (job.format == 0 || job.format >= QRES_FORMAT(1, 2))) {
         result = small_table_remix(table->source, group,
                                    job.rewrite != NULL &&
@@ -288,13 +289,30 @@ static uint64_t record_text_min(const struct pack_job *job) {
     return job->record_min != 0 ? job->record_min : SCHEMA_RECORD_TEXT_MIN;
 }
 
+/* Whether the first row group is known to be the only one. */
+static bool is_only_group(const struct table_packer *table,
+                          const struct qres_table_group *first) {
+    const struct pack_job *job = table->job;
+
+    return job->in->can_seek && job->rewrite == NULL && job->tail == NULL &&
+           table->counts->bytes == job->in->size &&
+           table->counts->bytes == table->dialect->head.size + first->text_size;
+}
+
 /* False if the input is already known to be too small for a record. */
 static bool may_need_record(const struct table_packer *table,
                             const struct qres_table_group *first) {
     const struct pack_job *job = table->job;
+    uint64_t stored = table->packer.directory.group_bytes;
     uint64_t least =
         job->record_min != 0 ? job->record_min : SCHEMA_RECORD_FILE_MIN;
 
+    /* With threads, the group may still be waiting to be encoded. */
+    if (stored != 0 && is_only_group(table, first) &&
+        table->counts->bytes < record_text_min(job) &&
+        !schema_builder_fits(stored, first->columns)) {
+        return false;
+    }
     return table->counts->bytes >= least ||
            (first->rows == group_rows(table) &&
             (!job->in->can_seek || job->in->size >= least));
@@ -575,6 +593,9 @@ static int open_source(struct table_packer *table) {
     }
     if (result == QRES_OK) {
         qres_table_encoder_format(table->source, pack_text_format(job));
+    }
+    if (result == QRES_OK && job->level == QRES_LEVEL_QUICK) {
+        qres_table_encoder_quick(table->source);
     }
     return result;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "blank_cells.h"
+#include "qres/kernels.h"
 #include "row_reader.h"
 
 #define CHUNK_SIZE   ((size_t)1 << 16)
@@ -300,15 +301,22 @@ static int take_run(struct qres_row_reader *rows_in,
     size_t before = rows_in->spans.count;
     size_t size =
         rows_in->text.size < rows_in->most ? rows_in->text.size : rows_in->most;
+    struct qres_row_run run = {.dialect = dialect,
+                               .text = rows_in->text.data,
+                               .size = size,
+                               .used = rows_in->used,
+                               .kernels = qres_kernels_here(),
+                               .is_flat = rows_in->flat};
     int result;
 
     rows = rows < RUN_ROWS ? rows : RUN_ROWS;
-    result = ARRAY_RESERVE(&rows_in->spans, (size_t)rows * dialect->columns);
+    result = ARRAY_RESERVE(&rows_in->spans, (size_t)rows * dialect->columns +
+                                                QRES_ROW_RUN_SLACK);
     if (result != QRES_OK) {
         return result;
     }
-    rows = qres_row_run_cut(dialect, rows_in->text.data, size, &rows_in->used,
-                            rows_in->spans.items + before, rows);
+    rows = qres_row_run_cut(&run, rows_in->spans.items + before, rows);
+    rows_in->used = run.used;
     rows_in->spans.count += (size_t)rows * dialect->columns;
     rows_in->rows += rows;
     result = qres_buffer_put(&rows_in->odd, NULL, rows);

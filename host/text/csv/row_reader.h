@@ -46,19 +46,24 @@ size_t qres_row_count_cells(struct qres_cell row, uint8_t separator);
 /* Whether the cell is in quotes, and those inside it are doubled. */
 bool qres_row_is_quoted(struct qres_cell cell);
 
+#define QRES_ROW_RUN_SLACK 65 /* spans after the last row that may change */
+
+struct qres_row_run {
+    const struct qres_dialect *dialect;
+    const uint8_t *text; /* [size] offsets in spans count from it */
+    size_t size;
+    size_t used;      /* where the next row begins */
+    uint32_t kernels; /* QRES_KERNEL_* that may be used */
+    bool is_flat;     /* quotes are ordinary bytes */
+};
+
 /*
- * Cuts rows that have all cells and no quotes, up to the first that is not
- * known to be such.
- *
- *   text   in    [size]             offsets in spans count from it
- *   used   inout                    where the first row begins, and the next
- *   spans  out   [rows * columns]
- *
- * Returns how many there are.
+ * Splits up to `rows` rows as qres_row_cut does, and returns their count. Stops
+ * at a malformed row, and possibly within the last 63 bytes. `spans` has room
+ * for rows * columns + QRES_ROW_RUN_SLACK.
  */
-uint32_t qres_row_run_cut(const struct qres_dialect *dialect,
-                          const uint8_t *text, size_t size, size_t *used,
-                          struct qres_span *spans, uint32_t rows);
+uint32_t qres_row_run_cut(struct qres_row_run *run, struct qres_span *spans,
+                          uint32_t rows);
 
 /* Where text comes from, and the rows of the group in work. */
 struct qres_row_reader {

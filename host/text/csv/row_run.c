@@ -1,146 +1,169 @@
 /*
- * row_run.c: the usual rows of a text, many at a time.
+ * row_run.c: splits well-formed rows into cells, 64 bytes at a time.
  *
- * Room: host/table. Spec: spec/table.md 2.
+ * Module: text/csv. Spec: spec/table.md 2.
  *
- * A bit tells of each of 64 bytes whether it may end a cell. Rows are then cut
- * from one such byte to the next, whatever lies between.
+ * Bit masks mark the delimiters of a block. Every delimiter yields a span, and
+ * a row is accepted if its line feed ends the expected span.
  */
-#include <string.h>
-
+#include "byte_mask.h"
 #include "row_reader.h"
 
-#if defined(__SSE2__)
-#include <emmintrin.h>
+#if defined(QRES_AVX2)
+#include <immintrin.h>
+#define WITH_AVX2_BMI __attribute__((target("avx2,bmi,popcnt")))
 #endif
 
-#define BYTES(value) ((uint64_t)(value)*0x0101010101010101u)
-#define BLOCK_SIZE   64u
+#define BLOCK_SIZE 64u
 
-/* The 64 bytes of text from `at`, the first in the lowest bit. */
-#if defined(__SSE2__)
-static inline uint64_t find_ends(const uint8_t *text, uint8_t separator) {
-    __m128i separators = _mm_set1_epi8((char)separator);
-    __m128i lines = _mm_set1_epi8('\n');
-    __m128i quotes = _mm_set1_epi8('"');
-    uint64_t ends = 0;
+typedef uint64_t find_in_block(const uint8_t *text, uint8_t value);
+/* As byte_mask_first, but with any result for 0. */
+typedef unsigned find_first_bit(uint64_t bits);
 
-    for (unsigned i = 0; i < BLOCK_SIZE; i += 16) {
-        __m128i bytes = _mm_loadu_si128((const void *)(text + i));
-        __m128i hits =
-            _mm_or_si128(_mm_or_si128(_mm_cmpeq_epi8(bytes, separators),
-                                      _mm_cmpeq_epi8(bytes, lines)),
-                         _mm_cmpeq_epi8(bytes, quotes));
-
-        ends |= (uint64_t)(uint32_t)_mm_movemask_epi8(hits) << i;
-    }
-    return ends;
-}
-#else
-/* 0x80 in each byte that is not zero. */
-static inline uint64_t find_others(uint64_t word) {
-    return ((word & BYTES(0x7f)) + BYTES(0x7f)) | word;
-}
-
-static inline uint64_t find_ends(const uint8_t *text, uint8_t separator) {
-    uint64_t ends = 0;
-
-    for (unsigned i = 0; i < BLOCK_SIZE; i += 8) {
-        uint64_t word = qres_load64(text + i);
-        uint64_t others = find_others(word ^ BYTES(separator)) &
-                          find_others(word ^ BYTES('\n')) &
-                          find_others(word ^ BYTES('"'));
-        uint64_t hits = (~others & BYTES(0x80)) >> 7;
-
-        /* Bit 8k times 2^(56 - 7k) is bit 56 + k; the rest is below them. */
-        ends |= (hits * 0x0102040810204080u) >> 56 << i;
-    }
-    return ends;
-}
-#endif
-
-/* The lowest bit that is set, of some. */
-static inline unsigned first_bit(uint64_t bits) {
-#if defined(__GNUC__)
-    return (unsigned)__builtin_ctzll(bits);
-#else
-    return 63 - qres_clz64(bits & (0 - bits));
-#endif
-}
-
-/* A text that is read from one possible end of a cell to the next. */
-struct ends {
-    const uint8_t *text;
-    size_t size;
-    size_t block; /* behind the block that `bits` tells of */
-    uint64_t bits;
-    uint8_t separator;
+/* What a block with quotes passes on to the next. */
+struct quote_state {
+    uint64_t inside;     /* all ones within a quoted cell */
+    uint64_t has_closed; /* 1 if the last byte was a closing quote */
+    bool is_malformed;
 };
 
-/* The next one, or `size` if there is none in whole blocks. */
-static inline size_t next_end(struct ends *ends) {
-    size_t end;
+/*
+ * Removes the delimiters within quotes from `ends`, and all of them after a
+ * quote that is neither doubled nor at the edge of a cell. `begins_cell` is
+ * about the block's first byte.
+ */
+static uint64_t drop_quoted(struct quote_state *state, struct qres_cell rest,
+                            uint64_t quotes, uint64_t ends, bool begins_cell) {
+    uint64_t inside = quotes;
+    uint64_t after_closing;
+    uint64_t wrong;
 
-    while (ends->bits == 0) {
-        if (ends->size - ends->block < BLOCK_SIZE) {
-            return ends->size;
-        }
-        ends->bits = find_ends(ends->text + ends->block, ends->separator);
-        ends->block += BLOCK_SIZE;
+    for (unsigned shift = 1; shift < BLOCK_SIZE; shift *= 2) {
+        inside ^= inside << shift;
     }
-    end = ends->block - BLOCK_SIZE + first_bit(ends->bits);
-    ends->bits &= ends->bits - 1;
-    return end;
+    inside ^= state->inside;
+    ends &= ~inside;
+    after_closing = (quotes & ~inside) << 1 | state->has_closed;
+    wrong = (quotes & inside & ~(ends << 1 | begins_cell | after_closing)) |
+            (after_closing & ~(ends | quotes));
+    while (wrong != 0 && rest.text[byte_mask_first(wrong)] == '\r' &&
+           qres_cell_byte(rest, byte_mask_first(wrong) + 1) == '\n') {
+        wrong &= wrong - 1;
+    }
+    state->inside = 0 - (inside >> 63);
+    state->has_closed = (quotes & ~inside) >> 63;
+    state->is_malformed = wrong != 0;
+    return ends & (wrong - 1) & ~wrong;
 }
 
-/* Cells up to the end of the line; returns what follows it, or 0. */
-static size_t cut_row(struct ends *ends, const struct qres_dialect *dialect,
-                      size_t from, struct qres_span *spans) {
-    size_t begin = from;
-    uint32_t last = dialect->columns - 1;
-    size_t end;
+/* Writes up to three spans too many, which saves mispredicted branches. */
+SPECIALISED void put_spans(struct qres_span *spans, uint64_t ends,
+                           uint32_t block, find_first_bit *first) {
+    uint32_t from = spans->from;
 
-    for (uint32_t i = 0; i < last; i++) {
-        end = next_end(ends);
-        if (end == ends->size || ends->text[end] != dialect->separator) {
-            return 0;
+    while (ends != 0) {
+#pragma GCC unroll 4
+        for (unsigned i = 0; i < 4; i++) {
+            uint32_t end = block + first(ends);
+
+            ends &= ends - 1;
+            spans->size = end - from;
+            from = end + 1;
+            (++spans)->from = from;
         }
-        spans[i].from = (uint32_t)from;
-        spans[i].size = (uint32_t)(end - from);
-        from = end + 1;
     }
-    end = next_end(ends);
-    if (end == ends->size || ends->text[end] != '\n' ||
-        end - begin >= QRES_TABLE_LINE_MAX) {
-        return 0;
-    }
-    spans[last].from = (uint32_t)from;
-    spans[last].size = (uint32_t)(end - from);
-    if (dialect->crlf) {
-        if (end == from || ends->text[end - 1] != '\r') {
-            return 0;
-        }
-        spans[last].size--;
-    }
-    return end + 1;
 }
 
-uint32_t qres_row_run_cut(const struct qres_dialect *dialect,
-                          const uint8_t *text, size_t size, size_t *used,
-                          struct qres_span *spans, uint32_t rows) {
-    uint8_t separator = dialect->separator != 0 ? dialect->separator : '\n';
-    struct ends ends = {text, size, *used, 0, separator};
+SPECIALISED uint32_t cut_blocks(struct qres_row_run *run,
+                                struct qres_span *spans, uint32_t rows,
+                                find_in_block *find, find_first_bit *first) {
+    const uint8_t *text = run->text;
+    const size_t columns = run->dialect->columns;
+    const bool is_crlf = run->dialect->crlf;
+    const uint8_t separator =
+        run->dialect->separator != 0 ? run->dialect->separator : '\n';
+    struct quote_state quoting = {0, 0, false};
+    size_t last = columns - 1; /* the span that must end the row */
+    size_t count = 0;
     uint32_t row = 0;
 
-    while (row < rows) {
-        size_t next = cut_row(&ends, dialect, *used,
-                              spans + (size_t)row * dialect->columns);
+    spans->from = (uint32_t)run->used;
+    for (size_t block = run->used; run->size - block >= BLOCK_SIZE &&
+                                   count <= last && !quoting.is_malformed;
+         block += BLOCK_SIZE) {
+        uint64_t lines = find(text + block, '\n');
+        uint64_t ends = find(text + block, separator) | lines;
+        uint64_t quotes = find(text + block, '"');
 
-        if (next == 0) {
-            break;
+        if ((quotes | quoting.inside | quoting.has_closed) != 0 &&
+            !run->is_flat) {
+            struct qres_cell rest = {text + block, run->size - block};
+
+            ends = drop_quoted(&quoting, rest, quotes, ends,
+                               spans[count].from == block);
         }
-        *used = next;
-        row++;
+        put_spans(spans + count, ends, (uint32_t)block, first);
+        for (lines &= ends; lines != 0; lines &= lines - 1) {
+            size_t end = block + first(lines);
+
+            if (count + byte_mask_count(ends & (lines - 1) & ~lines) != last ||
+                end - run->used >= QRES_TABLE_LINE_MAX ||
+                (is_crlf &&
+                 (spans[last].size-- == 0 || text[end - 1] != '\r'))) {
+                return row;
+            }
+            run->used = end + 1;
+            last += columns;
+            if (++row == rows) {
+                return row;
+            }
+        }
+        count += byte_mask_count(ends);
     }
     return row;
+}
+
+static inline uint64_t find_bytes(const uint8_t *text, uint8_t value) {
+    return byte_mask(text, BLOCK_SIZE, value, 0);
+}
+
+static inline unsigned first_bit(uint64_t bits) {
+    return byte_mask_first(bits | (uint64_t)1 << 63);
+}
+
+#if defined(QRES_AVX2)
+
+WITH_AVX2_BMI static inline uint64_t find_bytes_avx2(const uint8_t *text,
+                                                     uint8_t value) {
+    __m256i values = _mm256_set1_epi8((char)value);
+    uint64_t low = (uint32_t)_mm256_movemask_epi8(
+        _mm256_cmpeq_epi8(_mm256_loadu_si256((const void *)text), values));
+    uint64_t high = (uint32_t)_mm256_movemask_epi8(_mm256_cmpeq_epi8(
+        _mm256_loadu_si256((const void *)(text + 32)), values));
+
+    return low | high << 32;
+}
+
+WITH_AVX2_BMI static inline unsigned first_bit_bmi(uint64_t bits) {
+    return (unsigned)_tzcnt_u64(bits);
+}
+
+WITH_AVX2_BMI static uint32_t cut_blocks_avx2(struct qres_row_run *run,
+                                              struct qres_span *spans,
+                                              uint32_t rows) {
+    return cut_blocks(run, spans, rows, find_bytes_avx2, first_bit_bmi);
+}
+
+#endif
+
+uint32_t qres_row_run_cut(struct qres_row_run *run, struct qres_span *spans,
+                          uint32_t rows) {
+    QRES_ASSERT(rows != 0 && run->used <= run->size);
+#if defined(QRES_AVX2)
+    if ((run->kernels & QRES_KERNEL_AVX2) != 0 &&
+        __builtin_cpu_supports("bmi")) {
+        return cut_blocks_avx2(run, spans, rows);
+    }
+#endif
+    return cut_blocks(run, spans, rows, find_bytes, first_bit);
 }

@@ -6,6 +6,7 @@
 #ifndef QRES_DIGITS_H
 #define QRES_DIGITS_H
 
+#include <math.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -28,6 +29,38 @@ static inline uint64_t qres_digits_split(uint32_t value) {
 
     high = twos * 103 >> 10 & 0x000f000f000f000f;
     return high | (twos - high * 10) << 8;
+}
+
+#define QRES_DIGITS_POWER_MAX 22 /* of ten that is exact as a float64 */
+
+static inline double qres_digits_power(unsigned n) {
+    static const double powers[QRES_DIGITS_POWER_MAX + 1] = {
+        1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
+        1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
+
+    return powers[n];
+}
+
+/*
+ * Rounds value * 10^places to an integer of `count` digits, at most 15. False
+ * if it has more or fewer, or if the product's own error could affect it.
+ */
+static inline bool qres_digits_scale(double value, int places, unsigned count,
+                                     uint64_t *rounded) {
+    double scaled;
+    int64_t nearest;
+
+    if (places < 0 || places > QRES_DIGITS_POWER_MAX) {
+        return false;
+    }
+    scaled = value * qres_digits_power((unsigned)places);
+    if (!(scaled >= qres_digits_power(count - 1) &&
+          scaled + 0.5 < qres_digits_power(count))) {
+        return false;
+    }
+    nearest = (int64_t)(scaled + 0.5);
+    *rounded = (uint64_t)nearest;
+    return fabs(scaled - (double)nearest) < 0.5 - scaled * 0x1p-51;
 }
 
 /* Rounded to `count` digits (1..17), exactly, ties to even; the value is a

@@ -6,6 +6,7 @@
 #ifndef QRES_NUMBER_H
 #define QRES_NUMBER_H
 
+#include "qres/fix.h"
 #include "table.h"
 
 #define QRES_NUMBER_TEXT_MAX   64 /* longer cells are no numbers */
@@ -37,6 +38,13 @@ int32_t qres_number_magnitude(const struct qres_number *number);
 
 /* 10^n, 0 <= n <= 19. */
 uint64_t qres_number_power(unsigned n);
+
+/* Whether a * b exceeds INT64_MAX. A division would take ten times as long. */
+static inline bool qres_number_overflows(uint64_t a, uint64_t b) {
+    qres_u128 product = qres_multiply64(a, b);
+
+    return (product.high | product.low >> 63) != 0;
+}
 
 /* The kinds of shape; texts come without affixes. */
 int qres_plain_read(const struct qres_shape *shape,

@@ -46,7 +46,7 @@ int qres_plain_read(const struct qres_shape *shape,
         uint64_t factor =
             qres_number_power((unsigned)shape->scale - number->decimals);
 
-        if (value > INT64_MAX / factor) {
+        if (qres_number_overflows(value, factor)) {
             return QRES_E_RANGE;
         }
         value *= factor;

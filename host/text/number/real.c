@@ -218,7 +218,8 @@ static int integer_read(const struct qres_shape *shape,
         }
         value /= 10;
     }
-    if (raise > 18 || value > INT64_MAX / qres_number_power((unsigned)raise)) {
+    if (raise > 18 ||
+        qres_number_overflows(value, qres_number_power((unsigned)raise))) {
         return QRES_E_RANGE;
     }
     value *= qres_number_power((unsigned)raise);

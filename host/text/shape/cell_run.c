@@ -12,16 +12,19 @@
 #include <float.h>
 #include <string.h>
 
+#include "byte_mask.h"
+#include "decimal_vector.h"
+#include "digits.h"
 #include "dress.h"
 #include "number.h"
 #include "qres/fix.h"
 #include "shortest.h"
 
-#define DAY_SECONDS 86400
-#define WORD_SIZE   8u
-#define DIGITS_MAX  (2 * WORD_SIZE) /* the decimal mark among them */
-#define PRECISE_MAX 20
-#define EXACT_MAX   ((uint64_t)1000000000000000) /* 15 digits name a float64 */
+#define DAY_SECONDS    86400
+#define WORD_SIZE      8u
+#define DIGITS_MAX     (2 * WORD_SIZE) /* the decimal mark among them */
+#define PRECISE_MAX    24
+#define STRIPPED_COUNT 128
 
 /* What few cells need, kept out of the way of the others. */
 #if defined(__GNUC__)
@@ -30,17 +33,15 @@
 #define RARE static
 #endif
 
-#define BYTES(value) ((uint64_t)(value)*0x0101010101010101u)
-
 /* ---- digits ------------------------------------------------------------- */
 
 /* 1 to 8 bytes of text at the end of a word. */
 static inline uint64_t load_digits(const uint8_t *text, size_t size) {
-    return (qres_load64(text) ^ BYTES('0')) << (64 - 8 * size);
+    return (qres_load64(text) ^ EIGHT_BYTES('0')) << (64 - 8 * size);
 }
 
 static inline bool are_digits(uint64_t word) {
-    return (((word + BYTES(0x76)) | word) & BYTES(0x80)) == 0;
+    return (((word + EIGHT_BYTES(0x76)) | word) & EIGHT_BYTES(0x80)) == 0;
 }
 
 /* Pairs, fours, all eight: each step joins neighbours. */
@@ -54,7 +55,7 @@ static inline uint64_t join_digits(uint64_t word) {
 /* The lowest bit of the first byte that is the mark; 0: none is. */
 static inline uint64_t find_mark(uint64_t word, uint64_t marks) {
     uint64_t other = word ^ marks;
-    uint64_t hits = (other - BYTES(1)) & ~other & BYTES(0x80);
+    uint64_t hits = (other - EIGHT_BYTES(1)) & ~other & EIGHT_BYTES(0x80);
 
     return (hits & (0u - hits)) >> 7;
 }
@@ -76,8 +77,8 @@ struct plain {
     unsigned decimals;
 };
 
-static inline bool read_short(struct plain *plain, const uint8_t *text,
-                              size_t size, uint64_t marks) {
+SPECIALISED bool read_short(struct plain *plain, const uint8_t *text,
+                            size_t size, uint64_t marks) {
     uint64_t word = load_digits(text, size);
     uint64_t mark = find_mark(word, marks);
 
@@ -94,8 +95,8 @@ static inline bool read_short(struct plain *plain, const uint8_t *text,
 }
 
 /* The mark is in the last eight bytes or before them. */
-static bool read_long(struct plain *plain, const uint8_t *text, size_t size,
-                      uint64_t marks) {
+SPECIALISED bool read_long(struct plain *plain, const uint8_t *text,
+                           size_t size, uint64_t marks) {
     uint64_t last = load_digits(text + size - WORD_SIZE, WORD_SIZE);
     uint64_t first = load_digits(text, size - WORD_SIZE);
     uint64_t mark = find_mark(last, marks);
@@ -121,14 +122,15 @@ static bool read_long(struct plain *plain, const uint8_t *text, size_t size,
            (mark == 0 || plain->decimals != 0);
 }
 
-/* 17 to 20 bytes; the mark is before the last eight. */
-static bool read_longest(struct plain *plain, const uint8_t *text, size_t size,
-                         uint64_t marks) {
+/* 17 to 24 bytes; a mark must be before the last eight. */
+SPECIALISED bool read_longest(struct plain *plain, const uint8_t *text,
+                              size_t size, uint64_t marks) {
     uint64_t first = load_digits(text, size - 2 * WORD_SIZE);
     uint64_t middle = load_digits(text + size - 2 * WORD_SIZE, WORD_SIZE);
     uint64_t last = load_digits(text + size - WORD_SIZE, WORD_SIZE);
     uint64_t mark = find_mark(middle, marks);
     uint64_t factor = 100000000;
+    uint64_t high;
 
     if (mark != 0) {
         middle = close_gap(middle, mark);
@@ -136,31 +138,29 @@ static bool read_longest(struct plain *plain, const uint8_t *text, size_t size,
         factor = 10000000;
     } else {
         mark = find_mark(first, marks);
-        first = close_gap(first, mark);
+        first = mark != 0 ? close_gap(first, mark) : first;
         plain->decimals = mark != 0 ? count_behind(mark) + 2 * WORD_SIZE : 0;
     }
-    plain->whole = (unsigned)size - plain->decimals - 1;
-    /* At most 19 digits: below 2^64. */
-    plain->mantissa =
-        (join_digits(first) * factor + join_digits(middle)) * 100000000 +
-        join_digits(last);
-    return mark != 0 && are_digits(first) && are_digits(middle) &&
-           are_digits(last);
+    plain->whole = (unsigned)size - plain->decimals - (mark != 0);
+    high = join_digits(first) * factor + join_digits(middle);
+    plain->mantissa = high * 100000000 + join_digits(last);
+    return high < INT64_MAX / 100000000 && are_digits(first) &&
+           are_digits(middle) && are_digits(last);
 }
 
-/* False also for zeros in front, and zeros behind that are not `least`. */
-static inline bool read_plain(const struct qres_cell_run *run,
-                              const uint8_t *text, size_t size,
-                              struct plain *plain) {
-    if (size - 1 >= DIGITS_MAX ||
-        !(size <= WORD_SIZE ? read_short(plain, text, size, run->marks)
-                            : read_long(plain, text, size, run->marks))) {
+/* False also for leading or trailing zeros that the shape does not print. */
+SPECIALISED bool read_plain(const struct qres_cell_run *run,
+                            const uint8_t *text, size_t size,
+                            struct plain *plain) {
+    if (size - 1 >= PRECISE_MAX ||
+        !(size <= WORD_SIZE    ? read_short(plain, text, size, run->marks)
+          : size <= DIGITS_MAX ? read_long(plain, text, size, run->marks)
+                               : read_longest(plain, text, size, run->marks))) {
         return false;
     }
-    return (plain->whole >= run->width) &
-           ((text[0] != '0') | (plain->whole <= run->width)) &
-           (plain->decimals >= run->least) &
-           ((text[size - 1] != '0') | (plain->decimals <= run->least));
+    return plain->whole >= run->width && plain->decimals >= run->least &&
+           !((text[0] == '0') & (plain->whole > run->width)) &&
+           !((text[size - 1] == '0') & (plain->decimals > run->padded));
 }
 
 /*
@@ -171,7 +171,7 @@ static inline bool read_few(const struct qres_cell_run *run,
                             const uint8_t *text, size_t size,
                             uint64_t *magnitude) {
     uint64_t word = load_digits(text, size);
-    uint64_t others = ((word + BYTES(0x76)) | word) & BYTES(0x80);
+    uint64_t others = ((word + EIGHT_BYTES(0x76)) | word) & EIGHT_BYTES(0x80);
     uint64_t mark = others >> 7;
     unsigned whole = (unsigned)size;
     unsigned decimals = 0;
@@ -198,52 +198,44 @@ static inline bool read_few(const struct qres_cell_run *run,
     return true;
 }
 
-/* ---- kinds -------------------------------------------------------------- */
+/* ---- decimals ----------------------------------------------------------- */
 
-/* Zeros behind the last decimal that the numbers have: "17.000". */
-static inline bool drop_zeros(const struct qres_cell_run *run,
-                              struct plain *plain) {
+/* Multiplies by 10^power; false unless the result is an int64. */
+static inline bool shift_decimal(uint64_t mantissa, int power,
+                                 uint64_t *magnitude) {
     uint64_t factor;
 
-    if (plain->decimals <= run->scale) {
-        return true;
-    }
-    factor = qres_figures_powers[plain->decimals - run->scale];
-    if (plain->decimals > run->least || plain->mantissa % factor != 0) {
+    if (power < -18 || power > 18) {
         return false;
     }
-    plain->mantissa /= factor;
-    plain->decimals = run->scale;
-    return true;
+    if (power >= 0) {
+        *magnitude = mantissa * qres_figures_powers[power];
+        return mantissa < 9 * qres_figures_powers[18 - power];
+    }
+    /* Many processors divide 32 bits several times as fast. */
+    factor = qres_figures_powers[-power];
+    *magnitude = (mantissa | factor) >> 32 == 0
+                     ? (uint32_t)mantissa / (uint32_t)factor
+                     : mantissa / factor;
+    return *magnitude * factor == mantissa;
 }
-
-/* The day that the last cell was of. */
-struct day {
-    const uint8_t *text; /* NULL: none */
-    int64_t seconds;     /* since 1970 */
-};
 
 /* As read_few for any number. */
 RARE bool read_many(const struct qres_cell_run *run, const uint8_t *text,
                     size_t size, uint64_t *magnitude) {
     struct plain plain;
 
-    if (!read_plain(run, text, size, &plain) || !drop_zeros(run, &plain) ||
-        plain.whole + run->scale > 18) {
-        return false;
-    }
-    *magnitude =
-        plain.mantissa * qres_figures_powers[run->scale - plain.decimals];
-    return true;
+    return read_plain(run, text, size, &plain) &&
+           shift_decimal(plain.mantissa, (int)run->scale - (int)plain.decimals,
+                         magnitude);
 }
 
 static inline bool read_decimal(const struct qres_cell_run *run,
                                 const uint8_t *text, size_t size,
-                                struct day *day, int64_t *value) {
+                                int64_t *value) {
     size_t negative = text[0] == '-';
     uint64_t magnitude = 0;
 
-    (void)day;
     text += negative;
     size -= negative;
     if ((size - 1 >= WORD_SIZE || !read_few(run, text, size, &magnitude)) &&
@@ -254,225 +246,321 @@ static inline bool read_decimal(const struct qres_cell_run *run,
     return magnitude != 0 || !negative;
 }
 
-static inline bool read_epoch(const struct qres_cell_run *run,
-                              const uint8_t *text, size_t size, struct day *day,
-                              int64_t *value) {
-    return read_decimal(run, text, size, day, value) &&
-           qres_timestamp_count(&run->shape, *value, value) == QRES_OK;
-}
+/* ---- reals -------------------------------------------------------------- */
 
-/* Both are exact in binary, so there is one rounding. */
-static double divide(uint64_t mantissa, unsigned places) {
-#if FLT_EVAL_METHOD == 0
-    return (double)mantissa / (double)qres_figures_powers[places];
-#else
-    uint64_t bits = qres_decimal_to_float64((int64_t)mantissa, places);
+/* The nearest float64. Up to 2^53, both operands are exact. */
+static inline double divide(uint64_t mantissa, unsigned places) {
+    uint64_t bits;
     double value;
 
+#if FLT_EVAL_METHOD == 0
+    if (mantissa >> 53 == 0) {
+        return (double)(int64_t)mantissa / qres_digits_power(places);
+    }
+#endif
+    bits = qres_decimal_to_float64((int64_t)mantissa, places);
     memcpy(&value, &bits, sizeof value);
     return value;
-#endif
 }
 
-/* 16 or 17 digits: no fewer may name the float, and no others as many. */
-RARE bool read_precise(const struct qres_cell_run *run, const uint8_t *text,
-                       size_t size, double *number) {
+static bool is_shortest(const struct qres_shortest *digits, double value,
+                        bool is_narrow) {
     struct qres_shortest name;
-    struct plain plain;
+
+    return qres_shortest_find(&name, value, is_narrow) &&
+           name.mantissa == digits->mantissa && name.power == digits->power;
+}
+
+/* Whether the float that is nearest to the digits is printed with them. */
+SPECIALISED bool keeps_its_digits(const struct qres_shape *shape,
+                                  const struct qres_shortest *digits,
+                                  double value) {
+    unsigned zeros = shape->digits - digits->count;
+    uint64_t rounded;
+
+    if (shape->kind == QRES_SHAPE_SHORTEST32) {
+        return digits->count <= 6 ||
+               is_shortest(digits, (double)(float)value, true);
+    }
+    if (shape->kind > QRES_SHAPE_SHORTEST32) {
+        return (shape->type == QRES_TYPE_F64 ||
+                (double)(float)value == value) &&
+               (digits->count <= 15 || is_shortest(digits, value, false));
+    }
+    return shape->type == QRES_TYPE_F64 || shape->digits <= 6 ||
+           digits->mantissa == 0 ||
+           (qres_digits_scale((double)(float)value, (int)zeros - digits->power,
+                              shape->digits, &rounded) &&
+            rounded == digits->mantissa * qres_figures_powers[zeros]);
+}
+
+SPECIALISED bool convert_real(const struct qres_shape *shape,
+                              const struct qres_shortest *digits,
+                              uint64_t negative, int64_t *value) {
     uint64_t bits;
+    double wide;
 
-    if (size > PRECISE_MAX || !read_longest(&plain, text, size, run->marks) ||
-        plain.whole == 0 || (text[0] == '0' && plain.whole != 1) ||
-        text[size - 1] == '0' || plain.decimals < run->least ||
-        plain.whole > run->whole_max || plain.mantissa < EXACT_MAX ||
-        plain.mantissa >= 100 * EXACT_MAX ||
-        plain.mantissa < run->floor[plain.decimals]) {
+    if (shape->kind <= QRES_SHAPE_SCIENTIFIC && digits->count > shape->digits) {
         return false;
     }
-    bits = qres_decimal_to_float64((int64_t)plain.mantissa, plain.decimals);
-    memcpy(number, &bits, sizeof *number);
-    return qres_shortest_find(&name, *number, false) &&
-           name.mantissa == plain.mantissa;
-}
-
-static inline bool read_real(const struct qres_cell_run *run,
-                             const uint8_t *text, size_t size, double *number) {
-    size_t negative = text[0] == '-';
-    struct plain plain;
-
-    text += negative;
-    size -= negative;
-    if (size > DIGITS_MAX) {
-        if (!read_precise(run, text, size, number)) {
+    if (shape->type == QRES_TYPE_I64) {
+        if (!shift_decimal(digits->mantissa, digits->power + shape->scale,
+                           &bits)) {
             return false;
         }
+        *value = qres_int64((bits ^ (0 - negative)) + negative);
+        return bits >= negative;
+    }
+    if (digits->power <= 0 && digits->power >= -QRES_DIGITS_POWER_MAX) {
+        wide = divide(digits->mantissa, (unsigned)-digits->power);
+    } else if (shift_decimal(digits->mantissa, digits->power, &bits)) {
+        wide = divide(bits, 0);
     } else {
-        if (!read_plain(run, text, size, &plain) ||
-            plain.mantissa >= EXACT_MAX || plain.whole > run->whole_max ||
-            plain.mantissa < run->floor[plain.decimals] ||
-            (plain.mantissa == 0 && negative)) {
-            return false;
-        }
-        *number = divide(plain.mantissa, plain.decimals);
-    }
-    *number = negative ? -*number : *number;
-    return true;
-}
-
-static inline bool read_float(const struct qres_cell_run *run,
-                              const uint8_t *text, size_t size, struct day *day,
-                              int64_t *value) {
-    double number;
-
-    (void)day;
-    if (!read_real(run, text, size, &number)) {
         return false;
     }
-    memcpy(value, &number, sizeof *value);
-    return true;
+    if (shape->type == QRES_TYPE_F32) {
+        float narrow = (float)wide;
+        uint32_t word;
+
+        memcpy(&word, &narrow, sizeof word);
+        *value = (int64_t)(word | negative << 31);
+    } else {
+        memcpy(&bits, &wide, sizeof bits);
+        *value = qres_int64(bits | negative << 63);
+    }
+    return keeps_its_digits(shape, digits, wide);
 }
 
-static inline bool read_widened(const struct qres_cell_run *run,
-                                const uint8_t *text, size_t size,
-                                struct day *day, int64_t *value) {
-    double number;
-    float narrow;
-    uint32_t word;
+SPECIALISED bool read_real(const struct qres_cell_run *run, const uint8_t *text,
+                           size_t size, int64_t *value) {
+    const struct qres_notation *notation = &run->shape.notation;
+    size_t negative = text[0] == '-';
+    struct qres_shortest digits;
+    struct plain plain;
+    int exponent;
 
-    (void)day;
-    if (!read_real(run, text, size, &number)) {
+    if (!read_plain(run, text + negative, size - negative, &plain)) {
         return false;
     }
-    narrow = (float)number;
-    memcpy(&word, &narrow, sizeof word);
-    *value = word;
-    return (double)narrow == number;
+    digits.mantissa = plain.mantissa;
+    digits.count = qres_figures_length(plain.mantissa);
+    digits.power = -(int)plain.decimals;
+    exponent = (int)digits.count - 1 + digits.power;
+    return ((exponent >= notation->low && exponent < notation->high) ||
+            plain.mantissa == 0) &&
+           (!notation->keep || digits.count == run->shape.digits) &&
+           convert_real(&run->shape, &digits, negative, value);
+}
+
+/* Takes an exponent of the usual width off the end of a cell. */
+SPECIALISED bool read_exponent(const struct qres_notation *notation,
+                               const uint8_t *text, size_t *size,
+                               int *exponent) {
+    size_t at = *size - notation->exponent;
+    uint64_t word;
+    bool is_negative;
+
+    if (*size < notation->exponent + 2u) {
+        return false;
+    }
+    word = load_digits(text + at, notation->exponent);
+    is_negative = text[at - 1] == '-';
+    *exponent =
+        (int)((word >> 56) + (word >> 48 & 0xff) * 10) * (1 - 2 * is_negative);
+    *size = at - 1 - (is_negative | notation->plus);
+    return are_digits(word) && word << 16 == 0 &&
+           text[*size] == (notation->upper ? 'E' : 'e') &&
+           is_negative == (*exponent < 0) &&
+           (is_negative | !notation->plus | (text[at - 1] == '+'));
+}
+
+SPECIALISED bool read_scientific(const struct qres_cell_run *run,
+                                 const uint8_t *text, size_t size,
+                                 int64_t *value) {
+    size_t negative = text[0] == '-';
+    struct qres_shortest digits;
+    struct plain plain;
+    int exponent;
+
+    if (!read_exponent(&run->shape.notation, text, &size, &exponent) ||
+        !read_plain(run, text + negative, size - negative, &plain) ||
+        plain.whole != 1 ||
+        (text[negative] == '0' && (plain.mantissa != 0 || exponent != 0))) {
+        return false;
+    }
+    digits.mantissa = plain.mantissa;
+    digits.count = plain.decimals + 1;
+    digits.power = exponent - (int)plain.decimals;
+    return convert_real(&run->shape, &digits, negative, value);
 }
 
 /* ---- times -------------------------------------------------------------- */
 
-/* Above 99: no digits. */
-static inline unsigned read_two(const uint8_t *text) {
-    unsigned tens = (unsigned)text[0] - '0';
-    unsigned ones = (unsigned)text[1] - '0';
+/* The date of the last timestamp that was parsed in full. */
+struct day {
+    uint64_t words[2]; /* of its text, which ends before the hour */
+    uint64_t masks[2];
+    size_t size; /* SIZE_MAX: there is none */
+    int64_t start;
+};
 
-    return tens <= 9 && ones <= 9 ? tens * 10 + ones : 100;
-}
+/* Seconds of the day, or -1. The hour has `hour_size` digits. */
+static inline int64_t read_clock(const struct qres_layout *layout,
+                                 const uint8_t *text, size_t hour_size) {
+    uint64_t word = (qres_load64(text) ^ EIGHT_BYTES('0'))
+                    << 8 * (2 - hour_size);
+    uint64_t pairs;
 
-/* Seconds of the day, or -1. */
-static int64_t read_clock(const struct qres_layout *layout,
-                          const uint8_t *text) {
-    unsigned step = layout->time_mark != 0 ? 3 : 2;
-    unsigned hour = read_two(text);
-    unsigned minute = read_two(text + step);
-    unsigned second =
-        layout->fields == 3 ? read_two(text + 2 * (size_t)step) : 0;
-    bool marked = layout->time_mark == 0 ||
-                  (text[2] == layout->time_mark &&
-                   (layout->fields == 2 || text[5] == layout->time_mark));
-
-    return marked && hour <= 23 && minute <= 59 && second <= 59
-               ? (int64_t)hour * 3600 + minute * 60 + second
-               : -1;
+    /* The word becomes hh0mm0ss. */
+    if (layout->time_mark != 0) {
+        word ^= (layout->time_mark ^ (uint64_t)'0') * 0x010000010000u;
+    } else {
+        word = (word & 0xffff) | (word & 0xffff0000) << 8 | word >> 32 << 48;
+    }
+    word &= layout->fields == 3 ? UINT64_MAX : 0xffffffffffu;
+    pairs = (word * 10 + (word >> 8)) & 0x00ff0000ff0000ffu;
+    /* Adding 128 - 24 and 128 - 60 shows which fields are out of range. */
+    if (!are_digits(word) || (word & 0xff0000ff0000u) != 0 ||
+        ((pairs + 0x0044000044000068u) & EIGHT_BYTES(0x80)) != 0 ||
+        hour_size != (layout->lone_hour && (pairs & 0xff) < 10 ? 1u : 2u)) {
+        return -1;
+    }
+    return (int64_t)((pairs & 0xff) * 3600 + (pairs >> 24 & 0xff) * 60 +
+                     (pairs >> 48));
 }
 
 /* The decimals of the second at the end of a cell, or -1. */
-static int64_t read_fraction(const struct qres_shape *shape,
-                             const uint8_t *end) {
-    int64_t value = 0;
+static inline int64_t read_fraction(const struct qres_shape *shape,
+                                    const uint8_t *end) {
+    size_t size = shape->scale < WORD_SIZE ? shape->scale : WORD_SIZE;
+    uint64_t word = load_digits(end - size, size);
+    uint64_t ninth = shape->scale > WORD_SIZE ? end[-9] ^ (uint64_t)'0' : 0;
 
-    if (shape->scale == 0) {
-        return 0;
-    }
-    if (end[-shape->scale - 1] != (shape->comma ? ',' : '.')) {
-        return -1;
-    }
-    for (unsigned left = shape->scale; left != 0; left--) {
-        unsigned digit = (unsigned)end[-(int)left] - '0';
-
-        if (digit > 9) {
-            return -1;
-        }
-        value = value * 10 + digit;
-    }
-    return value;
+    return end[-shape->scale - 1] == (shape->comma ? ',' : '.') &&
+                   are_digits(word) && ninth <= 9
+               ? (int64_t)(ninth * 100000000 + join_digits(word))
+               : -1;
 }
 
-/* A time of a day that is known; the first of a day is read in full. */
-static bool read_time(const struct qres_cell_run *run, const uint8_t *text,
-                      size_t size, struct day *day, int64_t *value) {
-    const struct qres_shape *shape = &run->shape;
-    int64_t unit = (int64_t)qres_figures_powers[shape->scale];
-    struct qres_cell cell = {text, size};
-    int64_t clock;
-    int64_t fraction;
-    int64_t time;
+/* Parses a timestamp in full, and remembers its date. */
+RARE bool read_new_day(const struct qres_cell_run *run, struct qres_cell cell,
+                       struct day *day, int64_t *time) {
+    const struct qres_layout *layout = &run->shape.layout;
+    int64_t length = DAY_SECONDS * (int64_t)qres_figures_powers[run->scale];
+    uint8_t mask[2 * WORD_SIZE] = {0};
+    int64_t of_day;
 
-    if (size != run->time_size) {
+    if (qres_timestamp_read(&run->shape, cell, time) != QRES_OK) {
         return false;
     }
-    clock = read_clock(&shape->layout, text + run->date_size);
-    fraction = read_fraction(shape, text + size);
-    if (clock < 0 || fraction < 0) {
-        return false;
+    if (qres_abs64(*time) > (uint64_t)(INT64_MAX / 2 - 2 * length)) {
+        return true; /* other times of this day may be out of range */
     }
-    if (day->text == NULL || memcmp(day->text, text, run->date_size) != 0) {
-        if (qres_timestamp_read(shape, cell, &time) != QRES_OK) {
-            return false;
+    of_day = *time % length + (*time % length < 0 ? length : 0);
+    day->start = *time - of_day;
+    day->size = cell.size;
+    if (layout->fields != 0) {
+        day->size -= run->clock_size +
+                     (layout->lone_hour && of_day < length / 24 * 10 ? 1u : 2u);
+    }
+    QRES_ASSERT(day->size <= sizeof mask);
+    memset(mask, 0xff, day->size);
+    for (size_t i = 0; i < 2; i++) {
+        day->masks[i] = qres_load64(mask + i * WORD_SIZE);
+        day->words[i] = qres_load64(cell.text + i * WORD_SIZE) & day->masks[i];
+    }
+    return true;
+}
+
+SPECIALISED bool read_time(const struct qres_cell_run *run, const uint8_t *text,
+                           size_t size, struct day *day, int64_t *time) {
+    const struct qres_shape *shape = &run->shape;
+    size_t hour_size = size - day->size - run->clock_size;
+    int64_t clock = 0;
+    int64_t fraction = 0;
+
+    if (size < day->size ||
+        (shape->layout.fields != 0 ? hour_size - 1 > 1 : hour_size != 0) ||
+        (qres_load64(text) & day->masks[0]) != day->words[0] ||
+        (qres_load64(text + WORD_SIZE) & day->masks[1]) != day->words[1]) {
+        return read_new_day(run, (struct qres_cell){text, size}, day, time);
+    }
+    if (shape->layout.fields != 0) {
+        clock = read_clock(&shape->layout, text + day->size, hour_size);
+    }
+    if (shape->scale != 0) {
+        fraction = read_fraction(shape, text + size);
+    }
+    *time = day->start + clock * (int64_t)qres_figures_powers[run->scale] +
+            fraction;
+    return clock >= 0 && fraction >= 0;
+}
+
+/* Converts times to counts of units. Most follow the last by one unit. */
+static bool count_units(const struct qres_shape *shape, int64_t *cells,
+                        size_t count) {
+    const uint64_t unit = shape->unit;
+    int64_t last = (int64_t)shape->phase;
+    int64_t units = 0;
+    bool has_gaps = false;
+
+    for (size_t i = 0; i < count; i++) {
+        int64_t time = cells[i];
+
+        if (time > last && (uint64_t)time - (uint64_t)last == unit) {
+            units++;
+        } else if (time != last &&
+                   (time == INT64_MIN ||
+                    qres_timestamp_count(shape, time, &units) != QRES_OK)) {
+            cells[i] = INT64_MIN;
+            has_gaps = true;
+            continue;
         }
-        day->text = text;
-        day->seconds = (time - fraction) / unit - clock;
+        last = time;
+        cells[i] = units;
     }
-    time = day->seconds + clock;
-    if (time > INT64_MAX / 2 / unit || time < -(INT64_MAX / 2 / unit)) {
-        return false;
-    }
-    return qres_timestamp_count(shape, time * unit + fraction, value) ==
-           QRES_OK;
+    return has_gaps;
 }
 
 /* ---- columns ------------------------------------------------------------ */
 
-typedef bool read_cell(const struct qres_cell_run *run, const uint8_t *text,
-                       size_t size, struct day *day, int64_t *value);
-
-static void open_float(struct qres_cell_run *run) {
+static void open_real(struct qres_cell_run *run) {
     const struct qres_shape *shape = &run->shape;
     const struct qres_notation *notation = &shape->notation;
 
-    bool is_wide = shape->kind == QRES_SHAPE_SHORTEST64;
-
-    if (shape->type != (is_wide ? QRES_TYPE_F64 : QRES_TYPE_F32) ||
-        shape->width != 1 || notation->keep || notation->low > 0 ||
-        notation->high < 1) {
+    if (shape->width != 1 ||
+        (shape->kind > QRES_SHAPE_SCIENTIFIC
+             ? notation->keep
+             : shape->digits > 15 && shape->type != QRES_TYPE_I64)) {
         return;
     }
-    run->kind = is_wide ? QRES_CELL_RUN_FLOAT : QRES_CELL_RUN_WIDENED;
-    run->whole_max = (unsigned)notation->high;
-    for (int i = 0; i < (int)(sizeof run->floor / sizeof run->floor[0]); i++) {
-        int power = i + notation->low;
-
-        run->floor[i] = power < 0 ? 0 : qres_figures_powers[power];
+    if (shape->kind == QRES_SHAPE_SCIENTIFIC) {
+        run->kind = QRES_CELL_RUN_SCIENTIFIC;
+        run->least = notation->keep && shape->digits > 1 ? shape->digits - 1u
+                                                         : notation->point;
+        run->padded = run->least;
+    } else {
+        run->kind = QRES_CELL_RUN_REAL;
+        run->padded = notation->keep ? PRECISE_MAX : run->least;
     }
 }
 
 static void open_time(struct qres_cell_run *run) {
     const struct qres_shape *shape = &run->shape;
     const struct qres_layout *layout = &shape->layout;
-    bool dated = layout->order != QRES_ORDER_NONE;
     unsigned fields = layout->fields;
 
-    if (shape->written[0] != '\0' || fields == 0 || layout->lone_day ||
-        layout->lone_month || layout->lone_hour) {
+    /* Without a mark, the next digit may belong to a field of varying width. */
+    if (shape->written[0] != '\0' ||
+        (layout->lone_hour && layout->time_mark == 0 && fields != 0) ||
+        (layout->lone_day && layout->join == 0 && fields != 0)) {
         return;
     }
     run->kind = QRES_CELL_RUN_TIME;
-    run->date_size =
-        (uint8_t)(dated ? 8 + 2 * (layout->date_mark != 0) + (layout->join != 0)
-                        : 0);
-    run->time_size = (uint8_t)(run->date_size + 2 * fields +
-                               (fields - 1) * (layout->time_mark != 0) +
-                               shape->scale + (shape->scale != 0));
+    if (fields != 0) {
+        run->clock_size = (fields - 1) * (layout->time_mark != 0 ? 3 : 2) +
+                          shape->scale + (shape->scale != 0);
+    }
 }
 
 /* A number that is the missing text is none. */
@@ -484,7 +572,7 @@ static void find_absent(struct qres_cell_run *run) {
     int64_t number;
 
     memcpy(text, missing->text, missing->size);
-    qres_cell_run_read(run, &column, &number);
+    (void)qres_cell_run_read(run, &column, &number);
     run->absent = number;
 }
 
@@ -492,17 +580,19 @@ void qres_cell_run_open(struct qres_cell_run *run,
                         const struct qres_shape *shape) {
     memset(run, 0, sizeof *run);
     run->shape = *shape;
-    run->marks = BYTES((shape->comma ? ',' : '.') ^ '0');
+    run->marks = EIGHT_BYTES((shape->comma ? ',' : '.') ^ '0');
     run->width = shape->width;
     run->least = shape->least;
+    run->padded = shape->least;
+    run->uses_vectors = true;
     run->scale = shape->scale;
     run->absent = qres_type_missing((enum qres_type)shape->type);
     if (!qres_dress_is_plain(&shape->dress) || shape->plus) {
         return;
     }
-    if (shape->kind == QRES_SHAPE_SHORTEST64 ||
-        shape->kind == QRES_SHAPE_WIDENED) {
-        open_float(run);
+    if (shape->kind >= QRES_SHAPE_SIGNIFICANT &&
+        shape->kind <= QRES_SHAPE_WIDENED) {
+        open_real(run);
     } else if (shape->kind == QRES_SHAPE_TIME) {
         open_time(run);
     } else if ((shape->kind == QRES_SHAPE_DECIMAL ||
@@ -516,70 +606,138 @@ void qres_cell_run_open(struct qres_cell_run *run,
     }
 }
 
-/* Takes the affixes off. */
-static inline bool strip(const struct qres_shape *shape, const uint8_t **text,
-                         size_t *size) {
-    size_t before = shape->prefix.size;
-    size_t after = shape->suffix.size;
-
-    if (before + after == 0) {
-        return true;
-    }
-    if (*size < before + after ||
-        memcmp(*text, shape->prefix.text, before) != 0 ||
-        memcmp(*text + *size - after, shape->suffix.text, after) != 0) {
-        return false;
-    }
-    *text += before;
-    *size -= before + after;
-    return true;
-}
-
-/* Inlined, with a loop of its own for each kind. */
-static inline void read_all(const struct qres_cell_run *run,
-                            const struct qres_cell_column *column,
-                            int64_t *cells, read_cell *read) {
+/* Parses the cells from `from` on. Returns whether any is not accepted. */
+SPECIALISED bool read_all(const struct qres_cell_run *run,
+                          struct qres_cell_column column, size_t from,
+                          int64_t *restrict cells,
+                          enum qres_cell_run_kind kind) {
     int64_t missing = qres_type_missing((enum qres_type)run->shape.type);
-    int64_t absent = run->absent;
-    const struct qres_span *span = column->spans;
-    struct day day = {NULL, 0};
+    struct day day = {.size = SIZE_MAX};
+    bool has_gaps = false;
 
-    for (size_t i = 0; i < column->count; i++) {
-        const uint8_t *text = column->text + span->from;
-        size_t size = span->size;
-        int64_t value = missing;
+    for (size_t i = from; i < column.count; i++) {
+        const uint8_t *text =
+            column.text + column.spans[i * column.stride].from;
+        size_t size = column.spans[i * column.stride].size;
 
-        span += column->stride;
-        if (!strip(&run->shape, &text, &size) ||
-            !read(run, text, size, &day, &value) || value == absent) {
-            value = missing;
+        if (!(kind == QRES_CELL_RUN_DECIMAL
+                  ? read_decimal(run, text, size, &cells[i])
+              : kind == QRES_CELL_RUN_REAL
+                  ? read_real(run, text, size, &cells[i])
+              : kind == QRES_CELL_RUN_SCIENTIFIC
+                  ? read_scientific(run, text, size, &cells[i])
+                  : kind == QRES_CELL_RUN_TIME &&
+                        read_time(run, text, size, &day, &cells[i]))) {
+            cells[i] = missing;
+            has_gaps = true;
         }
-        cells[i] = value;
     }
+    return has_gaps;
 }
 
-void qres_cell_run_read(const struct qres_cell_run *run,
-                        const struct qres_cell_column *column, int64_t *cells) {
+static bool read_bare(const struct qres_cell_run *run,
+                      const struct qres_cell_column *column, int64_t *cells) {
+    bool has_gaps = false;
+    size_t done = 0;
+
     switch (run->kind) {
     case QRES_CELL_RUN_DECIMAL:
-        read_all(run, column, cells, read_decimal);
-        break;
     case QRES_CELL_RUN_EPOCH:
-        read_all(run, column, cells, read_epoch);
-        break;
-    case QRES_CELL_RUN_FLOAT:
-        read_all(run, column, cells, read_float);
-        break;
-    case QRES_CELL_RUN_WIDENED:
-        read_all(run, column, cells, read_widened);
-        break;
-    case QRES_CELL_RUN_TIME:
-        read_all(run, column, cells, read_time);
-        break;
-    case QRES_CELL_RUN_NONE:
-        for (size_t i = 0; i < column->count; i++) {
-            cells[i] = qres_type_missing((enum qres_type)run->shape.type);
+        if (run->uses_vectors) {
+            done = qres_decimal_vector_parse(&run->shape, column, cells,
+                                             &has_gaps);
         }
+        return read_all(run, *column, done, cells, QRES_CELL_RUN_DECIMAL) ||
+               has_gaps;
+    case QRES_CELL_RUN_REAL:
+        return read_all(run, *column, 0, cells, QRES_CELL_RUN_REAL);
+    case QRES_CELL_RUN_SCIENTIFIC:
+        return read_all(run, *column, 0, cells, QRES_CELL_RUN_SCIENTIFIC);
+    case QRES_CELL_RUN_TIME:
+        return read_all(run, *column, 0, cells, QRES_CELL_RUN_TIME);
+    case QRES_CELL_RUN_NONE:
         break;
+    }
+    return read_all(run, *column, 0, cells, QRES_CELL_RUN_NONE);
+}
+
+static bool read_affixed(const struct qres_cell_run *run,
+                         const struct qres_cell_column *column,
+                         int64_t *cells) {
+    struct qres_span spans[STRIPPED_COUNT];
+    bool has_gaps = false;
+
+    for (size_t from = 0; from < column->count; from += STRIPPED_COUNT) {
+        size_t left = column->count - from;
+        struct qres_cell_column bare = {column->text, spans, 1,
+                                        left < STRIPPED_COUNT ? left
+                                                              : STRIPPED_COUNT};
+
+        for (size_t i = 0; i < bare.count; i++) {
+            struct qres_span span = column->spans[(from + i) * column->stride];
+            struct qres_cell cell = {column->text + span.from, span.size};
+
+            cell = qres_cell_strip(&run->shape, cell);
+            spans[i].from = (uint32_t)(cell.text - column->text);
+            spans[i].size = (uint32_t)cell.size;
+        }
+        has_gaps |= read_bare(run, &bare, cells + from);
+    }
+    return has_gaps;
+}
+
+bool qres_cell_run_read(const struct qres_cell_run *run,
+                        const struct qres_cell_column *column, int64_t *cells) {
+    const struct qres_shape *shape = &run->shape;
+    int64_t missing = qres_type_missing((enum qres_type)shape->type);
+    bool has_gaps = shape->prefix.size + shape->suffix.size != 0
+                        ? read_affixed(run, column, cells)
+                        : read_bare(run, column, cells);
+
+    if ((run->kind == QRES_CELL_RUN_TIME || run->kind == QRES_CELL_RUN_EPOCH) &&
+        shape->unit != 1) {
+        has_gaps |= count_units(shape, cells, column->count);
+    }
+    for (size_t i = 0; run->absent != missing && i < column->count; i++) {
+        if (cells[i] == run->absent) {
+            cells[i] = missing;
+            has_gaps = true;
+        }
+    }
+    return has_gaps;
+}
+
+void qres_cell_run_read_list(const struct qres_cell_run *run,
+                             const struct qres_cell *cells, size_t count,
+                             struct qres_cell_list *list) {
+    static const uint8_t nothing[QRES_CELL_RUN_SLACK] = {0};
+    int64_t missing = qres_type_missing((enum qres_type)run->shape.type);
+    struct qres_span spans[QRES_CELL_RUN_LIST_MAX] = {{0, 0}};
+    struct qres_cell_column column = {nothing, spans, 1,
+                                      QRES_CELL_RUN_LIST_MAX};
+    bool has_gaps;
+
+    list->count = column.count = count < column.count ? count : column.count;
+    for (size_t i = 0; i < column.count; i++) {
+        if (cells[i].text != NULL) {
+            column.text = column.text != nothing ? column.text : cells[i].text;
+            spans[i].from = (uint32_t)(cells[i].text - column.text);
+            spans[i].size = (uint32_t)cells[i].size;
+        }
+    }
+    has_gaps = qres_cell_run_read(run, &column, list->cells);
+    memset(list->is_read, true, sizeof list->is_read);
+    memset(list->is_nudged, false, sizeof list->is_nudged);
+    for (size_t i = 0; has_gaps && i < column.count; i++) {
+        uint64_t bits = 0;
+        int nudge = 0;
+
+        if (list->cells[i] == missing) {
+            list->is_read[i] = cells[i].text != NULL &&
+                               qres_shape_read(&run->shape, cells[i], &bits,
+                                               &nudge) == QRES_OK;
+            list->is_nudged[i] = nudge != 0;
+            list->cells[i] = qres_int64(bits);
+        }
     }
 }

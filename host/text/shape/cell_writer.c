@@ -10,8 +10,11 @@
 #include "cell_writer.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "byte_mask.h"
+#include "decimal_vector.h"
 #include "digits.h"
 #include "dress.h"
 #include "number.h"
@@ -24,6 +27,7 @@
 #define THREES_POWER 1000000000u      /* thousandths */
 #define FLOAT_MOST   1000000000000000 /* 10^15: each is another float64 */
 #define FLOAT_PLACES 8
+#define REAL_DIGITS  17
 #define DAY_SECONDS  86400
 
 /* What few cells need, kept out of the way of the others. */
@@ -39,23 +43,15 @@ enum way {
     WAY_EPOCH,
     WAY_FLOAT,   /* float64 by its fewest digits */
     WAY_WIDENED, /* float32 as the float64 that it is */
+    WAY_REAL,    /* significant digits, or the fewest of a float32 */
     WAY_TIME
 };
 
 /* ---- digits ------------------------------------------------------------- */
 
-/* A store, which compilers do not make of qres_store64() at -O3. */
-static void put_word(uint8_t *out, uint64_t word) {
-#if defined(__BYTE_ORDER__) && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
-    memcpy(out, &word, sizeof word);
-#else
-    qres_store64(out, word);
-#endif
-}
-
 /* Zero bytes below the lowest other one, and above the highest; x != 0. */
 static unsigned low_zeros(uint64_t x) {
-    return (63 - qres_clz64(x & (0 - x))) / 8;
+    return byte_mask_first(x) / 8;
 }
 
 static unsigned high_zeros(uint64_t x) {
@@ -82,23 +78,14 @@ static uint8_t *put_digits(const struct qres_cell_digits *how,
                        ? DIGITS - high_zeros(low | how->tail[1])
                        : HALF - high_zeros(high | how->tail[0]);
 
-    put_word(text, high | ZEROS);
-    put_word(text + HALF, low | ZEROS);
+    qres_store64(text, high | ZEROS);
+    qres_store64(text + HALF, low | ZEROS);
     memset(text + DIGITS, 0, DIGITS);
     memcpy(out, text + first, DIGITS);
     out += point - first;
     *out = how->mark;
     memcpy(out + 1, text + point, DIGITS);
     return out + (end - point) + (end != point);
-}
-
-/* Whole bytes below the lowest bit that is set, of some. */
-static inline unsigned zeros_below(uint64_t x) {
-#if defined(__GNUC__)
-    return (unsigned)__builtin_ctzll(x) / 8;
-#else
-    return low_zeros(x);
-#endif
 }
 
 /*
@@ -109,15 +96,15 @@ static inline uint8_t *put_few_digits(const struct qres_cell_digits *how,
                                       uint32_t magnitude, uint8_t *out) {
     uint64_t low = qres_digits_split(magnitude);
     unsigned point = HALF - how->places;
-    unsigned first = zeros_below(low | how->lead[1]);
+    unsigned first = low_zeros(low | how->lead[1]);
     unsigned end = HALF - high_zeros(low | how->tail[1]);
 
     low |= ZEROS;
-    put_word(out, low >> 8 * first);
+    qres_store64(out, low >> 8 * first);
     out += point - first;
     *out = how->mark;
     /* Without decimals the mark goes, whatever is behind it. */
-    put_word(out + 1, low >> (8 * point & 63));
+    qres_store64(out + 1, low >> (8 * point & 63));
     return out + (end - point) + (end != point);
 }
 
@@ -206,24 +193,6 @@ static bool open_float(struct qres_cell_writer *writer) {
            set_float(writer, shape->least > 1 ? shape->least : 1);
 }
 
-/* More decimals than are looked at: there will be others like that. */
-static size_t learn_places(struct qres_cell_writer *writer, uint64_t bits,
-                           uint8_t *out) {
-    const struct qres_shape *shape = writer->shape;
-    size_t size = qres_shape_write(shape, bits, 0, out);
-    size_t end = size - (size != 0 ? shape->suffix.size : 0);
-    size_t at = end;
-
-    while (at > 0 && (uint8_t)(out[at - 1] - '0') <= 9) {
-        at--;
-    }
-    if (at > 0 && out[at - 1] == writer->digits.mark &&
-        end - at > writer->digits.places) {
-        (void)set_float(writer, (unsigned)(end - at));
-    }
-    return size;
-}
-
 /*
  * A decimal of at most 15 digits that is read as the value is its shortest
  * name: no other decimal of 15 digits is read as the same float64.
@@ -240,63 +209,146 @@ static bool find_decimal(const struct qres_cell_writer *writer, uint64_t bits,
         *magnitude = 0;
         return value == 0;
     }
-    *magnitude = (uint64_t)(scaled + 0.5);
+    *magnitude = (uint64_t)(int64_t)(scaled + 0.5);
     return *magnitude >= writer->plain_from && *magnitude < writer->plain_end &&
-           (double)*magnitude / writer->power == value;
+           (double)(int64_t)*magnitude / writer->power == value;
 }
 
-/* All 17 digits in the last places of a text, with zeros in front. */
-#define PRECISE_SIZE   32
-#define PRECISE_PLACES 24
-#define PRECISE_HALF   10000000000000000u
-
-static uint8_t *put_precise_digits(const struct qres_cell_writer *writer,
-                                   const struct qres_shortest *name,
-                                   uint8_t *out) {
-    uint8_t text[PRECISE_SIZE + PRECISE_PLACES];
-    uint64_t low = name->mantissa % PRECISE_HALF;
-    size_t places = (size_t)-name->power;
-    size_t point = PRECISE_SIZE - places;
-    size_t first = PRECISE_SIZE - name->count;
-
-    first = first < point ? first : point - 1;
-    put_word(text, ZEROS);
-    put_word(text + 8, ZEROS | name->mantissa / PRECISE_HALF << 56);
-    put_word(text + 16,
-             ZEROS | qres_digits_split((uint32_t)(low / HALF_POWER)));
-    put_word(text + 24,
-             ZEROS | qres_digits_split((uint32_t)(low % HALF_POWER)));
-    memset(text + PRECISE_SIZE, 0, PRECISE_PLACES);
-    memcpy(out, text + first, PRECISE_PLACES);
-    out += point - first;
-    *out = writer->digits.mark;
-    memcpy(out + 1, text + point, PRECISE_PLACES);
-    return out + 1 + places;
-}
-
-/* A float that takes 16 or 17 digits; 0: it does not, or has an exponent. */
-static size_t put_precise(const struct qres_cell_writer *writer, uint64_t bits,
-                          uint8_t *out) {
-    const struct qres_notation *notation = &writer->shape->notation;
-    struct qres_shortest name;
-    uint8_t *at = out;
-    double value;
+/* The digits d.ddd * 10^exponent as text, padded with zeros to REAL_DIGITS. */
+struct real_text {
+    uint64_t words[2]; /* the digits after the first */
+    uint8_t first;
+    unsigned count; /* without trailing zeros */
     int exponent;
+};
+
+SPECIALISED struct real_text split_real(const struct qres_shortest *digits) {
+    struct real_text real = {.exponent =
+                                 (int)digits->count - 1 + digits->power};
+    uint64_t high;
+    uint64_t low = 0;
+
+    if (digits->count <= HALF + 1) {
+        high = digits->mantissa * qres_figures_powers[HALF + 1 - digits->count];
+    } else {
+        low =
+            digits->mantissa * qres_figures_powers[REAL_DIGITS - digits->count];
+        high = low / HALF_POWER;
+        low = qres_digits_split((uint32_t)(low % HALF_POWER));
+    }
+    real.first = (uint8_t)('0' + (uint32_t)high / HALF_POWER);
+    high = qres_digits_split((uint32_t)high % HALF_POWER);
+    real.count =
+        low != 0 ? REAL_DIGITS - high_zeros(low) : HALF + 1 - high_zeros(high);
+    real.words[0] = high | ZEROS;
+    real.words[1] = low | ZEROS;
+    return real;
+}
+
+/* Returns the end of the text, or NULL if the exponent is unusual. */
+SPECIALISED uint8_t *put_scientific(const struct qres_notation *notation,
+                                    const struct real_text *real, uint8_t mark,
+                                    uint8_t *out) {
+    unsigned exponent = (unsigned)abs(real->exponent);
+    unsigned size =
+        notation->exponent == 1 && exponent > 9 ? 2 : notation->exponent;
+
+    if (exponent > 99 || size - 1 > 2) {
+        return NULL;
+    }
+    out[0] = real->first;
+    out[1] = mark;
+    qres_store64(out + 2, real->words[0]);
+    qres_store64(out + 2 + HALF, real->words[1]);
+    out += real->count > 1 ? real->count + 1 : notation->point ? 3 : 1;
+    *out++ = notation->upper ? 'E' : 'e';
+    *out = real->exponent < 0 ? '-' : '+';
+    out += (real->exponent < 0) | notation->plus;
+    qres_store32(out,
+                 qres_load32(qres_threes[exponent].part) >> 8 * (3 - size));
+    return out + size;
+}
+
+/* Likewise, without an exponent. */
+SPECIALISED uint8_t *put_positional(const struct real_text *real, int least,
+                                    uint8_t mark, uint8_t *out) {
+    int exponent = real->exponent;
+    int places = (int)real->count - 1 - exponent;
+
+    places = places > least ? places : least;
+    if (exponent <= -HALF || exponent >= DIGITS || least + exponent > DIGITS) {
+        return NULL;
+    }
+    if (exponent < 0) {
+        qres_store64(out, ZEROS);
+        out[1] = mark;
+        out[1 - exponent] = real->first;
+        qres_store64(out + 2 - exponent, real->words[0]);
+        qres_store64(out + 2 + HALF - exponent, real->words[1]);
+        return out + 2 + places;
+    }
+    out[0] = real->first;
+    qres_store64(out + 1, real->words[0]);
+    if (exponent < HALF) {
+        qres_store64(out + 2 + exponent, real->words[0] >> 8 * exponent);
+        qres_store64(out + 2 + HALF, real->words[1]);
+    } else {
+        qres_store64(out + 1 + HALF, real->words[1]);
+        qres_store64(out + 2 + exponent,
+                     real->words[1] >> 8 * (exponent - HALF));
+    }
+    out[1 + exponent] = mark;
+    return out + 1 + exponent + places + (places != 0);
+}
+
+/* Prints the digits of a real shape. 0: they need the general path. */
+SPECIALISED size_t put_real_text(const struct qres_cell_writer *writer,
+                                 struct real_text real, bool is_minus,
+                                 uint8_t *out) {
+    const struct qres_shape *shape = writer->shape;
+    const struct qres_notation *notation = &shape->notation;
+    uint8_t mark = writer->digits.mark;
+    uint8_t *at = out;
+
+    if (notation->keep && real.count < shape->digits) {
+        real.count = shape->digits;
+    }
+    if (writer->is_affixed) {
+        memcpy(at, shape->prefix.text, sizeof shape->prefix.text);
+        at += shape->prefix.size;
+    }
+    *at = is_minus ? '-' : '+';
+    at += is_minus | shape->plus;
+    at = shape->kind == QRES_SHAPE_SCIENTIFIC ||
+                 real.exponent < notation->low ||
+                 (real.exponent >= notation->high && real.first != '0')
+             ? put_scientific(notation, &real, mark, at)
+             : put_positional(&real, shape->least, mark, at);
+    if (at != NULL && writer->is_affixed) {
+        memcpy(at, shape->suffix.text, sizeof shape->suffix.text);
+        at += shape->suffix.size;
+    }
+    return at != NULL ? (size_t)(at - out) : 0;
+}
+
+/* A float64 with more decimals than expected. Others will be like it. */
+static size_t put_precise(struct qres_cell_writer *writer, uint64_t bits,
+                          uint8_t *out) {
+    struct qres_shortest name;
+    struct real_text real;
+    double value;
+    int places;
 
     memcpy(&value, &bits, sizeof value);
-    if (!isfinite(value) || writer->is_affixed ||
-        !qres_shortest_find(&name, value, false)) {
+    if (!isfinite(value) || !qres_shortest_find(&name, value, false)) {
         return 0;
     }
-    exponent = (int)name.count - 1 + name.power;
-    if (name.count <= 15 || name.power > -1 || name.power < -PRECISE_PLACES ||
-        -name.power < writer->shape->least || exponent < notation->low ||
-        exponent >= notation->high) {
-        return 0;
+    real = split_real(&name);
+    places = (int)real.count - 1 - real.exponent;
+    if (places <= FLOAT_PLACES && places > writer->digits.places) {
+        (void)set_float(writer, (unsigned)places);
     }
-    *at = bits >> 63 != 0 ? '-' : '+';
-    at += (bits >> 63 != 0) | writer->digits.plus;
-    return (size_t)(put_precise_digits(writer, &name, at) - out);
+    return put_real_text(writer, real, bits >> 63 != 0, out);
 }
 
 static uint64_t widen(uint64_t bits) {
@@ -310,15 +362,56 @@ static uint64_t widen(uint64_t bits) {
     return bits;
 }
 
-/* ---- times -------------------------------------------------------------- */
+/* The digits of a float64, which may have been a float32. */
+SPECIALISED bool round_float(const struct qres_shape *shape, uint64_t bits,
+                             struct qres_shortest *digits) {
+    int32_t binary = (int32_t)(bits >> 52 & 0x7ff) - 1023;
+    int places = shape->digits - 1 - (int)qres_asr32(binary * 1233, 12);
+    double value;
 
-static uint8_t *put_back(uint8_t *end, unsigned value, unsigned count) {
-    while (count-- > 0) {
-        *--end = (uint8_t)('0' + value % 10);
-        value /= 10;
+    memcpy(&value, &bits, sizeof value);
+    value = fabs(value);
+    if (shape->kind == QRES_SHAPE_SHORTEST32) {
+        return isfinite(value) && qres_shortest_find(digits, value, true);
     }
-    return end;
+    if (shape->digits > 15 || places < 0 || places > QRES_DIGITS_POWER_MAX) {
+        return false;
+    }
+    /* The estimate from the binary exponent may give one digit too many. */
+    places -= value * qres_digits_power((unsigned)places) >=
+              qres_digits_power(shape->digits);
+    digits->count = shape->digits;
+    digits->power = -places;
+    return qres_digits_scale(value, places, shape->digits, &digits->mantissa);
 }
+
+static size_t put_real(const struct qres_cell_writer *writer, uint64_t bits,
+                       uint8_t *out) {
+    const struct qres_shape *shape = writer->shape;
+    uint64_t wide = shape->type == QRES_TYPE_F32 ? widen(bits) : bits;
+    struct qres_shortest digits = {.count = 1};
+    bool is_known = true;
+    size_t size = 0;
+
+    if (shape->type != QRES_TYPE_I64) {
+        is_known = wide << 1 == 0 || round_float(shape, wide, &digits);
+    } else if (bits != 0) {
+        digits.mantissa = qres_abs64(qres_int64(bits));
+        digits.count = qres_figures_length(digits.mantissa);
+        digits.power = -shape->scale;
+        is_known = digits.count <= REAL_DIGITS;
+    }
+    if (is_known) {
+        struct real_text real = split_real(&digits);
+
+        if (shape->type != QRES_TYPE_I64 || real.count <= shape->digits) {
+            size = put_real_text(writer, real, wide >> 63 != 0, out);
+        }
+    }
+    return size != 0 ? size : qres_shape_write(shape, bits, 0, out);
+}
+
+/* ---- times -------------------------------------------------------------- */
 
 /* Two digits, in front of `end`. */
 static uint8_t *put_two(uint8_t *end, unsigned value) {
@@ -326,64 +419,91 @@ static uint8_t *put_two(uint8_t *end, unsigned value) {
 }
 
 /* Writes hours, minutes and seconds over those of another time of the day. */
-static void put_clock(const struct qres_shape *shape, uint8_t *end,
-                      unsigned of_day, unsigned part) {
-    const struct qres_layout *layout = &shape->layout;
-    size_t mark = layout->time_mark != 0;
+static inline void put_clock(const struct qres_cell_writer *writer,
+                             uint8_t *restrict end, uint64_t of_day) {
+    const struct qres_shape *shape = writer->shape;
+    size_t mark = shape->layout.time_mark != 0;
+    unsigned left = shape->scale;
+    uint32_t seconds;
 
-    if (shape->scale != 0) {
-        end = put_back(end, part, shape->scale) - 1;
+    if (left != 0) {
+        for (; left >= 3; left -= 3, of_day /= 1000) {
+            end = memcpy(end - 3, qres_threes[of_day % 1000].part, 3);
+        }
+        for (; left != 0; left--, of_day /= 10) {
+            *--end = (uint8_t)('0' + of_day % 10);
+        }
+        end--;
     }
-    if (layout->fields == 3) {
-        end = put_two(end, of_day % 60) - mark;
+    seconds = (uint32_t)of_day;
+    if (shape->layout.fields == 3) {
+        end = put_two(end, seconds % 60) - mark;
     }
-    if (layout->fields != 0) {
-        end = put_two(end, of_day / 60 % 60) - mark;
-        (void)put_two(end, of_day / 3600);
+    end = put_two(end, seconds / 60 % 60) - mark;
+    if (writer->time.has_short_hour) {
+        end[-1] = (uint8_t)('0' + seconds / 3600);
+    } else {
+        (void)put_two(end, seconds / 3600);
     }
 }
 
 static bool open_time(struct qres_cell_writer *writer) {
     const struct qres_shape *shape = writer->shape;
 
-    writer->time.second = (int64_t)qres_number_power(shape->scale);
-    writer->time.size = 0;
+    writer->time.second = qres_number_power(shape->scale);
     return shape->type == QRES_TYPE_I64 && shape->written[0] == '\0' &&
-           shape->scale <= 9 && !shape->layout.lone_hour;
+           shape->scale <= 9;
 }
 
-static size_t put_time(struct qres_cell_writer *writer, int64_t time,
-                       uint64_t bits, uint8_t *out) {
+/* Prints a timestamp in full, and keeps its text for the rest of its period. */
+RARE size_t put_new_period(struct qres_cell_writer *writer, int64_t time,
+                           uint64_t bits, uint8_t *out) {
     const struct qres_shape *shape = writer->shape;
     struct qres_cell_time *last = &writer->time;
-    int64_t second = last->second;
-    int64_t seconds = second == 1 ? time : time / second;
-    int64_t part = time - seconds * second;
-    int64_t day;
-    int64_t of_day;
-    size_t size;
+    int64_t length = DAY_SECONDS * (int64_t)last->second;
+    int64_t of_day = time % length + (time % length < 0 ? length : 0);
+    int64_t ten = shape->layout.lone_hour ? length / 24 * 10 : 0;
+    size_t size = qres_shape_write(shape, bits, 0, out);
 
-    seconds -= part < 0;
-    part += part < 0 ? second : 0;
-    day = seconds / DAY_SECONDS;
-    of_day = seconds - day * DAY_SECONDS;
-    day -= of_day < 0;
-    of_day += of_day < 0 ? DAY_SECONDS : 0;
-    if (day == last->day && last->size != 0 &&
-        (of_day == 0 || shape->layout.fields != 0)) {
-        put_clock(shape, last->text + last->end, (unsigned)of_day,
-                  (unsigned)part);
-        memcpy(out, last->text, sizeof last->text);
-        return last->size;
-    }
-    size = qres_shape_write(shape, bits, 0, out);
     if (size != 0 && size <= sizeof last->text) {
         memcpy(last->text, out, size);
         last->size = size;
         last->end = size - shape->suffix.size;
-        last->day = day;
+        last->day = time - of_day;
+        last->has_short_hour = of_day < ten;
+        last->from = (uint64_t)(of_day < ten ? 0 : ten);
+        last->to = shape->layout.fields == 0
+                       ? 1
+                       : (uint64_t)(of_day < ten ? ten : length);
     }
     return size;
+}
+
+/* False for a time so large that it needs the general path. */
+static inline bool time_of_count(const struct qres_cell_writer *writer,
+                                 uint64_t bits, int64_t *time) {
+    *time = qres_int64(bits * writer->shape->unit + writer->shape->phase);
+    return qres_abs64(qres_int64(bits)) <= writer->time.count_max;
+}
+
+SPECIALISED size_t put_time(struct qres_cell_writer *writer, uint64_t bits,
+                            uint8_t *out) {
+    const struct qres_cell_time *last = &writer->time;
+    uint64_t of_day;
+    int64_t time;
+
+    if (!time_of_count(writer, bits, &time)) {
+        return qres_shape_write(writer->shape, bits, 0, out);
+    }
+    of_day = (uint64_t)time - (uint64_t)last->day;
+    if (of_day < last->from || of_day >= last->to) {
+        return put_new_period(writer, time, bits, out);
+    }
+    memcpy(out, last->text, sizeof last->text);
+    if (writer->shape->layout.fields != 0) {
+        put_clock(writer, out + last->end, of_day);
+    }
+    return last->size;
 }
 
 /* ---- cells -------------------------------------------------------------- */
@@ -411,6 +531,10 @@ static enum way choose_way(struct qres_cell_writer *writer) {
     case QRES_SHAPE_SIGNIFICANT:
     case QRES_SHAPE_SCIENTIFIC:
     case QRES_SHAPE_SHORTEST32:
+        digits->mark = shape->comma ? ',' : '.';
+        return shape->width != 0 && shape->digits - 1u < REAL_DIGITS
+                   ? WAY_REAL
+                   : WAY_GENERAL;
     case QRES_SHAPE_WORDS:
     case QRES_SHAPE_TEXT:
         break;
@@ -424,6 +548,11 @@ void qres_cell_writer_open(struct qres_cell_writer *writer,
     writer->shape = shape;
     writer->is_affixed = shape->prefix.size + shape->suffix.size != 0;
     writer->way = (uint8_t)choose_way(writer);
+    writer->uses_vectors =
+        writer->way == WAY_DECIMAL && !writer->is_affixed && !shape->plus;
+    if (writer->way == WAY_EPOCH || writer->way == WAY_TIME) {
+        writer->time.count_max = (uint64_t)INT64_MAX / 2 / shape->unit;
+    }
     if (writer->way == WAY_DECIMAL && !writer->is_affixed &&
         writer->digits.is_short && !writer->digits.plus) {
         writer->few_end = (HALF_POWER - 1) / writer->digits.factor + 1;
@@ -466,42 +595,29 @@ static size_t put_float(struct qres_cell_writer *writer, uint64_t bits,
                         out);
     }
     size = put_precise(writer, wide, out);
-    return size != 0 ? size : learn_places(writer, bits, out);
-}
-
-/* Floats, times, and what goes the general way. */
-static size_t put_other(struct qres_cell_writer *writer, uint64_t bits,
-                        uint8_t *out) {
-    int64_t value = qres_int64(bits);
-    uint64_t magnitude = 0;
-
-    if (writer->way == WAY_FLOAT || writer->way == WAY_WIDENED) {
-        return put_float(writer, bits, out);
-    }
-    if (writer->way == WAY_EPOCH || writer->way == WAY_TIME) {
-        if (qres_timestamp_time(writer->shape, value, &value) != QRES_OK) {
-            return 0;
-        }
-        if (writer->way == WAY_TIME) {
-            return put_time(writer, value, bits, out);
-        }
-        magnitude = qres_abs64(value);
-    }
-    return writer->way == WAY_EPOCH && magnitude <= writer->digits.most
-               ? put_number(writer, value < 0,
-                            magnitude * writer->digits.factor, out)
-               : qres_shape_write(writer->shape, bits, 0, out);
+    return size != 0 ? size : qres_shape_write(writer->shape, bits, 0, out);
 }
 
 RARE size_t put_any(struct qres_cell_writer *writer, uint64_t bits,
                     uint8_t *out) {
     int64_t value = qres_int64(bits);
-    uint64_t magnitude = qres_abs64(value);
 
-    return writer->way == WAY_DECIMAL && magnitude <= writer->digits.most
+    if (writer->way == WAY_FLOAT || writer->way == WAY_WIDENED) {
+        return put_float(writer, bits, out);
+    }
+    if (writer->way == WAY_REAL) {
+        return put_real(writer, bits, out);
+    }
+    if (writer->way == WAY_TIME) {
+        return put_time(writer, bits, out);
+    }
+    return (writer->way == WAY_DECIMAL ||
+            (writer->way == WAY_EPOCH &&
+             time_of_count(writer, bits, &value))) &&
+                   qres_abs64(value) <= writer->digits.most
                ? put_number(writer, value < 0,
-                            magnitude * writer->digits.factor, out)
-               : put_other(writer, bits, out);
+                            qres_abs64(value) * writer->digits.factor, out)
+               : qres_shape_write(writer->shape, bits, 0, out);
 }
 
 size_t qres_cell_writer_put_any(struct qres_cell_writer *writer, uint64_t bits,
@@ -518,4 +634,44 @@ size_t qres_cell_writer_put_any(struct qres_cell_writer *writer, uint64_t bits,
     magnitude *= writer->digits.factor;
     at = put_few_digits(&writer->digits, (uint32_t)magnitude, at);
     return (size_t)(at - out);
+}
+
+SPECIALISED void fill_slots(struct qres_cell_writer *writer,
+                            const int64_t *cells, size_t count,
+                            struct qres_cell_slot *restrict slots,
+                            enum way way) {
+    int64_t missing = qres_type_missing((enum qres_type)writer->shape->type);
+
+    for (size_t i = 0; i < count; i++) {
+        uint8_t *out = (uint8_t *)slots + i * sizeof *slots;
+        uint64_t bits = (uint64_t)cells[i];
+        size_t size = cells[i] == missing ? 0
+                      : way == WAY_TIME   ? put_time(writer, bits, out)
+                      : way == WAY_REAL   ? put_real(writer, bits, out)
+                      : way == WAY_FLOAT
+                          ? put_float(writer, bits, out)
+                          : qres_cell_writer_put(writer, bits, out);
+
+        slots[i].size = size <= QRES_CELL_SLOT_TEXT_MAX ? (uint8_t)size : 0;
+    }
+}
+
+void qres_cell_writer_fill(struct qres_cell_writer *writer,
+                           const int64_t *cells, size_t count,
+                           struct qres_cell_slot *slots) {
+    size_t done =
+        writer->uses_vectors
+            ? qres_decimal_vector_print(writer->shape, cells, count, slots)
+            : 0;
+
+    if (writer->way == WAY_TIME) {
+        fill_slots(writer, cells, count, slots, WAY_TIME);
+    } else if (writer->way == WAY_REAL) {
+        fill_slots(writer, cells, count, slots, WAY_REAL);
+    } else if (writer->way == WAY_FLOAT || writer->way == WAY_WIDENED) {
+        fill_slots(writer, cells, count, slots, WAY_FLOAT);
+    } else if (done != count) {
+        fill_slots(writer, cells + done, count - done, slots + done,
+                   WAY_DECIMAL);
+    }
 }

@@ -25,13 +25,27 @@ struct qres_cell_digits {
     bool plus;
 };
 
-/* The last time: others of that day only differ in their clock. */
+/* A timestamp's text. Others of its period differ only in the clock digits. */
 struct qres_cell_time {
-    int64_t day;
-    int64_t second; /* units of time in one */
-    size_t size;    /* of text; 0: there is none */
-    size_t end;     /* of the clock in it */
+    int64_t day;   /* the time at which its day begins */
+    uint64_t from; /* the period, as times of that day; empty: no text */
+    uint64_t to;
+    uint64_t second;    /* units of time in one */
+    uint64_t count_max; /* of units that cannot overflow a time */
+    size_t size;        /* of text */
+    size_t end;         /* of the clock in it */
+    bool has_short_hour;
     uint8_t text[QRES_CELL_WRITER_TIME_MAX];
+};
+
+#define QRES_CELL_SLOT_TEXT_MAX 31
+/* Slots after the last cell that may change. */
+#define QRES_CELL_SLOT_SLACK (QRES_SHAPE_CELL_MAX / 32)
+
+/* The text of a cell, padded so that one wide move copies it. */
+struct qres_cell_slot {
+    uint8_t text[QRES_CELL_SLOT_TEXT_MAX];
+    uint8_t size; /* 0: the cell needs the general path */
 };
 
 /* What is the same for all cells of a column, found out once. */
@@ -39,6 +53,7 @@ struct qres_cell_writer {
     const struct qres_shape *shape;
     uint8_t way; /* enum way in cell_writer.c */
     bool is_affixed;
+    bool uses_vectors;
     uint64_t few_end;    /* decimals: magnitudes below it take eight digits */
     uint64_t threes_end; /* those below it go by threes of digits */
     uint64_t float_end;  /* the same of floats */
@@ -57,6 +72,10 @@ void qres_cell_writer_open(struct qres_cell_writer *writer,
 /* As qres_cell_writer_put(), for any cell. */
 size_t qres_cell_writer_put_any(struct qres_cell_writer *writer, uint64_t bits,
                                 uint8_t out[QRES_SHAPE_CELL_MAX]);
+/* Prints cells [count], except those that are null, invalid or too long. */
+void qres_cell_writer_fill(struct qres_cell_writer *writer,
+                           const int64_t *cells, size_t count,
+                           struct qres_cell_slot *slots);
 
 /* A number of three decimals at most, by threes of digits. */
 static inline uint8_t *

@@ -137,8 +137,95 @@ int qres_column_cells_take(struct qres_column_cells *cells, uint32_t row,
     return spell(cells, row, room, cell);
 }
 
+static void fill_word_slots(const struct qres_column_cells *cells,
+                            const int64_t *indices, uint32_t count,
+                            struct qres_cell_slot *restrict slots) {
+    const uint32_t *ends = cells->texts.ends.items;
+
+    for (uint32_t i = 0; i < count; i++) {
+        uint64_t index = (uint64_t)indices[i];
+        size_t size =
+            index < cells->texts.count ? ends[index + 1] - ends[index] : 0;
+
+        if (size - 1 >= QRES_CELL_SLOT_TEXT_MAX) {
+            size = 0;
+        } else if (ends[index] + sizeof *slots <= cells->text->capacity) {
+            memcpy(&slots[i], cells->text->data + ends[index], sizeof *slots);
+        } else {
+            memcpy(slots[i].text, cells->text->data + ends[index], size);
+        }
+        slots[i].size = (uint8_t)size;
+    }
+}
+
+void qres_column_cells_fill(struct qres_column_cells *cells, uint32_t row,
+                            uint32_t count, struct qres_cell_slot *slots) {
+    const struct qres_table_column *column = cells->column;
+    const struct qres_roll *escapes = &cells->escapes;
+
+    if (column->shape.kind == QRES_SHAPE_TEXT) {
+        memset(slots, 0, count * sizeof *slots);
+    } else if (column->shape.kind == QRES_SHAPE_WORDS) {
+        fill_word_slots(cells, column->cells + row, count, slots);
+    } else {
+        qres_cell_writer_fill(&cells->writer, column->cells + row, count,
+                              slots);
+    }
+    for (uint32_t i = 0; column->shape.nudged && i < count; i++) {
+        slots[i].size =
+            cells->ulp_offsets.data[row + i] == 0 ? slots[i].size : 0;
+    }
+    for (size_t i = escapes->next;
+         i < escapes->count && escapes->rows.items[i] - row < count; i++) {
+        slots[escapes->rows.items[i] - row].size = 0;
+    }
+}
+
 void qres_column_cells_close(struct qres_column_cells *cells) {
     qres_roll_free(&cells->texts);
     qres_roll_free(&cells->escapes);
     qres_buffer_free(&cells->ulp_offsets);
+}
+
+/* ---- cells in any order ------------------------------------------------- */
+
+bool qres_cell_seeker_open(struct qres_cell_seeker *seeker,
+                           const struct qres_dialect *dialect,
+                           const struct qres_table_group *group,
+                           uint32_t column) {
+    const struct qres_shape *shape = &group->column[column].shape;
+
+    seeker->group = group;
+    seeker->column = column;
+    /* Numbers may have been rounded since the text was read. */
+    seeker->has_source = group->spans != NULL && shape->kind >= QRES_SHAPE_TIME;
+    seeker->strips_cr = column + 1 == dialect->columns && !dialect->crlf;
+    qres_cell_writer_open(&seeker->writer, shape);
+    return group->odd.size <= 1 &&
+           (seeker->has_source ||
+            (shape->kind < QRES_SHAPE_WORDS && !shape->nudged &&
+             group->column[column].escapes.size == 0));
+}
+
+int qres_cell_seeker_get(struct qres_cell_seeker *seeker, uint32_t row,
+                         struct qres_cell *cell) {
+    const struct qres_table_column *column =
+        &seeker->group->column[seeker->column];
+    const struct qres_shape *shape = &column->shape;
+    bool has_text = true;
+
+    if (seeker->has_source) {
+        *cell = qres_group_source_cell(seeker->group, row, seeker->column);
+    } else if (column->cells[row] == qres_type_missing(shape->type)) {
+        *cell = (struct qres_cell){shape->missing.text, shape->missing.size};
+        has_text = shape->absent;
+    } else {
+        cell->text = seeker->room;
+        cell->size = qres_cell_writer_put(
+            &seeker->writer, (uint64_t)column->cells[row], seeker->room);
+        has_text = cell->size != 0;
+    }
+    cell->size -=
+        seeker->strips_cr && qres_cell_byte(*cell, cell->size - 1) == '\r';
+    return has_text ? QRES_OK : QRES_E_DATA;
 }

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "cell_class.h"
 #include "dress.h"
 #include "shape_detect.h"
 
@@ -63,43 +64,45 @@ static size_t find_mark(struct qres_cell cell) {
 
 /* ---- all cells ---------------------------------------------------------- */
 
-static void look_at_marks(struct qres_dress_looks *looks,
-                          struct qres_cell cell) {
+static void look_at_marks(struct qres_dress_looks *looks, struct qres_cell cell,
+                          uint32_t weight) {
     size_t mark = find_mark(cell);
     size_t at = cell.size;
 
-    looks->mark[mark]++;
+    looks->mark[mark] += weight;
     while (at != 0 && cell.text[at - 1] != '.' && cell.text[at - 1] != ',') {
         at--;
     }
     /* Behind the last mark of thousands there are just three digits. */
     if (at != 0 && (mark == MARKS || cell.text[at - 1] != marks[mark])) {
-        looks->points += cell.text[at - 1] == '.';
-        looks->commas += cell.text[at - 1] == ',';
+        looks->points += cell.text[at - 1] == '.' ? weight : 0;
+        looks->commas += cell.text[at - 1] == ',' ? weight : 0;
     }
 }
 
-static void look(struct qres_dress_looks *looks, struct qres_cell cell) {
+static void look(struct qres_dress_looks *looks, struct qres_cell cell,
+                 uint32_t weight) {
     size_t size;
     bool negative;
     bool padded;
 
-    looks->cells++;
-    looks->quoted += cut_quotes(&cell);
+    looks->cells += weight;
+    looks->quoted += cut_quotes(&cell) ? weight : 0;
     if (cell.size == 0 || cell.size > QRES_DRESS_WIDTH_MAX) {
         return;
     }
     size = cell.size;
-    looks->before += cell.text[0] == ' ';
-    looks->behind += cell.text[size - 1] == ' ';
+    looks->before += cell.text[0] == ' ' ? weight : 0;
+    looks->behind += cell.text[size - 1] == ' ' ? weight : 0;
     negative = cell.text[0] == '-';
     padded = qres_cell_byte(cell, negative) == '0' &&
              is_ascii_digit(qres_cell_byte(cell, negative + 1u));
-    looks->zeros += padded;
-    looks->negative += padded && negative;
+    looks->zeros += padded ? weight : 0;
+    looks->negative += padded && negative ? weight : 0;
     looks->sizes[size] +=
-        padded || cell.text[0] == ' ' || cell.text[size - 1] == ' ';
-    look_at_marks(looks, cell);
+        padded || cell.text[0] == ' ' || cell.text[size - 1] == ' ' ? weight
+                                                                    : 0;
+    look_at_marks(looks, cell, weight);
 }
 
 static bool has_number(struct qres_cell cell) {
@@ -171,13 +174,33 @@ static void set_pad(struct qres_shape *frame,
     }
 }
 
+static void look_at_class(struct qres_dress_looks *looks,
+                          const struct cell_class *entry,
+                          const struct qres_cell *cells) {
+    if (entry->repeats != 0 && has_number(cells[entry->example])) {
+        look(looks, cells[entry->example], entry->repeats);
+    }
+}
+
 void qres_dress_look(struct qres_dress_looks *looks,
                      const struct qres_cell *cells, size_t count) {
+    struct cell_class classes[CELL_CLASS_COUNT] = {{0, 0, 0}};
+
     memset(looks, 0, sizeof *looks);
     for (size_t i = 0; i < count; i++) {
-        if (has_number(cells[i])) {
-            look(looks, cells[i]);
+        uint64_t key =
+            cells[i].text != NULL ? cell_class_key(cells[i], '.') : 0;
+        struct cell_class *entry = &classes[cell_class_index(key)];
+
+        cell_class_prefetch(cells, i, count);
+        if (key == 0 || entry->key != key) {
+            look_at_class(looks, entry, cells);
+            *entry = (struct cell_class){key, (uint32_t)i, 0};
         }
+        entry->repeats++;
+    }
+    for (size_t i = 0; i < CELL_CLASS_COUNT; i++) {
+        look_at_class(looks, &classes[i], cells);
     }
 }
 

@@ -161,7 +161,7 @@ bool qres_shape_time(const struct qres_shape *shape, uint64_t bits,
         return false;
     }
     factor = (int64_t)qres_number_power(9 - digits);
-    if (qres_abs64(time) > (uint64_t)(INT64_MAX / factor)) {
+    if (qres_number_overflows(qres_abs64(time), (uint64_t)factor)) {
         return false;
     }
     *time_ns = time * factor;

@@ -6,8 +6,10 @@
  * Decides on counts and integers only, so that the same file gives the same
  * bytes on every machine.
  */
+#include <stdlib.h>
 #include <string.h>
 
+#include "cell_run.h"
 #include "dress.h"
 #include "qres/file.h"
 #include "shape_detect.h"
@@ -15,7 +17,7 @@
 #include "words.h"
 
 #define SAMPLE_RUNS 16
-#define SAMPLE_RUN  64
+#define SAMPLE_RUN  QRES_CELL_RUN_LIST_MAX
 
 /* Numbers compress far below their estimate, and escapes do not. */
 #define ESCAPE_WEIGHT 3
@@ -60,39 +62,41 @@ static uint64_t escape_cost(const struct qres_shape *shape,
 }
 
 /*
- * Quarter bits of a sample of the column under a shape. Of float64 the codec
- * codes those that are short decimals as decimals and the others whole, or
- * all by their differences, whichever is less.
+ * The codec stores float64 either by differences (index 0), or as decimals
+ * where they are short and else in full (index 1). Other types use only 0.
  */
-static uint64_t shape_cost(const struct qres_shape *shape,
-                           const struct qres_shape *whole,
-                           const struct qres_cell *cells, size_t count) {
-    size_t step =
-        count / SAMPLE_RUNS < SAMPLE_RUN ? SAMPLE_RUN : count / SAMPLE_RUNS;
+struct shape_costs {
+    struct qres_cell_run runs[2];
+    int64_t last[2];
+    uint64_t cost[2];
+};
+
+/* Adds the first SAMPLE_RUN cells, and returns the lower cost so far. */
+static uint64_t add_sample_run(struct shape_costs *costs,
+                               const struct qres_cell *cells, size_t count) {
+    const struct qres_shape *shape = &costs->runs[0].shape;
     bool wide = shape->type == QRES_TYPE_F64;
-    int64_t last[2] = {0, 0};
-    uint64_t cost[2] = {0, 0};
+    uint64_t *cost = costs->cost;
+    struct qres_cell_list own;
+    struct qres_cell_list whole;
 
-    for (size_t i = 0; i < count; i++) {
-        uint64_t bits = 0;
-        int nudge = 0;
+    qres_cell_run_read_list(&costs->runs[0], cells, count, &own);
+    qres_cell_run_read_list(&costs->runs[1], cells, wide ? count : 0, &whole);
+    for (size_t i = 0; i < own.count; i++) {
+        if (own.is_read[i]) {
+            cost[0] +=
+                delta_cost(shape->type, ordered(shape, (uint64_t)own.cells[i]),
+                           &costs->last[0]) +
+                (own.is_nudged[i] ? 12 : 0);
+            cost[1] += wide && whole.is_read[i]
+                           ? 1 + delta_cost(QRES_TYPE_I64, whole.cells[i],
+                                            &costs->last[1])
+                           : 4 * 64;
+        } else if (cells[i].text != NULL) {
+            uint64_t escape = escape_cost(shape, cells[i]);
 
-        if (i % step >= SAMPLE_RUN || cells[i].text == NULL) {
-            continue;
-        }
-        if (qres_shape_read(shape, cells[i], &bits, &nudge) != QRES_OK) {
-            cost[0] += escape_cost(shape, cells[i]);
-            cost[1] += escape_cost(shape, cells[i]);
-            continue;
-        }
-        cost[0] += delta_cost(shape->type, ordered(shape, bits), &last[0]) +
-                   (nudge != 0 ? 12 : 0);
-        if (wide &&
-            qres_shape_read(whole, cells[i], &bits, &nudge) == QRES_OK) {
-            cost[1] +=
-                1 + delta_cost(QRES_TYPE_I64, qres_int64(bits), &last[1]);
-        } else {
-            cost[1] += 4 * 64;
+            cost[0] += escape;
+            cost[1] += escape;
         }
     }
     return wide && cost[1] < cost[0] ? cost[1] : cost[0];
@@ -104,12 +108,23 @@ struct choice {
     uint64_t cost;
 };
 
+/* Quarter bits of a sample of the column. Stops once they reach `limit`. */
 static uint64_t cost_of(const struct qres_survey *survey,
                         const struct qres_shape *shape,
-                        const struct qres_cell *cells, size_t count) {
+                        const struct qres_cell *cells, size_t count,
+                        uint64_t limit) {
     struct qres_shape whole = qres_survey_whole(survey, shape);
+    size_t step =
+        count / SAMPLE_RUNS < SAMPLE_RUN ? SAMPLE_RUN : count / SAMPLE_RUNS;
+    struct shape_costs costs = {.cost = {0, 0}};
+    uint64_t cost = 0;
 
-    return shape_cost(shape, &whole, cells, count);
+    qres_cell_run_open(&costs.runs[0], shape);
+    qres_cell_run_open(&costs.runs[1], &whole);
+    for (size_t i = 0; i < count && cost < limit; i += step) {
+        cost = add_sample_run(&costs, cells + i, count - i);
+    }
+    return cost;
 }
 
 static struct qres_shape choose_shape(const struct qres_survey *survey,
@@ -121,7 +136,7 @@ static struct qres_shape choose_shape(const struct qres_survey *survey,
     size_t found = 0;
 
     for (size_t i = 0; i < tries && tries > 1; i++) {
-        uint64_t cost = cost_of(survey, &shapes[i], cells, count);
+        uint64_t cost = cost_of(survey, &shapes[i], cells, count, best);
 
         if (cost < best) {
             best = cost;
@@ -151,14 +166,21 @@ struct qres_cell qres_shape_probe(const struct qres_cell *cells, size_t count,
 size_t qres_shape_fits(const struct qres_shape *shape,
                        const struct qres_cell *cells, size_t count) {
     size_t step = count / 256 + 1;
+    struct qres_cell sample[256];
+    struct qres_cell_list list;
+    struct qres_cell_run run;
+    size_t sampled = 0;
     size_t fits = 0;
 
     for (size_t i = 0; i < count; i += step) {
-        uint64_t bits;
-        int nudge;
-
-        fits += cells[i].text != NULL &&
-                qres_shape_read(shape, cells[i], &bits, &nudge) == QRES_OK;
+        sample[sampled++] = cells[i];
+    }
+    qres_cell_run_open(&run, shape);
+    for (size_t from = 0; from < sampled; from += list.count) {
+        qres_cell_run_read_list(&run, sample + from, sampled - from, &list);
+        for (size_t i = 0; i < list.count; i++) {
+            fits += list.is_read[i];
+        }
     }
     return fits;
 }
@@ -298,7 +320,8 @@ static void find_dressed(struct choice *best, const struct qres_cell *cells,
             qres_survey_take(&survey, &frames[j], cells, count);
             if (qres_survey_holds(&survey)) {
                 choice.shape = choose_shape(&survey, cells, count);
-                choice.cost = cost_of(&survey, &choice.shape, cells, count);
+                choice.cost =
+                    cost_of(&survey, &choice.shape, cells, count, best->cost);
                 *best = choice.cost < best->cost ? choice : *best;
                 found = true;
             }
@@ -353,12 +376,9 @@ static void prefer_printed(struct qres_shape *shape,
 
 /* ---- numbers ------------------------------------------------------------ */
 
+/* `survey` starts as that of the frame without affixes. */
 static bool find_plain(struct qres_survey *survey, struct qres_shape *shape,
                        const struct qres_cell *cells, size_t count) {
-    struct qres_shape frame;
-
-    memset(&frame, 0, sizeof frame);
-    qres_survey_take(survey, &frame, cells, count);
     if (survey->numbers == 0 && survey->missing == survey->cells) {
         struct qres_cell cell = {survey->frame.missing.text,
                                  survey->frame.missing.size};
@@ -392,22 +412,21 @@ static bool reads_all(const struct qres_shape *shape,
     return qres_shape_fits(shape, cells, count) == present;
 }
 
-static bool find_numbers(struct qres_shape *shape,
+static bool find_numbers(struct qres_survey *survey, struct qres_shape *shape,
                          const struct qres_cell *cells, size_t count,
                          unsigned format) {
-    struct qres_survey survey;
     struct choice best;
 
-    if (!find_plain(&survey, shape, cells, count)) {
+    if (!find_plain(survey, shape, cells, count)) {
         return false;
     }
     if (format >= QRES_FORMAT_TRANSFORMS && count >= QRES_TRANSFORM_ROWS_MIN) {
-        qres_survey_widen(&survey, shape);
+        qres_survey_widen(survey, shape);
     }
-    if (format >= QRES_SHAPE_FORMAT_WRITTEN && survey.numbers != 0 &&
+    if (format >= QRES_SHAPE_FORMAT_WRITTEN && survey->numbers != 0 &&
         !reads_all(shape, cells, count)) {
         best.shape = *shape;
-        best.cost = cost_of(&survey, shape, cells, count);
+        best.cost = cost_of(survey, shape, cells, count, UINT64_MAX);
         find_dressed(&best, cells, count);
         prefer_printed(&best.shape, cells, count);
         *shape = best.shape;
@@ -488,20 +507,26 @@ static bool is_hexadecimal(const struct qres_cell *cells, size_t count) {
     return lettered > others + count / 64 && varies;
 }
 
-int qres_shape_detect_for(struct qres_shape *shape,
-                          const struct qres_cell *cells, size_t count,
-                          unsigned format) {
-    bool is_hex = is_hexadecimal(cells, count);
+int qres_shape_detect_in_text(struct qres_shape *shape,
+                              const struct qres_cell *cells, size_t count,
+                              unsigned format) {
     struct qres_survey survey;
+    bool is_hex;
     int result;
 
-    if (!is_hex && find_numbers(shape, cells, count, format)) {
+    memset(shape, 0, sizeof *shape);
+    qres_survey_take(&survey, shape, cells, count);
+    /* The only letter of a number is that of its exponent. */
+    is_hex = survey.cells - survey.numbers + survey.exponents > count / 64 &&
+             is_hexadecimal(cells, count);
+    if (!is_hex && find_numbers(&survey, shape, cells, count, format)) {
         qres_shape_find_epoch(shape, cells, count, format);
         return QRES_OK;
     }
-    if (qres_shape_find_time(shape, cells, count, format) ||
-        (!is_hex && format >= QRES_SHAPE_FORMAT_WRITTEN &&
-         find_rare(shape, cells, count))) {
+    if (qres_shape_probe(cells, count, 0).text != NULL &&
+        (qres_shape_find_time(shape, cells, count, format) ||
+         (!is_hex && format >= QRES_SHAPE_FORMAT_WRITTEN &&
+          find_rare(shape, cells, count)))) {
         return QRES_OK;
     }
     result = find_words(shape, cells, count);
@@ -509,6 +534,34 @@ int qres_shape_detect_for(struct qres_shape *shape,
         survey_frames(&survey, cells, count, true)) {
         *shape = choose_shape(&survey, cells, count);
     }
+    return result;
+}
+
+int qres_shape_detect_for(struct qres_shape *shape,
+                          const struct qres_cell *cells, size_t count,
+                          unsigned format) {
+    size_t size = count * sizeof *cells + QRES_CELL_RUN_SLACK;
+    struct qres_cell *copies;
+    uint8_t *text;
+    int result;
+
+    for (size_t i = 0; i < count; i++) {
+        size += cells[i].text != NULL ? cells[i].size : 0;
+    }
+    copies = calloc(size, 1);
+    if (copies == NULL) {
+        return QRES_E_MEMORY;
+    }
+    text = (uint8_t *)(copies + count);
+    for (size_t i = 0; i < count; i++) {
+        if (cells[i].text != NULL) {
+            memcpy(text, cells[i].text, cells[i].size);
+            copies[i] = (struct qres_cell){text, cells[i].size};
+            text += cells[i].size;
+        }
+    }
+    result = qres_shape_detect_in_text(shape, copies, count, format);
+    free(copies);
     return result;
 }
 

@@ -11,6 +11,14 @@
 #define QRES_PROBES       5
 #define QRES_SAMPLE_LEAST 24 /* cells; fewer are too few to go by */
 
+/*
+ * As qres_shape_detect_for, without a copy. Here and below, the cells are parts
+ * of one text, in its order, and QRES_CELL_RUN_SLACK bytes follow that text.
+ */
+QRES_MUST_CHECK int qres_shape_detect_in_text(struct qres_shape *shape,
+                                              const struct qres_cell *cells,
+                                              size_t count, unsigned format);
+
 /* One of the first cells with a digit of each fifth; text NULL: none. */
 struct qres_cell qres_shape_probe(const struct qres_cell *cells, size_t count,
                                   unsigned probe);

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "cell_run.h"
 #include "moment.h"
 #include "number.h"
 #include "qres/file.h"
@@ -26,29 +27,34 @@ static uint64_t distance(int64_t a, int64_t b) {
     return a > b ? (uint64_t)a - (uint64_t)b : (uint64_t)b - (uint64_t)a;
 }
 
+static inline void add_clock_time(struct clock *clock, int64_t time) {
+    if (clock->fits++ == 0) {
+        clock->first = clock->last = clock->low = clock->high = time;
+    }
+    if (clock->step != 1 && clock->step != distance(time, clock->last)) {
+        clock->step = qres_gcd64(clock->step, distance(time, clock->last));
+    }
+    clock->rising += time >= clock->last;
+    clock->low = time < clock->low ? time : clock->low;
+    clock->high = time > clock->high ? time : clock->high;
+    clock->last = time;
+}
+
 /* Reads all cells with unit 1. */
 static struct clock read_clock(const struct qres_shape *shape,
                                const struct qres_cell *cells, size_t count) {
     struct clock clock = {0};
+    struct qres_cell_list list;
+    struct qres_cell_run run;
 
-    for (size_t i = 0; i < count; i++) {
-        uint64_t bits;
-        int64_t time;
-        int nudge;
-
-        if (cells[i].text == NULL ||
-            qres_shape_read(shape, cells[i], &bits, &nudge) != QRES_OK) {
-            continue;
+    qres_cell_run_open(&run, shape);
+    for (size_t from = 0; from < count; from += list.count) {
+        qres_cell_run_read_list(&run, cells + from, count - from, &list);
+        for (size_t i = 0; i < list.count; i++) {
+            if (list.is_read[i]) {
+                add_clock_time(&clock, list.cells[i]);
+            }
         }
-        time = qres_int64(bits);
-        if (clock.fits++ == 0) {
-            clock.first = clock.last = clock.low = clock.high = time;
-        }
-        clock.step = qres_gcd64(clock.step, distance(time, clock.last));
-        clock.rising += time >= clock.last;
-        clock.low = time < clock.low ? time : clock.low;
-        clock.high = time > clock.high ? time : clock.high;
-        clock.last = time;
     }
     return clock;
 }
@@ -78,9 +84,10 @@ static uint32_t count_missing(const struct qres_shape *shape,
 static void settle_zeros(struct qres_shape *shape,
                          const struct qres_cell *cells, size_t count) {
     struct qres_layout best = shape->layout;
+    size_t step = count / 256 + 1; /* as in qres_shape_fits */
     size_t most = 0;
 
-    for (unsigned lone = 0; lone < 8; lone++) {
+    for (unsigned lone = 0; lone < 8 && most * step < count; lone++) {
         size_t fits;
 
         shape->layout.lone_day = (lone & 1u) != 0;
@@ -160,7 +167,7 @@ static bool is_new(struct layouts *layouts, const struct qres_shape *shape) {
 }
 
 /* A layout as one probe has it, if it is new and reads most of the cells. */
-static bool try_layout(struct trial *trial, struct layouts *layouts,
+static bool try_layout(struct trial *trial, struct layouts layouts[2],
                        struct qres_cell probe, const struct qres_cell *cells,
                        size_t count, uint8_t order) {
     struct qres_cell bare = probe;
@@ -174,15 +181,19 @@ static bool try_layout(struct trial *trial, struct layouts *layouts,
         return false;
     }
     qres_affix_set(&trial->shape.prefix, probe.text, probe.size - bare.size);
+    if (!is_new(&layouts[0], &trial->shape)) {
+        return false;
+    }
     settle_zeros(&trial->shape, cells, count);
-    return is_new(layouts, &trial->shape) && hold_trial(trial, cells, count);
+    return is_new(&layouts[1], &trial->shape) &&
+           hold_trial(trial, cells, count);
 }
 
 static void find_layout(struct trial *best, const struct qres_cell *cells,
                         size_t count) {
-    struct layouts layouts;
+    struct layouts layouts[2]; /* as guessed, and with settled zeros */
 
-    layouts.count = 0;
+    layouts[0].count = layouts[1].count = 0;
     for (unsigned i = 0; i < 2 * QRES_PROBES; i++) {
         struct qres_cell probe = qres_shape_probe(cells, count, i / 2);
         struct trial trial;
@@ -191,7 +202,7 @@ static void find_layout(struct trial *best, const struct qres_cell *cells,
             break;
         }
         /* Day first unless month first reads more, or rises more often. */
-        if (try_layout(&trial, &layouts, probe, cells, count,
+        if (try_layout(&trial, layouts, probe, cells, count,
                        i % 2 == 0 ? QRES_ORDER_DMY : QRES_ORDER_MDY)) {
             keep_better(best, &trial);
         }

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "cell_class.h"
 #include "dress.h"
 #include "survey.h"
 
@@ -21,6 +22,9 @@ bool qres_survey_is_absent(struct qres_cell cell) {
         "null", "NULL", "Null", "None", "none", "nil", "-",      "--",
         "?",    ".",    "*",    "\"\"", "#N/A", "NAN", "missing"};
 
+    if (cell.size != 0 && is_ascii_digit(cell.text[0])) {
+        return false;
+    }
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         if (strlen(texts[i]) == cell.size &&
             memcmp(texts[i], cell.text, cell.size) == 0) {
@@ -30,10 +34,14 @@ bool qres_survey_is_absent(struct qres_cell cell) {
     return false;
 }
 
-/* Counts a text among the rivals while there is room for new ones. */
-static void count_rival(struct rival rivals[RIVALS], struct qres_cell cell) {
+/*
+ * Counts a text among the rivals while there is room for new ones. Returns its
+ * count, or 0.
+ */
+static uint32_t count_rival(struct rival rivals[RIVALS],
+                            struct qres_cell cell) {
     if (cell.size > QRES_SHAPE_AFFIX_MAX) {
-        return;
+        return 0;
     }
     for (unsigned i = 0; i < RIVALS; i++) {
         if (rivals[i].count == 0) {
@@ -41,11 +49,11 @@ static void count_rival(struct rival rivals[RIVALS], struct qres_cell cell) {
             memcpy(rivals[i].text.text, cell.text, cell.size);
         }
         if (rivals[i].text.size == cell.size &&
-            memcmp(rivals[i].text.text, cell.text, cell.size) == 0) {
-            rivals[i].count++;
-            return;
+            qres_affix_matches(&rivals[i].text, cell.text)) {
+            return ++rivals[i].count;
         }
     }
+    return 0;
 }
 
 static void choose_missing(struct qres_survey *survey,
@@ -72,19 +80,19 @@ static unsigned places_of(const struct qres_number *number) {
 }
 
 static void count_exponent(struct qres_survey *survey,
-                           const struct qres_number *number) {
+                           const struct qres_number *number, uint32_t weight) {
     int32_t magnitude = qres_number_magnitude(number);
     unsigned digits = (unsigned)number->whole + number->decimals;
 
-    survey->exponents++;
-    survey->uppers += number->upper;
+    survey->exponents += weight;
+    survey->uppers += number->upper ? weight : 0;
     if (number->written >= 0) {
-        survey->exponent_positives++;
-        survey->exponent_pluses += number->plus;
+        survey->exponent_positives += weight;
+        survey->exponent_pluses += number->plus ? weight : 0;
     }
     if (digits == 1 || (digits == 2 && number->zero_end)) {
-        survey->ones++;
-        survey->points += digits == 2;
+        survey->ones += weight;
+        survey->points += digits == 2 ? weight : 0;
     }
     if (survey->exponent_digits == 0 ||
         number->exponent < survey->exponent_digits) {
@@ -97,29 +105,30 @@ static void count_exponent(struct qres_survey *survey,
         survey->exponent_high = magnitude;
     }
     if (digits < QRES_SURVEY_DIGITS) {
-        survey->scientific[digits]++;
+        survey->scientific[digits] += weight;
     }
 }
 
 static void count_plain(struct qres_survey *survey,
-                        const struct qres_number *number) {
+                        const struct qres_number *number, uint32_t weight) {
     int32_t magnitude = qres_number_magnitude(number);
 
     if (number->decimals < QRES_SURVEY_DIGITS) {
-        survey->decimals[number->decimals]++;
-        survey->brief[places_of(number)] += number->trimmed < 15;
-        survey->zero_end[number->decimals] += number->zero_end;
+        survey->decimals[number->decimals] += weight;
+        survey->brief[places_of(number)] += number->trimmed < 15 ? weight : 0;
+        survey->zero_end[number->decimals] += number->zero_end ? weight : 0;
     }
     if (number->whole < QRES_SURVEY_DIGITS) {
-        survey->whole[number->whole]++;
-        survey->lead[number->whole] += number->lead;
+        survey->whole[number->whole] += weight;
+        survey->lead[number->whole] += number->lead ? weight : 0;
     }
     survey->zero_points +=
-        number->whole == 1 && number->decimals != 0 && magnitude < 0;
+        number->whole == 1 && number->decimals != 0 && magnitude < 0 ? weight
+                                                                     : 0;
     if (number->decimals == 0) {
-        survey->integral_bare++;
+        survey->integral_bare += weight;
     } else if (number->decimals == 1 && number->zero_end) {
-        survey->integral_points++;
+        survey->integral_points += weight;
     }
     if (number->mantissa != 0 && magnitude < survey->plain_low) {
         survey->plain_low = magnitude;
@@ -130,50 +139,100 @@ static void count_plain(struct qres_survey *survey,
 }
 
 static void count_number(struct qres_survey *survey,
-                         const struct qres_number *number) {
-    survey->numbers++;
-    survey->pluses += number->sign == '+';
-    survey->bare_signs += number->sign == 0;
-    survey->places[places_of(number)]++;
-    survey->digits[number->digits]++;
-    survey->trimmed[number->trimmed]++;
+                         const struct qres_number *number, uint32_t weight) {
+    survey->numbers += weight;
+    survey->pluses += number->sign == '+' ? weight : 0;
+    survey->bare_signs += number->sign == 0 ? weight : 0;
+    survey->places[places_of(number)] += weight;
+    survey->digits[number->digits] += weight;
+    survey->trimmed[number->trimmed] += weight;
     if (number->mantissa != 0 && number->power < survey->power_low) {
         survey->power_low = number->power;
     }
     if (number->exponent != 0) {
-        count_exponent(survey, number);
+        count_exponent(survey, number, weight);
     } else {
-        count_plain(survey, number);
+        count_plain(survey, number, weight);
     }
+}
+
+/* Counts the cell `weight` times, if it is a number in the survey's frame. */
+static bool count_if_number(struct qres_survey *survey, struct qres_cell cell,
+                            uint32_t weight) {
+    uint8_t room[QRES_SHAPE_CELL_MAX];
+    struct qres_number number;
+
+    if (cell.size == 0 || !qres_dress_off(&survey->frame, &cell, room) ||
+        !qres_number_scan(&number, cell.text, cell.size,
+                          survey->frame.comma ? ',' : '.')) {
+        return false;
+    }
+    count_number(survey, &number, weight);
+    return true;
+}
+
+static void count_repeats(struct qres_survey *survey,
+                          const struct cell_class *entry,
+                          const struct qres_cell *cells) {
+    if (entry->repeats != 0) {
+        (void)count_if_number(survey, cells[entry->example], entry->repeats);
+    }
+}
+
+/* Returns the number of cells that are not numbers. */
+SPECIALISED uint32_t survey_cells(struct qres_survey *survey,
+                                  const struct qres_cell *cells, size_t count,
+                                  struct rival rivals[RIVALS], bool strips) {
+    struct cell_class classes[CELL_CLASS_COUNT] = {{0, 0, 0}};
+    uint8_t mark = survey->frame.comma ? ',' : '.';
+    size_t others = 0;
+    size_t most = 0; /* of one rival */
+
+    for (size_t i = 0; i < count; i++) {
+        struct cell_class *entry;
+        uint64_t key;
+
+        cell_class_prefetch(cells, i, count);
+        if (cells[i].text == NULL) {
+            continue;
+        }
+        key = cell_class_key(strips ? qres_cell_strip(&survey->frame, cells[i])
+                                    : cells[i],
+                             mark);
+        entry = &classes[cell_class_index(key)];
+        if (key != 0 && entry->key == key) {
+            entry->repeats++;
+        } else if (count_if_number(survey, cells[i], 1)) {
+            count_repeats(survey, entry, cells);
+            *entry = (struct cell_class){key, (uint32_t)i, 0};
+        } else {
+            most += count_rival(rivals, cells[i]) > most;
+            if (++others - most > count / 5) {
+                break; /* qres_survey_holds cannot become true */
+            }
+        }
+    }
+    for (size_t i = 0; i < CELL_CLASS_COUNT; i++) {
+        count_repeats(survey, &classes[i], cells);
+    }
+    return (uint32_t)others;
 }
 
 void qres_survey_take(struct qres_survey *survey,
                       const struct qres_shape *frame,
                       const struct qres_cell *cells, size_t count) {
     struct rival rivals[RIVALS];
-    uint8_t mark = frame->comma ? ',' : '.';
 
     memset(survey, 0, sizeof *survey);
     memset(rivals, 0, sizeof rivals);
     survey->frame = *frame;
     survey->exponent_low = -1000;
     survey->exponent_high = 1000;
-    for (size_t i = 0; i < count; i++) {
-        uint8_t room[QRES_SHAPE_CELL_MAX];
-        struct qres_number number;
-        struct qres_cell cell = cells[i];
-
-        if (cell.text == NULL) {
-            continue;
-        }
-        survey->cells++;
-        if (qres_dress_off(frame, &cell, room) &&
-            qres_number_scan(&number, cell.text, cell.size, mark)) {
-            count_number(survey, &number);
-        } else {
-            count_rival(rivals, cells[i]);
-        }
-    }
+    survey->cells =
+        frame->prefix.size + frame->suffix.size != 0 && !frame->dress.quoted
+            ? survey_cells(survey, cells, count, rivals, true)
+            : survey_cells(survey, cells, count, rivals, false);
+    survey->cells += survey->numbers;
     choose_missing(survey, rivals);
 }
 

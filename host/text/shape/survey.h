@@ -45,7 +45,10 @@ struct qres_survey {
     int32_t power_low;     /* the lowest power of all */
 };
 
-/* Looks at all cells in the frame of affixes and mark. */
+/*
+ * Counts the cells in the frame of affixes and mark, and stops once the survey
+ * cannot hold. QRES_CELL_RUN_SLACK bytes must follow each cell.
+ */
 void qres_survey_take(struct qres_survey *survey,
                       const struct qres_shape *frame,
                       const struct qres_cell *cells, size_t count);

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cell_class.h"
+#include "column_cells.h"
 #include "column_role.h"
 #include "json_rows.h"
 #include "meaning_counts.h"
@@ -13,6 +15,8 @@
 #include "number_text.h"
 #include "text_coder.h"
 #include "qres/bits.h"
+
+#define PRINTED_COUNT 128 /* cells at a time */
 
 int qres_meanings_open(struct qres_meanings *meanings,
                        const struct qres_dialect *dialect) {
@@ -181,21 +185,97 @@ static void note_shape(struct qres_meaning_counts *counts,
     }
 }
 
+/* Whether numbers of one class may differ in what they add to the counts. */
+static bool needs_each_number(const struct qres_shape *shape,
+                              struct qres_cell name) {
+    uint8_t first = qres_cell_byte(name, 0);
+
+    /* A cell may repeat the name, or have its last decimal anywhere. */
+    return is_byte_in(first, "0123456789+-.,") ||
+           memchr(shape->prefix.text, first, shape->prefix.size) != NULL ||
+           memchr(shape->prefix.text, ',', shape->prefix.size) != NULL ||
+           (shape->comma && shape->kind != QRES_SHAPE_DECIMAL) ||
+           shape->dress.pad == QRES_PAD_BEHIND || shape->dress.quoted;
+}
+
+/* The class of a printed number; 0 if it must be counted by itself. */
+SPECIALISED uint64_t classify_slot(const struct qres_shape *shape,
+                                   const struct qres_cell_slot *slot,
+                                   unsigned tails) {
+    struct qres_cell bare = {slot->text + shape->prefix.size,
+                             (size_t)slot->size - shape->prefix.size -
+                                 shape->suffix.size};
+
+    /* The counts record which single decimals occur after a comma. */
+    if (slot->size == 0 ||
+        (shape->comma && qres_cell_byte(bare, bare.size - 2) == ',' &&
+         (tails >> (bare.text[bare.size - 1] & 15) & 1u) == 0)) {
+        return 0;
+    }
+    return cell_class_key(bare, shape->comma ? ',' : '.');
+}
+
+static void note_repeats(struct qres_meaning_counts *counts,
+                         const struct qres_table_column *column,
+                         const struct cell_class *entry) {
+    if (entry->repeats != 0) {
+        note_number(counts, &column->shape,
+                    (uint64_t)column->cells[entry->example], entry->repeats);
+    }
+}
+
+/* Counts every number of the column, and returns how many cells have none. */
+static uint64_t note_all_numbers(struct qres_meaning_counts *counts,
+                                 const struct qres_table_column *column,
+                                 uint32_t rows) {
+    const struct qres_shape shape = column->shape;
+    int64_t missing = qres_type_missing(shape.type);
+    bool has_classes = !needs_each_number(&shape, counts->name);
+    struct qres_cell_slot slots[PRINTED_COUNT + QRES_CELL_SLOT_SLACK] = {
+        {{0}, 0}};
+    struct cell_class classes[CELL_CLASS_COUNT] = {{0, 0, 0}};
+    struct qres_cell_writer writer;
+    uint64_t gaps = 0;
+
+    qres_cell_writer_open(&writer, &shape);
+    for (uint32_t row = 0; row < rows; row++) {
+        uint64_t numbers = counts->count[COUNT_NUMBER];
+        struct cell_class *entry;
+        uint64_t key;
+
+        if (row % PRINTED_COUNT == 0 && has_classes) {
+            qres_cell_writer_fill(
+                &writer, column->cells + row,
+                rows - row < PRINTED_COUNT ? rows - row : PRINTED_COUNT, slots);
+        }
+        key = classify_slot(&shape, &slots[row % PRINTED_COUNT], counts->tails);
+        entry = &classes[cell_class_index(key)];
+        if (key != 0 && entry->key == key) {
+            entry->repeats++;
+        } else if (column->cells[row] == missing) {
+            gaps++;
+        } else {
+            note_number(counts, &shape, (uint64_t)column->cells[row], 1);
+            /* With its affixes, the cell may be a time or a word instead. */
+            key = counts->count[COUNT_NUMBER] != numbers ? key : 0;
+            note_repeats(counts, column, entry);
+            *entry = (struct cell_class){key, row, 0};
+        }
+    }
+    for (size_t i = 0; i < CELL_CLASS_COUNT; i++) {
+        note_repeats(counts, column, &classes[i]);
+    }
+    return gaps;
+}
+
 /* `apart`: cells whose text stands elsewhere. */
 static void note_numbers(struct qres_meaning_counts *counts,
                          const struct qres_table_column *column, uint32_t rows,
                          size_t apart, bool wanted) {
     const struct qres_shape *shape = &column->shape;
     struct qres_cell missing = {shape->missing.text, shape->missing.size};
-    uint64_t gaps = 0;
+    uint64_t gaps = wanted ? note_all_numbers(counts, column, rows) : 0;
 
-    for (uint32_t row = 0; wanted && row < rows; row++) {
-        if (column->cells[row] == qres_type_missing(shape->type)) {
-            gaps++;
-        } else {
-            note_number(counts, shape, (uint64_t)column->cells[row], 1);
-        }
-    }
     if (!wanted && rows > apart) {
         note_shape(counts, shape, rows - apart);
     }
@@ -293,6 +373,15 @@ static int note_column(struct qres_meaning_counts *counts,
     }
     if (column->shape.kind == QRES_SHAPE_WORDS) {
         return note_words(counts, &column->text, group->rows);
+    }
+    if (column->shape.kind == QRES_SHAPE_TEXT && group->spans != NULL &&
+        odd == 0) {
+        /* A writer still has the text, and need not decode the page. */
+        for (size_t row = 0; wanted && row < group->rows; row++) {
+            qres_meaning_count_cell(
+                counts, qres_group_source_cell(group, row, index), 1);
+        }
+        return QRES_OK;
     }
     if (column->shape.kind == QRES_SHAPE_TEXT) {
         return !wanted ? QRES_OK

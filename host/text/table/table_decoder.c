@@ -7,9 +7,13 @@
 #include <string.h>
 
 #include "column_cells.h"
+#include "fault.h"
 #include "json_rows.h"
 
 #define OUT_SIZE ((size_t)1 << 16)
+/* The slots of a block of rows should fit the first-level cache. */
+#define BLOCK_CELLS    640
+#define BLOCK_ROWS_MIN 24
 
 struct qres_table_decoder {
     const struct qres_dialect *dialect;
@@ -18,12 +22,13 @@ struct qres_table_decoder {
     struct qres_buffer out;
     struct qres_buffer text; /* all texts of the group */
     struct qres_roll odd;
-    struct span_array spans;         /* [dialect->columns] of an odd row */
-    struct qres_buffer object;       /* of an odd row that is JSON */
-    struct qres_column_cells *cells; /* [dialect->columns] */
-    const uint8_t *mask;             /* [rows] to write; NULL: all */
-    const bool *wanted;              /* of cells that are told; NULL: all */
-    qres_table_cell *cell;           /* NULL: cells go into the text */
+    struct span_array spans;            /* [dialect->columns] of an odd row */
+    struct qres_buffer object;          /* of an odd row that is JSON */
+    struct qres_column_cells *cells;    /* [dialect->columns] */
+    ARRAY(struct qres_cell_slot) slots; /* [columns][rows of a block] */
+    const uint8_t *mask;                /* [rows] to write; NULL: all */
+    const bool *wanted;                 /* of cells that are told; NULL: all */
+    qres_table_cell *cell;              /* NULL: cells go into the text */
     uint32_t cell_row;
     uint32_t
         piece_row; /* the last that is a piece of a line that is too long */
@@ -239,79 +244,122 @@ static int make_room(struct qres_table_decoder *decoder, size_t used,
     return result;
 }
 
-/* Any cell, with room for the rest of the row behind it. */
-static int write_cell(struct qres_table_decoder *decoder, uint32_t column,
-                      uint32_t row, uint8_t **at) {
-    struct qres_cell cell;
-    int result =
-        qres_column_cells_take(&decoder->cells[column], row, *at, &cell);
+/* Accounts for the text up to `end`, and writes it once there is enough. */
+static int commit_rows(struct qres_table_decoder *decoder, const uint8_t *end) {
+    size_t size = (size_t)(end - decoder->out.data);
 
-    if (result == QRES_OK && cell.size > QRES_SHAPE_CELL_MAX) {
-        size_t used = (size_t)(*at - decoder->out.data);
-
-        result = cell.size + used - decoder->out.size > decoder->room
-                     ? QRES_E_LIMIT
-                     : make_room(decoder, used, cell.size + row_bound(decoder));
-        *at = decoder->out.data + used;
-    }
-    if (result == QRES_OK) {
-        if (cell.text != *at) {
-            memcpy(*at, cell.text, cell.size);
-        }
-        *at += cell.size;
-    }
-    return result;
+    RETURN_IF_ERROR(take_room(decoder, size - decoder->out.size));
+    decoder->out.size = size;
+    return size > OUT_SIZE ? flush(decoder) : QRES_OK;
 }
 
 /*
- * Of chosen rows each has an ending, but a quote that nothing closed holds the
- * rest of its text. `end` is behind the last cell.
+ * Writes any cell, with room for the rest of the row after it. Returns its end,
+ * or NULL and sets *result.
  */
-static bool has_ending(const struct qres_table_decoder *decoder,
-                       const struct qres_table_group *group, uint32_t row,
-                       const uint8_t *end) {
-    size_t size = (size_t)(end - decoder->out.data) - decoder->out.size;
+static uint8_t *write_cell(struct qres_table_decoder *decoder, uint32_t column,
+                           uint32_t row, uint8_t *at, int *result) {
+    struct qres_column_cells *cells = &decoder->cells[column];
+    const struct qres_shape *shape = &cells->column->shape;
+    struct qres_cell cell;
 
-    return decoder->mask == NULL ? !decoder->open || row + 1 != group->rows
-                                 : size == 0 || end[-1] != '\n';
+    if (cells->is_plain && shape->absent &&
+        cells->column->cells[row] == cells->missing) {
+        memcpy(at, shape->missing.text, sizeof shape->missing.text);
+        return at + shape->missing.size;
+    }
+    *result = qres_column_cells_take(cells, row, at, &cell);
+    if (*result == QRES_OK && cell.size > QRES_SHAPE_CELL_MAX) {
+        size_t used = (size_t)(at - decoder->out.data);
+
+        *result =
+            cell.size + used - decoder->out.size > decoder->room
+                ? QRES_E_LIMIT
+                : make_room(decoder, used, cell.size + row_bound(decoder));
+        at = decoder->out.data + used;
+    }
+    if (*result != QRES_OK) {
+        return NULL;
+    }
+    if (cell.text != at) {
+        memcpy(at, cell.text, cell.size);
+    }
+    return at + cell.size;
 }
 
-/* All columns, with one look at the room. */
-static int write_row(struct qres_table_decoder *decoder,
-                     const struct qres_table_group *group, uint32_t row) {
-    const struct qres_dialect *dialect = decoder->dialect;
-    uint8_t *at = decoder->out.data + decoder->out.size;
-    size_t size;
+/* Joins the slots of `count` rows. The row `open_row` has no line ending. */
+static int join_slots(struct qres_table_decoder *decoder, uint32_t first,
+                      uint32_t count, uint32_t open_row) {
+    const uint32_t columns = decoder->dialect->columns;
+    const uint8_t separator = decoder->dialect->separator;
+    const bool is_crlf = decoder->dialect->crlf;
     int result = QRES_OK;
 
-    for (uint32_t i = 0; i < group->columns && result == QRES_OK; i++) {
-        struct qres_column_cells *cells = &decoder->cells[i];
+    for (uint32_t row = 0; row < count; row++) {
+        const struct qres_cell_slot *slots = decoder->slots.items + row;
+        uint8_t *at = decoder->out.data + decoder->out.size;
 
-        if (cells->is_plain && cells->column->cells[row] != cells->missing) {
-            size = qres_cell_writer_put(
-                &cells->writer, (uint64_t)cells->column->cells[row], at);
-            result = size != 0 ? QRES_OK : QRES_E_DATA;
-            at += size;
-        } else {
-            result = write_cell(decoder, i, row, &at);
+        for (uint32_t i = 0; i < columns; i++) {
+            const struct qres_cell_slot *slot = &slots[(size_t)i * count];
+            size_t size = slot->size;
+
+            memcpy(at, slot, sizeof *slot);
+            if (size == 0) {
+                at = write_cell(decoder, i, first + row, at, &result);
+                RETURN_IF_ERROR(result);
+            }
+            at[size] = separator;
+            at += size + 1;
         }
-        *at++ = dialect->separator;
+        at--;
+        /* Chosen rows all have an ending, unless an open quote includes it. */
+        if (decoder->mask == NULL
+                ? first + row != open_row
+                : at == decoder->out.data + decoder->out.size ||
+                      at[-1] != '\n') {
+            *at = '\r';
+            at += is_crlf;
+            *at++ = '\n';
+        }
+        RETURN_IF_ERROR(commit_rows(decoder, at));
     }
-    at--;
-    if (has_ending(decoder, group, row, at)) {
-        *at = '\r';
-        at += dialect->crlf;
-        *at++ = '\n';
+    return QRES_OK;
+}
+
+/* The number of chosen rows from `row` on that are printed together. */
+static uint32_t count_block_rows(const struct qres_table_decoder *decoder,
+                                 const struct qres_table_group *group,
+                                 uint32_t row) {
+    const struct qres_roll *odd = &decoder->odd;
+    uint32_t end =
+        odd->next < odd->count ? odd->rows.items[odd->next] : group->rows;
+    uint32_t most = BLOCK_CELLS / group->columns;
+    uint32_t count = 1;
+
+    /* Whole vectors, and columns that do not compete for the same cache set. */
+    most = (most > BLOCK_ROWS_MIN ? most : BLOCK_ROWS_MIN) / 8 * 8 + 4;
+    most = most < end - row ? most : end - row;
+    if (decoder->mask == NULL) {
+        return most;
     }
-    size = (size_t)(at - decoder->out.data) - decoder->out.size;
-    if (result == QRES_OK) {
-        result = take_room(decoder, size);
+    while (count < most && decoder->mask[row + count] != 0) {
+        count++;
     }
-    if (result == QRES_OK) {
-        decoder->out.size += size;
-        result = decoder->out.size > OUT_SIZE ? flush(decoder) : QRES_OK;
+    return count;
+}
+
+/* Prints column by column, so that each loop has one format. */
+static int write_block(struct qres_table_decoder *decoder,
+                       const struct qres_table_group *group, uint32_t row,
+                       uint32_t count) {
+    RETURN_IF_ERROR(
+        ARRAY_RESERVE(&decoder->slots,
+                      (size_t)group->columns * count + QRES_CELL_SLOT_SLACK));
+    for (uint32_t i = 0; i < group->columns; i++) {
+        qres_column_cells_fill(&decoder->cells[i], row, count,
+                               decoder->slots.items + (size_t)i * count);
     }
-    return result;
+    return join_slots(decoder, row, count, group->rows - decoder->open);
 }
 
 /* Texts are told row by row, so those of a row that is left out are taken. */
@@ -354,7 +402,8 @@ static int put_rows(struct qres_table_decoder *decoder,
     if (result == QRES_OK) {
         result = make_room(decoder, 0, OUT_SIZE + row_bound(decoder));
     }
-    for (uint32_t row = 0; row < group->rows && result == QRES_OK; row++) {
+    for (uint32_t row = 0; row < group->rows && result == QRES_OK;) {
+        uint32_t count = 1;
         bool is_shown = decoder->mask == NULL || decoder->mask[row] != 0;
         struct qres_cell line;
 
@@ -364,11 +413,15 @@ static int put_rows(struct qres_table_decoder *decoder,
                                            : QRES_OK;
         } else if (group->columns == 0) {
             result = QRES_E_DATA;
+        } else if (decoder->cell != NULL) {
+            result = tell_row(decoder, row);
+        } else if (!is_shown) {
+            result = skip_row(decoder, row);
         } else {
-            result = decoder->cell != NULL ? tell_row(decoder, row)
-                     : is_shown            ? write_row(decoder, group, row)
-                                           : skip_row(decoder, row);
+            count = count_block_rows(decoder, group, row);
+            result = write_block(decoder, group, row, count);
         }
+        row += count;
     }
     return result;
 }
@@ -458,6 +511,7 @@ void qres_table_decoder_close(struct qres_table_decoder *decoder) {
         close_cells(decoder);
     }
     free(decoder->cells);
+    ARRAY_FREE(&decoder->slots);
     ARRAY_FREE(&decoder->spans);
     qres_buffer_free(&decoder->object);
     qres_buffer_free(&decoder->out);

@@ -8,14 +8,29 @@
 
 #include "qres/file.h"
 #include "cell_run.h"
+#include "fault.h"
 #include "ulp_offsets.h"
 #include "number.h"
+#include "shape_detect.h"
 #include "table_remix.h"
 #include "text_column.h"
 #include "zone_groups.h"
 
 #define DETECT_SIZE ((size_t)1 << 16)
-#define BLOCK_ROWS  512
+/* The text and spans of a block of rows should fit the first-level cache. */
+#define PARSED_CELLS    1536
+#define PARSED_ROWS_MIN 128
+
+/* Quick detection sees 16 runs of rows, and may miss 1 cell in 1,024. */
+#define SAMPLED_RUNS        16
+#define SAMPLED_RUN_ROWS    12
+#define SAMPLED_ESCAPE_RATE 1024
+#define KEPT_ESCAPE_RATE    32
+
+struct column_parser {
+    struct qres_cell_run run;
+    bool has_gaps; /* the run left cells of this row group to others */
+};
 
 struct qres_table_encoder {
     struct qres_dialect dialect;
@@ -24,18 +39,18 @@ struct qres_table_encoder {
     uint32_t group_rows;
     uint32_t look_ahead; /* see zone_groups.h */
     struct qres_table_group group;
-    struct qres_cell_run *runs; /* [group.columns] */
-    struct cell_array cells;    /* [rows] of one column */
-    unsigned format;            /* whose readers know the shapes */
-    bool shaped;                /* the columns have shapes */
+    struct column_parser *parsers; /* [group.columns] */
+    struct cell_array cells;       /* [rows] of one column */
+    unsigned format;               /* whose readers know the shapes */
+    bool shaped;                   /* the columns have shapes */
     bool is_quick;
 };
 
 /* ---- cells ----------------------------------------------------------- */
 
 /* Its text is NULL in a row that no column gets. */
-static struct qres_cell cell_at(const struct qres_table_encoder *encoder,
-                                uint32_t row, uint32_t column) {
+static inline struct qres_cell cell_at(const struct qres_table_encoder *encoder,
+                                       uint32_t row, uint32_t column) {
     const struct qres_row_reader *rows_in = &encoder->rows_in;
     const struct qres_span *spans = rows_in->spans.items;
     const struct qres_span *span =
@@ -51,7 +66,7 @@ static struct qres_cell cell_at(const struct qres_table_encoder *encoder,
 
 static int gather_column(struct qres_table_encoder *encoder, uint32_t column) {
     uint32_t rows = encoder->rows_in.rows;
-    struct qres_cell *cells;
+    struct qres_cell *restrict cells;
     int result;
 
     result = ARRAY_RESIZE(&encoder->cells, rows);
@@ -69,7 +84,7 @@ static int gather_column(struct qres_table_encoder *encoder, uint32_t column) {
 
 static bool is_missing(const struct qres_shape *shape, struct qres_cell cell) {
     return shape->absent && cell.size == shape->missing.size &&
-           memcmp(cell.text, shape->missing.text, cell.size) == 0;
+           qres_affix_matches(&shape->missing, cell.text);
 }
 
 static void set_missing(struct qres_table_column *column, uint32_t row) {
@@ -84,6 +99,7 @@ static int fill_number(struct qres_table_column *column, uint32_t row,
     uint64_t bits = 0;
 
     if (cell.text != NULL && !is_missing(&column->shape, cell)) {
+        RETURN_IF_ERROR(ARRAY_PUSH(&column->general_rows, row));
         if (qres_shape_read(&column->shape, cell, &bits, nudge) == QRES_OK) {
             column->cells[row] = qres_int64(bits);
             return QRES_OK;
@@ -105,16 +121,19 @@ static void read_cells(const struct qres_table_encoder *encoder, uint32_t index,
                                       spans + (size_t)from * columns + index,
                                       columns, count};
 
-    qres_cell_run_read(&encoder->runs[index], &column,
-                       encoder->group.column[index].cells + from);
+    encoder->parsers[index].has_gaps |=
+        qres_cell_run_read(&encoder->parsers[index].run, &column,
+                           encoder->group.column[index].cells + from);
 }
 
 /* All columns of some rows, then the next: their text stays in the cache. */
 static void read_numbers(const struct qres_table_encoder *encoder) {
     uint32_t rows = encoder->group.rows;
+    uint32_t block = PARSED_CELLS / encoder->group.columns / 4 * 4;
 
-    for (uint32_t from = 0; from < rows; from += BLOCK_ROWS) {
-        uint32_t count = rows - from < BLOCK_ROWS ? rows - from : BLOCK_ROWS;
+    block = block > PARSED_ROWS_MIN ? block : PARSED_ROWS_MIN;
+    for (uint32_t from = 0; from < rows; from += block) {
+        uint32_t count = rows - from < block ? rows - from : block;
 
         for (uint32_t i = 0; i < encoder->group.columns; i++) {
             if (encoder->group.column[i].shape.kind < QRES_SHAPE_WORDS) {
@@ -124,22 +143,36 @@ static void read_numbers(const struct qres_table_encoder *encoder) {
     }
 }
 
+static uint32_t find_gap(const int64_t *cells, uint32_t row, uint32_t last,
+                         int64_t missing) {
+    while (row < last && cells[row] != missing) {
+        row++;
+    }
+    return row;
+}
+
 /* Goes through the cells that were read, and those that were not. */
 static int fill_numbers(const struct qres_table_encoder *encoder,
                         uint32_t index, struct qres_escapes *escapes) {
     const struct qres_row_reader *rows_in = &encoder->rows_in;
     struct qres_table_column *column = &encoder->group.column[index];
     int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
+    bool has_odd_rows = encoder->group.odd.size > 1; /* beyond its flags */
     struct qres_ulp_offsets ulp_offsets = {0};
     int result = QRES_OK;
 
     column->text.size = 0;
     column->missing_count = 0;
-    escapes->rows.count = 0;
-    escapes->cells.count = 0;
+    if (!encoder->parsers[index].has_gaps && !has_odd_rows) {
+        return QRES_OK;
+    }
+    encoder->parsers[index].has_gaps = false;
     for (uint32_t row = 0; row < rows_in->rows && result == QRES_OK; row++) {
         int nudge = 0;
 
+        if (!has_odd_rows && !column->shape.nudged) {
+            row = find_gap(column->cells, row, rows_in->rows - 1, missing);
+        }
         if (column->cells[row] == missing || rows_in->odd.data[row] != 0) {
             result = fill_number(column, row, cell_at(encoder, row, index),
                                  escapes, &nudge);
@@ -171,72 +204,130 @@ static bool same_shape(const struct qres_shape *a, const struct qres_shape *b) {
     return same;
 }
 
-/* Few enough escapes to keep a shape: 1 in 32 of what is there. */
+/* Whether at most 1 in `rate` of the cells with a text is an escape. */
 static bool shape_holds(const struct qres_table_column *column, uint32_t rows,
-                        const struct qres_escapes *escapes) {
+                        const struct qres_escapes *escapes, size_t rate) {
     size_t escaped = escapes->rows.count;
     size_t present = rows - column->missing_count + escaped;
 
-    return escaped * 32 <= present;
+    return escaped * rate <= present;
 }
 
-/* By the shape that it has. */
+static bool detects_on_samples(const struct qres_table_encoder *encoder) {
+    return encoder->is_quick &&
+           encoder->group.rows > 2 * SAMPLED_RUNS * SAMPLED_RUN_ROWS;
+}
+
+/* Includes the first and the last row. */
+static int gather_sample(struct qres_table_encoder *encoder, uint32_t column) {
+    uint32_t last_run = encoder->group.rows - SAMPLED_RUN_ROWS;
+
+    RETURN_IF_ERROR(
+        ARRAY_RESIZE(&encoder->cells, (size_t)SAMPLED_RUNS * SAMPLED_RUN_ROWS));
+    for (uint32_t i = 0; i < encoder->cells.count; i++) {
+        uint32_t from = i / SAMPLED_RUN_ROWS * last_run / (SAMPLED_RUNS - 1);
+
+        encoder->cells.items[i] =
+            cell_at(encoder, from + i % SAMPLED_RUN_ROWS, column);
+    }
+    return QRES_OK;
+}
+
+static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
+                        bool is_sampled) {
+    struct qres_shape *shape = &encoder->group.column[index].shape;
+    const struct cell_array *cells = &encoder->cells;
+
+    if (is_sampled) {
+        RETURN_IF_ERROR(gather_sample(encoder, index));
+        RETURN_IF_ERROR(qres_shape_detect_in_text(
+            shape, cells->items, cells->count, encoder->format));
+    }
+    /* The words of a large dictionary rarely repeat within a sample. */
+    if (!is_sampled || shape->kind == QRES_SHAPE_TEXT) {
+        RETURN_IF_ERROR(gather_column(encoder, index));
+        RETURN_IF_ERROR(qres_shape_detect_in_text(
+            shape, cells->items, cells->count, encoder->format));
+    }
+    qres_cell_run_open(&encoder->parsers[index].run, shape);
+    return QRES_OK;
+}
+
+/* By the shape that it has. The run has already read a numeric column. */
 static int fill_column(struct qres_table_encoder *encoder, uint32_t index,
                        struct qres_escapes *escapes) {
     struct qres_table_column *column = &encoder->group.column[index];
-    struct qres_cell *cells = encoder->cells.items;
 
     escapes->rows.count = 0;
     escapes->cells.count = 0;
-    return column->shape.kind >= QRES_SHAPE_WORDS
-               ? qres_text_column_fill(column, cells, encoder->group.rows,
-                                       &encoder->group.forms)
-               : fill_numbers(encoder, index, escapes);
+    column->general_rows.count = 0;
+    if (column->shape.kind < QRES_SHAPE_WORDS) {
+        return fill_numbers(encoder, index, escapes);
+    }
+    RETURN_IF_ERROR(gather_column(encoder, index));
+    return qres_text_column_fill(column, encoder->cells.items,
+                                 encoder->group.rows, &encoder->group.forms);
 }
 
 static int detect_column(struct qres_table_encoder *encoder, uint32_t index,
-                         struct qres_escapes *escapes) {
-    int result = gather_column(encoder, index);
-
-    if (result == QRES_OK) {
-        result = qres_shape_detect_for(&encoder->group.column[index].shape,
-                                       encoder->cells.items,
-                                       encoder->group.rows, encoder->format);
-    }
-    if (result == QRES_OK &&
-        encoder->group.column[index].shape.kind < QRES_SHAPE_WORDS) {
-        qres_cell_run_open(&encoder->runs[index],
-                           &encoder->group.column[index].shape);
+                         bool is_sampled, struct qres_escapes *escapes) {
+    RETURN_IF_ERROR(detect_shape(encoder, index, is_sampled));
+    if (encoder->group.column[index].shape.kind < QRES_SHAPE_WORDS) {
         read_cells(encoder, index, 0, encoder->group.rows);
     }
-    return result == QRES_OK ? fill_column(encoder, index, escapes) : result;
+    return fill_column(encoder, index, escapes);
+}
+
+/* Fills the column, with another shape if its own leaves too many escapes. */
+static int fit_column(struct qres_table_encoder *encoder, uint32_t index,
+                      struct qres_escapes *escapes) {
+    struct qres_table_column *column = &encoder->group.column[index];
+    const struct qres_shape before = column->shape;
+    bool is_sampled = detects_on_samples(encoder);
+    uint32_t rows = encoder->group.rows;
+
+    column->changed = false;
+    if (encoder->shaped && before.kind < QRES_SHAPE_WORDS) {
+        RETURN_IF_ERROR(fill_column(encoder, index, escapes));
+        if (shape_holds(column, rows, escapes, KEPT_ESCAPE_RATE)) {
+            return QRES_OK;
+        }
+    }
+    RETURN_IF_ERROR(encoder->shaped
+                        ? detect_column(encoder, index, is_sampled, escapes)
+                        : fill_column(encoder, index, escapes));
+    if (is_sampled &&
+        !shape_holds(column, rows, escapes, SAMPLED_ESCAPE_RATE)) {
+        RETURN_IF_ERROR(detect_column(encoder, index, false, escapes));
+    }
+    column->changed = !encoder->shaped || !same_shape(&before, &column->shape);
+    return QRES_OK;
 }
 
 static int encode_column(struct qres_table_encoder *encoder, uint32_t index) {
     struct qres_table_column *column = &encoder->group.column[index];
-    struct qres_shape before = column->shape;
     struct qres_escapes escapes = {0};
-    uint32_t rows = encoder->group.rows;
-    bool keep = encoder->shaped && before.kind < QRES_SHAPE_WORDS;
-    int result = QRES_OK;
+    int result = fit_column(encoder, index, &escapes);
 
-    column->text.size = 0;
     column->escapes.size = 0;
-    if (keep) {
-        result = fill_numbers(encoder, index, &escapes);
-        keep = result != QRES_OK || shape_holds(column, rows, &escapes);
-    }
-    if (!keep) {
-        result = detect_column(encoder, index, &escapes);
-    }
     if (result == QRES_OK) {
         result = qres_escapes_pack(&escapes, &encoder->group.forms,
                                    &column->escapes);
     }
     qres_escapes_free(&escapes);
-    column->changed =
-        !encoder->shaped || (!keep && !same_shape(&before, &column->shape));
     return result;
+}
+
+static int encode_columns(struct qres_table_encoder *encoder) {
+    for (uint32_t i = 0; !encoder->shaped && i < encoder->group.columns; i++) {
+        RETURN_IF_ERROR(detect_shape(encoder, i, detects_on_samples(encoder)));
+    }
+    read_numbers(encoder);
+    for (uint32_t i = 0; i < encoder->group.columns; i++) {
+        RETURN_IF_ERROR(encode_column(encoder, i));
+    }
+    encoder->shaped = true;
+    return QRES_OK;
 }
 
 /* ---- groups ---------------------------------------------------------- */
@@ -245,9 +336,10 @@ static int make_room(struct qres_table_encoder *encoder) {
     struct qres_table_group *group = &encoder->group;
     uint32_t rows = encoder->rows_in.rows;
 
-    if (encoder->runs == NULL && encoder->dialect.columns != 0) {
-        encoder->runs = calloc(encoder->dialect.columns, sizeof *encoder->runs);
-        if (encoder->runs == NULL ||
+    if (encoder->parsers == NULL && encoder->dialect.columns != 0) {
+        encoder->parsers =
+            calloc(encoder->dialect.columns, sizeof *encoder->parsers);
+        if (encoder->parsers == NULL ||
             qres_table_group_open(group, encoder->dialect.columns) != QRES_OK) {
             return QRES_E_MEMORY;
         }
@@ -272,10 +364,12 @@ static int make_room(struct qres_table_encoder *encoder) {
 static int pack_odd(struct qres_table_encoder *encoder) {
     const struct qres_row_reader *rows_in = &encoder->rows_in;
     const struct qres_span *spans = rows_in->spans.items;
+    uint32_t rows =
+        memchr(rows_in->odd.data, 1, rows_in->rows) != NULL ? rows_in->rows : 0;
     struct qres_escapes escapes = {0};
     int result = QRES_OK;
 
-    for (uint32_t row = 0; row < rows_in->rows && result == QRES_OK; row++) {
+    for (uint32_t row = 0; row < rows && result == QRES_OK; row++) {
         const struct qres_span *line =
             &spans[(size_t)row * encoder->dialect.columns];
         struct qres_cell cell = {rows_in->text.data + line->from, line->size};
@@ -321,8 +415,9 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
         result = make_room(encoder);
     }
     if (result == QRES_OK) {
-        result =
-            qres_buffer_put(&encoder->rows_in.text, NULL, QRES_CELL_RUN_SLACK);
+        static const uint8_t slack[QRES_CELL_RUN_SLACK] = {0};
+
+        result = qres_buffer_put(&encoder->rows_in.text, slack, sizeof slack);
     }
     if (result != QRES_OK) {
         return result;
@@ -341,13 +436,9 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
         .allows_series = encoder->format >= QRES_FORMAT_TRANSFORMS,
         .is_quick = encoder->is_quick};
     result = pack_odd(encoder);
-    if (encoder->shaped) {
-        read_numbers(encoder);
+    if (result == QRES_OK && columns != 0) {
+        result = encode_columns(encoder);
     }
-    for (uint32_t i = 0; i < columns && result == QRES_OK; i++) {
-        result = encode_column(encoder, i);
-    }
-    encoder->shaped = true;
     if (result == QRES_OK) {
         *group = &encoder->group;
     }
@@ -553,7 +644,7 @@ void qres_table_encoder_close(struct qres_table_encoder *encoder) {
         return;
     }
     qres_table_group_free(&encoder->group);
-    free(encoder->runs);
+    free(encoder->parsers);
     ARRAY_FREE(&encoder->cells);
     qres_row_reader_free(&encoder->rows_in);
     qres_dialect_free(&encoder->dialect);

@@ -164,7 +164,7 @@ int qres_timestamp_read(const struct qres_shape *shape, struct qres_cell cell,
         fraction = take_field(&cursor, shape->scale, false);
     }
     if (cursor.failed || cursor.at != cursor.size ||
-        total > INT64_MAX / 2 / unit || total < -(INT64_MAX / 2 / unit)) {
+        qres_number_overflows(qres_abs64(total), 2 * (uint64_t)unit)) {
         return QRES_E_RANGE;
     }
     *time = total * unit + fraction;
@@ -362,7 +362,7 @@ int qres_timestamp_time(const struct qres_shape *shape, int64_t count,
     int64_t unit = (int64_t)shape->unit;
     int64_t phase = (int64_t)shape->phase;
 
-    if (qres_abs64(count) > (uint64_t)INT64_MAX / shape->unit ||
+    if (qres_number_overflows(qres_abs64(count), shape->unit) ||
         (count > 0 && count * unit > INT64_MAX - phase)) {
         return QRES_E_RANGE;
     }

@@ -1,0 +1,436 @@
+/*
+ * decimal_vector.c: parses and prints decimals with AVX2 or NEON.
+ *
+ * Module: text/shape. Spec: spec/table.md 3.1.
+ *
+ * A cell occupies a lane of 8 or 16 bytes. Its size and the position of its
+ * decimal mark are repeated in every byte of the lane, so that the rules of the
+ * format are byte comparisons, and one shuffle aligns the digits. Lanes are
+ * narrow until a cell does not fit.
+ */
+#include "decimal_vector.h"
+
+#include <string.h>
+
+#include "qres/kernels.h"
+
+#if defined(QRES_AVX2)
+#include <immintrin.h>
+#define TEXT_VECTOR_SIZE 32
+#define TEXT_KERNEL      static QRES_AVX2
+#define HAS_TEXT_KERNELS ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0)
+#elif defined(QRES_NEON)
+#include <arm_neon.h>
+#define TEXT_VECTOR_SIZE 16
+#define TEXT_KERNEL      static
+#define HAS_TEXT_KERNELS true
+#endif
+
+#if defined(TEXT_KERNEL)
+
+#define TEXT_STEP    TEXT_KERNEL inline __attribute__((always_inline))
+#define NARROW_LANE  8u
+#define WIDE_LANE    16u
+#define EIGHT_DIGITS 100000000u
+
+typedef int8_t text_i8 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
+typedef uint16_t text_u16 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
+typedef uint32_t text_u32 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
+typedef uint64_t text_u64 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
+typedef int64_t text_i64 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
+
+/* ---- instructions that C cannot express --------------------------------- */
+
+#if defined(QRES_AVX2)
+
+/* Lists item(0), item(1) and so on for the narrow or the wide lanes. */
+#define EACH_NARROW(item) item(0), item(1), item(2), item(3)
+#define EACH_WIDE(item)   item(0), item(1)
+
+/* Within each 16 bytes. A negative index gives 0. */
+TEXT_STEP text_i8 shuffle_bytes(text_i8 bytes, text_i8 indices) {
+    return (text_i8)_mm256_shuffle_epi8((__m256i)bytes, (__m256i)indices);
+}
+
+TEXT_STEP text_i8 max_bytes(text_i8 a, text_i8 b) {
+    return (text_i8)_mm256_max_epi8((__m256i)a, (__m256i)b);
+}
+
+/* Ignores the upper 32 bits of each word. */
+TEXT_STEP text_u64 multiply_words(text_u64 words, uint32_t factor) {
+    return (text_u64)_mm256_mul_epu32((__m256i)words,
+                                      _mm256_set1_epi64x(factor));
+}
+
+TEXT_STEP bool is_any_set(text_i8 mask) {
+    return _mm256_movemask_epi8((__m256i)mask) != 0;
+}
+
+TEXT_STEP text_i8 load_wide_lanes(const uint8_t *const texts[]) {
+    return (text_i8)_mm256_inserti128_si256(
+        _mm256_castsi128_si256(_mm_loadu_si128((const void *)texts[0])),
+        _mm_loadu_si128((const void *)texts[1]), 1);
+}
+
+#else
+
+#define EACH_NARROW(item) item(0), item(1)
+#define EACH_WIDE(item)   item(0)
+
+TEXT_STEP text_i8 shuffle_bytes(text_i8 bytes, text_i8 indices) {
+    return (text_i8)vqtbl1q_s8((int8x16_t)bytes, (uint8x16_t)indices);
+}
+
+TEXT_STEP text_i8 max_bytes(text_i8 a, text_i8 b) {
+    return (text_i8)vmaxq_s8((int8x16_t)a, (int8x16_t)b);
+}
+
+TEXT_STEP text_u64 multiply_words(text_u64 words, uint32_t factor) {
+    return (text_u64)vmull_n_u32(vmovn_u64((uint64x2_t)words), factor);
+}
+
+TEXT_STEP bool is_any_set(text_i8 mask) {
+    return vmaxvq_u32((uint32x4_t)mask) != 0;
+}
+
+TEXT_STEP text_i8 load_wide_lanes(const uint8_t *const texts[]) {
+    return (text_i8)vld1q_u8(texts[0]);
+}
+
+#endif
+
+/* ---- lanes -------------------------------------------------------------- */
+
+#define SIXTEEN_INDICES(i) 0x0706050403020100u, 0x0f0e0d0c0b0a0908u
+
+TEXT_STEP text_i8 byte_indices(void) {
+    return (text_i8)(text_u64){EACH_WIDE(SIXTEEN_INDICES)};
+}
+
+TEXT_STEP text_i8 repeat_byte(unsigned value) {
+    return (text_i8){0} + (int8_t)value;
+}
+
+/* For each byte, its position in its lane. */
+TEXT_STEP text_i8 lane_positions(unsigned lane) {
+    return byte_indices() & repeat_byte(lane - 1);
+}
+
+/* For each byte, the index of its lane's first byte. */
+TEXT_STEP text_i8 lane_starts(unsigned lane) {
+    return byte_indices() - lane_positions(lane);
+}
+
+TEXT_STEP text_i8 spread_first(text_i8 bytes, unsigned lane) {
+    return shuffle_bytes(bytes, lane_starts(lane));
+}
+
+TEXT_STEP text_i8 swap_words(text_i8 bytes) {
+    return shuffle_bytes(bytes, byte_indices() ^ 8);
+}
+
+TEXT_STEP text_i8 spread_max(text_i8 bytes, unsigned lane) {
+    if (lane == WIDE_LANE) {
+        bytes = max_bytes(bytes, swap_words(bytes));
+    }
+    bytes = max_bytes(bytes, (text_i8)((text_u64)bytes >> 32));
+    bytes = max_bytes(bytes, (text_i8)((text_u64)bytes >> 16));
+    bytes = max_bytes(bytes, (text_i8)((text_u64)bytes >> 8));
+    return spread_first(bytes, lane);
+}
+
+/* The fields of a shape, in every byte. */
+struct lane_format {
+    text_i8 scale;
+    text_i8 least;
+    text_i8 width;
+    text_i8 mark;
+    text_i8 whole_max; /* digits of a lane before the decimals */
+};
+
+TEXT_STEP void open_lane_format(struct lane_format *format,
+                                const struct qres_shape *shape, unsigned lane) {
+    format->scale = repeat_byte(shape->scale);
+    format->least = repeat_byte(shape->least);
+    format->width = repeat_byte(shape->width);
+    format->mark = repeat_byte(shape->comma ? ',' : '.');
+    format->whole_max = repeat_byte(lane) - format->scale;
+}
+
+/* ---- parsing ------------------------------------------------------------ */
+
+/* Masks are -1 where they hold, so adding one subtracts 1. */
+struct lane_cells {
+    text_i8 text;
+    text_i8 size;
+    text_i8 is_negative;
+    text_i8 is_mark;
+    text_i8 point; /* position of the first mark, or the size */
+    text_i8 whole; /* bytes between the sign and the point */
+};
+
+#define SPAN_TEXT(i)  (text + spans[(i)*stride].from)
+#define SPAN_WORD(i)  qres_load64(SPAN_TEXT(i))
+#define SPAN_SIZE(i)  spans[(i)*stride].size
+#define SPAN_SIZES(i) SPAN_SIZE(i), 0
+
+/* False if a cell is longer than its lane. */
+TEXT_STEP bool load_lane_cells(struct lane_cells *cells, const uint8_t *text,
+                               const struct qres_span *spans, size_t stride,
+                               unsigned lane) {
+    text_i64 sizes;
+
+    if (lane == NARROW_LANE) {
+        cells->text = (text_i8)(text_u64){EACH_NARROW(SPAN_WORD)};
+        sizes = (text_i64){EACH_NARROW(SPAN_SIZE)};
+    } else {
+        const uint8_t *const texts[] = {EACH_WIDE(SPAN_TEXT)};
+
+        cells->text = load_wide_lanes(texts);
+        sizes = (text_i64){EACH_WIDE(SPAN_SIZES)};
+    }
+    cells->size = spread_first((text_i8)sizes, lane);
+    return !is_any_set((text_i8)(sizes > (int64_t)lane));
+}
+
+TEXT_STEP void locate_points(struct lane_cells *cells, text_i8 mark,
+                             unsigned lane) {
+    text_i8 left = max_bytes(cells->size - lane_positions(lane), (text_i8){0});
+
+    cells->is_negative = spread_first(cells->text == '-', lane);
+    cells->is_mark = cells->text == mark;
+    cells->point = cells->size - spread_max(cells->is_mark & left, lane);
+    cells->whole = cells->point + cells->is_negative;
+}
+
+/* Sets a byte of each lane whose text the format would not print. */
+TEXT_STEP text_i8 find_violations(const struct lane_cells *cells,
+                                  const struct lane_format *format,
+                                  unsigned lane) {
+    text_i8 at = lane_positions(lane);
+    text_i8 digit = at + cells->is_negative; /* -1 at the sign */
+    text_i8 place = at - cells->point;       /* 1 at the first decimal */
+    text_i8 places = max_bytes(cells->size - cells->point - 1, (text_i8){0});
+    text_i8 is_zero = cells->text == '0';
+    text_i8 is_last = cells->size == at + 1;
+    text_i8 is_other = (cells->text < '0') | (cells->text > '9');
+    text_i8 is_padding = ((digit == 0) & (cells->whole > format->width)) |
+                         (is_last & (place > format->least));
+    text_i8 is_wrong = (is_other & ~((digit < 0) | (~is_last & (place == 0)))) |
+                       (is_zero & is_padding) |
+                       (~is_zero & (place > format->scale));
+
+    return (is_wrong & (cells->size > at)) | (cells->whole < format->width) |
+           (places < format->least);
+}
+
+/* The magnitude times 10^scale, in the first word of each lane. */
+TEXT_STEP text_u64 join_lane_digits(const struct lane_cells *cells,
+                                    const struct lane_format *format,
+                                    unsigned lane) {
+    text_i8 offset = lane_positions(lane) - format->whole_max;
+    text_i8 from = cells->point + (offset - (offset > -1));
+    text_i8 is_digit = (from + cells->is_negative > -1) & (cells->size > from);
+    text_i8 digits =
+        shuffle_bytes(cells->text & 15, from + lane_starts(lane)) & is_digit;
+    text_u16 twos = (text_u16)digits * (10 << 8 | 1) >> 8;
+    text_u64 fours = (text_u64)((text_u32)twos * (100 << 16 | 1) >> 16);
+    text_u64 eights = multiply_words(fours, 10000) + (fours >> 32);
+
+    return lane == NARROW_LANE ? eights
+                               : multiply_words(eights, EIGHT_DIGITS) +
+                                     (text_u64)swap_words((text_i8)eights);
+}
+
+#define FIRST_WORD(i)   values[2 * (i)]
+#define FIRST_OF_TWO(i) UINT64_MAX, 0
+
+/* Returns the mask of the lanes that were rejected. */
+TEXT_STEP text_u64 store_lane_values(const struct lane_cells *cells,
+                                     const struct lane_format *format,
+                                     unsigned lane, int64_t *out) {
+    text_u64 sign = (text_u64)cells->is_negative;
+    text_u64 values = join_lane_digits(cells, format, lane);
+    text_i8 wrong = find_violations(cells, format, lane);
+    text_u64 is_valid;
+
+    if (lane == WIDE_LANE) {
+        wrong |= swap_words(wrong);
+    }
+    /* An integer has no negative zero. */
+    is_valid =
+        (text_u64)(((text_u64)wrong | ((text_u64)(values == 0) & sign)) == 0);
+    values = (((values ^ sign) - sign) & is_valid) | ~is_valid << 63;
+    if (lane == WIDE_LANE) {
+        const uint64_t firsts[] = {EACH_WIDE(FIRST_WORD)};
+
+        memcpy(out, firsts, sizeof firsts);
+        return ~is_valid & (text_u64){EACH_WIDE(FIRST_OF_TWO)};
+    }
+    memcpy(out, &values, sizeof values);
+    return ~is_valid;
+}
+
+TEXT_STEP size_t parse_lanes(const struct qres_shape *shape,
+                             struct qres_cell_column column, size_t done,
+                             unsigned lane, int64_t *out, bool *has_gaps) {
+    size_t step = TEXT_VECTOR_SIZE / lane;
+    struct lane_format format;
+    struct lane_cells cells;
+    text_u64 gaps = {0};
+
+    open_lane_format(&format, shape, lane);
+    for (; done + step <= column.count; done += step) {
+        if (!load_lane_cells(&cells, column.text,
+                             column.spans + done * column.stride, column.stride,
+                             lane)) {
+            break;
+        }
+        locate_points(&cells, format.mark, lane);
+        if (is_any_set(cells.whole > format.whole_max)) {
+            break;
+        }
+        gaps |= store_lane_values(&cells, &format, lane, out + done);
+    }
+    *has_gaps |= is_any_set((text_i8)gaps);
+    return done;
+}
+
+TEXT_KERNEL size_t parse_vectors(const struct qres_shape *shape,
+                                 const struct qres_cell_column *column,
+                                 int64_t *cells, bool *has_gaps) {
+    size_t done = parse_lanes(shape, *column, 0, NARROW_LANE, cells, has_gaps);
+
+    return parse_lanes(shape, *column, done, WIDE_LANE, cells, has_gaps);
+}
+
+/* ---- printing ----------------------------------------------------------- */
+
+/* As qres_digits_split for each word. */
+TEXT_STEP text_i8 split_lane_digits(text_u64 eights) {
+    text_u64 high = multiply_words(eights, 109951163) >> 40;
+    text_u32 fours =
+        (text_u32)(high | (eights - multiply_words(high, 10000)) << 32);
+    text_u32 hundreds = fours * 10486 >> 20;
+    text_u16 twos =
+        (text_u16)(hundreds | (fours - (text_u32)((text_u16)hundreds * 100))
+                                  << 16);
+    text_u16 tens = twos * 103 >> 10;
+
+    return (text_i8)(tens | (twos - tens * 10) << 8);
+}
+
+/* Computes the text and size of cells from their digits and signs. */
+TEXT_STEP void format_lane_cells(struct lane_cells *cells, text_i8 digits,
+                                 const struct lane_format *format,
+                                 unsigned lane) {
+    text_i8 at = lane_positions(lane);
+    text_i8 counts = digits > 0;
+    text_i8 whole = max_bytes(
+        spread_max(counts & (format->whole_max - at), lane), format->width);
+    text_i8 places = max_bytes(
+        spread_max(counts & (at + 1 - format->whole_max), lane), format->least);
+    text_i8 point = whole - cells->is_negative;
+    text_i8 from = at + format->whole_max - point + (at > point);
+    text_i8 is_point = at == point;
+    text_i8 is_filler = (from < 0) | (from > repeat_byte(lane - 1)) | is_point;
+
+    cells->text =
+        shuffle_bytes(digits, (from + lane_starts(lane)) | is_filler) + '0' +
+        (is_point & (format->mark - '0')) +
+        (cells->is_negative & ((at == 0) & ('-' - '0')));
+    cells->size = point + places - (places > 0);
+}
+
+#define CELL_TWICE(i) in[i], in[i]
+#define CELL_HALVES(i)                                                         \
+    magnitudes[2 * (i)] / EIGHT_DIGITS, magnitudes[2 * (i)] % EIGHT_DIGITS
+
+/* False if a cell is longer than its lane. */
+TEXT_STEP bool print_lane_cells(struct lane_cells *cells, const int64_t *in,
+                                const struct lane_format *format,
+                                unsigned lane) {
+    text_i64 values = {EACH_WIDE(CELL_TWICE)};
+    text_u64 magnitudes;
+    text_u64 sign;
+    text_i64 is_null;
+
+    if (lane == NARROW_LANE) {
+        memcpy(&values, in, sizeof values);
+    }
+    sign = (text_u64)(values < 0);
+    is_null = (text_i64)(values == INT64_MIN);
+    magnitudes = (((text_u64)values ^ sign) - sign) & (text_u64)~is_null;
+    if (lane == WIDE_LANE) {
+        magnitudes = (text_u64){EACH_WIDE(CELL_HALVES)};
+    }
+    if (is_any_set((text_i8)((text_i64)magnitudes > EIGHT_DIGITS - 1))) {
+        return false;
+    }
+    cells->is_negative = (text_i8)sign;
+    format_lane_cells(cells, split_lane_digits(magnitudes), format, lane);
+    cells->size &= (text_i8)~is_null;
+    return !is_any_set(cells->size > repeat_byte(lane));
+}
+
+TEXT_STEP size_t print_lanes(const struct qres_shape *shape, const int64_t *in,
+                             size_t count, unsigned lane,
+                             struct qres_cell_slot *slots) {
+    size_t step = TEXT_VECTOR_SIZE / lane;
+    struct lane_format format;
+    struct lane_cells cells;
+    size_t done = 0;
+
+    open_lane_format(&format, shape, lane);
+    for (; done + step <= count &&
+           print_lane_cells(&cells, in + done, &format, lane);
+         done += step) {
+#pragma GCC unroll 4
+        for (size_t i = 0; i < step; i++) {
+            memcpy(slots[done + i].text,
+                   (const uint8_t *)&cells.text + i * lane, lane);
+            slots[done + i].size = (uint8_t)cells.size[i * lane];
+        }
+    }
+    return done;
+}
+
+TEXT_KERNEL size_t print_vectors(const struct qres_shape *shape,
+                                 const int64_t *cells, size_t count,
+                                 struct qres_cell_slot *slots) {
+    size_t done = print_lanes(shape, cells, count, NARROW_LANE, slots);
+
+    return done == count ? done
+                         : done + print_lanes(shape, cells + done, count - done,
+                                              WIDE_LANE, slots + done);
+}
+
+size_t qres_decimal_vector_parse(const struct qres_shape *shape,
+                                 const struct qres_cell_column *column,
+                                 int64_t *cells, bool *has_gaps) {
+    return HAS_TEXT_KERNELS ? parse_vectors(shape, column, cells, has_gaps) : 0;
+}
+
+size_t qres_decimal_vector_print(const struct qres_shape *shape,
+                                 const int64_t *cells, size_t count,
+                                 struct qres_cell_slot *slots) {
+    return HAS_TEXT_KERNELS ? print_vectors(shape, cells, count, slots) : 0;
+}
+
+#else
+
+size_t qres_decimal_vector_parse(const struct qres_shape *shape,
+                                 const struct qres_cell_column *column,
+                                 int64_t *cells, bool *has_gaps) {
+    (void)shape, (void)column, (void)cells, (void)has_gaps;
+    return 0;
+}
+
+size_t qres_decimal_vector_print(const struct qres_shape *shape,
+                                 const int64_t *cells, size_t count,
+                                 struct qres_cell_slot *slots) {
+    (void)shape, (void)cells, (void)count, (void)slots;
+    return 0;
+}
+
+#endif
