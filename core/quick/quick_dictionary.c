@@ -48,7 +48,7 @@ static int has_recurring_values(struct quick_encoder *encoder,
     }
     /* With `limit` equally likely values, count^2 / (2 limit) would repeat. */
     return 2 * repeats * limit >= count * count &&
-           (sequence->has_outliers || 2 * seconds > 3 * successors + 4);
+           (sequence->has_outliers || seconds > 2 * successors + 2);
 }
 
 static size_t slot_of(int64_t cell, unsigned bits) {

@@ -92,6 +92,11 @@ static void write_tile(struct quick_encoder *encoder,
         if (!quick_has_plane(header, plane)) {
             continue;
         }
+        if (((encoder->used >> plane & 1) | predictor->bias |
+             predictor->previous) == 0) {
+            qres_writer_u8(out, QUICK_ZERO);
+            continue;
+        }
         values[-1] = predictor->previous;
         if (has_patches) {
             qres_quick_tile_fill(encoder, predictor, values, padded);

@@ -63,6 +63,7 @@ struct quick_encoder {
     struct quick_sequence entries;
     struct quick_sequence indexes;
     struct quick_fit fit;
+    unsigned used;                  /* see quick_planes_used */
     uint64_t patch;                 /* the last one */
     uint32_t patches[QUICK_BLOCKS]; /* a mask */
 };

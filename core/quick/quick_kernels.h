@@ -31,19 +31,26 @@ struct quick_unary {
     unsigned count; /* bits in `held`, below 8 */
 };
 
+/* The result of the kernels that make planes: a bit for each plane, which they
+ * may clear if the plane is all zero. */
+static inline unsigned quick_planes_used(int high, int offsets) {
+    return 1u << QUICK_LOW | (unsigned)high << QUICK_HIGH |
+           (unsigned)offsets << QUICK_OFFSET;
+}
+
 struct quick_write_kernels {
     /* Splits integers into planes; `high` may be NULL. */
-    void (*split)(const int64_t *values, size_t count, uint32_t *low,
-                  uint32_t *high);
+    unsigned (*split)(const int64_t *values, size_t count, uint32_t *low,
+                      uint32_t *high);
     /* Converts floats to signed magnitudes, or back. */
     void (*order32)(uint32_t *values, size_t count);
     void (*order64)(const int64_t *from, size_t count, int64_t *to);
     /* Converts floats to decimal integers and ULP offsets. 10^places must be
      * exact in the type. */
-    void (*decimal32)(unsigned places, uint32_t *values, size_t count,
-                      uint32_t *offsets);
-    void (*decimal64)(unsigned places, const int64_t *cells, size_t count,
-                      uint32_t *const planes[QUICK_PLANES]);
+    unsigned (*decimal32)(unsigned places, uint32_t *values, size_t count,
+                          uint32_t *offsets);
+    unsigned (*decimal64)(unsigned places, const int64_t *cells, size_t count,
+                          uint32_t *const planes[QUICK_PLANES]);
     /* Marks the values that equal `wanted`; returns whether any does. */
     int (*match)(const uint32_t *values, size_t count, uint32_t wanted,
                  uint32_t *mask);

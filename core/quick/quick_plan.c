@@ -66,7 +66,7 @@ static void choose_mapping(struct quick_encoder *encoder,
                            struct quick_header *header) {
     const uint32_t *offsets = encoder->planes[QUICK_OFFSET];
     unsigned most = header->is_wide ? QUICK_PLACES_MAX : PLACES32_MAX;
-    unsigned least = PICK_COUNT * (header->is_wide ? 53u : 24u);
+    unsigned least = PICK_COUNT * (header->is_wide ? 52u : 23u);
     uint8_t best = QUICK_ORDERED;
     uint64_t used = (uint64_t)1 << 29;
 

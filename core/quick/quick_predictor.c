@@ -48,13 +48,13 @@ static size_t estimate_plane(const struct predictor_trial *trial,
     return (out.position - 1) * trial->rows / count;
 }
 
-/* A filter takes time to decode, so it must save about 2 % and its own size. */
+/* A filter takes time to decode, so it must save about 4 % and its own size. */
 static void try_predictor(struct predictor_trial *trial,
                           const struct quick_predictor *predictor) {
     size_t size = estimate_plane(trial, predictor);
 
     if (predictor->kind > QUICK_DELTA) {
-        size += size / 48 + 2 * predictor->kind;
+        size += size / 28 + 2 * predictor->kind;
     }
     if (size < trial->size) {
         trial->size = size;

@@ -12,14 +12,15 @@
 
 /* ---- cells and planes ---------------------------------------------------- */
 
-static void scalar_split(const int64_t *values, size_t count, uint32_t *low,
-                         uint32_t *high) {
+static unsigned scalar_split(const int64_t *values, size_t count, uint32_t *low,
+                             uint32_t *high) {
     for (size_t i = 0; i < count; i++) {
         low[i] = (uint32_t)values[i];
         if (high != NULL) {
             high[i] = quick_high((uint64_t)values[i]);
         }
     }
+    return quick_planes_used(1, 0);
 }
 
 static void scalar_scale(const struct quick_header *header, uint32_t *low,
@@ -118,8 +119,8 @@ static inline int round_product(const struct qres_decimal *decimal,
     return 1;
 }
 
-static void scalar_decimal32(unsigned places, uint32_t *values, size_t count,
-                             uint32_t *offsets) {
+static unsigned scalar_decimal32(unsigned places, uint32_t *values,
+                                 size_t count, uint32_t *offsets) {
     const struct qres_decimal *decimal = qres_decimal_at(places);
 
     for (size_t i = 0; i < count; i++) {
@@ -130,11 +131,12 @@ static void scalar_decimal32(unsigned places, uint32_t *values, size_t count,
                          : QUICK_NOT_DECIMAL;
         values[i] = (uint32_t)n;
     }
+    return quick_planes_used(0, 1);
 }
 
-static void scalar_decimal64(unsigned places, const int64_t *cells,
-                             size_t count,
-                             uint32_t *const planes[QUICK_PLANES]) {
+static unsigned scalar_decimal64(unsigned places, const int64_t *cells,
+                                 size_t count,
+                                 uint32_t *const planes[QUICK_PLANES]) {
     const struct qres_decimal *decimal = qres_decimal_at(places);
 
     for (size_t i = 0; i < count; i++) {
@@ -148,6 +150,7 @@ static void scalar_decimal64(unsigned places, const int64_t *cells,
         planes[QUICK_OFFSET][i] =
             quick_high(offset) == 0 ? (uint32_t)offset : QUICK_NOT_DECIMAL;
     }
+    return quick_planes_used(1, 1);
 }
 
 static void scalar_add32(const uint32_t *offsets, size_t count,

@@ -27,6 +27,16 @@ void qres_quick_tile_load(const struct quick_encoder *encoder,
     }
 }
 
+static int mark_patches(struct quick_encoder *encoder, unsigned plane,
+                        size_t count, uint32_t value) {
+    if (value != 0 && (encoder->used >> plane & 1) == 0) {
+        memset(encoder->patches, 0, count / 8);
+        return 0;
+    }
+    return encoder->kernels->match(encoder->planes[plane], count, value,
+                                   encoder->patches);
+}
+
 static int map_decimals(struct quick_encoder *encoder,
                         const struct quick_header *header, const int64_t *cells,
                         size_t count) {
@@ -35,12 +45,14 @@ static int map_decimals(struct quick_encoder *encoder,
     uint32_t *offsets = encoder->planes[QUICK_OFFSET];
 
     if (header->is_wide) {
-        kernels->decimal64(header->mapping, cells, count, encoder->planes);
+        encoder->used =
+            kernels->decimal64(header->mapping, cells, count, encoder->planes);
     } else {
-        kernels->split(cells, count, low, NULL);
-        kernels->decimal32(header->mapping, low, count, offsets);
+        (void)kernels->split(cells, count, low, NULL);
+        encoder->used =
+            kernels->decimal32(header->mapping, low, count, offsets);
     }
-    return kernels->match(offsets, count, QUICK_NOT_DECIMAL, encoder->patches);
+    return mark_patches(encoder, QUICK_OFFSET, count, QUICK_NOT_DECIMAL);
 }
 
 /* Only nulls become patches. A null is its own ordered integer. */
@@ -56,14 +68,14 @@ static int map_bits(struct quick_encoder *encoder,
         kernels->order64(cells, count, encoder->ordered);
         cells = encoder->ordered;
     }
-    kernels->split(cells, count, low, high);
+    encoder->used = kernels->split(cells, count, low, high);
     if (header->type == QRES_TYPE_F32) {
         kernels->order32(low, count);
     }
     if (high == NULL) {
-        return kernels->match(low, count, (uint32_t)null, encoder->patches);
+        return mark_patches(encoder, QUICK_LOW, count, (uint32_t)null);
     }
-    if (!kernels->match(high, count, quick_high(null), encoder->patches)) {
+    if (!mark_patches(encoder, QUICK_HIGH, count, quick_high(null))) {
         return 0;
     }
     (void)kernels->match(low, count, (uint32_t)null, encoder->residuals);
@@ -120,6 +132,7 @@ int qres_quick_tile_map(struct quick_encoder *encoder,
                       ? map_decimals(encoder, header, cells, count)
                       : map_bits(encoder, header, cells, count);
     if (header->step != 1) {
+        encoder->used |= 1u << QUICK_HIGH;
         has_patches |= divide_by_step(encoder, header, count);
     }
     return has_patches;

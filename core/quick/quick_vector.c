@@ -20,8 +20,10 @@ SIMD_INLINE void split_pair(simd_u64 a, simd_u64 b, simd_u32 out[2]) {
     out[1] += out[0] >> 31;
 }
 
-QRES_SIMD static void vector_split(const int64_t *values, size_t count,
-                                   uint32_t *low, uint32_t *high) {
+QRES_SIMD static unsigned vector_split(const int64_t *values, size_t count,
+                                       uint32_t *low, uint32_t *high) {
+    simd_u32 any = {0};
+
     for (size_t i = 0; i < count; i += SIMD_LANES) {
         simd_u32 planes[2];
 
@@ -30,8 +32,10 @@ QRES_SIMD static void vector_split(const int64_t *values, size_t count,
         simd_store(low + i, planes[0]);
         if (high != NULL) {
             simd_store(high + i, planes[1]);
+            any |= planes[1];
         }
     }
+    return quick_planes_used(simd_any(any), 0);
 }
 
 QRES_SIMD static void vector_scale(const struct quick_header *header,
@@ -120,8 +124,9 @@ QRES_SIMD static int vector_match(const uint32_t *values, size_t count,
 /* ---- decimals ------------------------------------------------------------ */
 
 /* Both operands of each division are exact, so it rounds as specified. */
-QRES_SIMD static void vector_decimal32(unsigned places, uint32_t *values,
-                                       size_t count, uint32_t *offsets) {
+QRES_SIMD static unsigned vector_decimal32(unsigned places, uint32_t *values,
+                                           size_t count, uint32_t *offsets) {
+    simd_u32 any = {0};
     simd_f32 power = (simd_f32)simd_splat(qres_float32_from_fixed(
         (int64_t)qres_decimal_at(places)->power, (int32_t)places));
 
@@ -132,15 +137,19 @@ QRES_SIMD static void vector_decimal32(unsigned places, uint32_t *values,
         simd_u32 n = simd_f32_to_int((simd_f32)(product & fits));
 
         x -= (simd_u32)(simd_f32_from_int(n) / power);
+        any |= x;
         simd_store(values + i, n);
         simd_store(offsets + i, simd_select((simd_u32)fits, x,
                                             simd_splat(QUICK_NOT_DECIMAL)));
     }
+    return quick_planes_used(0, simd_any(any));
 }
 
-QRES_SIMD static void vector_decimal64(unsigned places, const int64_t *cells,
-                                       size_t count,
-                                       uint32_t *const planes[QUICK_PLANES]) {
+QRES_SIMD static unsigned
+vector_decimal64(unsigned places, const int64_t *cells, size_t count,
+                 uint32_t *const planes[QUICK_PLANES]) {
+    simd_u32 any_high = {0};
+    simd_u32 any_offset = {0};
     simd_f64 power = (simd_f64)simd_splat64(qres_float64_from_fixed(
         (int64_t)qres_decimal_at(places)->power, (int32_t)places));
 
@@ -162,11 +171,14 @@ QRES_SIMD static void vector_decimal64(unsigned places, const int64_t *cells,
         split_pair(n[0], n[1], pair);
         simd_store(planes[QUICK_LOW] + i, pair[0]);
         simd_store(planes[QUICK_HIGH] + i, pair[1]);
+        any_high |= pair[1];
         split_pair(offsets[0], offsets[1], pair);
-        simd_store(planes[QUICK_OFFSET] + i,
-                   simd_select((simd_u32)(pair[1] == 0), pair[0],
-                               simd_splat(QUICK_NOT_DECIMAL)));
+        pair[0] = simd_select((simd_u32)(pair[1] == 0), pair[0],
+                              simd_splat(QUICK_NOT_DECIMAL));
+        simd_store(planes[QUICK_OFFSET] + i, pair[0]);
+        any_offset |= pair[0];
     }
+    return quick_planes_used(simd_any(any_high), simd_any(any_offset));
 }
 
 QRES_SIMD static void vector_add32(const uint32_t *offsets, size_t count,
@@ -433,36 +445,51 @@ SIMD_INLINE void pack_low_bits(const uint32_t *values, unsigned k, unsigned bit,
     }
 }
 
-/* Appends their quotients, four per store, and returns the mask of escapes. */
-SIMD_INLINE uint32_t pack_quotients(const uint32_t *values, unsigned k,
-                                    struct quick_unary *unary) {
-    const simd_u32 one = simd_splat(1);
+/* Appends the code of each lane, at most 28 bits, two per store. */
+SIMD_INLINE void put_codes(simd_u32 codes, simd_u32 sizes,
+                           struct quick_unary *unary) {
+    simd_u64 first = (simd_u64)sizes & UINT32_MAX;
     /* Volatile, because loads cost less than extracting lanes. */
     volatile union {
-        simd_u32 vectors[3];
-        uint64_t codes[SIMD_LANES];
-        uint32_t sizes[3 * SIMD_LANES];
-    } lanes;
+        simd_u64 vectors[2];
+        uint64_t words[2][HALF];
+    } pairs;
+
+    pairs.vectors[0] =
+        ((simd_u64)codes & UINT32_MAX) | (simd_u64)codes >> 32 << first;
+    pairs.vectors[1] = first + ((simd_u64)sizes >> 32);
+    SIMD_UNROLL
+    for (size_t i = 0; i < HALF; i++) {
+        uint64_t code = pairs.words[0][i];
+
+        quick_unary_put(unary, code, (unsigned)pairs.words[1][i]);
+    }
+}
+
+/* Appends the four quotients of each lane, and returns the mask of escapes. */
+SIMD_INLINE uint32_t pack_quotients(const uint32_t *values, unsigned k,
+                                    struct quick_unary *unary) {
     simd_u32 q[4];
-    simd_u32 pair[2];
-    simd_u32 size;
-    simd_u32 second;
+    simd_u32 codes[2];
+    simd_u32 sizes[2];
 
     SIMD_UNROLL
     for (size_t j = 0; j < 4; j++) {
         q[j] = simd_min(simd_load(values + j * QUICK_WORDS) >> k,
                         simd_splat(QUICK_ESCAPE));
     }
-    size = q[0] + q[1] + 2;
-    second = ((one + one) << q[3] | one) << q[2];
-    simd_zip(((one + one) << q[1] | one) << q[0] | second << size,
-             second >> (32 - size), pair);
-    lanes.vectors[0] = pair[0];
-    lanes.vectors[1] = pair[1];
-    lanes.vectors[2] = size + q[2] + q[3] + 2;
     SIMD_UNROLL
-    for (size_t i = 0; i < SIMD_LANES; i++) {
-        quick_unary_put(unary, lanes.codes[i], lanes.sizes[2 * SIMD_LANES + i]);
+    for (size_t j = 0; j < 2; j++) {
+        codes[j] = (simd_splat(2) << q[2 * j + 1] | 1) << q[2 * j];
+        sizes[j] = q[2 * j] + q[2 * j + 1] + 2;
+    }
+    if (simd_any((simd_u32)((simd_i32)(sizes[0] + sizes[1]) > 28))) {
+        simd_zip(codes[0], codes[1], codes);
+        simd_zip(sizes[0], sizes[1], sizes);
+        put_codes(codes[0], sizes[0], unary);
+        put_codes(codes[1], sizes[1], unary);
+    } else {
+        put_codes(codes[0] | codes[1] << sizes[0], sizes[0] + sizes[1], unary);
     }
     q[0] |= q[1] << 8 | q[2] << 16 | q[3] << 24;
     return simd_mask8((simd_i8)((simd_i8)q[0] == QUICK_ESCAPE));
