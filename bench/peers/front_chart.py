@@ -104,8 +104,9 @@ def draw_chart(title: str, writing: Points, reading: Points) -> str:
     return "\n".join(
         [
             (
-                f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
-                f'viewBox="0 0 {width} {height}" font-family="Helvetica, Arial, sans-serif" '
+                f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" '
+                f'height="{height}" viewBox="0 0 {width} {height}" '
+                'font-family="Helvetica, Arial, sans-serif" '
                 'font-size="12" text-anchor="middle">'
             ),
             '<rect width="100%" height="100%" fill="#ffffff"/>',

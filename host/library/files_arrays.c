@@ -5,8 +5,6 @@
  */
 #include "files_arrays.h"
 
-#include <stdlib.h>
-
 #include "compress_job.h"
 #include "files_door.h"
 #include "unpacker.h"
@@ -57,15 +55,10 @@ static void begin_array_run(struct array_run *run, const void *bytes,
 
 static int end_array_run(struct array_run *run, int result) {
     struct array_call *call = run->call;
-    size_t size = (size_t)run->out.size;
 
     if (fault_code(&run->fault, result) == QRES_OK) {
-        /* The unused capacity matters only for short results. */
-        uint8_t *shrunk =
-            size < (size_t)1 << 20 ? realloc(run->out.memory, size + 1) : NULL;
-
-        call->result = shrunk != NULL ? shrunk : run->out.memory;
-        call->result_size = size;
+        call->result = run->out.memory;
+        call->result_size = (size_t)run->out.size;
         run->out.memory = NULL;
     }
     qres_threads_close(run->threads);

@@ -26,11 +26,17 @@ class ArrayCall:
     def __init__(self) -> None:
         self.what = ""
         self.progress: Optional[Progress] = None
+        self.threads: Optional[int] = None
         self.line: Optional[Line] = None
         self.calls = Calls(self.what, self.report)
         self.native = ffi.new(
             "struct array_call *",
-            {"progress": lib.on_progress, "context": self.calls.handle},
+            {
+                "progress": lib.on_progress,
+                "context": self.calls.handle,
+                "is_throttled": True,
+                "threads": PROCESSORS,
+            },
         )
 
     def report(self, done: int, total: int) -> None:
@@ -48,18 +54,20 @@ def call_array(
     threads: Optional[int],
     progress: Optional[Progress],
     function: Any,
-    *arguments: Any,
+    arguments: tuple[Any, ...],
 ) -> Any:
     """Runs a function of files_arrays.h, and returns a buffer that owns its result."""
-    check_count("threads", threads)
     try:
         call = IDLE.pop()
     except IndexError:
         call = ArrayCall()
     native = call.native
-    call.what, call.progress = what, progress
-    native.is_throttled = progress is None
-    native.threads = threads or PROCESSORS
+    call.what = what
+    if threads is not call.threads:
+        check_count("threads", threads)
+        call.threads, native.threads = threads, threads or PROCESSORS
+    if progress is not None:
+        call.progress, native.is_throttled = progress, False
     code = function(native, *arguments)
     if call.line is not None:
         call.line.end()
@@ -67,6 +75,7 @@ def call_array(
         with call.calls.raising():
             raise make_error(code, text_of(native.error.text))
     result = ffi.buffer(ffi.gc(native.result, lib.free), native.result_size)
-    call.progress = call.line = None
+    if call.progress is not None:
+        call.progress, call.line, native.is_throttled = None, None, True
     IDLE.append(call)
     return result

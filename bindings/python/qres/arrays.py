@@ -52,12 +52,14 @@ def flat(array: np.ndarray) -> np.ndarray:
     return array.reshape(-1)
 
 
-def npy_head(array: np.ndarray, plain: np.ndarray) -> bytes:
+@functools.lru_cache(maxsize=64)
+def npy_head(descr: str, shape: tuple[int, ...], plain_descr: str,
+             plain_shape: tuple[int, ...]) -> bytes:
     """A header as np.save writes it, with a remark if it does not say all."""
-    text = (f"{{'descr': {plain.dtype.str!r}, 'fortran_order': False, "
-            f"'shape': {plain.shape!r}, }}")
-    if (plain.shape, plain.dtype) != (array.shape, array.dtype):
-        text += f" # qres {(np.lib.format.dtype_to_descr(array.dtype), array.shape)!r}"
+    text = (f"{{'descr': {plain_descr!r}, 'fortran_order': False, "
+            f"'shape': {plain_shape!r}, }}")
+    if (plain_shape, plain_descr) != (shape, descr):
+        text += f" # qres {(descr, shape)!r}"
     text += " " * (-(10 + len(text) + 1) % 64) + "\n"
     return (b"\x93NUMPY\x01\x00" + len(text).to_bytes(2, "little")
             + text.encode("ascii"))
@@ -82,11 +84,12 @@ def pack(array: np.ndarray, mask: Any, bound: Optional[float], level: Optional[s
     if mask is not None and mask.any():
         return pack_masked(np.ma.MaskedArray(array, mask), plain, bound, level, threads,
                            progress)
-    return bytes(call_array(
-        "compress", threads, progress, lib.files_compress_array,
-        npy_head(array, plain), ffi.from_buffer(plain), plain.nbytes,
-        ffi.NULL if level is None else encode_text(level, "level"),
-        ffi.NULL if bound is None else repr(bound).encode()))
+    arguments = (npy_head(array.dtype.str, array.shape, plain.dtype.str, plain.shape),
+                 ffi.from_buffer(plain), plain.nbytes,
+                 ffi.NULL if level is None else encode_text(level, "level"),
+                 ffi.NULL if bound is None else repr(bound).encode())
+    return bytes(call_array("compress", threads, progress, lib.files_compress_array,
+                            arguments))
 
 
 def compress(array: Any, *, max_error: Optional[float] = None,
@@ -181,7 +184,7 @@ def decompress(data: Any, *, threads: Optional[int] = None,
     held = data if isinstance(data, bytes) else ffi.from_buffer(data)
     try:
         npy = call_array("decompress", threads, progress, lib.files_restore_array,
-                         held, len(held))
+                         (held, len(held)))
     except UsageError as error:
         if error.code != lib.QRES_E_ARG:
             raise
@@ -189,5 +192,6 @@ def decompress(data: Any, *, threads: Optional[int] = None,
             raise DataError("the data is not an array; read it with "
                             "qres.open") from None
         return unpack_masked(data, threads, progress)
-    shape, dtype, begin, order = read_plain_head(npy[:PLAIN_HEAD_SIZE]) or read_head(npy)
+    shape, dtype, begin, order = (read_plain_head(npy[:PLAIN_HEAD_SIZE])
+                                  or read_head(npy))
     return np.ndarray(shape, dtype, npy, begin, None, order)

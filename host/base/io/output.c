@@ -248,7 +248,7 @@ uint8_t *output_room(struct output *output, size_t size) {
         return NULL;
     }
     if (size > output->memory_room - (size_t)output->size) {
-        size_t room = 2 * output->memory_room + size + 65536;
+        size_t room = 2 * output->memory_room + size;
         uint8_t *grown = realloc(output->memory, room);
 
         if (grown == NULL) {

@@ -5,12 +5,11 @@
  */
 #include "array.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define MAGIC_SIZE 6
-#define HEAD_ALIGN 64
+#define MAGIC_SIZE        6
+#define WRITTEN_HEAD_SIZE 128 /* 67 to 98 bytes, padded to a multiple of 64 */
 
 static const uint8_t magic[MAGIC_SIZE] = {0x93, 'N', 'U', 'M', 'P', 'Y'};
 
@@ -251,36 +250,50 @@ int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
 
 /* ---- writing the header ------------------------------------------------ */
 
+static uint8_t *put_npy_text(uint8_t *out, const char *text) {
+    size_t size = strlen(text);
+
+    /* NOLINTNEXTLINE(bugprone-not-null-terminated-result): not a string */
+    memcpy(out, text, size);
+    return out + size;
+}
+
+static uint8_t *put_npy_number(uint8_t *out, uint64_t number) {
+    size_t size = 1;
+
+    for (uint64_t rest = number; rest >= 10; rest /= 10) {
+        size++;
+    }
+    for (size_t i = size; i-- > 0; number /= 10) {
+        out[i] = (uint8_t)('0' + number % 10);
+    }
+    return out + size;
+}
+
+/* Avoids snprintf, which is slow beside the decoding of a short array. */
 int qres_array_write_npy(const struct qres_array *array,
                          struct qres_buffer *out) {
-    char text[192];
-    char channels[16] = "";
-    uint8_t head[10] = {0x93, 'N', 'U', 'M', 'P', 'Y', 1, 0, 0, 0};
-    int size;
-    size_t total;
-    int result;
+    uint8_t head[WRITTEN_HEAD_SIZE];
+    uint8_t *at;
 
     QRES_ASSERT(array->type < QRES_TYPE_BYTES);
+    memset(head, ' ', sizeof head);
+    memcpy(head, magic, MAGIC_SIZE);
+    qres_store16(head + 6, 1); /* version 1.0 */
+    qres_store16(head + 8, WRITTEN_HEAD_SIZE - 10);
+    at = put_npy_text(head + 10, "{'descr': '");
+    *at++ = (uint8_t)(array->is_big_endian ? '>' : npy_names[array->type][0]);
+    at = put_npy_text(at, npy_names[array->type] + 1);
+    at = put_npy_text(at, "', 'fortran_order': ");
+    at = put_npy_text(at, array->is_fortran ? "True" : "False");
+    at = put_npy_number(put_npy_text(at, ", 'shape': ("), array->rows);
+    *at++ = ',';
     if (!array->flat) {
-        (void)snprintf(channels, sizeof channels, " %lu",
-                       (unsigned long)array->channels);
+        at = put_npy_number(at + 1, array->channels);
     }
-    size = snprintf(text, sizeof text,
-                    "{'descr': '%c%s', 'fortran_order': %s, 'shape': "
-                    "(%llu,%s), }",
-                    array->is_big_endian ? '>' : npy_names[array->type][0],
-                    npy_names[array->type] + 1,
-                    array->is_fortran ? "True" : "False",
-                    (unsigned long long)array->rows, channels);
-    /* Spaces up to the newline that ends the header on a multiple of 64. */
-    total = sizeof head + (size_t)size + 1;
-    total += (HEAD_ALIGN - total % HEAD_ALIGN) % HEAD_ALIGN;
-    qres_store16(head + 8, (uint16_t)(total - sizeof head));
-    total -= sizeof head;
-    memset(text + size, ' ', total - (size_t)size);
-    text[total - 1] = '\n';
-    result = qres_buffer_put(out, head, sizeof head);
-    return result == QRES_OK ? qres_buffer_put(out, text, total) : result;
+    (void)put_npy_text(at, "), }");
+    head[WRITTEN_HEAD_SIZE - 1] = '\n';
+    return qres_buffer_put(out, head, sizeof head);
 }
 
 /* ---- the array as a note of a file ------------------------------------- */
