@@ -86,6 +86,19 @@ static int fill_strings(struct typed_page_work *work,
 
 /* ---- numbers ------------------------------------------------------------ */
 
+/* Counts by sign bits, because SSE2 cannot compare 64-bit integers. */
+static size_t count_nans(uint64_t kind, const int64_t *cells, uint32_t count) {
+    bool is_narrow = kind == QRES_F32;
+    uint64_t magnitude = is_narrow ? INT32_MAX : INT64_MAX;
+    uint64_t infinity = is_narrow ? 0x7f800000 : UINT64_C(0x7ff0000000000000);
+    uint64_t found = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        found += (infinity - ((uint64_t)cells[i] & magnitude)) >> 63;
+    }
+    return (size_t)found;
+}
+
 /* Sets every NaN to the missing cell. */
 static void unify_nans(uint64_t kind, int64_t *cells, uint32_t count) {
     bool is_narrow = kind == QRES_F32;
@@ -131,7 +144,8 @@ static int fill_numbers(const struct typed_storage *storage,
 
     batch_load(kind, values + slice->first * batch_width(kind), slice->count,
                cells);
-    if (batch_is_real(kind) && !is_ambiguous) {
+    if (batch_is_real(kind) && !is_ambiguous &&
+        count_nans(kind, cells, slice->count) != 0) {
         unify_nans(kind, cells, slice->count);
     }
     for (uint32_t i = 0; slice->cells->present != NULL && i < slice->count;
@@ -144,11 +158,13 @@ static int fill_numbers(const struct typed_storage *storage,
     for (uint32_t i = 0; storage->phase != 0 && i < slice->count; i++) {
         cells[i] = typed_phase_remove(cells[i], storage->phase);
     }
-    for (uint32_t i = 0; is_ambiguous && i < slice->count; i++) {
-        int64_t order;
-
+    if (is_ambiguous && batch_is_real(kind)) {
         /* Any NaN needs the record: its absence allows pruning (11.1). */
-        same += cells[i] == missing || !qres_type_order(type, cells[i], &order);
+        same = count_nans(kind, cells, slice->count);
+    } else if (is_ambiguous) {
+        for (uint32_t i = 0; i < slice->count; i++) {
+            same += cells[i] == missing;
+        }
     }
     if (same <= nulls) {
         return QRES_OK;
@@ -181,7 +197,7 @@ int typed_page_fill(struct typed_page_work *work, uint32_t column,
 
 int64_t typed_page_phase(const struct batch_type *type,
                          const struct typed_slice *slice) {
-    int64_t first = INT64_MIN;
+    int64_t last = INT64_MIN;
     uint64_t divisor = 0;
 
     for (uint32_t i = 0; i < slice->count && divisor != 1; i++) {
@@ -192,11 +208,12 @@ int64_t typed_page_phase(const struct batch_type *type,
         if (value.form == BATCH_NULL) {
             continue;
         }
-        first = first != INT64_MIN ? first : value.integer;
-        distance = value.integer > first
-                       ? (uint64_t)value.integer - (uint64_t)first
-                       : (uint64_t)first - (uint64_t)value.integer;
-        while (distance != 0) {
+        last = last != INT64_MIN ? last : value.integer;
+        distance = value.integer > last
+                       ? (uint64_t)value.integer - (uint64_t)last
+                       : (uint64_t)last - (uint64_t)value.integer;
+        last = value.integer;
+        while (distance != 0 && distance != divisor) {
             uint64_t rest = divisor % distance;
 
             divisor = distance;
@@ -206,8 +223,8 @@ int64_t typed_page_phase(const struct batch_type *type,
     if (divisor < 2 || divisor > INT64_MAX) {
         return 0;
     }
-    first %= (int64_t)divisor;
-    return first < 0 ? first + (int64_t)divisor : first;
+    last %= (int64_t)divisor;
+    return last < 0 ? last + (int64_t)divisor : last;
 }
 
 void typed_page_free(struct typed_page_work *work) {
