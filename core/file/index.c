@@ -33,16 +33,42 @@ static inline void extend_range(struct qres_index_column *column,
 
 #define CELL_LANES (SIMD_SIZE / 8)
 
-/*
- * The vector form of the loop below; returns the number of cells measured. A
- * binary32 moves to the upper half, where it is ordered like a binary64.
- */
+/* As measure_vectors, for binary32: two cells share a 64-bit lane. */
+QRES_SIMD static size_t measure_binary32(uint32_t missing, const int64_t *cells,
+                                         size_t count,
+                                         struct qres_index_column *column) {
+    simd_u32 min = simd_splat(UINT32_MAX); /* of the order plus 2^31 */
+    simd_u32 inverted_max = min;
+    simd_u32 nulls = {0};
+    size_t i = 0;
+
+    for (; i + SIMD_LANES <= count; i += SIMD_LANES) {
+        simd_u64 second = (simd_u64)simd_load(cells + i + CELL_LANES);
+        simd_u32 x = simd_load(cells + i) | (simd_u32)(second << 32);
+        simd_u32 is_omitted = (simd_u32)(x == missing);
+
+        nulls -= is_omitted;
+        is_omitted |= (simd_u32)((simd_i32)(x & 0x7fffffffu) > 0x7f800000);
+        x ^= simd_asr(x, 31) | 0x80000000u;
+        min = simd_min(min, x | is_omitted);
+        inverted_max = simd_min(inverted_max, ~x | is_omitted);
+    }
+    column->missing += simd_sum(nulls);
+    for (size_t lane = 0; lane < SIMD_LANES; lane++) {
+        if (min[lane] != UINT32_MAX) {
+            extend_range(column, (int64_t)min[lane] + INT32_MIN);
+            extend_range(column, INT32_MAX - (int64_t)inverted_max[lane]);
+        }
+    }
+    return i;
+}
+
+/* The vector form of the loop below; returns the number of cells measured. */
 QRES_SIMD static size_t measure_vectors(enum qres_type type, int64_t missing,
                                         const int64_t *cells, size_t count,
                                         struct qres_index_column *column) {
-    unsigned shift = type == QRES_TYPE_F32 ? 32 : 0;
-    int64_t magnitude = type >= QRES_TYPE_F32 ? INT64_MAX : 0;
-    int64_t infinity = shift != 0 ? 0x7f80000000000000 : 0x7ff0000000000000;
+    int64_t magnitude = type == QRES_TYPE_F64 ? INT64_MAX : 0;
+    int64_t infinity = 0x7ff0000000000000;
     int64_t flip = type == QRES_TYPE_U64 ? INT64_MIN : 0;
     simd_i64 min = (simd_i64)simd_splat64(INT64_MAX);
     simd_i64 max = ~min;
@@ -54,7 +80,6 @@ QRES_SIMD static size_t measure_vectors(enum qres_type type, int64_t missing,
         simd_i64 is_omitted = (simd_i64)(x == missing);
 
         nulls -= is_omitted;
-        x = (simd_i64)((simd_u64)x << shift);
         is_omitted |= (simd_i64)((x & magnitude) > infinity);
         x ^= ((simd_i64)(x < 0) & magnitude) ^ flip;
         min ^= (min ^ x) & ~is_omitted & (simd_i64)(x < min);
@@ -63,8 +88,8 @@ QRES_SIMD static size_t measure_vectors(enum qres_type type, int64_t missing,
     for (size_t lane = 0; lane < CELL_LANES; lane++) {
         column->missing += (uint32_t)nulls[lane];
         if (min[lane] <= max[lane]) {
-            extend_range(column, qres_asr64(min[lane], shift));
-            extend_range(column, qres_asr64(max[lane], shift));
+            extend_range(column, min[lane]);
+            extend_range(column, max[lane]);
         }
     }
     return i;
@@ -81,7 +106,9 @@ void qres_index_measure(const struct qres_column *of, const int64_t *cells,
 
 #ifdef QRES_SIMD
     if (simd_is_available()) {
-        i = measure_vectors(type, missing, cells, count, &found);
+        i = type == QRES_TYPE_F32
+                ? measure_binary32((uint32_t)missing, cells, count, &found)
+                : measure_vectors(type, missing, cells, count, &found);
     }
 #endif
     for (; i < count; i++) {
