@@ -6,6 +6,8 @@
 #include "qres/front.h"
 #include "qres/fix.h"
 
+#include <string.h>
+
 size_t qres_type_width(enum qres_type type) {
     static const uint8_t widths[QRES_TYPE_COUNT] = {1, 2, 4, 8, 1, 2,
                                                     4, 8, 4, 8, 0};
@@ -30,6 +32,15 @@ static int64_t extend(uint64_t bits, unsigned width) {
     return qres_int64((bits ^ sign) - sign);
 }
 
+#ifndef QRES_SMALL
+/* Whether samples have the same bytes as their cells. */
+static int samples_are_cells(size_t width, size_t stride) {
+    const uint32_t one = 1;
+
+    return width == 8 && stride == 8 && qres_load32((const uint8_t *)&one) == 1;
+}
+#endif
+
 /* For a width that the compiler knows. */
 static inline void load_cells(const uint8_t *p, size_t width, int is_signed,
                               size_t stride, size_t count, int64_t *cells) {
@@ -52,11 +63,11 @@ void qres_type_load(enum qres_type type, const uint8_t *samples, size_t stride,
     QRES_ASSERT(width != 0 && stride >= width);
     if (width == 2) { /* what sensors have comes first */
         load_cells(samples, 2, is_signed, stride, count, cells);
-#ifndef QRES_SMALL /* compilers vectorise these */
+#ifndef QRES_SMALL
     } else if (type == QRES_TYPE_F32 && stride == 4) {
-        load_cells(samples, 4, 0, 4, count, cells);
-    } else if (width == 8 && stride == 8) {
-        load_cells(samples, 8, 0, 8, count, cells);
+        load_cells(samples, 4, 0, 4, count, cells); /* vectorised */
+    } else if (samples_are_cells(width, stride) && count != 0) {
+        memmove(cells, samples, 8 * count);
 #endif
     } else if (width == 1) {
         load_cells(samples, 1, is_signed, stride, count, cells);
@@ -90,8 +101,8 @@ void qres_type_store(enum qres_type type, const int64_t *cells, size_t count,
     if (width == 4 && stride == 4) {
         store_cells(cells, 4, count, samples, 4);
 #ifndef QRES_SMALL
-    } else if (width == 8 && stride == 8) {
-        store_cells(cells, 8, count, samples, 8);
+    } else if (samples_are_cells(width, stride) && count != 0) {
+        memmove(samples, cells, 8 * count);
 #endif
     } else if (width == 1) {
         store_cells(cells, 1, count, samples, stride);

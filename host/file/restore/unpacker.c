@@ -278,10 +278,11 @@ static int decode_sample_rows(struct restorer *restorer,
     samples.array_rows = ((columns.row_count + 15) / 16 | 1) * 16;
     restorer->columns.size = 0;
     if (qres_buffer_put(&restorer->columns, NULL,
-                        samples.array_rows * row_size) != QRES_OK) {
+                        samples.array_rows * row_size + 63) != QRES_OK) {
         return fault_memory(fault);
     }
     samples.bytes = restorer->columns.data;
+    samples.bytes += (0 - (uintptr_t)samples.bytes) % 64; /* a cache line */
     RETURN_IF_ERROR(file_reader_columns(reader, group, &samples, fault));
     columns.bytes = samples.bytes;
     columns.stride = samples.array_rows * columns.width;
