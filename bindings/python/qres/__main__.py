@@ -54,7 +54,7 @@ def make_parser() -> argparse.ArgumentParser:
     add("-q", "--quiet", action="store_true", help="print only warnings and errors")
     add("--columns", metavar="A,B", type=split_names,
         help="convert only these columns (default: all)")
-    add("--level", choices=("fast", "edge", "best", "archive"),
+    add("--level", choices=("fast", "edge", "best", "archive", "quick"),
         help="compression level of a .qres output (default: archive)")
     add("--threads", metavar="N", type=int,
         help="number of threads (default: all processors)")

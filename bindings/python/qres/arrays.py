@@ -103,8 +103,8 @@ def compress(array: Any, *, max_error: Optional[float] = None,
         max_error: Upper bound on `abs(restored - original)`, computed in float64 or
             complex128. Booleans, datetimes and timedeltas stay exact. The default is
             lossless.
-        level: Compression level: `"fast"`, `"edge"`, `"best"` or `"archive"` (the
-            default).
+        level: Compression level: `"archive"` (the default), `"quick"` (fastest),
+            `"best"` (smallest), or `"fast"` and `"edge"`, which suit small devices.
         threads: Number of threads. The default is the number of processors.
         progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
             An exception that it raises cancels the call. By default, calls that last
@@ -116,7 +116,9 @@ def compress(array: Any, *, max_error: Optional[float] = None,
     Raises:
         UsageError: The dtype is not supported, or an argument is invalid.
     """
-    mask = np.ma.getmask(array) if isinstance(array, np.ma.MaskedArray) else None
+    # The first use of np.ma imports it, which takes milliseconds.
+    is_masked = type(array) is not np.ndarray and isinstance(array, np.ma.MaskedArray)
+    mask = np.ma.getmask(array) if is_masked else None
     array = np.asarray(array)
     array = np.asarray(array, array.dtype.newbyteorder("<"), order="C")
     bound = 0.0 if max_error is None else read_bound(max_error)

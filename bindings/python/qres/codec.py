@@ -56,8 +56,8 @@ class Qres(Codec):  # type: ignore[misc]
         zarr.create_array(store, data=array, zarr_format=2, compressors=Qres())
 
     Args:
-        level: Compression level: `"fast"`, `"edge"`, `"best"` or `"archive"` (the
-            default).
+        level: Compression level: `"archive"` (the default), `"quick"` (fastest),
+            `"best"` (smallest), or `"fast"` and `"edge"`, which suit small devices.
         max_error: Absolute error bound; the default is lossless. Filtered chunks,
             records and one-dimensional uint8 buffers, which may be the bytes of any
             type, are stored exactly, with a `Notice`. Outside Zarr the codec cannot

@@ -183,8 +183,8 @@ def write(path: PathLike, frame: Any, *, max_error: Bound = None,
         max_error: Absolute error bound for lossy compression: a number for all columns,
             or a dict such as `{"temp_c": 0.05}`. Booleans, categories, timestamps,
             durations, strings and the index stay exact. The default is lossless.
-        level: Compression level: `"fast"`, `"edge"`, `"best"` or `"archive"` (the
-            default).
+        level: Compression level: `"archive"` (the default), `"quick"` (fastest),
+            `"best"` (smallest), or `"fast"` and `"edge"`, which suit small devices.
         replace: Whether to overwrite an existing file.
         threads: Number of threads. The default is the number of processors.
         progress: Function called as `progress(done, total)`; `total` is 0 if unknown.

@@ -24,8 +24,8 @@ class Qres(BytesBytesCodec):  # type: ignore[misc, unused-ignore]
         zarr.create_array(store, data=array, compressors=Qres())
 
     Args:
-        level: Compression level: `"fast"`, `"edge"`, `"best"` or `"archive"` (the
-            default).
+        level: Compression level: `"archive"` (the default), `"quick"` (fastest),
+            `"best"` (smallest), or `"fast"` and `"edge"`, which suit small devices.
     """
 
     level: Optional[str] = None
