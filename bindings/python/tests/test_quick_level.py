@@ -86,7 +86,7 @@ def test_appends_keep_the_level(folder):
         qres.append(path, rows)
     identical(qres.open(path).to_pandas(), frame)
     (info,) = json.loads(subprocess.check_output([sys.argv[2], "info", "--json", path]))
-    for column in info["columns"]:
+    for column in info["columns"][:-1]:  # without the side data
         methods = {name for name, count in column["pages"].items() if count}
         assert methods - {"constant"} == {"quick"}, column
 
