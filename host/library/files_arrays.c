@@ -107,7 +107,10 @@ int files_restore_array(struct array_call *call, const void *bytes,
                              .reserves = true};
     struct unpack_counts counts;
 
-    begin_array_run(&run, bytes, size, size >= THREADED_FILE_SIZE_MIN);
+    /* Collecting quick pages from threads costs as much as decoding them. */
+    begin_array_run(&run, bytes, size,
+                    size >= THREADED_FILE_SIZE_MIN &&
+                        qres_magic_format(bytes) != QRES_FORMAT_QUICK);
     job.threads = run.threads;
     return end_array_run(&run, unpack(&job, &counts, &run.fault));
 }
