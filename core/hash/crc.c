@@ -13,8 +13,9 @@
 #define CRC_VECTORS 1
 #endif
 
-#if CRC_VECTORS && defined(QRES_AVX2) && !defined(QRES_SMALL)
-#include "crc_avx2.h"
+#if CRC_VECTORS && !defined(QRES_SMALL) &&                                     \
+    (defined(QRES_AVX2) || defined(QRES_NEON))
+#include "crc_instruction.h"
 #endif
 
 #ifdef QRES_COMPUTED_TABLES /* bindings/wasm fills it at start-up */
@@ -92,9 +93,9 @@ uint32_t qres_crc32c(uint32_t crc, const void *data, size_t size) {
 
     QRES_ASSERT(data != NULL || size == 0);
     crc = ~crc;
-#if CRC_VECTORS && defined(QRES_AVX2) && !defined(QRES_SMALL)
-    if (size >= 8 && (qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
-        crc = wide_crc32c(crc, p, size & ~(size_t)7);
+#ifdef CRC_TARGET
+    if (size >= 8 && has_crc_instruction()) {
+        crc = crc_add_words(crc, p, size & ~(size_t)7);
         p += size & ~(size_t)7;
         size &= 7;
     }
