@@ -161,6 +161,7 @@ def targets():
     for level in ("-Os", "-O3"):
         rows.append(riscv32("rv32" + level, level_flags(level)))
     rows.append(webassembly("wasm32-O2", ["-O2"]))
+    rows.append(webassembly("wasm32-simd-O2", ["-O2", "-msimd128"]))
     return rows
 
 

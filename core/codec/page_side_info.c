@@ -15,7 +15,7 @@
  */
 #include "page.h"
 
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 #include <string.h>
 
@@ -24,8 +24,8 @@
 #define STEPS_VECTORS 1
 #endif
 
-#if STEPS_VECTORS && defined(QRES_AVX2)
-#include "steps_avx2.h"
+#if STEPS_VECTORS && defined(QRES_SIMD)
+#include "steps_simd.h"
 #endif
 
 #define STEPS_TRY 16 /* rows between two tries to be quick */
@@ -112,21 +112,19 @@ static unsigned input_shift(unsigned scale) {
     return model.neuron.shift;
 }
 
-#if STEPS_VECTORS && defined(QRES_AVX2)
+#if STEPS_VECTORS && defined(QRES_SIMD)
 
 /* The first step is for the portable form, and those that are too large. */
 static size_t put_quickly(const int64_t *values, size_t count, unsigned shift,
                           int16_t *steps) {
-    return (qres_kernels_here() & QRES_KERNEL_AVX2) != 0
-               ? wide_put_steps(values, count, shift, steps)
-               : 0;
+    return simd_is_available() ? wide_put_steps(values, count, shift, steps)
+                               : 0;
 }
 
 static size_t put_quickly32(const int32_t *values, size_t count, unsigned shift,
                             int16_t *steps) {
-    return (qres_kernels_here() & QRES_KERNEL_AVX2) != 0
-               ? wide_put_narrow(values, count, shift, steps)
-               : 0;
+    return simd_is_available() ? wide_put_narrow(values, count, shift, steps)
+                               : 0;
 }
 
 #else
@@ -173,31 +171,21 @@ static void put_steps(const int64_t *values, size_t count, int64_t last,
 /* The same of integers of 32 bits; the first one's step is 0. */
 static void put_narrow_steps(const int32_t *values, size_t count, int is_first,
                              unsigned shift, int16_t *steps) {
-    const int32_t *before = values - !is_first;
-    uint32_t far = (uint32_t)*before + ((uint32_t)1 << 30);
+    size_t i = 0;
 
-    for (size_t i = 0; i < count; i++) {
-        far |= (uint32_t)values[i] + ((uint32_t)1 << 30);
-    }
     if (is_first) {
-        *steps++ = 0;
-        values++;
-        count--;
+        steps[i++] = 0;
     }
-    if (far >> 31 == 0 && shift < 32) {
-        /* Differences fit as well: for vectors. */
-        size_t done = put_quickly32(values, count, shift, steps);
+    while (i < count) {
+        size_t end;
 
-        for (size_t i = done; i < count; i++) {
-            int32_t step = qres_asr32(values[i] - before[i], shift);
-
-            step = step > INT16_MAX ? INT16_MAX : step;
-            steps[i] = (int16_t)(step < INT16_MIN ? INT16_MIN : step);
+        i += shift < 32 ? put_quickly32(values + i, count - i, shift, steps + i)
+                        : 0;
+        end = count - i < STEPS_TRY ? count : i + STEPS_TRY;
+        for (; i < end; i++) {
+            steps[i] = saturate(
+                qres_asr64((int64_t)values[i] - *(values + i - 1), shift));
         }
-        return;
-    }
-    for (size_t i = 0; i < count; i++) {
-        steps[i] = saturate(qres_asr64((int64_t)values[i] - before[i], shift));
     }
 }
 

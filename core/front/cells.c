@@ -4,7 +4,7 @@
  * Room: front. Spec: spec/format.md 4.3, spec/arithmetic.md 2.1.
  */
 #include "qres/cells.h"
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 /* 0: the portable form, for tests. */
 #ifndef CELLS_VECTORS
@@ -20,14 +20,21 @@
 
 #define RUN 64 /* integers between two tries to be quick */
 
-#if CELLS_VECTORS && defined(QRES_AVX2)
+#if CELLS_VECTORS && defined(QRES_SIMD)
 
-#include "cells_avx2.h"
+#include "cells_simd.h"
+#ifdef QRES_AVX2
 #include "cells_sse2.h"
+#endif
+
+static int can_divide(const struct qres_front_map *map) {
+    return simd_is_available() && map->decimal->power >> 53 == 0 &&
+           simd_rounds_to_nearest();
+}
 
 static size_t map_quickly(const struct qres_front_map *map, int64_t *cells,
                           size_t count) {
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) == 0) {
+    if (!can_divide(map)) {
         return 0;
     }
     if (map->base == QRES_BASE_DIGITS) {
@@ -39,20 +46,12 @@ static size_t map_quickly(const struct qres_front_map *map, int64_t *cells,
 
 static size_t map_quickly32(const struct qres_front_map *map, uint32_t *cells,
                             size_t count) {
-    return (qres_kernels_here() & QRES_KERNEL_AVX2) != 0
-               ? wide_round_narrow(map->decimal, cells, count)
-               : quad_round32(map->decimal, cells, count);
-}
-
-#else
-
-#if CELLS_VECTORS && defined(QRES_NEON)
-
-#include "cells_neon.h"
-
-static size_t map_quickly32(const struct qres_front_map *map, uint32_t *cells,
-                            size_t count) {
-    return neon_round32(map->decimal, cells, count);
+#ifdef QRES_AVX2
+    if (!simd_is_available()) {
+        return quad_round32(map->decimal, cells, count);
+    }
+#endif
+    return can_divide(map) ? wide_round_narrow(map->decimal, cells, count) : 0;
 }
 
 #else
@@ -64,8 +63,6 @@ static size_t map_quickly32(const struct qres_front_map *map,
     (void)count;
     return 0;
 }
-
-#endif
 
 static size_t map_quickly(const struct qres_front_map *map,
                           const int64_t *cells, size_t count) {

@@ -2,13 +2,13 @@
  * cells_sse2.h: decimals to binary32 by division, four at a time.
  *
  * Room: front. Spec: spec/arithmetic.md 2.1. Same bits as the portable form in
- * cells.c, which calls this on processors without AVX2; cells_avx2.h says why
+ * cells.c, which calls this on processors without AVX2; cells_simd.h says why
  * they are.
  */
 #ifndef QRES_CELLS_SSE2_H
 #define QRES_CELLS_SSE2_H
 
-#include "power_avx2.h"
+#include "power_simd.h"
 
 /* Returns how many were turned; the next ones are too large, or too few. */
 static inline size_t quad_round32(const struct qres_decimal *decimal,
@@ -17,7 +17,7 @@ static inline size_t quad_round32(const struct qres_decimal *decimal,
     __m128 divisor;
     size_t i = 0;
 
-    if (decimal->power >> 24 != 0 || (_mm_getcsr() & WIDE_RULES) != 0) {
+    if (decimal->power >> 24 != 0 || !simd_rounds_to_nearest()) {
         return 0;
     }
     divisor = _mm_castsi128_ps(

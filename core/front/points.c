@@ -4,15 +4,15 @@
  * Room: front. Spec: spec/format.md 5.8.
  */
 #include "qres/cells.h"
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 /* 0: the portable form, for tests. */
 #ifndef POINTS_VECTORS
 #define POINTS_VECTORS 1
 #endif
 
-#if POINTS_VECTORS && defined(QRES_AVX2)
-#include "points_avx2.h"
+#if POINTS_VECTORS && defined(QRES_SIMD)
+#include "points_simd.h"
 #endif
 
 static void round_points(const struct qres_lattice *lattice, int64_t *values,
@@ -24,23 +24,23 @@ static void round_points(const struct qres_lattice *lattice, int64_t *values,
     }
 }
 
-#if POINTS_VECTORS && defined(QRES_AVX2)
+#if POINTS_VECTORS && defined(QRES_SIMD)
 
-/* By fours; what a kernel leaves is for the portable form. */
-QRES_AVX2 static size_t round_fours(const struct qres_lattice *lattice,
-                                    int64_t *values, size_t count) {
+/* What a kernel leaves is for the portable form. */
+QRES_SIMD static size_t round_vectors(const struct qres_lattice *lattice,
+                                      int64_t *values, size_t count) {
     const struct qres_segment *segment = lattice->segment;
     struct wide_lattice wide;
     size_t i = 0;
 
     if (lattice->map->wide || lattice->map->base != QRES_BASE_ORDERED ||
-        !wide_lattice_init(&wide, segment, wide_reach(segment, values, count),
-                           lattice->digits)) {
+        count < WIDE_CELLS ||
+        !wide_lattice_init(&wide, segment, values, count, lattice->digits)) {
         return 0;
     }
-    for (; i + 4 <= count; i += 4) {
+    for (; i + WIDE_CELLS <= count; i += WIDE_CELLS) {
         if (!wide_points(&wide, values + i)) {
-            round_points(lattice, values + i, 4);
+            round_points(lattice, values + i, WIDE_CELLS);
         }
     }
     return i;
@@ -61,9 +61,9 @@ void qres_points_round(const struct qres_lattice *lattice, int64_t *values,
                           .exponent %
                       16);
     }
-#if POINTS_VECTORS && defined(QRES_AVX2)
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
-        done = round_fours(lattice, values, count);
+#if POINTS_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
+        done = round_vectors(lattice, values, count);
     }
 #endif
     round_points(lattice, values + done, count - done);

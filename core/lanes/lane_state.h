@@ -41,6 +41,8 @@
 
 #define LANES_STATE_LEAST ((uint32_t)1 << 16) /* of the entropy coder */
 
+#define LANES_SPARE_SLOTS 32 /* that filling a table may overwrite */
+
 enum lanes_predictor {
     LANES_CENTER, /* one number for all */
     LANES_LAST,
@@ -99,7 +101,7 @@ struct lanes {
     /* Of a context and a slot: frequency, then from bit 12 on slot - first slot
      * and from bit 24 on the label of the token. Aligned to 8, and memory for
      * others before there are slots and after. */
-    uint32_t slots[LANES_SLOTS];
+    uint32_t slots[LANES_SLOTS + LANES_SPARE_SLOTS];
     struct lanes_plan plan;
     struct lanes_curve curve;
     size_t steps;
@@ -211,6 +213,11 @@ static inline uint32_t lanes_label(const struct lanes *lanes, unsigned token) {
     return lanes_is_split(lanes)
                ? raw << 3 | (token - (raw << lanes->plan.mantissa))
                : token;
+}
+
+/* The next token in a table whose regular tokens stop before `end`. */
+static inline unsigned lanes_next_token(unsigned token, unsigned end) {
+    return token + 1 == end ? LANES_REGULAR : token + 1;
 }
 
 /* Smallest value of a regular token. */

@@ -5,8 +5,11 @@
  */
 #include "lane_state.h"
 
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
+#if LANES_VECTORS && defined(QRES_SIMD)
+#include "order_simd.h"
+#endif
 #if LANES_VECTORS && defined(QRES_AVX2)
 #include "order_sse2.h"
 #endif
@@ -19,12 +22,20 @@ static void set_size(struct lanes *lanes, size_t count) {
 }
 
 /* Steps of eight lanes that a kernel has done. */
-#if LANES_VECTORS && defined(QRES_AVX2)
+#if LANES_VECTORS && defined(QRES_SIMD)
 
 static size_t take_quickly(struct lanes *lanes, size_t first,
                            const struct qres_lanes_run *run, unsigned r) {
-    return quad_take(lanes, first, lanes_common_steps(lanes, first, run->count),
-                     run->references[r], lanes->plan.reference_up[r],
+    size_t steps = lanes_common_steps(lanes, first, run->count);
+    unsigned up = lanes->plan.reference_up[r];
+
+#ifdef QRES_AVX2
+    if (!simd_is_available()) {
+        return quad_take(lanes, first, steps, run->references[r], up,
+                         lanes->references[r]);
+    }
+#endif
+    return wide_take(lanes, first, steps, run->references[r], up,
                      lanes->references[r]);
 }
 

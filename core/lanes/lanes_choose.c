@@ -7,12 +7,12 @@
 #include "lane_state.h"
 
 #include "qres/fix.h"
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 #include <string.h>
 
-#if LANES_VECTORS && defined(QRES_AVX2)
-#include "weigh_avx2.h"
+#if LANES_VECTORS && defined(QRES_SIMD)
+#include "weigh_simd.h"
 #endif
 
 #define TRIAL_VALUES 4096 /* by which predictors are compared */
@@ -34,8 +34,8 @@
 uint64_t qres_lanes_weigh(const struct lanes *lanes, size_t steps) {
     uint64_t sum = 0;
 
-#if LANES_VECTORS && defined(QRES_AVX2)
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
         return wide_weigh(lanes->residuals + lanes->width,
                           (steps - 1) * lanes->width);
     }

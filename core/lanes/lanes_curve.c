@@ -11,12 +11,12 @@
  */
 #include "lanes_curve.h"
 
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 #include <string.h>
 
-#if LANES_VECTORS && defined(QRES_AVX2)
-#include "curve_avx2.h"
+#if LANES_VECTORS && defined(QRES_SIMD)
+#include "curve_simd.h"
 #endif
 
 /* Rows of a history, [lane] each, the newest first; new ones go in front. */
@@ -135,15 +135,29 @@ static inline int32_t learn(unsigned top, uint32_t base, int32_t expected) {
 
 /* ---- all steps -------------------------------------------------------- */
 
+#if LANES_VECTORS && defined(QRES_SIMD)
+QRES_SIMD static void curve_run(struct lanes *lanes, struct past *past,
+                                size_t steps, uint32_t *out) {
+    unsigned top = lanes->curve.top;
+
+    past_init(past, lanes);
+    for (size_t t = 1; t < steps; t++) {
+        (void)past_room(past);
+        past->newest--;
+        curve_step(lanes, top, past->rows + past->newest, t, out);
+    }
+}
+#endif
+
 void qres_lanes_curve_predict(struct lanes *lanes, size_t steps,
                               uint32_t *out) {
     struct past *past = (void *)lanes->slots; /* free by now */
     unsigned top = lanes->curve.top;
     size_t i = lanes->width;
 
-#if LANES_VECTORS && defined(QRES_AVX2)
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
-        curve_predict(lanes, steps, out);
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
+        curve_run(lanes, past, steps, out);
         return;
     }
 #endif
@@ -165,9 +179,9 @@ void qres_lanes_curve_restore(struct lanes *lanes) {
     unsigned top = lanes->curve.top;
     size_t i = lanes->width;
 
-#if LANES_VECTORS && defined(QRES_AVX2)
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
-        curve_restore(lanes);
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
+        curve_run(lanes, past, lanes->steps, NULL);
         return;
     }
 #endif

@@ -15,15 +15,15 @@
  */
 #include "lane_state.h"
 
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 #include <string.h>
 
+#if LANES_VECTORS && defined(QRES_SIMD)
+#include "restore_simd.h"
+#endif
 #if LANES_VECTORS && defined(QRES_AVX2)
-#include "restore_avx2.h"
 #include "restore_sse2.h"
-#elif LANES_VECTORS && defined(QRES_NEON)
-#include "restore_neon.h"
 #endif
 
 /*
@@ -272,14 +272,14 @@ static void predict_adaptive(struct lanes *lanes, size_t steps, uint32_t *out) {
     size_t width = lanes->width;
 
 #if LANES_VECTORS && defined(QRES_AVX2)
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
+    if (simd_is_available()) {
         wide_predict(lanes, steps, out);
     } else {
         quad_predict(lanes, steps, out);
     }
     return;
-#elif LANES_VECTORS && defined(QRES_NEON)
-    neon_predict(lanes, steps, out);
+#elif LANES_VECTORS && defined(QRES_SIMD)
+    wide_predict(lanes, steps, out);
     return;
 #endif
 
@@ -406,14 +406,14 @@ static void restore_fixed(struct lanes *lanes) {
 
 void qres_lanes_restore(struct lanes *lanes) {
 #if LANES_VECTORS && defined(QRES_AVX2)
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
+    if (simd_is_available()) {
         wide_restore(lanes);
     } else {
         quad_restore(lanes);
     }
     return;
-#elif LANES_VECTORS && defined(QRES_NEON)
-    neon_restore(lanes);
+#elif LANES_VECTORS && defined(QRES_SIMD)
+    wide_restore(lanes);
     return;
 #endif
 

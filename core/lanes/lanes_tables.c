@@ -13,8 +13,13 @@
 #include "lane_state.h"
 
 #include "qres/fix.h"
+#include "qres/simd.h"
 
 #include <string.h>
+
+#if LANES_VECTORS && defined(QRES_SIMD)
+#include "slots_simd.h"
+#endif
 
 #define CODE_MAX      43   /* (4 + 3) * 2^9 = 3584 */
 #define FREQUENCY_END 4096 /* slots have 12 bits for it */
@@ -319,11 +324,6 @@ void qres_lanes_tables_put(const struct lanes *lanes,
     }
 }
 
-/* The next token that a table may say something of. */
-static inline unsigned token_behind(unsigned token, unsigned end) {
-    return token + 1 == end ? LANES_REGULAR : token + 1;
-}
-
 /* `end` is the first token behind the regular ones that may have slots. */
 static int get_table(struct lanes *lanes, uint16_t *frequencies, unsigned *end,
                      struct qres_bit_reader *in) {
@@ -337,7 +337,7 @@ static int get_table(struct lanes *lanes, uint16_t *frequencies, unsigned *end,
     if (rest >= count || (rest >= *end && rest < LANES_REGULAR)) {
         return QRES_E_DATA;
     }
-    for (unsigned i = 0; i < count; i = token_behind(i, *end)) {
+    for (unsigned i = 0; i < count; i = lanes_next_token(i, *end)) {
         if (i != rest) {
             code = get_code(code, in);
             if (code > CODE_MAX || frequency_of(code) >= left) {
@@ -356,27 +356,17 @@ static int get_table(struct lanes *lanes, uint16_t *frequencies, unsigned *end,
     return left < FREQUENCY_END ? in->error : QRES_E_DATA;
 }
 
-/*
- * Slots of a token, four at a time: those behind them are filled later, as long
- * as they are of this context.
- */
-static uint32_t *fill_token(uint32_t *slot, const uint32_t *limit,
-                            uint32_t label, uint32_t frequency) {
-    uint32_t *end = slot + frequency;
+/* Also writes up to three slots after those of the token. */
+static void fill_token(uint32_t *slots, uint32_t label, uint32_t frequency) {
     uint32_t entry = label << 24 | frequency;
 
-    for (; slot < end && limit - slot >= 4; slot += 4) {
-        slot[0] = entry;
-        slot[1] = entry + (1 << 12);
-        slot[2] = entry + (2 << 12);
-        slot[3] = entry + (3 << 12);
+    for (size_t i = 0; i < frequency; i += 4) {
+        slots[i] = entry;
+        slots[i + 1] = entry + (1 << 12);
+        slots[i + 2] = entry + (2 << 12);
+        slots[i + 3] = entry + (3 << 12);
         entry += 4 << 12;
     }
-    for (; slot < end; slot++) {
-        *slot = entry;
-        entry += 1 << 12;
-    }
-    return end;
 }
 
 static void fill_slots(struct lanes *lanes, unsigned context,
@@ -385,11 +375,16 @@ static void fill_slots(struct lanes *lanes, unsigned context,
     uint32_t *slot = lanes->slots + context * size;
     const uint32_t *limit = slot + size;
 
-    for (unsigned token = 0; slot < limit; token = token_behind(token, end)) {
-        if (frequencies[token] != 0) {
-            slot = fill_token(slot, limit, lanes_label(lanes, token),
-                              frequencies[token]);
-        }
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
+        wide_fill_slots(lanes, frequencies, end, slot);
+        return;
+    }
+#endif
+    for (unsigned token = 0; slot < limit;
+         token = lanes_next_token(token, end)) {
+        fill_token(slot, lanes_label(lanes, token), frequencies[token]);
+        slot += frequencies[token];
     }
 }
 

@@ -5,64 +5,38 @@
  */
 #include "lane_state.h"
 
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
+#if LANES_VECTORS && defined(QRES_SIMD)
+#include "order_simd.h"
+#endif
 #if LANES_VECTORS && defined(QRES_AVX2)
-#include "order_avx2.h"
-#elif LANES_VECTORS && defined(QRES_NEON)
-#include "restore_neon.h"
+#include "order_sse2.h"
 #endif
 
 #define STEPS 64 /* at a time */
 
-/* Steps of eight lanes that a kernel has done. */
+/* Steps that every lane has. */
+static size_t count_full_steps(const struct lanes *lanes, size_t count) {
+    return lanes_common_steps(lanes, lanes->width - LANES_GROUP, count);
+}
+
+/* Transposes the first steps of all lanes, and returns how many. */
+static size_t give_quickly32(const struct lanes *lanes, size_t count,
+                             int32_t *values) {
+    size_t steps = count_full_steps(lanes, count);
+
 #if LANES_VECTORS && defined(QRES_AVX2)
-
-static size_t give_quickly(const struct lanes *lanes, size_t first,
-                           size_t count, int64_t *values) {
-    return wide_give(lanes, first, wide_common_steps(lanes, first, count),
-                     values);
-}
-
-static size_t give_quickly32(const struct lanes *lanes, size_t first,
-                             size_t count, int32_t *values) {
-    size_t steps = lanes_common_steps(lanes, first, count);
-
-    return (qres_kernels_here() & QRES_KERNEL_AVX2) != 0
-               ? wide_give32(lanes, first, steps, values)
-               : quad_give32(lanes, first, steps, values);
-}
-
+    return simd_is_available() ? wide_give(lanes, steps, sizeof *values, values)
+                               : quad_give32(lanes, steps, values);
+#elif LANES_VECTORS && defined(QRES_SIMD)
+    return wide_give(lanes, steps, sizeof *values, values);
 #else
-
-static size_t give_quickly(const struct lanes *lanes, size_t first,
-                           size_t count, const int64_t *values) {
-    (void)lanes;
-    (void)first;
-    (void)count;
-    (void)values;
-    return 0;
-}
-
-#if LANES_VECTORS && defined(QRES_NEON)
-
-static size_t give_quickly32(const struct lanes *lanes, size_t first,
-                             size_t count, int32_t *values) {
-    return neon_give32(lanes, first, lanes_common_steps(lanes, first, count),
-                       values);
-}
-
-#else
-
-/* A few steps of each lane, so that their cells stay near the processor. */
-static size_t give_quickly32(const struct lanes *lanes, size_t first,
-                             size_t count, int32_t *values) {
-    size_t steps = lanes_common_steps(lanes, first, count);
-
+    /* A few steps of each lane, so that their cells stay in the cache. */
     for (size_t from = 0; from < steps; from += STEPS) {
         size_t end = steps - from < STEPS ? steps : from + STEPS;
 
-        for (size_t l = first; l < first + LANES_GROUP; l++) {
+        for (size_t l = 0; l < lanes->width; l++) {
             for (size_t t = from; t < end; t++) {
                 values[l * lanes->steps + t] =
                     qres_int32(lanes->cells[t * lanes->width + l]);
@@ -70,26 +44,26 @@ static size_t give_quickly32(const struct lanes *lanes, size_t first,
         }
     }
     return steps;
+#endif
 }
-
-#endif
-
-#endif
 
 /* Steps to rows. */
 static void give_values(const struct lanes *lanes, size_t count,
                         int64_t *values) {
     size_t done = 0;
 
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
+        done = wide_give(lanes, count_full_steps(lanes, count), sizeof *values,
+                         values);
+    }
+#endif
     for (size_t l = 0; l * lanes->steps < count; l++) {
         const uint32_t *cell = lanes->cells + l;
         size_t from = l * lanes->steps;
         size_t steps =
             count - from < lanes->steps ? count - from : lanes->steps;
 
-        if (l % LANES_GROUP == 0) {
-            done = give_quickly(lanes, l, count, values);
-        }
         for (size_t t = done; t < steps; t++) {
             values[from + t] = qres_int32(cell[t * lanes->width]);
         }
@@ -170,19 +144,17 @@ void qres_lanes_take(const void *work, size_t count, int64_t *values) {
 
 int qres_lanes_take32(const void *work, size_t count, int32_t *values) {
     const struct lanes *lanes = work;
-    size_t done = 0;
+    size_t done;
 
     if (lanes->plan.is_wide) {
         return QRES_E_RANGE;
     }
+    done = give_quickly32(lanes, count, values);
     for (size_t l = 0; l * lanes->steps < count; l++) {
         size_t from = l * lanes->steps;
         size_t steps =
             count - from < lanes->steps ? count - from : lanes->steps;
 
-        if (l % LANES_GROUP == 0) {
-            done = give_quickly32(lanes, l, count, values);
-        }
         for (size_t t = done; t < steps; t++) {
             values[from + t] = qres_int32(lanes->cells[t * lanes->width + l]);
         }

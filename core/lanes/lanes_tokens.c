@@ -5,12 +5,12 @@
  */
 #include "lane_state.h"
 
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 #include <string.h>
 
-#if LANES_VECTORS && defined(QRES_AVX2)
-#include "tokens_avx2.h"
+#if LANES_VECTORS && defined(QRES_SIMD)
+#include "tokens_simd.h"
 #endif
 
 #define GUESS_BITS 12
@@ -21,8 +21,8 @@ static void split(struct lanes *lanes) {
     const struct lanes_plan *plan = &lanes->plan;
     struct lanes_means *means = &lanes->means;
 
-#if LANES_VECTORS && defined(QRES_AVX2)
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
         wide_split(lanes);
         return;
     }

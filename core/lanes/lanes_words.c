@@ -11,12 +11,12 @@
  */
 #include "lane_state.h"
 
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 #include <string.h>
 
-#if LANES_VECTORS && defined(QRES_AVX2)
-#include "words_avx2.h"
+#if LANES_VECTORS && defined(QRES_SIMD)
+#include "words_simd.h"
 #endif
 
 /* A step takes at most three words a lane, and looks at eight more. */
@@ -154,11 +154,20 @@ static inline void get_steps(struct lanes *lanes,
     words->step = t;
 }
 
+static int has_kernel(size_t width) {
+#if LANES_VECTORS && defined(QRES_SIMD)
+    return wide_can_get(width);
+#else
+    (void)width;
+    return 0;
+#endif
+}
+
 /* Steps as long as there are words, by a kernel if there is one. */
 static void get_some(struct lanes *lanes, const struct token_guide *guide,
                      int is_quick, struct lanes_words *words) {
     (void)is_quick;
-#if LANES_VECTORS && defined(QRES_AVX2)
+#if LANES_VECTORS && defined(QRES_SIMD)
     if (is_quick) {
         wide_get(lanes, words);
         return;
@@ -222,7 +231,7 @@ static void add_planes(struct lanes *lanes, const uint8_t *planes,
     size_t width = lanes->width;
     uint32_t mask = ((uint32_t)1 << cut) - 1;
 
-#if LANES_VECTORS && defined(QRES_AVX2)
+#if LANES_VECTORS && defined(QRES_SIMD)
     if (is_quick && cut != 0) {
         wide_add_planes(lanes, planes);
         return;
@@ -252,7 +261,7 @@ int qres_lanes_words_get(struct lanes *lanes, struct qres_bit_reader *bits,
     size_t fixed = planes + 4 * width;
     const uint8_t *data = bits->data + bits->position;
     size_t size = bits->size - bits->position;
-    int is_quick = LANES_VECTORS && (qres_kernels_here() & QRES_KERNEL_AVX2);
+    int is_quick = has_kernel(width);
     size_t taken;
 
     if (size < fixed) {

@@ -7,12 +7,12 @@
  */
 #include "words_put.h"
 
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 #include <string.h>
 
-#if LANES_VECTORS && defined(QRES_AVX2)
-#include "words_put_avx2.h"
+#if LANES_VECTORS && defined(QRES_SIMD)
+#include "words_put_simd.h"
 #endif
 
 static inline void push_word(struct word_writer *out, uint32_t word) {
@@ -126,8 +126,8 @@ static void put_group(const struct lanes *lanes, struct word_writer *out,
 /* By a kernel as far as there is room for it; returns the steps left. */
 static size_t put_quickly(const struct lanes *lanes, struct word_writer *out,
                           uint32_t *states, const struct symbol *symbols) {
-#if LANES_VECTORS && defined(QRES_AVX2)
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
         return wide_put(lanes, out, states, symbols);
     }
 #endif

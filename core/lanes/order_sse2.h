@@ -89,13 +89,13 @@ static inline void quad_give_block(const uint32_t *cells, size_t width,
     }
 }
 
-/* Integers of eight lanes to their rows; returns the steps that are done. */
-static inline size_t quad_give32(const struct lanes *lanes, size_t first,
-                                 size_t steps, int32_t *values) {
+/* Integers of all lanes to their rows; returns the steps that are done. */
+static inline size_t quad_give32(const struct lanes *lanes, size_t steps,
+                                 int32_t *values) {
     size_t t = 0;
 
     for (; t + 4 <= steps; t += 4) {
-        for (size_t l = first; l < first + LANES_GROUP; l += 4) {
+        for (size_t l = 0; l < lanes->width; l += 4) {
             quad_give_block(lanes->cells + t * lanes->width + l, lanes->width,
                             values + l * lanes->steps + t, lanes->steps);
         }

@@ -5,7 +5,7 @@
  * in lanes_predict.c, which call this on processors without AVX2. SSE2 is part
  * of every x86-64.
  *
- * Inputs and weights lie in pairs of 16 bits, as in restore_avx2.h.
+ * Inputs and weights lie in pairs of 16 bits, as in restore_simd.h.
  */
 #ifndef QRES_RESTORE_SSE2_H
 #define QRES_RESTORE_SSE2_H

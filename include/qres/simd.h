@@ -114,6 +114,75 @@ SIMD_INLINE simd_u32 simd_min(simd_u32 a, simd_u32 b) {
 #endif
 }
 
+SIMD_INLINE simd_u32 simd_min_signed(simd_u32 a, simd_u32 b) {
+#if defined(QRES_AVX2)
+    return (simd_u32)_mm256_min_epi32((__m256i)a, (__m256i)b);
+#elif defined(QRES_NEON)
+    return (simd_u32)vminq_s32((int32x4_t)a, (int32x4_t)b);
+#else
+    return (simd_u32)wasm_i32x4_min((v128_t)a, (v128_t)b);
+#endif
+}
+
+SIMD_INLINE simd_u32 simd_max_signed(simd_u32 a, simd_u32 b) {
+#if defined(QRES_AVX2)
+    return (simd_u32)_mm256_max_epi32((__m256i)a, (__m256i)b);
+#elif defined(QRES_NEON)
+    return (simd_u32)vmaxq_s32((int32x4_t)a, (int32x4_t)b);
+#else
+    return (simd_u32)wasm_i32x4_max((v128_t)a, (v128_t)b);
+#endif
+}
+
+/* Loads SIMD_LANES unsigned integers of 16 bits. */
+SIMD_INLINE simd_u32 simd_load_u16(const void *from) {
+#if defined(QRES_AVX2)
+    return (simd_u32)_mm256_cvtepu16_epi32(
+        _mm_loadu_si128((const __m128i *)from));
+#elif defined(QRES_NEON)
+    return (simd_u32)vmovl_u16(vld1_u16((const uint16_t *)from));
+#else
+    return (simd_u32)wasm_u32x4_load16x4(from);
+#endif
+}
+
+/* Stores SIMD_LANES signed integers, saturated to 16 bits. */
+SIMD_INLINE void simd_store_i16(void *to, simd_u32 x) {
+#if defined(QRES_AVX2)
+    _mm_storeu_si128((__m128i *)to,
+                     _mm_packs_epi32(_mm256_castsi256_si128((__m256i)x),
+                                     _mm256_extracti128_si256((__m256i)x, 1)));
+#elif defined(QRES_NEON)
+    vst1_s16((int16_t *)to, vqmovn_s32((int32x4_t)x));
+#else
+    wasm_v128_store64_lane(to, wasm_i16x8_narrow_i32x4((v128_t)x, (v128_t)x),
+                           0);
+#endif
+}
+
+/* Loads SIMD_LANES / 2 signed integers of 32 bits. */
+SIMD_INLINE simd_u64 simd_load_i32(const void *from) {
+#if defined(QRES_AVX2)
+    return (simd_u64)_mm256_cvtepi32_epi64(
+        _mm_loadu_si128((const __m128i *)from));
+#elif defined(QRES_NEON)
+    return (simd_u64)vmovl_s32(vld1_s32((const int32_t *)from));
+#else
+    return (simd_u64)wasm_i64x2_load32x2(from);
+#endif
+}
+
+/* Loads SIMD_LANES / 2 binary32 values. */
+SIMD_INLINE simd_f64 simd_load_f32(const void *from) {
+#if defined(QRES_AVX2)
+    return _mm256_cvtps_pd((__m128)_mm_loadu_si128((const __m128i *)from));
+#elif defined(QRES_NEON)
+    return vcvt_f64_f32((float32x2_t)vld1_u32((const uint32_t *)from));
+#else
+    return (simd_f64)wasm_f64x2_promote_low_f32x4(wasm_v128_load64_zero(from));
+#endif
+}
+
 /* Whether any bit is set. */
 SIMD_INLINE int simd_any(simd_u32 x) {
 #if defined(QRES_AVX2)

@@ -52,7 +52,8 @@ set_tests_properties(amalgamate PROPERTIES FIXTURES_SETUP amalgamation)
 #   cortex-m3        cortex-m0, which has fewer instructions; firmware.gate runs
 #                    core on a Cortex-M3
 #   cortex-m4, -m33  armhf, which has their instructions for signals
-set(daily i386-O1 aarch64-O1 armhf-O1 s390x-O1 cortex-m0-Os wasm32-O2)
+#   wasm32-O2        i386 for the scalar code in 32 bits
+set(daily i386-O1 aarch64-O1 armhf-O1 s390x-O1 cortex-m0-Os wasm32-simd-O2)
 function(add_matrix_test name)
   qres_test(matrix.${name} GROUP firmware COST 50 LABELS matrix
     COMMAND ${matrix} ${matrix_options} ${ARGN})

@@ -15,7 +15,8 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tools"))
 import platforms
 
-TESTS = ("test_lanes_vectors", "test_codec_narrow")
+TESTS = ("test_lanes_vectors", "test_codec_narrow", "test_front_vectors",
+         "test_hash_vectors")
 
 
 def main() -> int:
@@ -40,6 +41,7 @@ def main() -> int:
         subprocess.run(
             [*command, f"-I{TOP}/tests/support/plain",
              f"-I{TOP}/tests/support", f"-I{TOP}/core/lanes",
+             f"-I{TOP}/core/hash",
              f"{TOP}/tests/unit/{test}.c", f"{TOP}/tests/support/shapes.c",
              *objects, "-lm", "-o", program], check=True)
         subprocess.run([*target.runner, program], check=True)

@@ -4,13 +4,13 @@
  * Tests: room codec. Spec: spec/format.md 5.9.
  */
 #include "qres/codec.h"
-#include "qres/kernels.h"
+#include "qres/simd.h"
 
 #include "rows.h"
 
-#ifdef QRES_AVX2
+#ifdef QRES_SIMD
 
-#include "steps_avx2.h"
+#include "steps_simd.h"
 
 #define COUNT 100
 
@@ -26,7 +26,7 @@ static void steps_equal_their_formula(void **state) {
     uint64_t seed = 33;
 
     (void)state;
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) == 0) {
+    if (!simd_is_available()) {
         skip();
     }
     for (unsigned run = 0; run < 2000; run++) {
@@ -40,8 +40,8 @@ static void steps_equal_their_formula(void **state) {
             values[i] = qres_asr64(qres_int64(random_u64(&seed)), 64 - bits);
         }
         done = wide_put_steps(values + 1, COUNT, shift, steps);
-        assert_true(done % 16 == 0);
-        assert_true(done == COUNT / 16 * 16 || bits > shift + 30);
+        assert_true(done % SIMD_LANES == 0);
+        assert_true(done == COUNT - COUNT % SIMD_LANES || bits > shift + 30);
         for (size_t i = 0; i < done; i++) {
             assert_int_equal(steps[i], step_of(&values[i + 1], shift));
         }
@@ -52,11 +52,11 @@ static void narrow_steps_equal_their_formula(void **state) {
     uint64_t seed = 34;
 
     (void)state;
-    if ((qres_kernels_here() & QRES_KERNEL_AVX2) == 0) {
+    if (!simd_is_available()) {
         skip();
     }
     for (unsigned run = 0; run < 2000; run++) {
-        unsigned bits = 1 + (unsigned)(random_u64(&seed) % 31);
+        unsigned bits = 1 + (unsigned)(random_u64(&seed) % 32);
         unsigned shift = (unsigned)(random_u64(&seed) % 32);
         int64_t values[COUNT + 1];
         int32_t narrow[COUNT + 1];
@@ -68,7 +68,7 @@ static void narrow_steps_equal_their_formula(void **state) {
             narrow[i] = (int32_t)values[i];
         }
         done = wide_put_narrow(narrow + 1, COUNT, shift, steps);
-        assert_true(done == COUNT / 16 * 16);
+        assert_true(done == COUNT - COUNT % SIMD_LANES || bits == 32);
         for (size_t i = 0; i < done; i++) {
             assert_int_equal(steps[i], step_of(&values[i + 1], shift));
         }
@@ -80,7 +80,7 @@ static void narrow_steps_equal_their_formula(void **state) {
 int main(void) {
     static struct rows rows;
 
-#ifdef QRES_AVX2
+#ifdef QRES_SIMD
     ROWS_TEST(&rows, steps_equal_their_formula);
     ROWS_TEST(&rows, narrow_steps_equal_their_formula);
 #endif

@@ -73,7 +73,7 @@ static void narrow_cells_equal_one_by_one(void **state) {
     (void)state;
     for (size_t run = 0; run < RUNS; run++) {
         struct qres_front front = draw_front(&seed, QRES_TYPE_F32);
-        unsigned bits = 1 + (unsigned)(random_u64(&seed) % 30);
+        unsigned bits = 1 + (unsigned)(random_u64(&seed) % 32);
         struct qres_front_map map;
         uint32_t cells[COUNT];
         uint32_t wanted[COUNT];
