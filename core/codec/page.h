@@ -148,8 +148,12 @@ static inline size_t qres_page_next_mark(const struct page *page, size_t row) {
                0) {
         row += 32;
     }
-    while (row + 8 <= page->count && qres_load64(marks + row) == 0) {
-        row += 8;
+    for (; row + 8 <= page->count; row += 8) {
+        uint64_t eight = qres_load64(marks + row);
+
+        if (eight != 0) {
+            return row + qres_bit_length64(eight & (0 - eight)) / 8;
+        }
     }
     while (row < page->count && marks[row] == MARK_NORMAL) {
         row++;
@@ -195,6 +199,7 @@ void qres_page_signal_put(const struct page *page);
 /* Marks and escapes, through bits and through the range coder. */
 void qres_page_marks_put(const struct page *page, const int64_t *cells,
                          struct qres_bit_writer *out);
+/* All marks must be normal before. Sets value_count. */
 int qres_page_marks_get(struct page *page, int64_t *cells, unsigned flags,
                         struct qres_bit_reader *in);
 void qres_page_marks_encode(const struct page *page, const int64_t *cells,
@@ -301,7 +306,7 @@ int qres_page_lanes_encode(struct page *page, const int64_t *cells,
 int qres_page_lanes_decode(struct page *page, int64_t *cells, unsigned flags,
                            struct qres_reader *in);
 /*
- * Lanes to binary32 by integers of 32 bits, page_narrow.c: whether the page is
+ * Lanes to floats by integers of 32 bits, page_narrow.c: whether the page is
  * such that it may; takes them from where they wait, 0 if they are too wide;
  * and from there to the samples or, without these, to the cells.
  */

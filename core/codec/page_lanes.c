@@ -222,15 +222,6 @@ static int take_values(struct page *page, int64_t *cells) {
     return place_values(page, cells);
 }
 
-static size_t count_normal(const struct page *page) {
-    size_t marked = 0;
-
-    for (size_t i = 0; i < page->count; i++) { /* for vectors */
-        marked += page->marks[i] != MARK_NORMAL;
-    }
-    return page->count - marked;
-}
-
 int qres_page_lanes_decode(struct page *page, int64_t *cells, unsigned flags,
                            struct qres_reader *in) {
     struct qres_lanes_run run;
@@ -253,10 +244,6 @@ int qres_page_lanes_decode(struct page *page, int64_t *cells, unsigned flags,
     error = qres_page_marks_get(page, cells, flags, &bits);
     if (error != QRES_OK) {
         return error;
-    }
-    page->value_count = page->count;
-    if (flags & (PAGE_HAS_MISSING | PAGE_HAS_ESCAPES)) {
-        page->value_count = count_normal(page);
     }
     if (page->value_count == 0) {
         return QRES_E_DATA;

@@ -52,15 +52,16 @@ static size_t set_run(struct page *page, size_t row, size_t run,
     return row;
 }
 
-/* Sets mark `set` on the rows of every second run; rows of mark 1 skipped. */
+/*
+ * Sets mark `set` on every second run of the rows that are still normal, and
+ * subtracts those runs from `normal`, their number.
+ */
 static int get_runs(struct page *page, struct qres_bit_reader *in,
-                    enum mark set, int has_missing) {
-    size_t left = page->count;
+                    enum mark set, size_t *normal) {
+    int has_missing = *normal != page->count;
+    size_t left = *normal;
     size_t row = 0;
 
-    for (size_t i = 0; has_missing && i < page->count; i++) {
-        left -= page->marks[i] == MARK_MISSING;
-    }
     for (unsigned bit = 0;; bit ^= 1) {
         uint64_t run = qres_exponent_get(in);
         enum mark mark = bit ? set : MARK_NORMAL;
@@ -71,9 +72,12 @@ static int get_runs(struct page *page, struct qres_bit_reader *in,
         if (has_missing) {
             row = set_run(page, row, (size_t)run, mark);
         } else {
-            memset(page->marks + row, (int)mark, (size_t)run);
+            if (bit) {
+                memset(page->marks + row, (int)mark, (size_t)run);
+            }
             row += (size_t)run;
         }
+        *normal -= bit ? (size_t)run : 0;
         left -= (size_t)run;
         if (left == 0) {
             return in->error;
@@ -108,6 +112,9 @@ static int64_t widen(const struct page *page, uint64_t bits) {
     int64_t cell;
     uint8_t bytes[8];
 
+    if (page->column->type > QRES_TYPE_I64) {
+        return qres_int64(bits); /* it has no sign to extend */
+    }
     qres_store64(bytes, bits);
     qres_type_load((enum qres_type)page->column->type, bytes, page->width, 1,
                    &cell);
@@ -118,15 +125,15 @@ int qres_page_marks_get(struct page *page, int64_t *cells, unsigned flags,
                         struct qres_bit_reader *in) {
     int error = QRES_OK;
 
+    page->value_count = page->count;
     if (flags & PAGE_HAS_MISSING) {
-        error = get_runs(page, in, MARK_MISSING, 0);
+        error = get_runs(page, in, MARK_MISSING, &page->value_count);
     }
     if ((flags & PAGE_HAS_ESCAPES) == 0) {
         return error;
     }
     if (error == QRES_OK) {
-        error =
-            get_runs(page, in, MARK_ESCAPE, (flags & PAGE_HAS_MISSING) != 0);
+        error = get_runs(page, in, MARK_ESCAPE, &page->value_count);
     }
     for (size_t i = qres_page_next_mark(page, 0);
          error == QRES_OK && i < page->count;

@@ -185,15 +185,13 @@ int qres_page_packed_decode(struct page *page, int64_t *cells, unsigned flags,
     if (error != QRES_OK) {
         return error;
     }
-    page->value_count = 0;
-    for (size_t i = 0; i < page->count; i++) {
-        page->value_count += page->marks[i] == MARK_NORMAL;
-    }
     get_blocks(page, &bits, mode, reference);
     error = qres_bit_reader_finish(&bits);
     if (error != QRES_OK) {
         return error;
     }
-    page->scale = qres_model_scale(page->values, page->value_count);
+    if (page->links->signal != NULL) {
+        page->scale = qres_model_scale(page->values, page->value_count);
+    }
     return place_values(page, cells);
 }

@@ -1,5 +1,5 @@
 /*
- * test_codec_narrow.c: floats of 32 bits to samples and to cells, and signals
+ * test_codec_narrow.c: integers of 32 bits to samples and to cells, and signals
  * on the way, against what the encoder got and had.
  *
  * Tests: room codec. Spec: spec/format.md 4.3, 5.14.
@@ -17,8 +17,8 @@ static int64_t cells[COUNT];
 static int64_t back[COUNT];
 static int64_t alphabet[QRES_ALPHABET_MAX];
 static int16_t signals[2][COUNT];
-static uint8_t page[QRES_PAGE_BOUND(COUNT, 4)];
-static _Alignas(4) uint8_t samples[STRIDE * COUNT + 1];
+static uint8_t page[QRES_PAGE_BOUND(COUNT, 8)];
+static _Alignas(8) uint8_t samples[STRIDE * COUNT + 1];
 static uint64_t work[QRES_PAGE_WORK_SIZE(COUNT) / 8 + 1];
 
 /* Decimals that walk; those of few values get an alphabet. */
@@ -35,6 +35,8 @@ struct kind {
 static const struct kind kinds[] = {
     {"tenths", 4000, 9, 0, QRES_BASE_DECIMAL, 0, 0},
     {"tenths, some missing", 4000, 9, 90, QRES_BASE_DECIMAL, 0, 0},
+    {"tenths, one gap", 4000, 9, COUNT, QRES_BASE_DECIMAL, 0, 0},
+    {"tenths, the last missing", 4000, 9, 997, QRES_BASE_DECIMAL, 0, 0},
     {"halves", 4000, 9, 90, QRES_BASE_DECIMAL, 0, 5},
     {"beyond 32 bits", 1 << 20, 1 << 12, 300, QRES_BASE_DECIMAL, 0, 1 << 16},
     {"large numbers", UINT32_MAX / 4, 1 << 22, 500, QRES_BASE_DECIMAL, 0, 0},
@@ -48,14 +50,16 @@ static const struct kind kinds[] = {
 
 static void fill(const struct kind *kind, struct qres_column *column) {
     struct qres_front_map map;
+    int is_double = column->type == QRES_TYPE_F64;
     uint64_t seed = 6;
     uint32_t x = kind->values / 2;
 
     column->front.base = kind->base;
     column->front.places = kind->base == QRES_BASE_DECIMAL;
     column->front.step = kind->unit;
-    assert_int_equal(qres_front_map_init(&map, QRES_TYPE_F32, &column->front),
-                     QRES_OK);
+    assert_int_equal(
+        qres_front_map_init(&map, (enum qres_type)column->type, &column->front),
+        QRES_OK);
     for (size_t i = 0; i < COUNT; i++) {
         uint32_t step = (uint32_t)(random_u64(&seed) >> 32) % kind->step;
 
@@ -66,11 +70,11 @@ static void fill(const struct kind *kind, struct qres_column *column) {
         cells[i] = qres_front_map_backward(
             &map, (int64_t)x - (int64_t)(kind->values / 3));
         if (kind->every != 0 && i % kind->every == 5) {
-            cells[i] = 0x7fc00000;
+            cells[i] = is_double ? 0x7ff8000000000000 : 0x7fc00000;
         } else if (kind->falls && i % (2 * kind->every) == 4) {
             cells[i] = qres_front_map_backward(&map, -0x7f7fffff);
         } else if (kind->every != 0 && !kind->falls && i % kind->every == 9) {
-            cells[i] = 0x7f800000;
+            cells[i] = is_double ? 0x7ff0000000000000 : 0x7f800000;
         }
     }
     if (kind->values < 100) {
@@ -82,9 +86,10 @@ static void fill(const struct kind *kind, struct qres_column *column) {
     }
 }
 
-static void samples_are_the_cells(void **state) {
-    const struct kind *kind = *state;
-    struct qres_column column = {.type = QRES_TYPE_F32};
+static void check_samples(const struct kind *kind, enum qres_type type,
+                          uint8_t is_narrow) {
+    struct qres_column column = {.type = (uint8_t)type,
+                                 .front.narrow = is_narrow};
     struct qres_page_input input = {.column = &column,
                                     .cells = cells,
                                     .count = COUNT,
@@ -105,18 +110,25 @@ static void samples_are_the_cells(void **state) {
     assert_memory_equal(signals[1], signals[0], sizeof signals[0]);
     /* Neighbours, aligned and not, and others between them. */
     for (size_t i = 0; i < 3; i++) {
-        size_t stride = i < 2 ? 4 : STRIDE;
+        size_t stride = i < 2 ? qres_type_width(type) : STRIDE;
         uint8_t *first = samples + (i == 1);
 
+        memset(samples, 0x55, sizeof samples);
+        memset(back, 0x55, sizeof back);
         memset(signals[1], 0x55, sizeof signals[1]);
         assert_int_equal(qres_page_decode_samples(&output, page, summary.size,
                                                   work, first, stride),
                          QRES_OK);
-        for (size_t row = 0; row < COUNT; row++) {
-            assert_int_equal(qres_load32(first + stride * row), cells[row]);
-        }
+        qres_type_load(type, first, stride, COUNT, back);
+        assert_memory_equal(back, cells, sizeof cells);
         assert_memory_equal(signals[1], signals[0], sizeof signals[0]);
     }
+}
+
+static void samples_are_the_cells(void **state) {
+    check_samples(*state, QRES_TYPE_F32, 0);
+    check_samples(*state, QRES_TYPE_F64, 0);
+    check_samples(*state, QRES_TYPE_F64, 1);
 }
 
 /* Pages are shorter than groups where numbers are missing. */

@@ -4,7 +4,7 @@
  *
  * Tests: room codec. Spec: spec/format.md 4.3.
  */
-#define NARROW_LIST_MAX         500
+#define NARROW_VECTORS          0
 #define qres_page_may_be_narrow listed_may_be_narrow
 #define qres_page_narrow_take   listed_narrow_take
 #define qres_page_narrow_put    listed_narrow_put
@@ -22,8 +22,8 @@ struct kind {
 
 static const struct kind kinds[] = {
     {"one value", 7, 0},
-    {"around 0", -250, 500},
-    {"too many", -250, 501},
+    {"around 0", -250, COUNT / 2 - 1},
+    {"too many", -250, COUNT / 2},
     {"at the lower end", INT32_MIN, 400},
     {"all of 32 bits", INT32_MIN, UINT32_MAX},
 };
@@ -32,7 +32,7 @@ static void listed_numbers_are_as_one_by_one(void **state) {
     static int32_t numbers[COUNT];
     static int32_t given[COUNT];
     static int64_t cells[COUNT];
-    static uint32_t floats[COUNT];
+    static int64_t list[COUNT];
     static uint8_t marks[COUNT];
     const struct kind *kind = *state;
     struct qres_column column = {.type = QRES_TYPE_F32};
@@ -44,7 +44,7 @@ static void listed_numbers_are_as_one_by_one(void **state) {
     assert_int_equal(
         qres_front_map_init(&page.map, QRES_TYPE_F32, &column.front), QRES_OK);
     page.narrow = given;
-    page.direct = floats;
+    page.direct = list;
     page.count = COUNT;
     page.value_count = COUNT;
     for (uint32_t i = 0; i < COUNT; i++) {
@@ -55,7 +55,7 @@ static void listed_numbers_are_as_one_by_one(void **state) {
         numbers[i] = qres_int32((uint32_t)kind->least + step);
         given[i] = numbers[i];
     }
-    assert_int_equal(list_floats(&page).floats != NULL, kind->span <= 500);
+    assert_int_equal(list_cells(&page).cells != NULL, kind->span < COUNT / 2);
     qres_page_narrow_put(&page, cells);
     for (size_t i = 0; i < COUNT; i++) {
         assert_int_equal(cells[i],
