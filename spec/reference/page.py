@@ -10,6 +10,7 @@ from lanes import Lanes
 from mix import Mixed, Plan
 from model import Model, clamp, scale_of, wrap
 from nudges import float_beside, read_nudges
+from quick import quick_cells
 from residual import RangeResiduals
 from schema import BITS, DECIMAL, ORDERED, base_to_cell, read_list, to_cell
 from segments import Segments
@@ -30,11 +31,13 @@ def decode_linked(column, rows, page, signals):
     data = Bytes(page)
     head = data.number(1)
     method = head % 16
-    require(method <= 10, "VERSION", f"method {method}")
+    require(method <= 10 or head == 12, "VERSION", f"method {method}")
     require(head < 128 or method in (4, 8), "VERSION", "coefficients elsewhere")
     require(method > 1 or head < 16, "VERSION", "marks in raw or constant")
     if method <= 1:
         return plain_cells(column, rows, data, method), [0] * rows
+    if method == 12:
+        return quick_cells(column.type, rows, data), [0] * rows
     has_missing, has_escapes = bool(head & 16), bool(head & 32)
     alphabet = page_alphabet(column, data)
     segments = nudges = listed = None

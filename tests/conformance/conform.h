@@ -83,5 +83,6 @@ void conform_privacy(struct conform *c);
 void conform_vector(struct conform *c);
 void conform_start_gene(struct conform *c);
 void conform_transform(struct conform *c);
+void conform_quick(struct conform *c);
 
 #endif

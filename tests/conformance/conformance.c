@@ -138,6 +138,7 @@ int main(void) {
     conform_start_gene(&c);
     conform_anomaly(&c);
     conform_transform(&c);
+    conform_quick(&c);
     conform_section(&c, NULL);
     return 0;
 }

@@ -98,7 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (result == QRES_OK) {
         size_t raw = count * qres_type_width((enum qres_type)column.type);
 
-        for (uint8_t level = 0; level <= QRES_LEVEL_ARCHIVE; level++) {
+        for (uint8_t level = 0; level <= QRES_LEVEL_QUICK; level++) {
             struct qres_page_input input = {.column = &column,
                                             .cells = cells,
                                             .count = count,

@@ -70,6 +70,9 @@ endif()
 # An interpreter cannot load a library that is built with a sanitizer.
 if(TARGET libqres_shared AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
    AND NOT QRES_FUZZ)
+  qres_test(reference.quick GROUP main
+    COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_quick.py
+            $<TARGET_FILE:qres> $<TARGET_FILE:libqres_shared>)
   qres_test(reference.anomaly GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_anomaly.py
             $<TARGET_FILE:libqres_shared>)
