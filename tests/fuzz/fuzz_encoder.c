@@ -36,7 +36,9 @@ static void choose_table(struct dice *dice, struct table *table) {
     table->config.column_count = count;
     table->config.rows = group;
     level = dice_u8(dice);
-    table->config.level = level < 128 ? level % 2 : QRES_LEVEL_ARCHIVE;
+    table->config.level = level < 128   ? level % 2
+                          : level < 192 ? QRES_LEVEL_ARCHIVE
+                                        : QRES_LEVEL_QUICK;
     for (uint32_t i = 0; i < count; i++) {
         unsigned head = dice_u8(dice);
 

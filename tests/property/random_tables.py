@@ -68,7 +68,7 @@ def draw_ends(rng: Random, most: int) -> list[int]:
 def draw_batch(name: str) -> Batch:
     rng = Random(name)
     batch = Batch(name, rng.choices(KINDS, (6, 2, 2))[0])
-    level = rng.choices((0, 1, 2, 3), (4, 10, 1, 5))[0]
+    level = rng.choices((0, 1, 4, 2, 3), (4, 6, 4, 1, 5))[0]
     count, most = ((20, 40), (20, 300), (8, 1500), (1, 20000))[
         rng.choices(range(4), (5, 8, 4, 1))[0]]
     if level == 2:
@@ -84,7 +84,7 @@ def draw_batch(name: str) -> Batch:
     if batch.suffix == "raw":
         batch.shape = ["--type", type_name, "--channels", str(channels)]
     batch.options = batch.append + ["--threads", rng.choice("1112")]
-    batch.trains = level != 0 and rng.random() < 0.05
+    batch.trains = level != 0 and rng.random() < 0.05 and level != 4
     if rng.random() < 0.08:
         batch.bound = rng.choice((0.5, 0.1, 0.01, 2, 100, 1 / 3))
         batch.options += ["--max-error", repr(batch.bound)]

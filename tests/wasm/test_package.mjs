@@ -40,6 +40,15 @@ test("text comes back, also from a level by name", () => {
   assertSameBytes(qres.text(file), stations);
 });
 
+test("level quick writes format 1.4, which both modules read", () => {
+  const file = qres.compress(stations, { level: "quick" });
+  const [table, source] = [decoder.open(file), qres.open(stations)];
+
+  assert.deepEqual([...file.subarray(6, 8)], [1, 4]);
+  assertSameBytes(qres.text(file), stations);
+  assert.deepEqual(table.numbers(2), source.numbers(2));
+});
+
 test("a table has names, times and numbers", () => {
   const table = qres.open(stations, "stations.csv");
 
