@@ -142,7 +142,7 @@ void interleave_samples(const struct sample_columns *columns, uint8_t *rows) {
     struct sample_columns tile = *columns;
     size_t step;
 
-    QRES_ASSERT(row_size != 0 && columns->width <= 8);
+    QRES_ASSERT(columns->count != 0 && columns->width <= 8);
     step = (INTERLEAVE_TILE_SIZE / INTERLEAVE_ROWS_MIN / row_size + 1) *
            INTERLEAVE_ROWS_MIN;
     for (size_t row = 0; row < columns->row_count; row += step) {
