@@ -5,6 +5,8 @@
  */
 #include "page.h"
 
+#include "qres/cells.h"
+
 #include <string.h>
 
 /* Carves the caller's memory; layout is nobody else's business. */
@@ -71,39 +73,48 @@ void qres_page_segments_find(struct page *page) {
     }
 }
 
+/* Turns the nearness of each row into its mark, and closes the gaps. */
+static void mark_rows(struct page *page, const int64_t *cells,
+                      int64_t missing) {
+    uint8_t *marks = page->marks;
+    int64_t *values = page->values;
+    size_t kept = 0;
+
+    for (size_t i = 0, count = page->count; i < count; i++) {
+        if (marks[i] == QRES_NEARNESS_NUDGED) {
+            page->has_ulps = 1;
+        }
+        if (marks[i] != QRES_NEARNESS_NONE) {
+            marks[i] = MARK_NORMAL;
+            values[kept++] = values[i];
+        } else if (cells[i] == missing) {
+            marks[i] = MARK_MISSING;
+            page->missing++;
+        } else {
+            marks[i] = MARK_ESCAPE;
+            page->escapes++;
+        }
+    }
+    page->value_count = kept;
+}
+
 /* Cells to marks and base integers or ranks. */
 void qres_page_take(struct page *page, const int64_t *cells) {
     int64_t missing = qres_front_missing((enum qres_type)page->column->type,
                                          &page->column->front);
-    int has_alphabet = page->column->front.alphabet_count != 0;
+    size_t inexact = qres_cells_forward(&page->map, missing, cells, page->count,
+                                        page->values, page->marks);
 
     QRES_ASSERT(page->value_count == 0 && page->missing == 0 &&
                 page->escapes == 0);
-    if (has_alphabet) {
-        qres_page_ranks_init(page);
+    if (page->column->front.alphabet_count != 0) {
+        inexact += qres_page_ranks_find(page);
     }
-    for (size_t i = 0; i < page->count; i++) {
-        enum qres_nearness nearness;
-        int64_t value;
-
-        if (cells[i] == missing) {
-            page->marks[i] = MARK_MISSING;
-            page->missing++;
-            continue;
-        }
-        nearness = qres_nudge_forward(&page->map, cells[i], &value);
-        if (nearness == QRES_NEARNESS_NONE ||
-            (has_alphabet && !qres_page_ranks_join(page, value))) {
-            page->marks[i] = MARK_ESCAPE;
-            page->escapes++;
-        } else {
-            page->marks[i] = MARK_NORMAL;
-            page->values[page->value_count++] = value;
-            page->has_ulps |= nearness == QRES_NEARNESS_NUDGED;
-        }
-    }
-    if (has_alphabet) {
-        qres_page_ranks_settle(page);
+    if (inexact != 0) {
+        mark_rows(page, cells, missing);
+    } else {
+        memset(page->marks, MARK_NORMAL, page->count);
+        page->value_count = page->count;
     }
     QRES_ASSERT(page->value_count + page->missing + page->escapes ==
                 page->count);

@@ -85,9 +85,9 @@ struct page_side_info {
 
 /* Where values of an alphabet stand: the first of each of even stretches. */
 struct page_ranks {
-    uint16_t *starts;   /* [stretches + 1]; in `trial` */
-    uint32_t stretches; /* 0: there is no such table */
-    unsigned shift;     /* a stretch is 2^shift wide */
+    uint16_t *starts; /* [stretches + 1]; in `trial` */
+    uint32_t stretches;
+    unsigned shift; /* a stretch is 2^shift wide */
     int64_t least;
 };
 
@@ -127,7 +127,8 @@ struct page {
     struct qres_range_decoder *corrections;
     const uint8_t *list; /* of corrections; NULL: there is none */
     size_t list_size;
-    unsigned scale; /* of the sequence, as the page has it */
+    unsigned scale;   /* of the sequence, as the page has it */
+    uint8_t is_brief; /* as in struct qres_page_input */
 };
 
 int qres_page_init(struct page *page, const struct qres_column *column,
@@ -162,12 +163,11 @@ static inline size_t qres_page_next_mark(const struct page *page, size_t row) {
 }
 
 /*
- * Base integers to ranks, page_ranks.c: each value joins, 0 if the alphabet
- * neither has it nor has room for it; behind the last all are settled.
+ * Replaces the base integer of each row by its rank, while `marks` holds the
+ * rows' nearness. Rows for which the alphabet has no room become
+ * QRES_NEARNESS_NONE; returns their number.
  */
-void qres_page_ranks_init(struct page *page);
-int qres_page_ranks_join(struct page *page, int64_t value);
-void qres_page_ranks_settle(struct page *page);
+size_t qres_page_ranks_find(struct page *page);
 
 /*
  * Side information, page_side_info.c: what goes around the model. A row is

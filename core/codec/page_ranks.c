@@ -10,23 +10,22 @@
 
 #include <string.h>
 
-#define STRETCH_BITS 10
-#define ROWS_MIN     1024 /* for which the table pays; it fits `trial` */
+#define STRETCH_BITS 4 /* up to 16 to 32 stretches per value */
 
-void qres_page_ranks_init(struct page *page) {
+static void index_alphabet(struct page *page) {
     const struct qres_alphabet *alphabet = &page->alphabet;
     struct page_ranks *ranks = &page->ranks;
     uint64_t span = (uint64_t)alphabet->values[alphabet->count - 1] -
                     (uint64_t)alphabet->values[0];
     unsigned length = qres_bit_length64(span);
+    size_t wanted = alphabet->count << STRETCH_BITS;
+    /* At most two stretches per row, so the table fits `trial`. */
+    unsigned bits = qres_bit_length64(
+        (wanted < page->count / 2 ? wanted : page->count / 2) | 1);
     uint32_t stretch = 0;
 
-    ranks->stretches = 0;
-    if (page->count < ROWS_MIN) {
-        return;
-    }
     ranks->starts = (uint16_t *)(void *)page->trial;
-    ranks->shift = length > STRETCH_BITS ? length - STRETCH_BITS : 0;
+    ranks->shift = length > bits ? length - bits : 0;
     ranks->stretches = (uint32_t)(span >> ranks->shift) + 1;
     ranks->least = alphabet->values[0];
     for (size_t i = 0; i < alphabet->count; i++) {
@@ -36,7 +35,7 @@ void qres_page_ranks_init(struct page *page) {
             ranks->starts[stretch++] = (uint16_t)i;
         }
     }
-    QRES_ASSERT(stretch == ranks->stretches && stretch <= 1u << STRETCH_BITS);
+    QRES_ASSERT(stretch == ranks->stretches && stretch <= 1u << bits);
     ranks->starts[stretch] = (uint16_t)alphabet->count;
 }
 
@@ -63,42 +62,66 @@ static void insert(struct page *page, size_t rank, int64_t value) {
 
     stretch = value < ranks->least ? 0 : stretch + 1;
     qres_alphabet_insert(&page->alphabet, rank, value);
-    for (; ranks->stretches != 0 && stretch <= ranks->stretches; stretch++) {
+    for (; stretch <= ranks->stretches; stretch++) {
         ranks->starts[stretch]++;
     }
 }
 
-int qres_page_ranks_join(struct page *page, int64_t value) {
+/* Adds a value if it is new. Returns 0 if the alphabet has no room for it. */
+static int join_alphabet(struct page *page, int64_t value, uint64_t *rank) {
     struct qres_alphabet added = {page->added, page->added_count,
                                   QRES_ADDED_MAX};
     int found;
-    size_t rank = find_rank(page, value, &found);
 
-    QRES_ASSERT(rank <= page->alphabet.count);
+    *rank = find_rank(page, value, &found);
     if (!found) {
         if (qres_alphabet_is_full(&page->alphabet)) {
             return 0;
         }
-        insert(page, rank, value);
-        rank = qres_alphabet_search(&added, value, &found);
-        qres_alphabet_insert(&added, rank, value);
+        insert(page, (size_t)*rank, value);
+        qres_alphabet_insert(
+            &added, qres_alphabet_search(&added, value, &found), value);
         page->added_count++;
     }
-    page->packed[page->value_count] = rank;
     return 1;
 }
 
-/* Those noted hold if the alphabet stayed. */
-void qres_page_ranks_settle(struct page *page) {
-    int found;
+/* Writes the ranks to `packed`. Most values are the first of their stretch. */
+static size_t rank_rows(struct page *page) {
+    const struct page_ranks table = page->ranks;
+    const int64_t *alphabet = page->alphabet.values;
+    const int64_t *values = page->values;
+    uint64_t *ranks = page->packed;
+    uint8_t *nearness = page->marks;
+    size_t refused = 0;
 
-    if (page->added_count == 0) {
-        memcpy(page->values, page->packed,
-               page->value_count * sizeof page->values[0]);
-        return;
+    for (size_t i = 0, count = page->count; i < count; i++) {
+        uint64_t stretch;
+        size_t rank;
+
+        if (nearness[i] == QRES_NEARNESS_NONE) {
+            continue;
+        }
+        stretch = ((uint64_t)values[i] - (uint64_t)table.least) >> table.shift;
+        rank = table.starts[stretch < table.stretches ? stretch : 0];
+        if (alphabet[rank] == values[i]) {
+            ranks[i] = rank;
+        } else if (!join_alphabet(page, values[i], &ranks[i])) {
+            nearness[i] = QRES_NEARNESS_NONE;
+            refused++;
+        }
     }
-    for (size_t j = 0; j < page->value_count; j++) {
-        page->values[j] = (int64_t)find_rank(page, page->values[j], &found);
-        QRES_ASSERT(found);
+    return refused;
+}
+
+size_t qres_page_ranks_find(struct page *page) {
+    size_t refused;
+
+    index_alphabet(page);
+    refused = rank_rows(page);
+    if (page->added_count != 0) {
+        (void)rank_rows(page); /* new values have shifted the ranks */
     }
+    memcpy(page->values, page->packed, page->count * sizeof *page->values);
+    return refused;
 }

@@ -9,6 +9,10 @@
  */
 #include "page.h"
 
+#include "qres/cells.h"
+
+#define DECIMAL_BATCH 256
+
 /* The coder's memory takes the place of segments, which decimals have not. */
 static void begin_ulps(struct page *page, struct qres_nudge_coder *coder) {
     unsigned bits = qres_bit_length64(page->count);
@@ -22,20 +26,30 @@ static void begin_ulps(struct page *page, struct qres_nudge_coder *coder) {
                                                   : QRES_NUDGE_MEMORY_BITS);
 }
 
-/* The decimal of a row of the model. */
-static int64_t find_decimal(const struct page *page, int64_t value) {
-    if (page->column->front.alphabet_count != 0) {
-        value = page->alphabet.values[value];
+/* The decimals of a batch of the model's integers, from `first` on. */
+static void find_decimals(const struct page *page, size_t first,
+                          int64_t *decimals) {
+    const int64_t *values = page->values + first;
+    size_t left = page->value_count - first;
+    size_t count = left < DECIMAL_BATCH ? left : DECIMAL_BATCH;
+    int is_rank = page->column->front.alphabet_count != 0;
+
+    for (size_t i = 0; i < count; i++) {
+        decimals[i] = is_rank ? page->alphabet.values[values[i]] : values[i];
     }
-    return qres_front_map_backward(&page->map, value);
+    qres_cells_map(&page->map, decimals, count);
 }
 
 int qres_page_ulps_encode(struct page *page, const int64_t *cells,
                           struct qres_writer *out) {
     struct qres_nudge_coder coder;
     struct qres_range_encoder range;
+    int64_t *decimals = (void *)&page->side->squares; /* free after a fit */
     size_t index = 0;
 
+    _Static_assert(sizeof page->side->squares >=
+                       DECIMAL_BATCH * sizeof *decimals,
+                   "work size");
     if (!page->has_ulps) {
         return out->error;
     }
@@ -43,8 +57,12 @@ int qres_page_ulps_encode(struct page *page, const int64_t *cells,
     qres_page_section_begin(page, &range);
     for (size_t row = 0; row < page->count; row++) {
         if (page->marks[row] == MARK_NORMAL) {
-            int64_t decimal = find_decimal(page, page->values[index++]);
+            int64_t decimal;
 
+            if (index % DECIMAL_BATCH == 0) {
+                find_decimals(page, index, decimals);
+            }
+            decimal = decimals[index++ % DECIMAL_BATCH];
             qres_nudge_put(
                 &coder, &range, (uint64_t)decimal,
                 (int)qres_nudge_between(&page->map, decimal, cells[row]));

@@ -44,8 +44,11 @@ static void take_windows(struct windows *windows, enum qres_type type,
     QRES_ASSERT(taken <= WINDOW_COUNT * WINDOW_SIZE);
 }
 
-size_t qres_detect_measure(const struct windows *windows,
-                           const struct qres_front *front, size_t *bits) {
+/* As qres_detect_measure, but returns 0 after more than `misses_max` escapes.
+ */
+static size_t measure_front(const struct windows *windows,
+                            const struct qres_front *front, size_t misses_max,
+                            size_t *bits) {
     struct qres_front_map map;
     size_t width = 8 * qres_type_width(windows->type);
     size_t matches = 0;
@@ -64,6 +67,9 @@ size_t qres_detect_measure(const struct windows *windows,
             if (matches * NUDGE_SHARE < i ||
                 qres_nudge_seek(&map, windows->cells[i], &base) ==
                     QRES_NEARNESS_NONE) {
+                if (i - matches >= misses_max) {
+                    return 0;
+                }
                 *bits += width + 8;
                 continue;
             }
@@ -77,6 +83,11 @@ size_t qres_detect_measure(const struct windows *windows,
         last = base;
     }
     return matches;
+}
+
+size_t qres_detect_measure(const struct windows *windows,
+                           const struct qres_front *front, size_t *bits) {
+    return measure_front(windows, front, SIZE_MAX, bits);
 }
 
 /* Tries every number of places that reproduces more cells than the last. */
@@ -120,7 +131,7 @@ static void detect_digits(struct windows *windows, struct qres_front *best) {
     front.places = 0;
     for (unsigned digits = 1; digits <= QRES_BASE_DIGITS_MAX; digits++) {
         front.digits = (uint8_t)digits;
-        if (qres_detect_measure(windows, &front, &cost) >=
+        if (measure_front(windows, &front, windows->count / 16, &cost) >=
             windows->count - windows->count / 16) {
             if (cost < best_cost) {
                 *best = front;
@@ -141,7 +152,7 @@ static void detect_base(struct windows *windows, const int64_t *cells,
     front->base = QRES_BASE_ORDERED;
     if (windows->type == QRES_TYPE_F64 && windows->count != 0) {
         front->narrow = 1;
-        if (qres_detect_measure(windows, front, &bits) <
+        if (measure_front(windows, front, windows->count / 32, &bits) <
             windows->count - windows->count / 32) {
             front->narrow = 0;
         }
@@ -263,7 +274,13 @@ static uint64_t common_step(const struct qres_front_map *map, int64_t missing,
         int64_t base;
 
         if (cells[i] != missing && qres_front_map_base(map, cells[i], &base)) {
-            so_far = qres_gcd64(qres_abs64(base), so_far);
+            uint64_t size = qres_abs64(base);
+
+            /* A division of 32 bits is several times faster. */
+            if (so_far == 0 || (size | so_far) >> 32 != 0 ||
+                (uint32_t)size % (uint32_t)so_far != 0) {
+                so_far = qres_gcd64(size, so_far);
+            }
         }
     }
     return so_far;
@@ -290,8 +307,8 @@ static void detect_step(const struct windows *windows, const int64_t *cells,
     }
 }
 
-/* Order-0 entropy of the windows' bytes in Q8 bits a byte. */
-static size_t byte_entropy(const struct windows *windows, uint16_t *histogram) {
+/* Whether the order-0 entropy of the windows' bytes is above the limit. */
+static int looks_random(const struct windows *windows, uint16_t *histogram) {
     size_t width = qres_type_width(windows->type);
     uint64_t bits = 0;
     size_t total = windows->count * width;
@@ -304,12 +321,17 @@ static size_t byte_entropy(const struct windows *windows, uint16_t *histogram) {
         }
     }
     for (size_t i = 0; i < 256; i++) {
+        if (histogram[i] > total / 6) {
+            return 0; /* at most 7.32 bits */
+        }
+    }
+    for (size_t i = 0; i < 256; i++) {
         if (histogram[i] != 0) {
             bits += histogram[i] *
                     (uint64_t)(whole.raw - qres_q16_log2_u64(histogram[i]).raw);
         }
     }
-    return total != 0 ? (size_t)((bits >> 8) / total) : 0;
+    return total != 0 && (bits >> 8) / total > ENTROPY_LIMIT_Q8;
 }
 
 /* Floats on lattices of their own, which each page finds for itself. */
@@ -340,7 +362,7 @@ void qres_front_detect(enum qres_type type, const int64_t *cells, size_t count,
     if (type == QRES_TYPE_F32 || type == QRES_TYPE_F64) {
         front->base = QRES_BASE_ORDERED;
     }
-    if (byte_entropy(windows, (uint16_t *)(windows + 1)) > ENTROPY_LIMIT_Q8) {
+    if (looks_random(windows, (uint16_t *)(windows + 1))) {
         /* Few digits look like noise too, as long as they are binary. */
         if (type == QRES_TYPE_F64) {
             detect_digits(windows, front);

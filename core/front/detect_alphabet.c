@@ -5,17 +5,36 @@
  */
 #include "detect.h"
 
+#include "qres/cells.h"
+
 #include <string.h>
 
 #define FIRST_LOOK 2048
+#define BATCH_SIZE 512   /* cells that are converted together */
 #define TABLE_SIZE 32768 /* hash slots, above 2 * QRES_ALPHABET_MAX */
 
 _Static_assert(TABLE_SIZE >= 2 * QRES_ALPHABET_MAX, "table at most half full");
 
+struct distinct_memory {
+    int64_t bases[BATCH_SIZE];
+    uint8_t nearness[BATCH_SIZE];
+    union {
+        struct {
+            uint16_t slots[TABLE_SIZE];         /* index + 1, 0 = empty */
+            uint32_t counts[QRES_ALPHABET_MAX]; /* how often each value comes */
+        };
+        int64_t unsorted[QRES_ALPHABET_MAX];
+    };
+    uint32_t histogram[257];
+};
+
+_Static_assert(sizeof(struct windows) + sizeof(struct distinct_memory) <=
+                   QRES_DETECT_WORK_SIZE,
+               "work size");
+
 struct distinct {
-    int64_t *values;  /* [max] in order of appearance */
-    uint32_t *slots;  /* [2^slot_bits] index + 1, 0 = empty */
-    uint32_t *counts; /* [max] how often each value comes */
+    int64_t *values; /* [max] in order of appearance */
+    struct distinct_memory *memory;
     size_t count;
     size_t max;
     unsigned slot_bits; /* at most half full, at most TABLE_SIZE */
@@ -28,14 +47,13 @@ static uint32_t hash_slot(const struct distinct *distinct, int64_t value) {
 }
 
 /* Adds a value if it is new; returns 0 once there are too many. */
-static int distinct_add(struct distinct *distinct, int64_t value) {
+static inline int distinct_add(struct distinct *distinct, int64_t value) {
+    struct distinct_memory *memory = distinct->memory;
     uint32_t slot = hash_slot(distinct, value);
 
-    QRES_ASSERT(distinct->count <= distinct->max &&
-                distinct->max <= QRES_ALPHABET_MAX);
-    while (distinct->slots[slot] != 0) {
-        if (distinct->values[distinct->slots[slot] - 1] == value) {
-            distinct->counts[distinct->slots[slot] - 1]++;
+    while (memory->slots[slot] != 0) {
+        if (distinct->values[memory->slots[slot] - 1] == value) {
+            memory->counts[memory->slots[slot] - 1]++;
             return 1;
         }
         slot = (slot + 1) & (((uint32_t)1 << distinct->slot_bits) - 1);
@@ -43,41 +61,42 @@ static int distinct_add(struct distinct *distinct, int64_t value) {
     if (distinct->count == distinct->max) {
         return 0;
     }
-    distinct->counts[distinct->count] = 1;
+    memory->counts[distinct->count] = 1;
     distinct->values[distinct->count++] = value;
-    distinct->slots[slot] = (uint32_t)distinct->count;
+    memory->slots[slot] = (uint16_t)distinct->count;
     return 1;
 }
 
-static void sift_down(int64_t *values, size_t root, size_t count) {
-    while (2 * root + 1 < count) {
-        size_t child = 2 * root + 1;
-        int64_t held;
+/* Radix sort of the distances from the least value. Overwrites the counts. */
+static void sort_distinct(const struct distinct *distinct) {
+    int64_t *values = distinct->values;
+    int64_t *unsorted = distinct->memory->unsorted;
+    uint32_t *starts = distinct->memory->histogram;
+    size_t count = distinct->count;
+    int64_t least = values[0];
+    int64_t most = values[0];
+    unsigned bits;
 
-        if (child + 1 < count && values[child] < values[child + 1]) {
-            child++;
-        }
-        if (values[root] >= values[child]) {
-            return;
-        }
-        held = values[root];
-        values[root] = values[child];
-        values[child] = held;
-        root = child;
+    for (size_t i = 1; i < count; i++) {
+        least = values[i] < least ? values[i] : least;
+        most = values[i] > most ? values[i] : most;
     }
-}
+    bits = qres_bit_length64((uint64_t)most - (uint64_t)least);
+    for (unsigned shift = 0; shift < bits; shift += 8) {
+        memcpy(unsorted, values, count * sizeof *values);
+        memset(starts, 0, sizeof distinct->memory->histogram);
+        for (size_t i = 0; i < count; i++) {
+            starts[(((uint64_t)values[i] - (uint64_t)least) >> shift & 255) +
+                   1]++;
+        }
+        for (size_t i = 0; i < 256; i++) {
+            starts[i + 1] += starts[i];
+        }
+        for (size_t i = 0; i < count; i++) {
+            uint64_t distance = (uint64_t)unsorted[i] - (uint64_t)least;
 
-/* Heap sort: no recursion, no extra memory, no bad case. */
-static void sort(int64_t *values, size_t count) {
-    for (size_t i = count / 2; i-- > 0;) {
-        sift_down(values, i, count);
-    }
-    for (size_t end = count; end-- > 1;) {
-        int64_t held = values[0];
-
-        values[0] = values[end];
-        values[end] = held;
-        sift_down(values, 0, end);
+            values[starts[distance >> shift & 255]++] = unsorted[i];
+        }
     }
 }
 
@@ -86,22 +105,26 @@ static int collect(struct distinct *distinct, enum qres_type type,
                    const struct qres_front *front, const int64_t *cells,
                    size_t count) {
     int64_t missing = qres_front_missing(type, front);
+    struct distinct_memory *memory = distinct->memory;
     struct qres_front_map map;
 
+    QRES_ASSERT(distinct->max <= QRES_ALPHABET_MAX);
     distinct->slot_bits = qres_bit_length64(distinct->max) + 1;
-    memset(distinct->slots, 0,
-           sizeof distinct->slots[0] << distinct->slot_bits);
+    memset(memory->slots, 0, sizeof memory->slots[0] << distinct->slot_bits);
     distinct->count = 0;
     if (qres_front_map_init(&map, type, front) != QRES_OK) {
         return 0;
     }
-    for (size_t i = 0; i < count; i++) {
-        int64_t base;
+    for (size_t at = 0; at < count; at += BATCH_SIZE) {
+        size_t size = count - at < BATCH_SIZE ? count - at : BATCH_SIZE;
 
-        if (cells[i] != missing &&
-            qres_nudge_forward(&map, cells[i], &base) != QRES_NEARNESS_NONE &&
-            !distinct_add(distinct, base)) {
-            return 0;
+        (void)qres_cells_forward(&map, missing, cells + at, size, memory->bases,
+                                 memory->nearness);
+        for (size_t i = 0; i < size; i++) {
+            if (memory->nearness[i] != QRES_NEARNESS_NONE &&
+                !distinct_add(distinct, memory->bases[i])) {
+                return 0;
+            }
         }
     }
     return distinct->count > 1;
@@ -121,20 +144,23 @@ static size_t table_cost(const int64_t *values, size_t count) {
 
 /* Bits of the values' order-0 entropy: what they take one by one, about. */
 static uint64_t entropy(const struct distinct *distinct) {
+    uint32_t *logs =
+        distinct->memory->histogram; /* of small counts; 0: unknown */
     uint64_t total = 0;
-    uint64_t bits = 0;
-    qres_q16 whole;
+    uint64_t saved = 0;
 
+    memset(logs, 0, sizeof distinct->memory->histogram);
     for (size_t i = 0; i < distinct->count; i++) {
-        total += distinct->counts[i];
+        uint32_t count = distinct->memory->counts[i];
+        uint32_t *log = &logs[count < 256 ? count : 256];
+
+        if (count >= 256 || (count > 1 && *log == 0)) {
+            *log = (uint32_t)qres_q16_log2_u64(count).raw;
+        }
+        total += count;
+        saved += (uint64_t)count * *log;
     }
-    whole = qres_q16_log2_u64(total);
-    for (size_t i = 0; i < distinct->count; i++) {
-        bits +=
-            distinct->counts[i] *
-            (uint64_t)(whole.raw - qres_q16_log2_u64(distinct->counts[i]).raw);
-    }
-    return bits >> 16;
+    return (total * (uint64_t)qres_q16_log2_u64(total).raw - saved) >> 16;
 }
 
 /* Bits of the windows' differences, of values and of ranks. */
@@ -221,7 +247,7 @@ static void detect_alphabet(const struct windows *windows, const int64_t *cells,
         if (!collect(distinct, type, front, cells, FIRST_LOOK)) {
             return;
         }
-        sort(distinct->values, distinct->count);
+        sort_distinct(distinct);
         if (is_dense(distinct->values, distinct->count)) {
             return;
         }
@@ -233,7 +259,7 @@ static void detect_alphabet(const struct windows *windows, const int64_t *cells,
         return;
     }
     direct = entropy(distinct);
-    sort(distinct->values, distinct->count);
+    sort_distinct(distinct);
     alphabet.values = distinct->values;
     alphabet.count = distinct->count;
     alphabet.max = distinct->count;
@@ -254,7 +280,6 @@ void qres_detect_alphabet(struct windows *windows, const int64_t *cells,
     struct distinct distinct;
 
     distinct.values = alphabet;
-    distinct.slots = (uint32_t *)(windows + 1);
-    distinct.counts = distinct.slots + TABLE_SIZE;
+    distinct.memory = (void *)(windows + 1);
     detect_alphabet(windows, cells, count, front, &distinct);
 }

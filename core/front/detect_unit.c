@@ -220,6 +220,12 @@ static void narrow_by(struct bounds *bounds, struct parts value, uint64_t gap,
     if (k == 0 || k > certain || high >= 2 * value.mantissa - gap) {
         return;
     }
+    /* Most values change neither bound, which products show sooner. */
+    if (qres_multiply64(bounds->low, 2 * value.mantissa + gap).high >= high &&
+        qres_multiply64(bounds->high - 1, 2 * value.mantissa - gap).high <
+            high) {
+        return;
+    }
     low = qres_divide128(high, 0, 2 * value.mantissa + gap, NULL);
     high = qres_divide128(high, 0, 2 * value.mantissa - gap, NULL) + 1;
     if (low <= bounds->high && high >= bounds->low) {

@@ -28,6 +28,21 @@ QRES_API void qres_cells_map(const struct qres_front_map *map, int64_t *cells,
 QRES_API void qres_cells_map32(const struct qres_front_map *map,
                                uint32_t *cells, size_t count);
 
+/*
+ * Applies qres_nudge_forward to each cell. Cells equal to `null` have no
+ * integer.
+ *
+ *   cells     in   [count]
+ *   integers  out  [count]  undefined where there is none; not `cells`
+ *   nearness  out  [count]  enum qres_nearness
+ *
+ * Returns the number of cells that are not QRES_NEARNESS_EXACT.
+ */
+QRES_API size_t qres_cells_forward(const struct qres_front_map *map,
+                                   int64_t null, const int64_t *cells,
+                                   size_t count, int64_t *integers,
+                                   uint8_t *nearness);
+
 /* Where the numbers of a segment stand, and to how many digits. */
 struct qres_lattice {
     const struct qres_front_map *map; /* of QRES_BASE_ORDERED or _DIGITS */
