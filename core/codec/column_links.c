@@ -22,8 +22,12 @@
 #define GAIN_MIN       200 /* a move of a column, Q16.16 bits a sample */
 #define MOVES_MAX      64
 
+/* A choice holds as long as no decisive column becomes or ceases to be
+ * eligible. */
 struct choice {
-    uint32_t gain; /* bits a sample, Q16.16 */
+    uint32_t eligible; /* bits of the columns of a lower depth */
+    uint32_t decisive; /* those taken, and others that would have been */
+    uint32_t gain;     /* bits a sample, Q16.16 */
     uint8_t count;
     uint8_t columns[QRES_REFERENCES_MAX];
 };
@@ -34,7 +38,13 @@ struct links {
     int64_t left[QRES_LINK_COLUMNS];  /* variance of what was not taken */
     int64_t cross[QRES_LINK_COLUMNS]; /* its covariance with the column */
     struct choice choices[QRES_LINK_COLUMNS];
+    /* Of a column after another has moved, or itself to each depth. */
+    struct choice trials[QRES_LINK_COLUMNS]
+                        [QRES_LINK_COLUMNS + QRES_DEPTH_MAX + 1];
+    int64_t shares[QRES_LINK_COLUMNS];
     uint8_t depths[QRES_LINK_COLUMNS];
+    uint32_t
+        below[QRES_DEPTH_MAX + 1]; /* bits of the columns of a lower depth */
     uint32_t count;
     uint32_t samples;
 };
@@ -99,36 +109,43 @@ static void take(struct links *links, struct choice *choice, uint8_t taken) {
     choice->columns[choice->count++] = taken;
 }
 
-/* The column that explains most of what is left; its share in *most. */
-static uint8_t find_best(const struct links *links, uint32_t column,
+/* The eligible column that explains most of what is left, if more than *most.
+ */
+static uint8_t find_best(struct links *links, struct choice *choice,
                          int64_t *most) {
-    uint8_t best = 0;
+    uint8_t best = QRES_LINK_COLUMNS;
 
-    *most = 0;
     for (uint32_t j = 0; j < links->count; j++) {
         int64_t least = qres_asr64(links->covariance[j][j], SINGULAR_SHIFT);
+        int64_t square = links->cross[j] * links->cross[j];
 
-        if (links->depths[j] < links->depths[column] &&
-            links->left[j] > least) {
-            int64_t share = links->cross[j] * links->cross[j] / links->left[j];
-
-            if (share > *most) {
-                *most = share;
-                best = (uint8_t)j;
-            }
+        links->shares[j] =
+            links->left[j] > least &&
+                    (uint64_t)square >=
+                        (uint64_t)*most * (uint64_t)links->left[j]
+                ? square / links->left[j]
+                : 0;
+        if ((choice->eligible >> j & 1) && links->shares[j] > *most) {
+            *most = links->shares[j];
+            best = (uint8_t)j;
         }
+    }
+    for (uint32_t j = 0; j < links->count; j++) {
+        choice->decisive |= (uint32_t)(links->shares[j] >= *most) << j;
     }
     return best;
 }
 
-/* The best references of a column among those of a lower depth. */
-static void choose(struct links *links, uint32_t column,
+/* The best references of a column among the eligible ones. */
+static void choose(struct links *links, uint32_t column, uint32_t eligible,
                    struct choice *choice) {
     int64_t variance = links->covariance[column][column];
     int64_t rest = variance;
 
     memset(choice, 0, sizeof *choice);
-    if (variance == 0 || links->depths[column] == 0) {
+    choice->eligible = eligible;
+    choice->decisive = (uint32_t)1 << column; /* not 0, which marks no choice */
+    if (variance == 0) {
         return;
     }
     memcpy(links->cross, links->covariance[column], sizeof links->cross);
@@ -136,11 +153,11 @@ static void choose(struct links *links, uint32_t column,
         links->left[j] = links->covariance[j][j];
     }
     while (choice->count < QRES_REFERENCES_MAX) {
-        int64_t most;
-        uint8_t best = find_best(links, column, &most);
+        int64_t most = qres_asr64(rest, SHARE_SHIFT) +
+                       rest * SHARE_SAMPLES / links->samples;
+        uint8_t best = find_best(links, choice, &most);
 
-        if (most <= qres_asr64(rest, SHARE_SHIFT) +
-                        rest * SHARE_SAMPLES / links->samples) {
+        if (best == QRES_LINK_COLUMNS) {
             break;
         }
         take(links, choice, best);
@@ -155,22 +172,50 @@ static void choose(struct links *links, uint32_t column,
                    2;
 }
 
+static int still_holds(const struct choice *choice, uint32_t eligible) {
+    return choice->decisive != 0 &&
+           ((choice->eligible ^ eligible) & choice->decisive) == 0;
+}
+
+/* The choice of a column at the current depths. `trial` caches a new one. */
+static const struct choice *find_choice(struct links *links, uint32_t column,
+                                        struct choice *trial) {
+    uint32_t eligible = links->below[links->depths[column]];
+
+    if (still_holds(&links->choices[column], eligible)) {
+        return &links->choices[column];
+    }
+    if (!still_holds(trial, eligible)) {
+        choose(links, column, eligible, trial);
+    }
+    return trial;
+}
+
+static void set_depth(struct links *links, uint32_t column, uint8_t depth) {
+    links->depths[column] = depth;
+    for (unsigned i = 0; i <= QRES_DEPTH_MAX; i++) {
+        links->below[i] &= ~((uint32_t)1 << column);
+        links->below[i] |= (uint32_t)(depth < i) << column;
+    }
+}
+
 /* What all gain if a column moves to another depth, less what they do now. */
 static int64_t weigh_move(struct links *links, uint32_t column, uint8_t depth) {
     uint8_t before = links->depths[column];
     int64_t sum = 0;
 
-    links->depths[column] = depth;
+    set_depth(links, column, depth);
     for (uint32_t j = 0; j < links->count; j++) {
         if (j == column ||
             (before < links->depths[j]) != (depth < links->depths[j])) {
-            struct choice choice;
+            struct choice *trial =
+                &links->trials[j][j == column ? links->count + depth : column];
 
-            choose(links, j, &choice);
-            sum += (int64_t)choice.gain - links->choices[j].gain;
+            sum += (int64_t)find_choice(links, j, trial)->gain -
+                   links->choices[j].gain;
         }
     }
-    links->depths[column] = before;
+    set_depth(links, column, before);
     return sum;
 }
 
@@ -192,9 +237,9 @@ static int improve(struct links *links) {
             }
         }
     }
-    links->depths[mover] = most > GAIN_MIN ? target : links->depths[mover];
+    set_depth(links, mover, most > GAIN_MIN ? target : links->depths[mover]);
     for (uint32_t j = 0; j < links->count && most > GAIN_MIN; j++) {
-        choose(links, j, &links->choices[j]);
+        (void)find_choice(links, j, &links->choices[j]);
     }
     return most > GAIN_MIN;
 }
@@ -210,6 +255,9 @@ void qres_columns_link(struct qres_column *columns,
     QRES_ASSERT(input->count <= QRES_LINK_COLUMNS && input->rows != 0);
     memset(links, 0, sizeof *links);
     links->count = input->count;
+    for (uint32_t k = 0; k < input->count; k++) {
+        set_depth(links, k, 0);
+    }
     measure(links, input, (int8_t *)(links + 1));
     while (moves < MOVES_MAX && improve(links)) {
         moves++;
