@@ -31,8 +31,9 @@ int qres_page_curve_encode(struct page *page, const int64_t *cells,
     qres_bit_writer_init(&bits, out->data + out->position,
                          out->size - out->position);
     qres_page_marks_put(page, cells, &bits);
-    out->error =
-        qres_lanes_encode_curve(&run, page->values, page->direct, &bits);
+    out->error = (page->is_brief ? qres_lanes_encode_curve_brief
+                                 : qres_lanes_encode_curve)(
+        &run, page->values, page->direct, &bits);
     out->position += bits.position;
     return out->error;
 }

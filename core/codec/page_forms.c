@@ -18,6 +18,9 @@
 #define SWIFT_ROWS  4096
 #define SWIFT_SCALE 24 /* 12 bits are cut from inputs of 13 */
 
+/* Bytes. Packing saves little more than the tables of a lane page. */
+#define PACKED_SIZE_MAX 1024
+
 /* Method, flags, and what the page adds to its alphabet. */
 static void put_head(const struct page *page, unsigned method,
                      struct qres_writer *out) {
@@ -184,6 +187,10 @@ static int try_forms(struct page *page, const struct qres_page_input *input,
             continue;
         }
         room = out->position - 1;
+        if (page->is_brief && form->method == QRES_METHOD_LANES &&
+            room > PACKED_SIZE_MAX) {
+            skipped |= 1U << QRES_METHOD_PACKED;
+        }
         if (level == QRES_LEVEL_ARCHIVE && form->method == QRES_METHOD_SMOOTH) {
             room += out->position / 2;
             room = room < limit ? room : limit;
@@ -203,6 +210,7 @@ int qres_page_smallest_encode(struct page *page,
     int found = QRES_E_SPACE;
 
     QRES_ASSERT(out->position == 0);
+    page->is_brief = input->is_brief;
     qres_page_take(page, input->cells);
     /* Lanes begin anew too often in short pages. */
     if (level == QRES_LEVEL_ARCHIVE &&

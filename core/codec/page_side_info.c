@@ -342,8 +342,9 @@ int qres_page_forward_fit(struct page *page) {
     struct qres_squares_input input = {side->own, side->references,
                                        page->value_count};
     unsigned lags = QRES_COEFFICIENTS_MAX - 1;
+    int is_quiet = page->scale < 2 && page->column->reference_count == 0;
 
-    if (page->value_count < SAMPLES_MIN) {
+    if (page->value_count < SAMPLES_MIN || (page->is_brief && is_quiet)) {
         return 0;
     }
     gather(page);
@@ -357,7 +358,8 @@ int qres_page_forward_fit(struct page *page) {
     plan->lags = (uint8_t)lags;
     plan->period = qres_season_find(side->own, page->value_count, lags + 1,
                                     (int8_t *)page->packed);
-    qres_fixed_plan_fit(plan, &input, &side->squares);
+    (page->is_brief ? qres_fixed_plan_fit_brief
+                    : qres_fixed_plan_fit)(plan, &input, &side->squares);
     QRES_ASSERT(plan_fits(plan));
     return 1;
 }

@@ -83,6 +83,15 @@ static size_t try_form(const struct page *page, const int64_t *cells,
                                                  : 8 * page->count;
 }
 
+/* A brief search goes on only if the rows of the trial have trailing zeros. */
+static unsigned find_figures(const struct page *page) {
+    if (page->is_brief && page->value_count > TRIAL_ROWS &&
+        qres_figures_find(page->values, TRIAL_ROWS) == 0) {
+        return 0;
+    }
+    return qres_figures_find(page->values, page->value_count);
+}
+
 unsigned qres_page_survey(struct page *page, const int64_t *cells,
                           enum qres_level level, int is_swift) {
     size_t smooth;
@@ -95,7 +104,7 @@ unsigned qres_page_survey(struct page *page, const int64_t *cells,
         return 1U << QRES_METHOD_SMOOTH; /* curves go in lanes */
     }
     if (page->map.base == QRES_BASE_DECIMAL) {
-        unsigned digits = qres_figures_find(page->values, page->value_count);
+        unsigned digits = find_figures(page);
 
         qres_page_smooth(page)->top = digits;
         qres_page_smooth(page)->tens.digits = digits;

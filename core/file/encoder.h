@@ -23,6 +23,11 @@ struct stream_column {
     uint8_t known;        /* there is a front end */
     uint8_t given;        /* by the caller: it stays */
     uint8_t fresh;        /* in the group that is coded now */
+    uint8_t is_source;    /* another column refers to it */
+    /* From the row group that made the plans; zeroed: search afresh. */
+    uint16_t steps;    /* of its transformed page, as bits */
+    uint16_t share_q8; /* size of that page / size of the ordinary page */
+    uint32_t size_min; /* of a page that is worth a search */
 };
 
 /* A column in one group of the ring. */
@@ -33,6 +38,7 @@ struct slot {
     int16_t *signal;     /* [rows] of the page, for columns that refer to it */
     const uint8_t *page; /* in `memory`, or a blob */
     size_t size;
+    size_t saving;           /* bytes, by a transformed page */
     struct qres_front front; /* of the page */
     struct qres_index_column measured;
     uint32_t escapes;
@@ -132,6 +138,9 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
                            const struct workbench *bench);
+/* After the row group that made the plans, drops those that saved little. */
+void qres_encoder_prune(struct qres_encoder *encoder,
+                        const struct gathered *group);
 /* The page of a slot as a reader gets it; plain if that is not its cells. */
 void qres_encoder_check_slot(const struct qres_encoder *encoder,
                              struct stream_column *stream, struct slot *slot,

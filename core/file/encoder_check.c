@@ -60,7 +60,7 @@ static int comes_back(const struct qres_encoder *encoder,
                                       .links = input->links};
 
     output.cells = (int64_t *)(void *)bench->trial;
-    output.links.signal = bench->signal;
+    output.links.signal = input->links.signal != NULL ? bench->signal : NULL;
     return read_entry(encoder, input->column, bench, &column) == QRES_OK &&
            qres_page_decode_linked(&output, slot->memory, slot->size,
                                    bench->work) == QRES_OK &&

@@ -166,7 +166,7 @@ static void fill_input(const struct qres_encoder *encoder,
     for (unsigned i = 0; i < column->reference_count; i++) {
         input->links.references[i] = group->slots[column->references[i]].signal;
     }
-    if (!encoder->no_cross) {
+    if (encoder->streams[index].is_source) {
         input->links.signal = group->slots[index].signal;
     }
 }
@@ -509,6 +509,9 @@ int qres_encoder_code(struct qres_encoder *encoder) {
         error = know_columns(&coding);
         if (error == QRES_OK) {
             run_by_depth(&coding, settle, count);
+            if (encoder->is_relinked && encoder->plans != NULL) {
+                qres_encoder_prune(encoder, &encoder->ring[coding.group]);
+            }
             encoder->is_relinked = 0;
             error = check_group(encoder, &encoder->ring[coding.group]);
         }

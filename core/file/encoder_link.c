@@ -10,6 +10,14 @@
 void qres_encoder_gather(struct qres_encoder *encoder) {
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         encoder->schema.columns[i] = encoder->streams[i].column;
+        encoder->streams[i].is_source = 0;
+    }
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        const struct qres_column *column = &encoder->streams[i].column;
+
+        for (unsigned r = 0; r < column->reference_count; r++) {
+            encoder->streams[column->references[r]].is_source = 1;
+        }
     }
 }
 

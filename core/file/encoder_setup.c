@@ -356,6 +356,8 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
         stream->blob_size = 0;
         stream->escapes_q16 = 0;
         stream->fresh = 0;
+        stream->steps = 0;
+        stream->size_min = 0;
         keep_column(encoder, &stream->column);
         encoder->row_size +=
             qres_type_width((enum qres_type)config->columns[i].type);

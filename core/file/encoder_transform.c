@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define THOROUGH_CELLS (1 << 20)
+#define FORGONE_SHARE  16 /* later row groups may grow by 1/16 for speed */
 #define SAVING_MIN     12 /* bytes: less is not worth a newer format */
 
 /* Kept in the workbench, because stack frames are small. */
@@ -44,6 +45,26 @@ static int may_transform(const struct qres_encoder *encoder,
                QRES_TRANSFORM_ROWS_MAX(encoder->schema.column_count);
 }
 
+/* The mean size of a page, roughly, from the signals that linked the columns.
+ */
+static uint32_t estimate_page_size(const struct qres_encoder *encoder,
+                                   const struct gathered *group) {
+    enum { PROBES = 64 };
+    size_t rows =
+        group->row_count < QRES_LINK_ROWS ? group->row_count : QRES_LINK_ROWS;
+    uint32_t count = encoder->schema.column_count;
+    uint64_t bits = 0;
+
+    QRES_ASSERT(count != 0);
+    for (uint32_t i = 0; i < count; i++) {
+        for (size_t j = 0; j < PROBES; j++) {
+            bits += qres_bit_length64(
+                qres_zigzag(group->slots[i].signal[j * rows / PROBES]));
+        }
+    }
+    return (uint32_t)(bits * group->row_count / PROBES / 8 / count);
+}
+
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group) {
     uint32_t count = encoder->schema.column_count;
@@ -56,9 +77,15 @@ void qres_encoder_relate(struct qres_encoder *encoder,
                                          is_thorough(encoder, group),
                                          encoder->blob_max == 0,
                                          encoder->level == QRES_LEVEL_ARCHIVE};
+    uint32_t size_min =
+        table.is_brief && !table.is_thorough && table.keeps_predictors
+            ? estimate_page_size(encoder, group) / 3
+            : 0;
 
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;
+        encoder->streams[i].steps = 0;
+        encoder->streams[i].size_min = encoder->streams[i].given ? 0 : size_min;
         encoder->plans[i] = (struct qres_transform_plan){
             .signal_count = table.columns[i].reference_count};
     }
@@ -119,6 +146,7 @@ static int improve_slot(struct page_trial *trial,
     memcpy(slot->memory, bench->trial, trial->size);
     memcpy(slot->signal, bench->signal,
            trial->input.page.count * sizeof *slot->signal);
+    slot->saving = trial->input.rival_size + trial->saved - trial->size;
     slot->size = trial->size;
     trial->best_size = trial->size;
     return 1;
@@ -151,6 +179,23 @@ static int improve_as_archive(const struct qres_encoder *encoder,
     return 1;
 }
 
+/* Tries the steps of the column's first page, and all if those now gain less.
+ */
+static int improve_as_before(const struct stream_column *stream,
+                             struct page_trial *trial,
+                             const struct workbench *bench) {
+    size_t expected = trial->best_size * stream->share_q8 / 256;
+    int is_improved;
+
+    trial->input.skipped_steps = (uint16_t)~stream->steps;
+    is_improved = improve_slot(trial, bench);
+    if (trial->best_size > expected + expected / 8 + stream->size_min) {
+        trial->input.skipped_steps = 0;
+        is_improved |= improve_slot(trial, bench);
+    }
+    return is_improved;
+}
+
 int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
@@ -159,10 +204,12 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
     struct qres_transform_input *input = &trial->input;
     const struct qres_column *column = page->column;
     struct slot *slot = &group->slots[index];
+    const struct stream_column *stream = &encoder->streams[index];
     int is_improved;
 
     if (!may_transform(encoder, group) ||
-        slot->size + saved <= SAVING_MIN + 1 || slot->error != QRES_OK) {
+        slot->size + saved <= SAVING_MIN + 1 ||
+        slot->size + saved < stream->size_min || slot->error != QRES_OK) {
         return 0;
     }
     memset(trial, 0, sizeof *trial);
@@ -180,9 +227,71 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
         input->context.types[i] =
             encoder->schema.columns[column->references[i]].type;
     }
-    is_improved = improve_slot(trial, bench);
+    is_improved = stream->steps != 0 ? improve_as_before(stream, trial, bench)
+                                     : improve_slot(trial, bench);
     if (encoder->level == QRES_LEVEL_BEST) {
         is_improved |= improve_as_archive(encoder, trial, bench);
     }
     return is_improved;
+}
+
+static size_t saving_of(const struct qres_encoder *encoder,
+                        const struct gathered *group, uint32_t index) {
+    const struct slot *slot = &group->slots[index];
+
+    return encoder->streams[index].column.type != QRES_TYPE_BYTES &&
+                   slot->memory[0] == QRES_METHOD_TRANSFORMED
+               ? slot->saving
+               : 0;
+}
+
+/* The sum of the savings that do not exceed `most`. */
+static size_t sum_savings(const struct qres_encoder *encoder,
+                          const struct gathered *group, size_t most) {
+    size_t sum = 0;
+
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        size_t saving = saving_of(encoder, group, i);
+
+        sum += saving <= most ? saving : 0;
+    }
+    return sum;
+}
+
+/*
+ * A transformed page takes several times as long to write and to read. Columns
+ * that lose their plan are still screened for large gains.
+ */
+void qres_encoder_prune(struct qres_encoder *encoder,
+                        const struct gathered *group) {
+    size_t allowance = 0;
+    size_t most;
+
+    if (encoder->level != QRES_LEVEL_ARCHIVE || is_thorough(encoder, group)) {
+        return;
+    }
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        allowance += group->slots[i].size / FORGONE_SHARE;
+    }
+    most = allowance;
+    while (sum_savings(encoder, group, most) > allowance) {
+        most = most * 3 / 4;
+    }
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        struct qres_transform_plan *plan = &encoder->plans[i];
+        struct stream_column *stream = &encoder->streams[i];
+        const struct slot *slot = &group->slots[i];
+
+        stream->size_min =
+            (uint32_t)(allowance / 8 / encoder->schema.column_count);
+        if (saving_of(encoder, group, i) > most) {
+            stream->steps =
+                (uint16_t)qres_transform_steps(slot->memory, slot->size);
+            stream->share_q8 =
+                (uint16_t)(256 * slot->size / (slot->size + slot->saving));
+        } else {
+            *plan = (struct qres_transform_plan){.signal_count =
+                                                     plan->signal_count};
+        }
+    }
 }

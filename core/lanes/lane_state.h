@@ -125,6 +125,8 @@ struct lanes {
     uint32_t sums[LANES_TOKENS]; /* of two octaves */
     uint16_t frequencies[LANES_CONTEXTS][LANES_TOKENS];
     uint8_t rests[LANES_CONTEXTS]; /* the token that takes what is left */
+    uint8_t is_brief;              /* search less */
+    unsigned token_end;            /* no token from here on occurs */
 };
 _Static_assert(sizeof(struct lanes) / 8 <= QRES_LANES_SIZE / 8, "work size");
 
@@ -283,8 +285,9 @@ void qres_lanes_predict(struct lanes *lanes, size_t steps, uint32_t *out);
 void qres_lanes_restore(struct lanes *lanes);
 
 /* lanes_favourites.c */
-/* By the residuals of the first steps; none where they would not pay. */
-void qres_lanes_favourites_choose(struct lanes *lanes, size_t steps);
+/* By the residuals of the first steps; none where they would not pay.
+ * Returns their estimated saving there, in units of 2^-8 bit. */
+uint64_t qres_lanes_favourites_choose(struct lanes *lanes, size_t steps);
 unsigned qres_lanes_favourite_token(const struct lanes *lanes, uint32_t value);
 void qres_lanes_favourites_put(const struct lanes *lanes,
                                struct qres_bit_writer *out);
@@ -317,6 +320,7 @@ struct lanes_fit {
     int16_t *own;                 /* [LANES_FIT_ROWS] scratch */
     int16_t *references;          /* [QRES_TAP_COUNT_MAX * LANES_FIT_ROWS] */
     struct qres_squares *squares; /* scratch */
+    int is_brief;
 };
 void qres_lanes_fit(struct lanes_plan *plan, const struct qres_lanes_run *run,
                     const int64_t *values, const struct lanes_fit *space);

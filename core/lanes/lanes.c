@@ -87,14 +87,30 @@ void qres_lanes_arrange_references(struct lanes *lanes,
     }
 }
 
+/* Four lanes at a time: more would evict each other from the cache. */
 static void arrange(struct lanes *lanes, const struct qres_lanes_run *run,
                     const int64_t *values) {
-    for (unsigned l = 0; l < lanes->width; l++) {
-        for (size_t t = 0; t < lanes->steps; t++) {
-            size_t i = l * lanes->steps + t;
+    size_t width = lanes->width;
+    size_t steps = lanes->steps;
+    size_t common = lanes_common_steps(lanes, width - LANES_GROUP, run->count);
 
-            lanes->cells[t * lanes->width + l] =
-                (uint32_t)(uint64_t)values[i < run->count ? i : run->count - 1];
+    for (size_t first = 0; first < width; first += 4) {
+        for (size_t t = 0; t < common; t++) {
+            const int64_t *from = values + first * steps + t;
+            uint32_t *to = lanes->cells + t * width + first;
+
+            to[0] = (uint32_t)from[0];
+            to[1] = (uint32_t)from[steps];
+            to[2] = (uint32_t)from[2 * steps];
+            to[3] = (uint32_t)from[3 * steps];
+        }
+    }
+    for (size_t t = common; t < steps; t++) {
+        for (size_t l = 0; l < width; l++) {
+            size_t i = l * steps + t;
+
+            lanes->cells[t * width + l] =
+                (uint32_t)values[i < run->count ? i : run->count - 1];
         }
     }
 }
@@ -102,15 +118,17 @@ static void arrange(struct lanes *lanes, const struct qres_lanes_run *run,
 /* Whether 32 bits hold all; else the leaps, or QRES_E_RANGE for too many. */
 static int find_leaps(struct lanes *lanes, const int64_t *values,
                       size_t count) {
-    lanes->plan.is_wide = 0;
-    lanes->leap_count = 0;
+    uint64_t any = 0;
+
     for (size_t i = 0; i < count; i++) {
-        lanes->plan.is_wide |= values[i] != lanes_low_part(values[i]);
+        any |= (uint64_t)values[i] + ((uint64_t)1 << 31);
     }
+    lanes->plan.is_wide = any >> 32 != 0;
+    lanes->leap_count = 0;
     for (size_t i = 1; lanes->plan.is_wide && i < count; i++) {
         int64_t step = qres_sub64_wrap(values[i], values[i - 1]);
 
-        if (i % lanes->steps != 0 && step != lanes_low_part(step)) {
+        if (step != lanes_low_part(step) && i % lanes->steps != 0) {
             if (lanes->leap_count == count / LANES_LEAP_RUN) {
                 return QRES_E_RANGE;
             }
@@ -178,13 +196,17 @@ static void put_starts(const struct lanes *lanes,
     }
 }
 
+enum lanes_search { SEARCH_BRIEF = 1, SEARCH_CURVE = 2 };
+
 static int encode(const struct qres_lanes_run *run, const int64_t *values,
-                  int is_curve, struct lanes *lanes,
+                  unsigned search, struct lanes *lanes,
                   struct qres_bit_writer *bits) {
+    int is_curve = (search & SEARCH_CURVE) != 0;
     int error;
 
     QRES_ASSERT(run->count >= 1 && run->count <= QRES_LANES_ROWS_MAX);
     memset(&lanes->plan, 0, sizeof lanes->plan);
+    lanes->is_brief = (search & SEARCH_BRIEF) != 0;
     lanes->plan.lane_bits = run->count < 4096 ? 0 : 1;
     set_size(lanes, run->count);
     error = find_leaps(lanes, values, run->count);
@@ -220,10 +242,22 @@ int qres_lanes_encode(const struct qres_lanes_run *run, const int64_t *values,
     return encode(run, values, 0, work, bits);
 }
 
+int qres_lanes_encode_brief(const struct qres_lanes_run *run,
+                            const int64_t *values, void *work,
+                            struct qres_bit_writer *bits) {
+    return encode(run, values, SEARCH_BRIEF, work, bits);
+}
+
 int qres_lanes_encode_curve(const struct qres_lanes_run *run,
                             const int64_t *values, void *work,
                             struct qres_bit_writer *bits) {
-    return encode(run, values, 1, work, bits);
+    return encode(run, values, SEARCH_CURVE, work, bits);
+}
+
+int qres_lanes_encode_curve_brief(const struct qres_lanes_run *run,
+                                  const int64_t *values, void *work,
+                                  struct qres_bit_writer *bits) {
+    return encode(run, values, SEARCH_CURVE | SEARCH_BRIEF, work, bits);
 }
 
 /* First integers of the lanes, and their low bits to step 0. */

@@ -15,10 +15,11 @@
 #include "weigh_simd.h"
 #endif
 
-#define TRIAL_VALUES 4096 /* by which predictors are compared */
-#define FIT_ROWS     LANES_FIT_ROWS
-#define FIT_RUN      256 /* so many neighbours together */
-#define CUT_STEPS    128 /* by which low bits are cut, about */
+#define TRIAL_VALUES    4096 /* by which predictors are compared */
+#define FIT_ROWS        LANES_FIT_ROWS
+#define FIT_RUN         256 /* so many neighbours together */
+#define FAVOURITE_SHARE 32  /* a brief search expects them to save 1/32 */
+#define CUT_STEPS       128 /* by which low bits are cut, about */
 
 /* Plans of one stage do not stand on the stack of the next. */
 #if defined(__GNUC__)
@@ -55,12 +56,14 @@ static uint64_t weigh(struct lanes *lanes, size_t steps) {
 }
 
 /* Mean of the run, for the one number for all. */
-static uint32_t find_center(const int64_t *values, size_t count) {
+static uint32_t find_center(const int64_t *values, size_t count,
+                            size_t stride) {
     int64_t sum = 0;
 
+    count /= stride;
     QRES_ASSERT(count != 0);
     for (size_t i = 0; i < count; i++) {
-        sum += qres_int32((uint32_t)(uint64_t)values[i]);
+        sum += qres_int32((uint32_t)(uint64_t)values[i * stride]);
     }
     return (uint32_t)(uint64_t)(sum / (int64_t)count);
 }
@@ -104,6 +107,20 @@ static struct sample sample_of(size_t count) {
     return sample;
 }
 
+/* Estimates qres_model_scale from the most active run of the sample. */
+static unsigned sample_scale(const struct sample *sample,
+                             const int64_t *values) {
+    unsigned most = 0;
+
+    for (size_t i = 0; i + FIT_RUN <= sample->count; i += FIT_RUN) {
+        unsigned scale =
+            qres_model_scale(values + sample_row(sample, i), FIT_RUN);
+
+        most = scale > most ? scale : most;
+    }
+    return most - (most != 0);
+}
+
 /* Differences with 16 bits after a shift; returns the sum of their sizes. */
 static uint64_t take_steps(const struct sample *sample, const int64_t *values,
                            unsigned shift, int16_t *steps) {
@@ -145,7 +162,8 @@ void qres_lanes_fit(struct lanes_plan *plan, const struct qres_lanes_run *run,
     int16_t *references = space->references;
     struct qres_squares_input input = {own, references, sample.count};
     struct qres_fixed_plan fixed;
-    unsigned scale = qres_model_scale(values, run->count);
+    unsigned scale = space->is_brief ? sample_scale(&sample, values)
+                                     : qres_model_scale(values, run->count);
     unsigned shift = scale > 11 ? scale - 11 : 0;
     uint64_t sum = take_steps(&sample, values, shift < 63 ? shift : 63, own);
 
@@ -163,7 +181,8 @@ void qres_lanes_fit(struct lanes_plan *plan, const struct qres_lanes_run *run,
     fixed.references = (uint8_t)run->reference_count;
     fixed.before = run->reference_count != 0;
     fixed.lags = (uint8_t)(run->reference_count > 4 ? 4 : 8);
-    qres_fixed_plan_fit(&fixed, &input, space->squares);
+    (space->is_brief ? qres_fixed_plan_fit_brief
+                     : qres_fixed_plan_fit)(&fixed, &input, space->squares);
     for (unsigned i = 0; i < fixed.lags; i++) {
         plan->weights[i] =
             weight_from(fixed.coefficients[i], 13 - fixed.fraction);
@@ -179,48 +198,83 @@ void qres_lanes_fit(struct lanes_plan *plan, const struct qres_lanes_run *run,
     }
 }
 
-static void try_plan(struct lanes *lanes, size_t steps, struct lanes_plan *best,
-                     uint64_t *least) {
-    uint64_t bits = weigh(lanes, steps);
+/* The best plan so far, by the first steps. */
+struct contest {
+    struct lanes_plan best;
+    uint64_t least;
+    size_t steps;
+};
 
-    if (bits < *least) {
-        *least = bits;
-        *best = lanes->plan;
+static uint64_t try_plan(struct lanes *lanes, struct contest *contest) {
+    uint64_t bits = weigh(lanes, contest->steps);
+
+    if (bits < contest->least) {
+        contest->least = bits;
+        contest->best = lanes->plan;
+    }
+    return bits;
+}
+
+static uint64_t try_rate(struct lanes *lanes, struct contest *contest,
+                         uint8_t rate) {
+    lanes->plan.rate = rate;
+    return try_plan(lanes, contest);
+}
+
+static void try_adaptive(struct lanes *lanes, const struct qres_lanes_run *run,
+                         const int64_t *values, struct contest *contest) {
+    static const uint8_t rates[] = {0, 5, 4, 6, 7, 8};
+    const struct lanes_fit space = {(void *)lanes->residuals,
+                                    lanes->references[0], &lanes->squares,
+                                    lanes->is_brief};
+
+    lanes->plan.predictor = LANES_ADAPTIVE;
+    qres_lanes_fit(&lanes->plan, run, values, &space);
+    qres_lanes_arrange_references(lanes, run);
+    if (lanes->is_brief) {
+        uint64_t slow = try_rate(lanes, contest, 7);
+
+        (void)try_rate(lanes, contest,
+                       try_rate(lanes, contest, 5) < slow ? 4 : 0);
+        return;
+    }
+    for (unsigned i = 0; i < sizeof rates; i++) {
+        (void)try_rate(lanes, contest, rates[i]);
     }
 }
 
 LANES_STAGE void choose_predictor(struct lanes *lanes,
                                   const struct qres_lanes_run *run,
                                   const int64_t *values) {
-    size_t steps = TRIAL_VALUES / lanes->width;
-    struct lanes_plan best = lanes->plan;
-    uint64_t least = UINT64_MAX;
+    struct contest contest = {lanes->plan, UINT64_MAX,
+                              TRIAL_VALUES / lanes->width};
+    uint64_t last;
+    uint64_t saved;
 
-    steps = steps < lanes->steps ? steps : lanes->steps;
+    if (lanes->is_brief && run->count < 4 * TRIAL_VALUES) {
+        contest.steps /= 2;
+    }
+    contest.steps = contest.steps < lanes->steps ? contest.steps : lanes->steps;
     lanes->plan.spread = 10;
     lanes->plan.predictor = LANES_CENTER;
-    lanes->plan.center = find_center(values, run->count);
-    try_plan(lanes, steps, &best, &least);
+    lanes->plan.center =
+        find_center(values, run->count,
+                    lanes->is_brief && run->count > 2 * TRIAL_VALUES ? 17 : 1);
+    (void)try_plan(lanes, &contest);
     lanes->plan.center = 0;
     lanes->plan.predictor = LANES_LAST;
-    try_plan(lanes, steps, &best, &least);
-    qres_lanes_favourites_choose(lanes, steps);
+    last = try_plan(lanes, &contest);
+    saved = qres_lanes_favourites_choose(lanes, contest.steps);
     lanes->plan.predictor = LANES_LINE;
-    try_plan(lanes, steps, &best, &least);
+    (void)try_plan(lanes, &contest);
     if (run->count >= 512) {
-        static const uint8_t rates[] = {0, 5, 4, 6, 7, 8};
-        const struct lanes_fit space = {(void *)lanes->residuals,
-                                        lanes->references[0], &lanes->squares};
-
-        lanes->plan.predictor = LANES_ADAPTIVE;
-        qres_lanes_fit(&lanes->plan, run, values, &space);
-        qres_lanes_arrange_references(lanes, run);
-        for (unsigned i = 0; i < sizeof rates; i++) {
-            lanes->plan.rate = rates[i];
-            try_plan(lanes, steps, &best, &least);
-        }
+        try_adaptive(lanes, run, values, &contest);
     }
-    lanes->plan = best;
+    if (lanes->is_brief &&
+        last + last / FAVOURITE_SHARE > contest.least + 2 * saved) {
+        lanes->favourite_count = 0;
+    }
+    lanes->plan = contest.best;
 }
 
 static void find_spread(struct lanes *lanes) {

@@ -125,9 +125,9 @@ static size_t find_rows(const int64_t *values, size_t count, size_t rows) {
 
 /* Coefficients by least squares. */
 static int fit(struct lanes *lanes, const struct shape *shape,
-               const int64_t *values, size_t count) {
+               const int64_t *values, size_t count, size_t rows_max) {
     struct trial *trial = (void *)lanes->slots; /* free by now */
-    size_t rows = count < FIT_ROWS ? count : FIT_ROWS;
+    size_t rows = count < rows_max ? count : rows_max;
 
     values += find_rows(values, count, rows);
     for (size_t i = 0; i < rows; i++) {
@@ -169,36 +169,62 @@ static uint64_t weigh_integers(struct lanes *lanes, unsigned predictor,
     return weigh(lanes, steps);
 }
 
+static size_t trial_steps(const struct lanes *lanes) {
+    size_t most = TRIAL_VALUES / lanes->width;
+
+    return most < lanes->steps ? most : lanes->steps;
+}
+
+/* Keeps the best curve that takes less than `least`, and returns what it takes.
+ */
+static uint64_t try_shapes(struct lanes *lanes, const int64_t *values,
+                           size_t count, size_t rows, uint64_t least,
+                           struct lanes_curve *best) {
+    size_t steps = trial_steps(lanes);
+    size_t tried = count < LONG_ROWS || rows < FIT_ROWS ? 2 : SHAPES;
+
+    for (size_t i = 0; i < tried; i++) {
+        uint64_t bits = (uint64_t)HEAD * shapes[i].order;
+
+        if (fit(lanes, &shapes[i], values, count, rows)) {
+            qres_lanes_curve_predict(lanes, steps, lanes->residuals);
+            bits += weigh(lanes, steps);
+            if (bits < least) {
+                least = bits;
+                *best = lanes->curve;
+            }
+        }
+    }
+    return least;
+}
+
 int qres_lanes_curve_choose(struct lanes *lanes, const int64_t *values,
                             size_t count) {
-    size_t most = TRIAL_VALUES / lanes->width;
-    size_t steps = most < lanes->steps ? most : lanes->steps;
+    size_t steps = trial_steps(lanes);
     struct lanes_curve best;
     uint64_t least;
+    uint64_t line;
 
     if (lanes->plan.is_wide) {
         return QRES_E_RANGE;
     }
     lanes->plan.mantissa = 2;
     lanes->favourite_count = 0;
-    lanes->curve.top = find_top(lanes);
     best.order = 0;
     /* Noise is nearer to the sample before than to a line. */
-    least = weigh_integers(lanes, LANES_LINE, steps);
+    line = weigh_integers(lanes, LANES_LINE, steps);
+    least = line;
     if (weigh_integers(lanes, LANES_LAST, steps) <= least) {
         return QRES_E_RANGE;
     }
-    for (unsigned i = 0; i < (count < LONG_ROWS ? 2 : SHAPES); i++) {
-        uint64_t bits = (uint64_t)HEAD * shapes[i].order;
-
-        if (fit(lanes, &shapes[i], values, count)) {
-            qres_lanes_curve_predict(lanes, steps, lanes->residuals);
-            bits += weigh(lanes, steps);
-            if (bits < least) {
-                least = bits;
-                best = lanes->curve;
-            }
-        }
+    lanes->curve.top = find_top(lanes);
+    if (lanes->is_brief) {
+        least = try_shapes(lanes, values, count, FIT_ROWS / 4, least, &best);
+    }
+    /* A precise fit rarely rescues a curve that is barely better than a line.
+     */
+    if (!lanes->is_brief || least < line - line / 8) {
+        (void)try_shapes(lanes, values, count, FIT_ROWS, least, &best);
     }
     if (best.order == 0) {
         return QRES_E_RANGE;

@@ -21,28 +21,27 @@ struct tally {
     uint32_t count;
 };
 
-static void tally_values(const struct lanes *lanes, size_t steps,
+static void tally_values(const struct lanes *lanes, size_t steps, unsigned bits,
                          struct tally *tally) {
     size_t end = steps * lanes->width;
 
-    memset(tally, 0, sizeof *tally << TALLY_BITS);
+    memset(tally, 0, sizeof *tally << bits);
     for (size_t i = lanes->width; i < end; i++) {
         uint32_t value = lanes->residuals[i];
-        struct tally *place = &tally[lanes_hash(value, TALLY_BITS)];
+        struct tally *place = &tally[lanes_hash(value, bits)];
 
-        if (place->count == 0) {
-            place->value = value;
-        }
+        place->value |= value & (0u - (place->count == 0));
         place->count += place->value == value;
     }
 }
 
 /* Whether a sixteenth of the residuals are larger than 8 and came before. */
-static int may_pay(const struct tally *tally, size_t count) {
+static int may_pay(const struct tally *tally, unsigned bits, size_t count) {
     size_t sum = 0;
 
-    for (size_t i = 0; i < (size_t)1 << TALLY_BITS; i++) {
-        sum += tally[i].value > 8 && tally[i].count > 2 ? tally[i].count : 0;
+    for (size_t i = 0; i < (size_t)1 << bits; i++) {
+        sum += tally[i].count &
+               (0u - (uint32_t)((tally[i].value > 8) & (tally[i].count > 2)));
     }
     return sum > count / 16;
 }
@@ -58,33 +57,43 @@ static void insert(struct lanes *lanes, uint32_t value) {
     lanes->favourites[i] = value;
 }
 
-void qres_lanes_favourites_choose(struct lanes *lanes, size_t steps) {
+uint64_t qres_lanes_favourites_choose(struct lanes *lanes, size_t steps) {
     struct tally *tally = (void *)lanes->slots; /* free by now */
     unsigned mantissa = lanes->plan.mantissa;
     uint32_t *counts = lanes->sums;
     size_t end = steps * lanes->width;
+    unsigned bits =
+        lanes->is_brief && end <= 2048 ? TALLY_BITS - 2 : TALLY_BITS;
+    uint64_t saved = 0;
 
     _Static_assert(sizeof *tally << TALLY_BITS <= sizeof lanes->slots, "room");
     lanes->favourite_count = 0;
-    tally_values(lanes, steps, tally);
-    if (!may_pay(tally, end)) {
-        return;
+    tally_values(lanes, steps, bits, tally);
+    if (!may_pay(tally, bits, end)) {
+        return 0;
     }
     memset(counts, 0, sizeof lanes->sums);
     for (size_t i = lanes->width; i < end; i++) {
         counts[lanes_token(lanes->residuals[i], mantissa)]++;
     }
-    for (size_t i = 0; i < (size_t)1 << TALLY_BITS; i++) {
-        unsigned token = lanes_token(tally[i].value, mantissa);
-        unsigned raw = lanes_raw_bits(token, mantissa);
+    for (size_t i = 0; i < (size_t)1 << bits; i++) {
+        uint32_t count = tally[i].count;
+        unsigned token;
+        unsigned raw;
 
-        if (tally[i].count >= COUNT_LEAST && raw != 0 &&
-            lanes->favourite_count < LANES_FAVOURITES &&
-            (uint64_t)tally[i].count << raw >
-                GAIN_LEAST * (uint64_t)counts[token]) {
+        if (count < COUNT_LEAST) {
+            continue;
+        }
+        token = lanes_token(tally[i].value, mantissa);
+        raw = lanes_raw_bits(token, mantissa);
+        if (raw != 0 && lanes->favourite_count < LANES_FAVOURITES &&
+            (uint64_t)count << raw > GAIN_LEAST * (uint64_t)counts[token]) {
             insert(lanes, tally[i].value);
+            saved += (uint64_t)count *
+                     (256 * raw + lanes_log(count) - lanes_log(counts[token]));
         }
     }
+    return saved;
 }
 
 unsigned qres_lanes_favourite_token(const struct lanes *lanes, uint32_t value) {

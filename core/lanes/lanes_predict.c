@@ -339,32 +339,26 @@ static void restore_adaptive(struct lanes *lanes) {
     }
 }
 
-/* x[t-1] and x[t-2] of the fixed predictors count so often. */
-static void find_factors(const struct lanes_plan *plan, uint32_t *last,
-                         uint32_t *before) {
-    *last = plan->predictor == LANES_CENTER ? 0
-            : plan->predictor == LANES_LAST ? 1
-                                            : 2;
-    *before = plan->predictor == LANES_LINE ? UINT32_MAX : 0;
-}
-
 void qres_lanes_predict(struct lanes *lanes, size_t steps, uint32_t *out) {
+    const uint32_t *cells = lanes->cells;
+    unsigned predictor = lanes->plan.predictor;
+    uint32_t center = lanes->plan.center;
+    uint32_t mask = predictor == LANES_CENTER ? 0 : UINT32_MAX;
     size_t width = lanes->width;
-    uint32_t last;
-    uint32_t before;
+    /* A line has no slope before the second step. */
+    size_t flat = (predictor == LANES_LINE && steps > 2 ? 2 : steps) * width;
 
     QRES_ASSERT(steps <= lanes->steps);
-    if (lanes->plan.predictor == LANES_ADAPTIVE) {
+    if (predictor == LANES_ADAPTIVE) {
         predict_adaptive(lanes, steps, out);
         return;
     }
-    find_factors(&lanes->plan, &last, &before);
-    for (size_t i = width; i < steps * width; i++) {
-        const uint32_t *x = lanes->cells + i;
-        uint32_t older = i >= 2 * width ? *(x - 2 * width) : *(x - width);
-
-        out[i] = lanes_zigzag(*x - lanes->plan.center - last * *(x - width) -
-                              before * older);
+    for (size_t i = width; i < flat; i++) {
+        out[i] = lanes_zigzag(cells[i] - center - (cells[i - width] & mask));
+    }
+    for (size_t i = flat; i < steps * width; i++) {
+        out[i] = lanes_zigzag(cells[i] - center - 2 * cells[i - width] +
+                              cells[i - 2 * width]);
     }
 }
 

@@ -32,8 +32,9 @@ static unsigned frequency_of(unsigned code) {
 
 /* The code whose frequency is nearest, in units of 1/16. */
 static unsigned code_near(uint32_t target) {
-    unsigned code = 1;
+    unsigned code = lanes_token(target / 16, 2); /* rounded down */
 
+    code = code < 1 ? 1 : code > CODE_MAX ? CODE_MAX : code;
     while (code < CODE_MAX &&
            8 * (frequency_of(code) + frequency_of(code + 1)) < target) {
         code++;
@@ -43,25 +44,39 @@ static unsigned code_near(uint32_t target) {
 
 /* ---- contexts ----------------------------------------------------------- */
 
+/* log2(x) in Q16 for x > 0, within 0.001: a cubic between powers of two. */
+static uint32_t approximate_log(uint32_t x) {
+    unsigned zeros = qres_clz32(x);
+    uint32_t fraction = x << zeros >> 15 & 0xffff;
+    uint32_t arch = fraction * (65536 - fraction) >> 16;
+
+    return ((31 - zeros) << 16) + fraction +
+           (arch * (27714 - (fraction * 10252 >> 16)) >> 16);
+}
+
 /* n log2 n, 2^-16 bit. */
-static uint64_t weight_of(uint32_t count) {
-    return count < 2 ? 0
-                     : count * (uint64_t)qres_q16_log2_u64((uint64_t)count).raw;
+static inline uint64_t weight_of(const struct lanes *lanes, uint32_t count) {
+    if (count == 0) {
+        return 0;
+    }
+    return (uint64_t)count * (lanes->is_brief
+                                  ? approximate_log(count)
+                                  : (uint32_t)qres_q16_log2_u64(count).raw);
 }
 
 #define TABLE_COST ((uint64_t)5 << 16) /* a token of a table, about */
 
-static uint64_t cost_of(const uint32_t *counts) {
+static uint64_t cost_of(const struct lanes *lanes, const uint32_t *counts) {
     uint64_t cost = 0;
     uint32_t sum = 0;
 
-    for (unsigned i = 0; i < LANES_TOKENS; i++) {
+    for (unsigned i = 0; i < lanes->token_end; i++) {
         if (counts[i] != 0) {
             sum += counts[i];
-            cost += TABLE_COST - weight_of(counts[i]);
+            cost += TABLE_COST - weight_of(lanes, counts[i]);
         }
     }
-    return cost + weight_of(sum);
+    return cost + weight_of(lanes, sum);
 }
 
 /* A run of octaves that have one table. */
@@ -84,7 +99,7 @@ static int64_t join_gain(struct lanes *lanes, const struct span *span) {
 
     memcpy(sum, lanes->counts[span[0].first], sizeof lanes->sums);
     add_counts(sum, lanes->counts[span[1].first]);
-    return (int64_t)(span[0].cost + span[1].cost - cost_of(sum));
+    return (int64_t)(span[0].cost + span[1].cost - cost_of(lanes, sum));
 }
 
 /*
@@ -149,18 +164,19 @@ static uint32_t make_room(uint16_t *frequencies, uint32_t left) {
     return left;
 }
 
-static uint8_t find_frequencies(const uint32_t *counts, unsigned slot_bits,
-                                uint16_t *frequencies) {
+static uint8_t find_frequencies(const struct lanes *lanes,
+                                const uint32_t *counts, uint16_t *frequencies) {
+    unsigned slot_bits = lanes->plan.slot_bits;
     uint32_t total = 0;
     uint32_t left = (uint32_t)1 << slot_bits;
     unsigned most = 0;
 
-    for (unsigned i = 0; i < LANES_TOKENS; i++) {
+    for (unsigned i = 0; i < lanes->token_end; i++) {
         total += counts[i];
         most = counts[i] > counts[most] ? i : most;
     }
-    for (unsigned i = 0; i < LANES_TOKENS; i++) {
-        frequencies[i] = 0;
+    memset(frequencies, 0, LANES_TOKENS * sizeof *frequencies);
+    for (unsigned i = 0; i < lanes->token_end; i++) {
         if (counts[i] != 0 && i != most) {
             uint64_t target = ((uint64_t)counts[i] << (slot_bits + 4)) / total;
 
@@ -196,7 +212,7 @@ uint64_t qres_lanes_tables_choose(struct lanes *lanes) {
     uint64_t bits = qres_lanes_tokens_find(lanes) << 16;
 
     for (unsigned octave = 0; octave < LANES_OCTAVES; octave++) {
-        uint64_t cost = cost_of(lanes->counts[octave]);
+        uint64_t cost = cost_of(lanes, lanes->counts[octave]);
 
         if (cost != 0) {
             spans[count++] = (struct span){octave, octave + 1, cost, 0};
@@ -217,9 +233,8 @@ uint64_t qres_lanes_tables_choose(struct lanes *lanes) {
         while (at + 1 < count && spans[at + 1].first <= plan->lowest + c) {
             at++;
         }
-        lanes->rests[c] =
-            find_frequencies(lanes->counts[spans[at].first], plan->slot_bits,
-                             lanes->frequencies[c]);
+        lanes->rests[c] = find_frequencies(
+            lanes, lanes->counts[spans[at].first], lanes->frequencies[c]);
     }
     for (unsigned i = 0; i < count; i++) {
         bits += spans[i].cost;
@@ -230,7 +245,7 @@ uint64_t qres_lanes_tables_choose(struct lanes *lanes) {
 /* ---- on the wire ------------------------------------------------------ */
 
 static unsigned code_of(unsigned frequency) {
-    unsigned code = 0;
+    unsigned code = lanes_token(frequency, 2);
 
     while (frequency_of(code) < frequency) {
         code++;

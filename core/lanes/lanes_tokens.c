@@ -67,32 +67,46 @@ static void mark_favourites(struct lanes *lanes) {
 /* Neighbours are often alike: two tables, for no count to wait for the last. */
 static void count_codes(struct lanes *lanes) {
     uint32_t *counts = (void *)lanes->counts;
-    uint32_t *others = lanes->slots; /* free by now */
     const uint16_t *codes = lanes->codes;
     size_t end = lanes->steps * lanes->width;
+    uint32_t *others = end > COUNTS ? lanes->slots : counts; /* free by now */
 
     _Static_assert(COUNTS <= LANES_SLOTS, "room");
     memset(counts, 0, sizeof lanes->counts);
-    memset(others, 0, sizeof lanes->counts);
+    if (others != counts) {
+        memset(others, 0, sizeof lanes->counts);
+    }
     for (size_t i = lanes->width; i < end; i += 4) {
         counts[codes[i]]++;
         others[codes[i + 1]]++;
         counts[codes[i + 2]]++;
         others[codes[i + 3]]++;
     }
-    for (size_t i = 0; i < COUNTS; i++) {
-        counts[i] += others[i];
+    for (size_t i = 0; others != counts && i < COUNTS; i++) {
+        counts[i] += lanes->slots[i];
     }
 }
 
-static uint64_t count_raw_bits(const struct lanes *lanes) {
+/* Also sets token_end. */
+static uint64_t count_raw_bits(struct lanes *lanes) {
     uint64_t bits = 0;
 
+    memset(lanes->sums, 0, sizeof lanes->sums);
     for (unsigned octave = 0; octave < LANES_OCTAVES; octave++) {
         for (unsigned i = 0; i < LANES_REGULAR; i++) {
-            bits += (uint64_t)lanes->counts[octave][i] *
-                    lanes_raw_bits(i, lanes->plan.mantissa);
+            lanes->sums[i] += lanes->counts[octave][i];
         }
+    }
+    lanes->token_end = 1;
+    for (unsigned i = 0; i < LANES_REGULAR; i++) {
+        if (lanes->sums[i] != 0) {
+            bits += (uint64_t)lanes->sums[i] *
+                    lanes_raw_bits(i, lanes->plan.mantissa);
+            lanes->token_end = i + 1;
+        }
+    }
+    if (lanes->favourite_count != 0) {
+        lanes->token_end = LANES_REGULAR + lanes->favourite_count;
     }
     return bits;
 }

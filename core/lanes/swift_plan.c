@@ -33,7 +33,7 @@ void qres_swift_plan(const struct qres_lanes_run *run, const int64_t *values,
     static const uint8_t rates[] = {0, 6};
     struct swift *swift = work;
     struct lanes_fit space = {swift->space.fit.own, swift->space.fit.references,
-                              &swift->space.fit.squares};
+                              &swift->space.fit.squares, 0};
     struct lanes_plan best;
     uint64_t least;
 

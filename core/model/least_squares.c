@@ -369,17 +369,14 @@ static void quantise(struct qres_fixed_plan *plan,
 
 static void fit_in_passes(struct qres_fixed_plan *plan,
                           const struct qres_squares_input *input,
-                          unsigned passes, struct qres_squares *squares) {
+                          unsigned passes, size_t samples,
+                          struct qres_squares *squares) {
     struct equations *memory = (void *)squares->memory;
     unsigned count = qres_fixed_plan_count(plan);
-    size_t samples;
     uint64_t total = 0;
 
     QRES_ASSERT(count >= 1 && count <= QRES_COEFFICIENTS_MAX);
     QRES_ASSERT(input->count >= 1 && input->count <= 65536);
-    samples = input->count / PASS_SHARE;
-    samples = samples < PASS_SAMPLES ? samples : PASS_SAMPLES;
-    samples = samples > PASS_LEAST ? samples : PASS_LEAST;
     for (size_t i = 0; i < input->count; i++) {
         total += qres_abs64(input->own[i]);
     }
@@ -401,11 +398,18 @@ static void fit_in_passes(struct qres_fixed_plan *plan,
 void qres_fixed_plan_fit(struct qres_fixed_plan *plan,
                          const struct qres_squares_input *input,
                          struct qres_squares *squares) {
-    fit_in_passes(plan, input, PASS_COUNT, squares);
+    size_t samples = input->count / PASS_SHARE;
+
+    samples = samples < PASS_SAMPLES ? samples : PASS_SAMPLES;
+    samples = samples > PASS_LEAST ? samples : PASS_LEAST;
+    fit_in_passes(plan, input, PASS_COUNT, samples, squares);
 }
 
 void qres_fixed_plan_fit_brief(struct qres_fixed_plan *plan,
                                const struct qres_squares_input *input,
                                struct qres_squares *squares) {
-    fit_in_passes(plan, input, 1, squares);
+    int is_short = input->count < PASS_SHARE * PASS_LEAST;
+
+    fit_in_passes(plan, input, PASS_COUNT - 1,
+                  is_short ? PASS_LEAST / 2 : PASS_LEAST, squares);
 }

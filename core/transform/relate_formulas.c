@@ -15,6 +15,7 @@
 #define COST_MIN      256  /* Q8 bits per row of a column worth a formula */
 #define ERROR_MAX     4096 /* Q16 octaves: about 4 % */
 #define LOG_OF_ZERO   (-(1 << 28))
+#define SCORE_MIN     (PROBE_ROWS * 512) /* of a brief search: 2 bits per row */
 #define PAIR_DISTANCE 24 /* between the columns of an expression */
 
 enum { VIEW_COUNT = FACTOR_PAIR_SUM + 1 };
@@ -246,6 +247,10 @@ void qres_relate_formulas(struct column_block *block) {
     struct scratch scratch = block->scratch;
     struct formula_search *search =
         SCRATCH_ARRAY(&scratch, struct formula_search, 1);
+    /* The screening costs the same for any number of rows. */
+    uint32_t reach =
+        block->is_brief ? 2 + block->row_count / 4096 : PAIR_DISTANCE;
+    int32_t score_min = block->is_brief ? SCORE_MIN : 1;
 
     search->block = block;
     search->columns =
@@ -255,7 +260,7 @@ void qres_relate_formulas(struct column_block *block) {
         probe_column(search, i);
     }
     /* Simple expressions are first, and win ties. */
-    for (unsigned distance = 0; distance <= PAIR_DISTANCE; distance++) {
+    for (unsigned distance = 0; distance <= reach; distance++) {
         for (unsigned i = 0; i + distance < block->count; i++) {
             screen_columns(search, i, i + distance);
             if (distance != 0) {
@@ -265,8 +270,10 @@ void qres_relate_formulas(struct column_block *block) {
     }
     for (unsigned i = 0; i < block->count; i++) {
         for (unsigned kind = 0; kind <= RELATION_INTEGRAL; kind++) {
-            if (block->columns[i].relations[kind].gain != 0) {
+            if (block->columns[i].relations[kind].gain >= score_min) {
                 fit_relation(search, &block->columns[i], kind);
+            } else {
+                block->columns[i].relations[kind].gain = 0;
             }
         }
     }

@@ -213,6 +213,8 @@ void qres_transform_relate(const struct qres_transform_table *table,
     linker->schema.column_count = table->column_count;
     block->scratch = scratch;
     block->is_thorough = table->is_thorough;
+    block->is_brief =
+        table->is_brief && !table->is_thorough && table->keeps_predictors;
     block->row_count = table->row_count;
     for (uint32_t first = 0; first < table->column_count;
          first += BLOCK_COLUMNS) {

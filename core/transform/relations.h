@@ -49,6 +49,7 @@ struct column_block {
     uint32_t row_count;
     unsigned count;
     uint8_t is_thorough;
+    uint8_t is_brief; /* screen only nearby columns for formulas */
 };
 
 /* Also sets the costs of the columns, which the search for formulas uses. */

@@ -14,7 +14,7 @@ int qres_frame_init(struct page_frame *frame,
                     unsigned operands, size_t count) {
     uint16_t *rows = SCRATCH_ARRAY(&frame->scratch, uint16_t, count);
 
-    for (size_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < (uint32_t)count; i++) {
         rows[i] = (uint16_t)i;
     }
     frame->page_work = context->page_work;

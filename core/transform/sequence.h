@@ -184,11 +184,14 @@ enum symbol_parameter {
 
 #define SYMBOL_WIDTH_MAX 16
 
-/* Encodes to `out` or, if that is NULL, decodes from `in`. Returns the number
- * of binary decisions. `work` has QRES_DIRECT_WORK_SIZE bytes. */
-size_t qres_symbols_code(const struct sequence *sequence,
-                         const struct tree_step *step, void *work,
-                         struct qres_range_encoder *out,
-                         struct qres_range_decoder *in);
+/* Prepares to encode to `out` or, if that is NULL, to decode from `in`. `work`
+ * has QRES_DIRECT_WORK_SIZE bytes. */
+void qres_symbols_begin(const struct sequence *sequence,
+                        const struct tree_step *step, void *work,
+                        struct qres_range_encoder *out,
+                        struct qres_range_decoder *in);
+
+/* Codes the next values. Returns the number of binary decisions so far. */
+size_t qres_symbols_code(void *work, size_t start, size_t end);
 
 #endif

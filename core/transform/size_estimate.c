@@ -49,6 +49,22 @@ const struct sequence *qres_sample_take(struct scratch *scratch,
     return sample;
 }
 
+int qres_sample_copy(const int64_t *cells, int64_t null,
+                     const struct sequence *sequence) {
+    size_t count = sample_count(sequence->count);
+    size_t stride = window_stride(sequence->count, count);
+
+    for (size_t i = 0; i < count; i++) {
+        size_t row = i / WINDOW_SIZE * stride + i % WINDOW_SIZE;
+
+        if (cells[row] == null) {
+            return 0;
+        }
+        sequence->values[row] = cells[row];
+    }
+    return 1;
+}
+
 int64_t *qres_sample_distinct(struct scratch *scratch,
                               const struct sequence *sample, size_t *count) {
     int64_t *sorted = SCRATCH_ARRAY(scratch, int64_t, sample->count);

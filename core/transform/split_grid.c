@@ -117,6 +117,20 @@ int qres_detect_float32(struct step_search *search,
                         formula->coefficients) > PROBE_COUNT / 2;
 }
 
+/* The most decimal digits among the probes. So many digits would save nothing.
+ */
+static unsigned longest_probe(const struct sequence *sample) {
+    uint64_t most = 0;
+
+    for (size_t i = 0; i < PROBE_COUNT; i++) {
+        uint64_t size =
+            qres_abs64(sample->values[i * sample->count / PROBE_COUNT]);
+
+        most = size > most ? size : most;
+    }
+    return qres_figures_length(most);
+}
+
 int qres_detect_digits(struct step_search *search,
                        const struct sequence *sequence,
                        struct candidate *candidate) {
@@ -129,12 +143,18 @@ int qres_detect_digits(struct step_search *search,
             formula->coefficients[0], qres_soft_power_of_ten(FLOAT_PLACES));
     }
     store_grid(candidate, formula);
+    if (is_brief(search) && sequence->format == NUMBER_INTEGER) {
+        unsigned length = longest_probe(candidate->sample);
+
+        digits_max = length <= digits_max ? length - (length != 0) : digits_max;
+    }
     for (unsigned digits = 2; digits <= digits_max; digits++) {
         if (weigh_format(candidate->sample, digits, formula->coefficients) >
             2) {
             /* Its own gain may be small, but it makes later steps exact. */
-            candidate->flags =
-                search->input->is_thorough ? TRANSFORM_ALWAYS : 0;
+            candidate->flags = !search->input->is_thorough ? 0
+                               : is_brief(search)          ? TRANSFORM_ENABLER
+                                                           : TRANSFORM_ALWAYS;
             candidate->step.parameters[0] = digits;
             return 1;
         }
@@ -260,6 +280,19 @@ static int take_points(struct step_search *search,
     return count >= POINTS_MIN && crowded < count / 2;
 }
 
+/* Whether all differences from 1 to 7 occur, which speaks against a grid. */
+static int has_unit_steps(const struct sequence *sample) {
+    uint32_t seen = 0;
+
+    for (size_t i = 1; i < sample->count; i++) {
+        uint64_t step = qres_abs64(
+            qres_sub64_wrap(sample->values[i], sample->values[i - 1]));
+
+        seen |= (uint32_t)1 << (step < 31 ? step : 31);
+    }
+    return (seen & 0xfe) == 0xfe;
+}
+
 int qres_detect_grid(struct step_search *search,
                      const struct sequence *sequence,
                      struct candidate *candidate) {
@@ -269,7 +302,8 @@ int qres_detect_grid(struct step_search *search,
     int64_t step;
 
     (void)sequence;
-    if (!take_points(search, candidate->sample, points)) {
+    if ((is_hasty(search) && has_unit_steps(candidate->sample)) ||
+        !take_points(search, candidate->sample, points)) {
         return 0;
     }
     place_points(points);

@@ -5,6 +5,9 @@
  */
 #include "step_search.h"
 
+#include "qres/cells.h"
+#include "qres/nudge.h"
+
 #include <string.h>
 
 #define PROBE_COUNT 32 /* values by which parameters are compared */
@@ -80,6 +83,33 @@ int qres_detect_decimal(struct step_search *search,
     return 1;
 }
 
+/* Rounds only the values that are not exact decimals. */
+static void match_decimals(struct scratch scratch,
+                           const struct sequence *sequence,
+                           const struct sequence *children) {
+    struct qres_front_map map = {.decimal = qres_decimal_at(children[0].places),
+                                 .step = 1,
+                                 .base = QRES_BASE_DECIMAL,
+                                 .wide = sequence->format == NUMBER_FLOAT64};
+    uint8_t *nearness = SCRATCH_ARRAY(&scratch, uint8_t, sequence->count);
+    struct sequence part = *sequence;
+
+    part.values = children[1].values;
+    memcpy(part.values, sequence->values, part.count * sizeof *part.values);
+    qres_sequence_to_cells(&part);
+    (void)qres_cells_forward(&map, INT64_MIN, part.values, part.count,
+                             children[0].values, nearness);
+    memset(part.values, 0, part.count * sizeof *part.values);
+    part.count = 1;
+    for (size_t i = 0; i < sequence->count; i++) {
+        if (nearness[i] != QRES_NEARNESS_EXACT) {
+            part.values = sequence->values + i;
+            round_decimals(&part, children[0].places, children[0].values + i,
+                           children[1].values + i);
+        }
+    }
+}
+
 void qres_split_decimal(struct step_search *search,
                         const struct sequence *sequence,
                         struct candidate *candidate) {
@@ -87,8 +117,12 @@ void qres_split_decimal(struct step_search *search,
 
     add_pair(search, sequence, candidate);
     children[0].places = (uint8_t)candidate->step.parameters[0];
-    round_decimals(sequence, children[0].places, children[0].values,
-                   children[1].values);
+    if (is_brief(search)) {
+        match_decimals(search->frame.scratch, sequence, children);
+    } else {
+        round_decimals(sequence, children[0].places, children[0].values,
+                       children[1].values);
+    }
 }
 
 /* ---- quotients and remainders -------------------------------------------- */
@@ -137,7 +171,9 @@ int qres_detect_remainders(struct step_search *search,
         uint32_t hits = 0;
 
         for (size_t j = 0; divisor > 2 && j < count; j++) {
-            hits += steps[j] % (uint64_t)divisor == 0;
+            hits += (steps[j] | (uint64_t)divisor) >> 32 == 0
+                        ? (uint32_t)steps[j] % (uint32_t)divisor == 0
+                        : steps[j] % (uint64_t)divisor == 0;
         }
         if (hits != 0 && hits > count / 4 + 2 * count / (uint64_t)divisor &&
             hits * log2_q8((uint64_t)divisor) > most) {
@@ -167,9 +203,8 @@ void qres_split_divide(struct step_search *search,
 /* ---- wraparound ---------------------------------------------------------- */
 
 /* An angle or a counter jumps across its whole range, but not across half. */
-int qres_detect_wrap(struct step_search *search,
-                     const struct sequence *sequence,
-                     struct candidate *candidate) {
+static int find_wraps(const struct sequence *sequence, size_t ignored,
+                      struct candidate *candidate) {
     const int64_t *values = sequence->values;
     int64_t least = values[0];
     int64_t most = values[0];
@@ -177,7 +212,6 @@ int qres_detect_wrap(struct step_search *search,
     size_t leaps = 0;
     uint64_t range;
 
-    (void)search;
     for (size_t i = 1; i < sequence->count; i++) {
         least = values[i] < least ? values[i] : least;
         most = values[i] > most ? values[i] : most;
@@ -194,7 +228,17 @@ int qres_detect_wrap(struct step_search *search,
     }
     candidate->step.parameters[0] = (int64_t)range;
     candidate->step.parameters[1] = least;
-    return wraps > sequence->count / 512 && 2 * wraps > leaps;
+    return wraps > ignored && 2 * wraps > leaps;
+}
+
+int qres_detect_wrap(struct step_search *search,
+                     const struct sequence *sequence,
+                     struct candidate *candidate) {
+    if (is_hasty(search) && sequence != candidate->sample &&
+        !find_wraps(candidate->sample, 0, candidate)) {
+        return 0;
+    }
+    return find_wraps(sequence, sequence->count / 512, candidate);
 }
 
 void qres_split_wrap(struct step_search *search,

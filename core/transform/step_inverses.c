@@ -123,8 +123,8 @@ static int restore_symbols(struct step_decoder *decoder,
         return 0;
     }
     qres_range_decoder_init(&in, coded, (size_t)parameters[SYMBOL_SIZE]);
-    (void)qres_symbols_code(sequence, step, decoder->frame.page_work, NULL,
-                            &in);
+    qres_symbols_begin(sequence, step, decoder->frame.page_work, NULL, &in);
+    (void)qres_symbols_code(decoder->frame.page_work, 0, sequence->count);
     return qres_range_decoder_is_done(&in);
 }
 

@@ -14,7 +14,8 @@
 #define SPLIT_COUNT_MIN 24 /* values: fewer do not pay for a step's header */
 #define DERIVATIONS_MAX 2  /* nested side streams that are searched */
 #define PAGE_RATIO_HIGH 320
-#define CHILD_OVERHEAD  4 /* bytes */
+#define LONG_PAGE       16384 /* rows: screening is a small part of the work */
+#define CHILD_OVERHEAD  4     /* bytes */
 
 struct transform {
     transform_detect *detect;
@@ -98,6 +99,14 @@ static int is_promising(const struct step_search *search,
     }
     size = size * node->sequence.count / source->count / 8 +
            (uint64_t)CHILD_OVERHEAD * candidate->child_count;
+    if (candidate->flags & TRANSFORM_ENABLER) {
+        return size <= node->estimate + 2 * CHILD_OVERHEAD;
+    }
+    /* A formula is slow, and its corrections rarely hide a further gain. */
+    if (is_hasty(search) && candidate->step.kind == QRES_TRANSFORM_FORMULA &&
+        size - size / 8 > node->best->cost) {
+        return 0;
+    }
     if (candidate->flags & TRANSFORM_RIVAL) {
         return size + size / 16 < node->best->cost &&
                size + size / 8 < node->estimate;
@@ -180,6 +189,12 @@ static int try_transform(struct step_search *search, struct node *node,
     const struct sequence *source = NULL;
     int64_t reserve;
 
+    /* After a screening, a hasty search settles for the first gain of a
+     * sequence. */
+    if (is_hasty(search) && !search->input->plan.is_promising &&
+        node->best->size != 0) {
+        return 0;
+    }
     if (!detect(search, node, transform)) {
         return 0;
     }
@@ -203,6 +218,7 @@ static int try_transform(struct step_search *search, struct node *node,
     reserve = reserved_budget(search, candidate);
     search->budget -= reserve;
     encode_children(search, node, entry);
+
     search->budget += reserve;
     return (candidate->flags & TRANSFORM_CERTAIN) != 0;
 }
@@ -260,6 +276,7 @@ static void encode_sequence(struct step_search *search,
         struct scratch saved = *scratch;
 
         is_done = (node->excluded >> i & 1) == 0 &&
+                  !is_skipped(search, transforms[i].kind) &&
                   may_split(search, &node->sequence) &&
                   try_transform(search, node, i);
         *scratch = saved;
@@ -268,6 +285,25 @@ static void encode_sequence(struct step_search *search,
         qres_leaves_try(search, sequence, node->estimate, best);
     }
     *scratch = outer;
+}
+
+static int favours_symbols(const struct step_search *search,
+                           struct node *node) {
+    struct scratch scratch = search->frame.scratch;
+    size_t rows = is_brief(search) ? search->frame.root.count : QRES_ROWS_MAX;
+    size_t price = is_brief(search) ? node->sample->count / 32 : 0;
+    uint64_t share;
+
+    memset(&node->candidate.step, 0, sizeof node->candidate.step);
+    share = qres_estimate_symbols(scratch, node->sample, &node->candidate.step,
+                                  rows < LONG_PAGE ? SYMBOL_EFFORT_SCREEN
+                                                   : SYMBOL_EFFORT_FULL);
+    if (is_brief(search) && share > 256 * 3 / 4) {
+        return 0;
+    }
+    return qres_estimate_step_bits(scratch, node->sample) / 8 * share / 256 +
+               price <
+           node->estimate * 3 / 4;
 }
 
 /* Whether one step would clearly beat the rival page on its own integers. */
@@ -291,32 +327,34 @@ static int shows_structure(struct step_search *search,
             transform->split(search, sample, &node->candidate);
             if (node->candidate.child_count != 0 &&
                 is_promising(search, node, sample)) {
+
                 return 1;
             }
         }
     }
     search->frame.scratch = saved;
-    memset(&node->candidate.step, 0, sizeof node->candidate.step);
-    return qres_estimate_step_bits(saved, sample) / 8 *
-               (uint64_t)qres_estimate_symbols(saved, sample,
-                                               &node->candidate.step) /
-               256 <
-           limit * 3 / 4;
+    return favours_symbols(search, node);
 }
 
-/* Copies the cells that are not null. Returns the number of gaps. */
+/* Copies the cells that are not null, or at least their sample. Returns the
+ * number of gaps. */
 static uint32_t gather_present(const struct qres_page_input *page,
                                struct sequence *present) {
     int64_t null = qres_front_missing((enum qres_type)page->column->type,
                                       &page->column->front);
+    const int64_t *cells = page->cells;
+    int64_t *values = present->values;
     uint32_t count = 0;
     uint32_t gaps = 0;
 
-    for (size_t i = 0; i < page->count; i++) {
-        if (page->cells[i] != null) {
-            present->values[count++] = page->cells[i];
+    if (page->is_brief && qres_sample_copy(page->cells, null, present)) {
+        return 0;
+    }
+    for (size_t i = 0, end = page->count; i < end; i++) {
+        if (cells[i] != null) {
+            values[count++] = cells[i];
         } else {
-            gaps += i == 0 || page->cells[i - 1] != null;
+            gaps += i == 0 || cells[i - 1] != null;
         }
     }
     present->count = count;
@@ -336,6 +374,10 @@ static int survey(struct step_search *search, size_t limit) {
     uint64_t extra = 8 * (uint64_t)gather_present(&input->page, &present);
     const struct sequence *sample;
     uint64_t bits;
+    /* Quiet floats exceed their estimate without having any structure. */
+    uint32_t ratio_max = is_brief(search) && front->base != QRES_BASE_NATIVE
+                             ? 3 * PAGE_RATIO_HIGH
+                             : PAGE_RATIO_HIGH;
     int is_worthwhile;
 
     search->page_ratio = PAGE_RATIO_LOW;
@@ -357,13 +399,14 @@ static int survey(struct step_search *search, size_t limit) {
     search->page_ratio =
         bits < PAGE_RATIO_HIGH ? (uint32_t)bits : PAGE_RATIO_HIGH;
     /* A limit above the rival's size means that its dictionary is large. */
-    is_worthwhile = input->is_thorough || input->plan.is_promising ||
-                    limit > input->rival_size || bits >= PAGE_RATIO_HIGH ||
-                    extra / 8 > input->rival_size / 4 ||
-                    input->plan.keys[0] != 0 || input->plan.terms[0] != 0 ||
-                    shows_structure(search, sample,
-                                    (size_t)((uint64_t)limit * sample->count /
-                                             present.count));
+    is_worthwhile =
+        input->is_thorough || input->plan.is_promising ||
+        limit > input->rival_size || bits >= ratio_max ||
+        extra / 8 > input->rival_size / (is_brief(search) ? 3 : 4) ||
+        input->plan.keys[0] != 0 || input->plan.terms[0] != 0 ||
+        shows_structure(
+            search, sample,
+            (size_t)((uint64_t)limit * sample->count / present.count));
     search->frame.scratch = saved;
     return is_worthwhile;
 }

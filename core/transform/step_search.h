@@ -24,6 +24,8 @@ struct step_search {
     uint8_t *end;        /* of the output buffer */
     int64_t budget;      /* values that may still be split */
     uint32_t page_ratio; /* Q8: actual size of the rival page / its estimate */
+    uint32_t
+        noise_ratio; /* Q8: likewise of a symbol leaf of noise; 0: unknown */
 };
 
 /* A step that is being considered, and the sequences that it would store. */
@@ -44,7 +46,8 @@ enum transform_flag {
     TRANSFORM_ALWAYS = 2,  /* no estimate does: it is encoded to find out */
     TRANSFORM_CERTAIN = 4, /* it cannot lose: no alternative is tried */
     TRANSFORM_RIVAL = 8,   /* page leaves get most of its gain by themselves */
-    TRANSFORM_SCREEN = 16  /* it can start a search that is not thorough */
+    TRANSFORM_SCREEN = 16, /* it can start a search that is not thorough */
+    TRANSFORM_ENABLER = 32 /* it prepares later steps: it must only not lose */
 };
 
 /* Sets the parameters of a step. Returns 0, quickly, if it does not apply. */
@@ -89,6 +92,19 @@ struct sequence *qres_child_add(struct step_search *search,
                                 struct candidate *candidate,
                                 const struct sequence *parent, size_t count,
                                 int is_main);
+
+static inline int is_brief(const struct step_search *search) {
+    return search->input->page.is_brief;
+}
+
+/* Whether the search is for large gains only, at the default level. */
+static inline int is_hasty(const struct step_search *search) {
+    return is_brief(search) && !search->input->is_thorough;
+}
+
+static inline int is_skipped(const struct step_search *search, unsigned kind) {
+    return search->input->skipped_steps >> kind & 1;
+}
 
 static inline int has_column_operands(const struct step_search *search,
                                       const struct sequence *sequence) {
@@ -138,6 +154,11 @@ static inline unsigned difference_bits(int64_t a, int64_t b) {
 const struct sequence *qres_sample_take(struct scratch *scratch,
                                         const struct sequence *sequence);
 
+/* Fills only those windows of a sequence from `cells`. Returns 0 at a `null`.
+ */
+int qres_sample_copy(const int64_t *cells, int64_t null,
+                     const struct sequence *sequence);
+
 /* Returns the distinct values of a sample in ascending order. */
 int64_t *qres_sample_distinct(struct scratch *scratch,
                               const struct sequence *sample, size_t *count);
@@ -159,11 +180,18 @@ uint32_t qres_estimate_integers(const struct qres_column *column,
 
 #define SYMBOL_COUNT_MIN 32
 
+enum symbol_effort {
+    SYMBOL_EFFORT_SCREEN, /* a shorter stretch, and one context */
+    SYMBOL_EFFORT_BRIEF,  /* a shorter stretch */
+    SYMBOL_EFFORT_FULL
+};
+
 /* Estimates the size of a symbol leaf with the width and contexts of `step`,
  * relative to qres_estimate_step_bits, in Q8. */
 uint32_t qres_estimate_symbols(struct scratch scratch,
                                const struct sequence *sequence,
-                               const struct tree_step *step);
+                               const struct tree_step *step,
+                               enum symbol_effort effort);
 
 /* ---- formula_fit.c ------------------------------------------------------- */
 

@@ -18,6 +18,12 @@
 #define WITH_ENCODER 1
 #endif
 
+#ifdef __GNUC__
+#define PREFETCH_COUNTER(address) __builtin_prefetch(address)
+#else
+#define PREFETCH_COUNTER(address) ((void)0)
+#endif
+
 #define CONTEXT_COUNT     8
 #define OWN_CONTEXT_COUNT 5 /* without operands */
 #define GUESSER_COUNT     5
@@ -101,7 +107,7 @@ static int16_t stretch(int16_t chance) {
 
 /* `rate` is in units of 2^-15. */
 static void adapt(int16_t *chance, unsigned bit, int32_t rate) {
-    int32_t error = (bit != 0 ? 32767 : -32768) - *chance;
+    int32_t error = 65535 * (int32_t)bit - 32768 - *chance;
 
     *chance = (int16_t)(*chance + qres_asr32(error * rate, 15));
 }
@@ -109,27 +115,38 @@ static void adapt(int16_t *chance, unsigned bit, int32_t rate) {
 /* Looks up the mixer's inputs. Returns the number of contexts seen before. */
 static unsigned find_inputs(struct symbol_coder *coder, unsigned decision,
                             uint32_t node) {
+    uint32_t hashes[CONTEXT_COUNT];
+    size_t count = coder->context_count;
     unsigned known = 0;
 
-    for (size_t i = 0; i < coder->context_count; i++) {
-        uint32_t hash = (coder->contexts[i] ^ node) * 0x9e3779b1u;
-        struct counter *counter =
-            &coder->counters[hash >> (32 - coder->table_bits)];
-        unsigned check = hash << 1 & 0xfc00;
-        int is_known = (counter->state & 0xfc00u) == check;
-        unsigned state = is_known ? counter->state : check;
+    /* Three short loops, so that the cache misses of all contexts overlap. */
+    for (size_t i = 0; i < count; i++) {
+        hashes[i] = (coder->contexts[i] ^ node) * 0x9e3779b1u;
+        coder->selected[i] =
+            &coder->counters[hashes[i] >> (32 - coder->table_bits)];
+        PREFETCH_COUNTER(coder->selected[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct counter *counter = coder->selected[i];
+        unsigned check = hashes[i] << 1 & 0xfc00;
+        /* A mask, because a branch would be mispredicted. */
+        int kept = -((counter->state & 0xfc00u) == check);
+        unsigned state = (unsigned)(counter->state & kept) | check;
         unsigned seen = state >> 4 & SEEN_MAX;
         int16_t *shared =
             &coder->by_history[decision][i]
-                              [16 * qres_bit_length64(seen) + (state & 15)];
+                              [16 * (31 ^ qres_clz32(2 * seen + 1)) +
+                               (state & 15)];
 
         counter->state = (uint16_t)state;
-        counter->chance = is_known ? counter->chance : 0;
-        coder->selected[i] = counter;
+        counter->chance = (int16_t)(counter->chance & kept);
         coder->shared[i] = shared;
-        coder->inputs[2 * i] = stretch(counter->chance);
-        coder->inputs[2 * i + 1] = stretch(*shared);
+        coder->inputs[2 * i] = counter->chance;
         known += seen != 0;
+    }
+    for (size_t i = 0; i < count; i++) {
+        coder->inputs[2 * i] = stretch(coder->inputs[2 * i]);
+        coder->inputs[2 * i + 1] = stretch(*coder->shared[i]);
     }
     return known;
 }
@@ -390,10 +407,10 @@ static void learn_value(struct symbol_coder *coder, size_t index) {
     coder->last = value;
 }
 
-size_t qres_symbols_code(const struct sequence *sequence,
-                         const struct tree_step *step, void *work,
-                         struct qres_range_encoder *out,
-                         struct qres_range_decoder *in) {
+void qres_symbols_begin(const struct sequence *sequence,
+                        const struct tree_step *step, void *work,
+                        struct qres_range_encoder *out,
+                        struct qres_range_decoder *in) {
     struct symbol_coder *coder = work;
     unsigned bits = qres_bit_length64(sequence->count) + 5;
     int has_operands = step->parameters[SYMBOL_CONTEXTS] != 0;
@@ -415,11 +432,18 @@ size_t qres_symbols_code(const struct sequence *sequence,
         coder->rates[seen] = (uint16_t)(65536 / (2 * seen + 3));
     }
     coder->rates[SEEN_MAX] = SETTLED_RATE;
-    for (size_t i = 0;
-         i < sequence->count && (out == NULL || out->error == QRES_OK); i++) {
+}
+
+size_t qres_symbols_code(void *work, size_t start, size_t end) {
+    struct symbol_coder *coder = work;
+    const struct sequence *sequence = coder->sequence;
+    const struct qres_range_encoder *out = WITH_ENCODER ? coder->out : NULL;
+
+    for (size_t i = start; i < end && (out == NULL || out->error == QRES_OK);
+         i++) {
         find_contexts(coder, i);
-        sequence->values[i] = code_value(
-            coder, WITH_ENCODER && out != NULL ? sequence->values[i] : 0);
+        sequence->values[i] =
+            code_value(coder, out != NULL ? sequence->values[i] : 0);
         learn_value(coder, i);
     }
     return coder->decisions;

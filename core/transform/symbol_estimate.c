@@ -36,7 +36,7 @@ static uint16_t *find_count(const struct stretch *stretch, uint32_t key) {
     uint32_t hash = key * 0x9e3779b1u;
     struct tally *tally = &stretch->table[hash >> (32 - stretch->table_bits)];
 
-    tally->count = tally->check == (uint16_t)hash ? tally->count : 0;
+    tally->count &= (uint16_t)(0u - (tally->check == (uint16_t)hash));
     tally->check = (uint16_t)hash;
     return &tally->count;
 }
@@ -134,10 +134,11 @@ static uint32_t weigh_operands(const struct stretch *stretch,
 
 uint32_t qres_estimate_symbols(struct scratch scratch,
                                const struct sequence *sequence,
-                               const struct tree_step *step) {
+                               const struct tree_step *step,
+                               enum symbol_effort effort) {
     int is_difference = step->parameters[SYMBOL_WIDTH] == 0;
     uint32_t available = sequence->count - HISTORY - 1;
-    uint32_t count = available / 8;
+    uint32_t count = available / (effort == SYMBOL_EFFORT_FULL ? 8 : 32);
     struct stretch stretch;
     uint32_t plain;
     uint32_t least;
@@ -166,7 +167,9 @@ uint32_t qres_estimate_symbols(struct scratch scratch,
     plain = weigh_fallback(&stretch);
     least = UINT32_MAX;
     for (size_t order = 0; order <= HISTORY; order += 1 + order) {
-        uint32_t bits = weigh_history(&stretch, order);
+        uint32_t bits = effort != SYMBOL_EFFORT_SCREEN || order == 1
+                            ? weigh_history(&stretch, order)
+                            : least;
 
         least = bits < least ? bits : least;
     }

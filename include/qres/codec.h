@@ -106,7 +106,7 @@ struct qres_page_input {
     uint8_t level;
     struct qres_page_links links;
     uint8_t may_be_swift; /* 1, level 1: readers know QRES_METHOD_SWIFT */
-    uint8_t is_brief;     /* 1, level 3: search less, for about 1 % in size */
+    uint8_t is_brief;     /* 1: search less, as files of level 3 do */
 };
 QRES_MUST_CHECK QRES_API int
 qres_page_encode(const struct qres_page_input *input, void *work, uint8_t *page,

@@ -49,6 +49,11 @@ QRES_MUST_CHECK QRES_API int qres_lanes_encode(const struct qres_lanes_run *run,
                                                void *work,
                                                struct qres_bit_writer *bits);
 
+/* The same with less search, for slightly more bytes. */
+QRES_MUST_CHECK QRES_API int
+qres_lanes_encode_brief(const struct qres_lanes_run *run, const int64_t *values,
+                        void *work, struct qres_bit_writer *bits);
+
 /*
  * The way back: takes all that is left of `bits`.
  *
@@ -71,6 +76,10 @@ QRES_MUST_CHECK QRES_API int qres_lanes_decode(const struct qres_lanes_run *run,
 QRES_MUST_CHECK QRES_API int
 qres_lanes_encode_curve(const struct qres_lanes_run *run, const int64_t *values,
                         void *work, struct qres_bit_writer *bits);
+QRES_MUST_CHECK QRES_API int
+qres_lanes_encode_curve_brief(const struct qres_lanes_run *run,
+                              const int64_t *values, void *work,
+                              struct qres_bit_writer *bits);
 QRES_MUST_CHECK QRES_API int
 qres_lanes_decode_curve(const struct qres_lanes_run *run, void *work,
                         struct qres_bit_reader *bits, int64_t *values);

@@ -105,7 +105,7 @@ struct qres_transform_table {
     uint32_t row_count;
     uint8_t is_thorough;      /* 0: keep only strong relations */
     uint8_t keeps_predictors; /* 1: then displace no existing reference */
-    uint8_t is_brief;         /* 1: use smaller samples */
+    uint8_t is_brief;         /* 1: then also try fewer formulas */
 };
 
 /* Shorter row groups are not worth the search. */
@@ -126,6 +126,9 @@ struct qres_transform_input {
     /* 0: look only for large gains, and favour fast decoding. 1: search about
      * ten times as long, and use the slow symbol coder wherever it gains. */
     uint8_t is_thorough;
+    /* Steps not to try, as in qres_transform_steps. Constant and page leaves
+     * are always tried. */
+    uint16_t skipped_steps;
 };
 
 /* Searches for a transformed page of at most `size` bytes. Steps that decode

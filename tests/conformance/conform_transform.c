@@ -46,14 +46,15 @@ static void fold_result(struct conform *c, const struct buffers *b,
     }
 }
 
-static void fold_page(struct conform *c, struct buffers *b, unsigned shape) {
+static void fold_page(struct conform *c, struct buffers *b, unsigned shape,
+                      uint8_t is_brief) {
     const struct qres_column column = {.type = steps_type(shape),
                                        .front.base =
                                            steps_base(steps_type(shape)),
                                        .reference_count = 1};
     const struct qres_page_links links = {{b->reference}, b->signal};
     const struct qres_transform_input input = {
-        .page = {&column, b->cells, COUNT, QRES_LEVEL_EDGE, links, 0},
+        .page = {&column, b->cells, COUNT, QRES_LEVEL_EDGE, links, 0, is_brief},
         .context = {{b->operand},
                     {QRES_TYPE_I64},
                     b->work,
@@ -110,7 +111,8 @@ void conform_transform(struct conform *c) {
     conform_section(c, "transform");
     /* test_transform.c checks that these pages have every kind of step. */
     for (unsigned shape = 0; shape < STEPS_SHAPE_COUNT; shape++) {
-        fold_page(c, b, shape);
+        fold_page(c, b, shape, 0);
+        fold_page(c, b, shape, 1);
     }
     fold_relations(c, b, QRES_TRANSFORM_KEY);
     fold_relations(c, b, QRES_TRANSFORM_FORMULA);

@@ -9,7 +9,14 @@
 
 #define COUNT_MAX 2048
 
-enum { ENCODE = 1, THOROUGH = 2, SIGNAL = 4, CONTEXT = 8, INTEGRAL = 16 };
+enum {
+    ENCODE = 1,
+    THOROUGH = 2,
+    SIGNAL = 4,
+    CONTEXT = 8,
+    INTEGRAL = 16,
+    BRIEF = 32
+};
 
 static void replace_cells(struct trial *t, struct dice *dice) {
     while (dice->size != 0) {
@@ -38,6 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     t.input.context.types[0] = operand_type;
     if (flags & ENCODE) {
         t.input.is_thorough = (flags & THOROUGH) != 0;
+        t.input.page.is_brief = (flags & BRIEF) != 0;
         t.input.plan.signal_count = (flags & SIGNAL) != 0;
         t.input.plan.contexts[0] = (flags & CONTEXT) != 0;
         t.input.plan.is_integral = (flags & INTEGRAL) != 0;

@@ -136,6 +136,120 @@ static void wide_table_passes_self_check(void **state) {
     free(memory);
 }
 
+/* Returns the size of a page at the default level. */
+static size_t search_archive(unsigned shape, uint8_t is_brief,
+                             unsigned skipped) {
+    struct trial t;
+
+    trial_init(&t, shape, steps_type(shape), COUNT, 1);
+    free(t.input.context.page_work);
+    t.input.context.page_work = trial_allocate(QRES_PAGE_WORK_SIZE(COUNT));
+    t.input.page.level = QRES_LEVEL_ARCHIVE;
+    t.input.page.is_brief = is_brief;
+    t.input.skipped_steps = (uint16_t)skipped;
+    t.output.level_end = 0;
+    assert_true(trial_is_lossless(&t));
+    assert_int_equal(qres_transform_steps(t.page, t.size) & skipped, 0);
+    trial_free(&t);
+    return t.size;
+}
+
+static void brief_search_loses_little(void **state) {
+    (void)state;
+    for (unsigned kind = 0; kind < QRES_TRANSFORM_COUNT; kind++) {
+        size_t size = search_archive(kind, 0, 0);
+
+        assert_in_range(search_archive(kind, 1, 0), 1, size + size / 10);
+    }
+}
+
+static void skipped_steps_are_not_used(void **state) {
+    (void)state;
+    for (unsigned kind = QRES_TRANSFORM_SYMBOLS; kind < QRES_TRANSFORM_COUNT;
+         kind++) {
+        (void)search_archive(kind, 1, 1u << kind);
+    }
+}
+
+static void run_backwards(void *host, qres_task *task, void *context,
+                          uint32_t count) {
+    (void)host;
+    while (count-- != 0) {
+        task(context, count, count % 4);
+    }
+}
+
+enum { GROUP_COUNT = 6, FILE_MAX = 2 * GROUP_COUNT * 9 * COUNT };
+
+/* Two columns whose shape changes after the first row group. Returns the size.
+ */
+static size_t write_groups(unsigned first, unsigned later, uint32_t workers,
+                           uint8_t *file) {
+    static const struct qres_column columns[] = {{.type = QRES_TYPE_I64},
+                                                 {.type = QRES_TYPE_I64}};
+    const struct qres_encoder_config config = {
+        .columns = columns,
+        .column_count = 2,
+        .rows = COUNT,
+        .level = QRES_LEVEL_ARCHIVE,
+        .blob_max = 1,
+        .crew = {run_backwards, NULL, workers},
+        .transforms = QRES_TRANSFORMS_FAST};
+    struct qres_encoder *encoder;
+    size_t written = 0;
+    size_t size;
+    void *memory;
+
+    assert_int_equal(qres_encoder_size(&config, &size), QRES_OK);
+    memory = trial_allocate(size);
+    assert_int_equal(qres_encoder_init(&encoder, &config, memory, size),
+                     QRES_OK);
+    qres_encoder_check(encoder);
+    for (unsigned group = 0; group < GROUP_COUNT; group++) {
+        for (unsigned i = 0; i < 2 * COUNT; i++) {
+            qres_encoder_cells(encoder, i % 2)[i / 2] = qres_int64(steps_cell(
+                group == 0 ? first : later, 2 * group + i % 2, i / 2));
+        }
+        assert_int_equal(qres_encoder_commit(encoder, COUNT), QRES_OK);
+        if (group + 1 == GROUP_COUNT) {
+            assert_int_equal(qres_encoder_finish(encoder), QRES_OK);
+        }
+        while (qres_encoder_waits(encoder)) {
+            written +=
+                qres_encoder_pull(encoder, file + written, FILE_MAX - written);
+        }
+    }
+    assert_int_equal(qres_encoder_mended(encoder), 0);
+    free(memory);
+    return written;
+}
+
+static void reused_steps_do_not_depend_on_threads(void **state) {
+    static uint8_t files[2][FILE_MAX];
+
+    (void)state;
+    for (unsigned later = 0; later < STEPS_SHAPE_COUNT; later++) {
+        size_t size = write_groups(QRES_TRANSFORM_PERIOD, later, 1, files[0]);
+
+        assert_int_equal(
+            write_groups(QRES_TRANSFORM_PERIOD, later, 4, files[1]), size);
+        assert_memory_equal(files[0], files[1], size);
+    }
+}
+
+static void outdated_steps_are_replaced(void **state) {
+    static uint8_t file[FILE_MAX];
+    size_t before =
+        write_groups(QRES_TRANSFORM_RUNS, QRES_TRANSFORM_RUNS, 1, file);
+    size_t after =
+        write_groups(QRES_TRANSFORM_PERIOD, QRES_TRANSFORM_PERIOD, 1, file);
+
+    (void)state;
+    assert_in_range(
+        write_groups(QRES_TRANSFORM_RUNS, QRES_TRANSFORM_PERIOD, 1, file), 1,
+        before / 2 + after);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -146,5 +260,9 @@ int main(void) {
     ROWS_TEST(&rows, malformed_pages_are_rejected);
     ROWS_TEST(&rows, floats_require_a_base);
     ROWS_TEST(&rows, wide_table_passes_self_check);
+    ROWS_TEST(&rows, brief_search_loses_little);
+    ROWS_TEST(&rows, skipped_steps_are_not_used);
+    ROWS_TEST(&rows, reused_steps_do_not_depend_on_threads);
+    ROWS_TEST(&rows, outdated_steps_are_replaced);
     return rows_run("transform", &rows);
 }

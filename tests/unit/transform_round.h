@@ -44,7 +44,7 @@ static inline void trial_init(struct trial *t, unsigned shape, unsigned type,
     t->page = trial_allocate(8 * count);
     t->size = 0;
     t->input = (struct qres_transform_input){
-        .page = {&t->column, t->cells, count, QRES_LEVEL_EDGE, links, 0},
+        .page = {&t->column, t->cells, count, QRES_LEVEL_EDGE, links, 0, 0},
         .context = {{t->operand},
                     {QRES_TYPE_I64},
                     trial_allocate(
