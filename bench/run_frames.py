@@ -23,7 +23,7 @@ import numpy as np
 import pandas
 import qres
 
-SIZES = (("fast", 1_000_000), ("archive", 1_000_000), ("archive", 100_000))
+SIZES = (("quick", 1_000_000), ("archive", 1_000_000), ("archive", 100_000))
 COLUMNS = 8
 REPEATS = 5
 RATIO_MAX = 1.5

@@ -13,7 +13,8 @@
 
 #include <string.h>
 
-#define REFERENCE_ROWS_MAX 1024 /* of a page whose references are doubted */
+#define REFERENCE_ROWS_MAX  1024 /* of a page whose references are doubted */
+#define SCREENED_PLACES_MAX 3    /* longer decimals often hide a grid */
 
 /* Tasks over columns of a group, or over all pages from it on. */
 struct coding {
@@ -266,10 +267,16 @@ static void drop_references(const struct qres_encoder *encoder,
 
 /*
  * Tables, which have side data, and rounded arrays often have structure. Other
- * arrays are screened on a sample at the level that is meant to be fast.
+ * arrays are screened on a sample at the level that is meant to be fast, and so
+ * are floats with few decimals in a table too large for its thorough search.
  */
-static int skips_screening(const struct qres_encoder *encoder) {
-    int skips = encoder->blob_max != 0 || encoder->level != QRES_LEVEL_ARCHIVE;
+static int skips_screening(const struct qres_encoder *encoder,
+                           const struct qres_column *column) {
+    int is_like_array = encoder->blob_max == 0 ||
+                        (encoder->transforms == QRES_TRANSFORMS_THOROUGH &&
+                         column->front.base == QRES_BASE_DECIMAL &&
+                         column->front.places <= SCREENED_PLACES_MAX);
+    int skips = !is_like_array || encoder->level != QRES_LEVEL_ARCHIVE;
 
     for (uint32_t i = 0; !skips && i < encoder->schema.column_count; i++) {
         skips = encoder->streams[i].given;
@@ -303,7 +310,7 @@ static void transform_slot(const struct coding *coding, uint32_t index,
         column->reference_count =
             encoder->schema.columns[index].reference_count;
     }
-    plan->is_promising |= is_first && skips_screening(encoder);
+    plan->is_promising |= is_first && skips_screening(encoder, column);
     if (qres_encoder_transform(encoder, group, index, input,
                                dictionary.position, bench) &&
         slot->changed) {
