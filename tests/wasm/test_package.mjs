@@ -46,7 +46,7 @@ test("level quick writes format 1.4, which both modules read", () => {
 
   assert.deepEqual([...file.subarray(6, 8)], [1, 4]);
   assertSameBytes(qres.text(file), stations);
-  assert.deepEqual(table.numbers(2), source.numbers(2));
+  assert.deepEqual(table.column(2), source.column(2));
 });
 
 test("a table has names, times and numbers", () => {
