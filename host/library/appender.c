@@ -4,6 +4,7 @@
  * Host room: file; door: qres-files.h.
  */
 #include "appender.h"
+#include "append_job.h"
 #include "compress_job.h"
 #include "fold_replace.h"
 
@@ -304,6 +305,24 @@ static int take_plan(struct qres_appender *appender,
 
 /* ---- opening ------------------------------------------------------------ */
 
+/* Refuses a level before rows reach the log. Other errors are reported later. */
+static int check_target_level(const struct qres_appender *appender,
+                              struct fault *fault) {
+    struct fault ignored = {0};
+    struct input in;
+    uint16_t format = 0;
+    bool is_known;
+
+    if (level_format(appender->wish.level) == QRES_FORMAT_FIRST ||
+        input_open(&in, appender->path, &ignored) != QRES_OK) {
+        return QRES_OK;
+    }
+    is_known = in.can_seek && magic_read(&in, 0, &format, &ignored) == QRES_OK;
+    input_close(&in);
+    return is_known ? append_check_level(format, appender->wish.level, fault)
+                    : QRES_OK;
+}
+
 static int open_target(struct qres_appender *appender, struct fault *fault) {
     const char *path = appender->path;
     int result;
@@ -314,6 +333,7 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
             "standard output is not supported here; specify a file name");
     }
     if (appender->mode == QRES_APPEND) {
+        RETURN_IF_ERROR(check_target_level(appender, fault));
         result = copy_text(&appender->target, path, fault);
         if (result == QRES_OK) {
             result = row_tail_open(&appender->tail, path, fault);

@@ -108,8 +108,9 @@ def matches(name: str, field: ArrowField, file: File) -> bool:
             and (target.dtype.kind != "m" or target.logical.time_unit is not None))
 
 
-def append_directly(path: PathLike, source: Source, max_error: Bound,
-                    threads: Optional[int], progress: Optional[Progress]) -> bool:
+def append_directly(path: PathLike, source: Source, level: Optional[str],
+                    max_error: Bound, threads: Optional[int],
+                    progress: Optional[Progress]) -> bool:
     """Does nothing and returns False unless a typed table matches the stream."""
     try:
         file = File(path, None, None, {"only_qres": True})
@@ -126,5 +127,5 @@ def append_directly(path: PathLike, source: Source, max_error: Bound,
         bounds = source.bounds(max_error, file)
     finally:
         ffi.release(file.file)
-    source.write(path, lib.QRES_APPEND, None, bounds, threads, progress)
+    source.write(path, lib.QRES_APPEND, level, bounds, threads, progress)
     return True

@@ -82,7 +82,7 @@ def put_arrow(path: PathLike, source: Source, mode: int, level: Optional[str],
     if mode != lib.QRES_APPEND:
         source.write(path, mode, level, source.bounds(max_error), threads, progress)
         return
-    if append_directly(path, source, max_error, threads, progress):
+    if append_directly(path, source, level, max_error, threads, progress):
         return
     with tempfile.TemporaryDirectory() as directory:
         staged = os.path.join(directory, "rows.qres")
@@ -235,7 +235,7 @@ def is_placeholder(path: PathLike, frame: Any) -> bool:
 
 
 def append(path: PathLike, frame: Any, *, max_error: Bound = None,
-           threads: Optional[int] = None,
+           level: Optional[str] = None, threads: Optional[int] = None,
            progress: Optional[Progress] = None) -> None:
     """Appends rows to a .qres file, creating the file if it does not exist.
 
@@ -250,6 +250,9 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
         path: The file to append to.
         frame: The new rows, in any form that `write` accepts.
         max_error: Absolute error bound for the new rows, as for `write`.
+        level: Compression level of the new rows, as for `write`. A file written from a
+            frame keeps `"archive"` or `"quick"` by default. `"quick"` requires a new
+            file, or one that was created at that level.
         threads: Number of threads. The default is the number of processors.
         progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
             An exception that it raises cancels the call. By default, calls that last
@@ -262,10 +265,11 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
         FileError: The file cannot be written or is locked by another process.
     """
     if not os.path.exists(path) and is_absent(os.fspath(path)):
-        write(path, frame, max_error=max_error, threads=threads,
+        write(path, frame, max_error=max_error, level=level, threads=threads,
               progress=progress, replace=False)
     elif not (stored := count_rows(path)) and is_placeholder(path, frame):
-        write(path, frame, max_error=max_error, threads=threads, progress=progress)
+        write(path, frame, max_error=max_error, level=level, threads=threads,
+              progress=progress)
     else:
-        put(path, frame, lib.QRES_APPEND, None, max_error, threads, progress)
+        put(path, frame, lib.QRES_APPEND, level, max_error, threads, progress)
         check_appended(path, stored)

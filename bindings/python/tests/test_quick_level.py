@@ -7,6 +7,7 @@ Usage: test_quick_level.py TREE QRES. One TAP row per test.
 import json
 import subprocess
 import sys
+from unittest import TestCase
 
 import numpy as np
 import pandas as pd
@@ -81,7 +82,7 @@ def test_appends_keep_the_level(folder):
     path = folder / "a.qres"
     frame = pd.DataFrame(WALKS, columns=list("abcde"))
     frame["time"] = pd.date_range("2025", periods=len(frame), freq="s")
-    qres.write(path, frame[:1000], level="quick")
+    qres.append(path, frame[:1000], level="quick")
     for rows in (frame[1000:1001], frame[1001:3000], frame[3000:]):
         qres.append(path, rows)
     identical(qres.open(path).to_pandas(), frame)
@@ -89,6 +90,15 @@ def test_appends_keep_the_level(folder):
     for column in info["columns"][:-1]:  # without the side data
         methods = {name for name, count in column["pages"].items() if count}
         assert methods - {"constant"} == {"quick"}, column
+
+
+def test_append_to_an_older_format(folder):
+    path, frame = folder / "a.qres", pd.DataFrame({"a": WALKS[:500, 0]})
+    qres.write(path, frame)
+    before = path.read_bytes()
+    with TestCase().assertRaisesRegex(qres.QresError, "does not support level quick"):
+        qres.append(path, frame, level="quick")
+    assert [each.read_bytes() for each in folder.iterdir()] == [before]
 
 
 def test_convert(folder):

@@ -248,19 +248,23 @@ static int check_kind(const struct append_job *job, struct pack_job *next,
     return QRES_OK;
 }
 
+int append_check_level(unsigned format, unsigned level, struct fault *fault) {
+    if (format < level_format(level)) {
+        return fault_set(
+            fault, QRES_E_VERSION,
+            "the existing file has format %u.%u, which does not support level "
+            "%s; use another level, or decompress and recompress the file",
+            format >> 8, format & 255u, level_name(level));
+    }
+    return QRES_OK;
+}
+
 int append_job_continue(struct append_job *job, struct pack_job *next,
                         struct fault *fault) {
     next->tail = &job->tail;
     next->prior.bytes = job->reader.prior;
     next->format = job->format;
-    if (job->format < level_format(next->level)) {
-        return fault_set(
-            fault, QRES_E_VERSION,
-            "the existing file has format %u.%u, which does not support level "
-            "%s; use another level, or decompress and recompress the file",
-            job->format >> 8, job->format & 255u, level_name(next->level));
-    }
-    return QRES_OK;
+    return append_check_level(job->format, next->level, fault);
 }
 
 int append_job_pack(struct append_job *job, struct pack_job *next,

@@ -65,4 +65,7 @@ int append_job_rows(struct append_job *job, struct pack_job *next,
                     struct pack_counts *counts, struct fault *fault);
 void append_job_close(struct append_job *job);
 
+/* QRES_E_VERSION if a file of that format cannot hold pages of the level. */
+int append_check_level(unsigned format, unsigned level, struct fault *fault);
+
 #endif
