@@ -10,6 +10,8 @@
  */
 #include "encoder.h"
 
+#include "qres/quick.h"
+
 #include <string.h>
 
 void qres_encoder_check(struct qres_encoder *encoder) {
@@ -61,8 +63,18 @@ static int comes_back(const struct qres_encoder *encoder,
 
     output.cells = (int64_t *)(void *)bench->trial;
     output.links.signal = input->links.signal != NULL ? bench->signal : NULL;
-    return read_entry(encoder, input->column, bench, &column) == QRES_OK &&
-           qres_page_decode_linked(&output, slot->memory, slot->size,
+    if (read_entry(encoder, input->column, bench, &column) != QRES_OK) {
+        return 0;
+    }
+    if (slot->memory[0] ==
+        QRES_METHOD_QUICK) { /* compared while in the cache */
+        struct qres_quick quick = {bench->work, input->count, column.type, 0};
+        struct qres_reader in;
+
+        qres_reader_init(&in, slot->memory + 1, slot->size - 1);
+        return qres_quick_matches(&quick, &in, slot->cells);
+    }
+    return qres_page_decode_linked(&output, slot->memory, slot->size,
                                    bench->work) == QRES_OK &&
            memcmp(output.cells, slot->cells,
                   input->count * sizeof *slot->cells) == 0 &&

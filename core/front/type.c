@@ -66,6 +66,14 @@ void qres_type_load(enum qres_type type, const uint8_t *samples, size_t stride,
 #ifndef QRES_SMALL
     } else if (type == QRES_TYPE_F32 && stride == 4) {
         load_cells(samples, 4, 0, 4, count, cells); /* vectorised */
+    } else if (type == QRES_TYPE_F32) {
+        for (; count >= 4; count -= 4, samples += 4 * stride, cells += 4) {
+            int64_t four[4]; /* one wide store */
+
+            load_cells(samples, 4, 0, stride, 4, four);
+            memcpy(cells, four, sizeof four);
+        }
+        load_cells(samples, 4, 0, stride, count, cells);
     } else if (samples_are_cells(width, stride) && count != 0) {
         memmove(cells, samples, 8 * count);
 #endif

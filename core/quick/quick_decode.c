@@ -276,8 +276,9 @@ static void read_samples(struct quick_decoder *decoder, enum qres_type type,
     }
 }
 
-int qres_quick_decode(const struct qres_quick *page, struct qres_reader *in,
-                      int64_t *cells, uint8_t *samples, size_t stride) {
+/* Reads up to the first tile of the rows. */
+static struct quick_decoder *open_page(const struct qres_quick *page,
+                                       struct qres_reader *in) {
     struct quick_decoder *decoder = quick_align(page->work);
     enum qres_type type = (enum qres_type)page->type;
     uint32_t entry_count = quick_read_number(in, QUICK_DICTIONARY_MAX);
@@ -296,11 +297,37 @@ int qres_quick_decode(const struct qres_quick *page, struct qres_reader *in,
         decoder->entry_count = entry_count;
         read_header(decoder, QRES_TYPE_I32);
     }
+    return decoder;
+}
+
+int qres_quick_decode(const struct qres_quick *page, struct qres_reader *in,
+                      int64_t *cells, uint8_t *samples, size_t stride) {
+    struct quick_decoder *decoder = open_page(page, in);
+
     if (samples != NULL) {
-        read_samples(decoder, type, page->count, samples, stride);
+        read_samples(decoder, (enum qres_type)page->type, page->count, samples,
+                     stride);
     } else {
         read_cells(decoder, page->count, cells);
     }
     (void)quick_require(in, in->position == in->size);
     return in->error;
+}
+
+int qres_quick_matches(const struct qres_quick *page, struct qres_reader *in,
+                       const int64_t *cells) {
+    struct quick_decoder *decoder = open_page(page, in);
+
+    for (size_t first = 0; first < page->count; first += QUICK_TILE) {
+        size_t rows = quick_tile_rows(page->count, first);
+
+        if (!read_tile(decoder, rows, decoder->cells)) {
+            return 0;
+        }
+        finish_cells(decoder, rows, decoder->cells);
+        if (memcmp(decoder->cells, cells + first, rows * sizeof *cells) != 0) {
+            return 0;
+        }
+    }
+    return in->position == in->size;
 }

@@ -47,6 +47,10 @@ QRES_MUST_CHECK QRES_API int qres_quick_decode(const struct qres_quick *page,
                                                int64_t *cells, uint8_t *samples,
                                                size_t stride);
 
+/* Returns 1 if the rest of `in` decodes to `cells`, and otherwise 0. */
+QRES_API int qres_quick_matches(const struct qres_quick *page,
+                                struct qres_reader *in, const int64_t *cells);
+
 #ifdef __cplusplus
 }
 #endif

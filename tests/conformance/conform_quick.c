@@ -25,7 +25,6 @@ static void fold_quick(struct conform *c, struct quick_buffers *b,
     struct qres_writer out;
     struct qres_reader in;
     size_t nulls = 0;
-    uint32_t wrong = 0;
 
     qres_writer_init(&out, b->page, sizeof b->page);
     conform_i32(c, qres_quick_encode(page, b->cells, &out, &nulls));
@@ -33,10 +32,8 @@ static void fold_quick(struct conform *c, struct quick_buffers *b,
     conform_bytes(c, b->page, out.position);
     qres_reader_init(&in, b->page, out.position);
     conform_i32(c, qres_quick_decode(page, &in, b->back, NULL, 0));
-    for (size_t i = 0; i < page->count; i++) {
-        wrong += b->back[i] != b->cells[i];
-    }
-    conform_u32(c, wrong);
+    qres_reader_init(&in, b->page, out.position);
+    conform_i32(c, !qres_quick_matches(page, &in, b->back));
     qres_reader_init(&in, b->page, out.position);
     conform_i32(c, qres_quick_decode(page, &in, NULL, b->samples, width));
     conform_bytes(c, b->samples, width * page->count);

@@ -169,6 +169,23 @@ static void ignores_the_rounding_mode(void **state) {
     assert_int_equal(fesetround(FE_TONEAREST), 0);
 }
 
+static void finds_any_changed_cell(void **state) {
+    const struct qres_quick page = {work, 5001, QRES_TYPE_F32, 0};
+    size_t size;
+
+    (void)state;
+    quick_draw(DRAWN_WALK, QRES_TYPE_F32, 2, cells, page.count);
+    size = encode(&page, pages[0]);
+    for (size_t i = 0; i <= 6000; i += 1000) {
+        struct qres_reader in;
+
+        qres_reader_init(&in, pages[0], size);
+        cells[i] ^= 1;
+        assert_int_equal(qres_quick_matches(&page, &in, cells), i > 5000);
+        cells[i] ^= 1;
+    }
+}
+
 static void rejects_wrong_sizes(void **state) {
     const struct qres_quick page = {work, 300, QRES_TYPE_F64, 0};
 
@@ -199,6 +216,7 @@ int main(void) {
     ROWS_TEST(&rows, dictionary_may_overflow);
     ROWS_TEST(&rows, decimal_kernels_agree);
     ROWS_TEST(&rows, ignores_the_rounding_mode);
+    ROWS_TEST(&rows, finds_any_changed_cell);
     ROWS_TEST(&rows, rejects_wrong_sizes);
     return rows_run("quick", &rows);
 }
