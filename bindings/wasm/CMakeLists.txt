@@ -30,7 +30,7 @@ include(whole_program.cmake)
 set(root ${PROJECT_SOURCE_DIR})
 set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -isystem ${WASM_LIBC_HEADERS}/wasm32-wasi -std=c11
-  -mbulk-memory -msign-ext -mnontrapping-fptoint
+  -mbulk-memory -msign-ext -mnontrapping-fptoint -msimd128
   -ffile-prefix-map=${root}/= -ffunction-sections -fdata-sections
   -D_POSIX_C_SOURCE=200809L -D_FILE_OFFSET_BITS=64 -DF_WRLCK=1 -DF_SETLK=6
   -DF_DUPFD_CLOEXEC=1030 -D_Thread_local= -DQRES_COMPUTED_TABLES
@@ -73,7 +73,7 @@ function(add_wasm_module name)
             -mllvm -disable-lsr -mllvm -enable-pre=false
             -z stack-size=1048576
             -o ${module}.linked ${ARGN} ${WASM_LIBC} ${WASM_BUILTINS}
-    COMMAND ${WASM_OPT} --enable-bulk-memory --enable-sign-ext
+    COMMAND ${WASM_OPT} --enable-bulk-memory --enable-sign-ext --enable-simd
             --enable-nontrapping-float-to-int -Oz ${smaller}
             -o ${module}.optimised ${module}.linked
     COMMAND ${WASM_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/arrange/arrange.mjs
@@ -83,22 +83,27 @@ function(add_wasm_module name)
 endfunction()
 
 # All code is compiled for size, except the mixing model, which would take a
-# third longer. The decoder compiles that model again.
+# third longer, and the vector kernels, whose loops must be unrolled to keep
+# their state in registers. The decoder compiles the mixing model again.
 set(small -Oz ${bitcode} -fmerge-all-constants)
 file(GLOB sources CONFIGURE_DEPENDS ${root}/core/*/*.c)
 list(FILTER sources EXCLUDE REGEX "/logistic\\.c$")
 set(decoding "/core/(base|bits|codec|file|fix|front|grid|hash|lanes|model|\
 quick|range|residual|transform)/[a-z_0-9]+\\.c$")
 set(mixing "/core/mix/[a-z_0-9]+\\.c$")
-foreach(part decoding mixing)
+set(kernel "/(lanes_(predict|take|words)|quick_vector)\\.c$")
+foreach(part kernel decoding mixing)
   set(${part}_sources ${sources})
   list(FILTER ${part}_sources INCLUDE REGEX ${${part}})
   list(FILTER sources EXCLUDE REGEX ${${part}})
 endforeach()
 set(optimise -Os ${bitcode})
 add_wasm_objects(mixing_objects core ${mixing_sources})
+set(optimise -Os -flto -fno-vectorize -fno-slp-vectorize)
+add_wasm_objects(kernel_objects core ${kernel_sources})
 set(optimise ${small})
 add_wasm_objects(small_objects core ${decoding_sources})
+list(APPEND small_objects ${kernel_objects})
 add_wasm_objects(core_objects core ${sources})
 list(PREPEND core_objects ${small_objects} ${mixing_objects})
 set(optimise -Oz) # without LTO, which could fill the tables at link time

@@ -19,18 +19,19 @@
 #endif
 
 #ifdef QRES_COMPUTED_TABLES /* bindings/wasm fills it at start-up */
-extern const uint32_t crc32c_byte_table[256];
+extern const uint32_t crc32c_byte_table[8][256];
+#define SLICES crc32c_byte_table
+#elif !defined(QRES_SMALL)
+#define SLICES crc32c_table
 #endif
 
 static uint32_t add_byte32(uint32_t crc, uint8_t byte) {
-#ifdef QRES_COMPUTED_TABLES
-    return crc >> 8 ^ crc32c_byte_table[(crc ^ byte) & 255];
-#elif defined(QRES_SMALL)
+#ifndef SLICES
     crc ^= byte;
     crc = crc >> 4 ^ crc32c_table[crc & 15];
     return crc >> 4 ^ crc32c_table[crc & 15];
 #else
-    return crc >> 8 ^ crc32c_table[0][(crc ^ byte) & 255];
+    return crc >> 8 ^ SLICES[0][(crc ^ byte) & 255];
 #endif
 }
 
@@ -44,18 +45,20 @@ static uint32_t add_byte16(uint32_t crc, uint8_t byte) {
 #endif
 }
 
-#ifndef QRES_SMALL
+#ifdef SLICES
 /* Slicing by 8: eight independent look-ups for eight bytes. */
 static uint32_t add_eight(uint32_t crc, const uint8_t *p) {
     uint32_t a = crc ^ qres_load32(p);
     uint32_t b = qres_load32(p + 4);
 
-    return crc32c_table[7][a & 255] ^ crc32c_table[6][a >> 8 & 255] ^
-           crc32c_table[5][a >> 16 & 255] ^ crc32c_table[4][a >> 24] ^
-           crc32c_table[3][b & 255] ^ crc32c_table[2][b >> 8 & 255] ^
-           crc32c_table[1][b >> 16 & 255] ^ crc32c_table[0][b >> 24];
+    return SLICES[7][a & 255] ^ SLICES[6][a >> 8 & 255] ^
+           SLICES[5][a >> 16 & 255] ^ SLICES[4][a >> 24] ^ SLICES[3][b & 255] ^
+           SLICES[2][b >> 8 & 255] ^ SLICES[1][b >> 16 & 255] ^
+           SLICES[0][b >> 24];
 }
+#endif
 
+#ifndef QRES_SMALL
 /* Bytes of each of two parts that are summed at once. */
 #define PART 1024
 
@@ -105,6 +108,8 @@ uint32_t qres_crc32c(uint32_t crc, const void *data, size_t size) {
         crc = add_parts(crc, p);
         p += 2 * PART;
     }
+#endif
+#ifdef SLICES
     for (; size >= 8; size -= 8) {
         crc = add_eight(crc, p);
         p += 8;

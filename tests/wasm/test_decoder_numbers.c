@@ -23,7 +23,7 @@ extern int16_t decoder_stretch_table[4096];
 extern int16_t decoder_squash_table[4096];
 extern uint8_t decoder_threes[1000][2][4];
 extern uint8_t decoder_log_table[256];
-extern uint32_t crc32c_byte_table[256];
+extern uint32_t crc32c_byte_table[8][256];
 extern uint32_t decoder_tail_table[481];
 extern struct qres_decimal decoder_decimal_table[QRES_DECIMAL_PLACES_MAX + 1];
 double decoder_strtod(const char *text, char **end);
@@ -47,10 +47,11 @@ static unsigned compare_tables(void) {
     unsigned wrong = 0;
 
     computed_tables_fill();
-    for (unsigned i = 0; i < 256; i++) {
-        uint8_t byte = (uint8_t)i;
+    for (unsigned i = 0; i < 8 * 256; i++) {
+        const uint8_t bytes[8] = {(uint8_t)i};
 
-        wrong += crc32c_byte_table[i] != ~qres_crc32c(UINT32_MAX, &byte, 1);
+        wrong += crc32c_byte_table[i / 256][i % 256] !=
+                 ~qres_crc32c(UINT32_MAX, bytes, i / 256 + 1);
     }
     return wrong +
            (memcmp(decoder_stretch_table, qres_logistic_stretch_table,

@@ -69,7 +69,7 @@ function readReleased(name, text) {
   }
 }
 
-const qres = await open("qres", 250000);
+const qres = await open("qres", 280000);
 const native = execFileSync(join(folder, "wasm_digest"), { encoding: "utf8" }).trim();
 const digest = string(qres, qres.digest());
 
@@ -185,7 +185,7 @@ function compress(table) {
   return Buffer.from(new Uint8Array(qres.memory.buffer, qres.bytes(), qres.bytes_size()));
 }
 
-const decoder = await open("qres-decoder", 59999);
+const decoder = await open("qres-decoder", 71000);
 const frozen = readdirSync(released).flatMap((version) =>
   [
     ...readFileSync(join(released, version, "rows.txt"), "utf8").matchAll(

@@ -7,9 +7,9 @@
 export const OP = {
   unreachable: 0x00, block: 0x02, loop: 0x03, if: 0x04, else: 0x05, end: 0x0b,
   br: 0x0c, brIf: 0x0d, brTable: 0x0e, return: 0x0f, call: 0x10, callIndirect: 0x11,
-  get: 0x20, set: 0x21, tee: 0x22, globalGet: 0x23, prefix: 0xfc,
+  get: 0x20, set: 0x21, tee: 0x22, globalGet: 0x23, prefix: 0xfc, vector: 0xfd,
 };
-export const TYPE = { i32: 0x7f, i64: 0x7e, f64: 0x7c, f32: 0x7d };
+export const TYPE = { i32: 0x7f, i64: 0x7e, f64: 0x7c, f32: 0x7d, v128: 0x7b };
 export const VOID = 0x40;
 const SECTION = { type: 1, function: 3, export: 7, element: 9, code: 10 };
 const COPIED_SECTIONS = [0, 4, 5, 6, 11, 12]; // they contain no function index
@@ -48,6 +48,14 @@ function skipImmediates(input, op) {
 
     if (code > 7 && code !== 10 && code !== 11) throw new Error(`unsupported opcode 252 ${code}`);
     skip(code > 7 ? 12 - code : 0);
+  } else if (op === OP.vector) {
+    const code = input.number();
+    const isWithin = (first, last) => code >= first && code <= last;
+
+    if (code > 0xff) throw new Error(`unsupported opcode 253 ${code}`);
+    if (code <= 0x0b || isWithin(0x54, 0x5d)) skip(2); // loads and stores
+    if (isWithin(0x0c, 0x0d)) input.bytes(16); // constants and shuffles
+    if (isWithin(0x15, 0x22) || isWithin(0x54, 0x5b)) input.byte(); // a lane
   } else if (op === OP.callIndirect || (op >= 0x28 && op <= 0x3e)) {
     skip(2); // loads and stores
   } else if (opensBlock({ op }) || op === 0x23 || op === 0x24 || (op >= 0x3f && op <= 0x42)) {

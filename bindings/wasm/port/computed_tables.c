@@ -18,7 +18,7 @@
 
 int16_t qres_logistic_stretch_table[SIZE];
 int16_t qres_logistic_squash_table[SIZE];
-uint32_t crc32c_byte_table[256];
+uint32_t crc32c_byte_table[8][256];
 uint8_t log_table[256];
 uint32_t tail_table[TAIL_COUNT];
 struct qres_decimal decimal_table[QRES_DECIMAL_PLACES_MAX + 1];
@@ -117,10 +117,10 @@ static void fill_crc(void) {
     for (uint32_t byte = 0; byte < 256; byte++) {
         uint32_t crc = byte;
 
-        for (int bit = 0; bit < 8; bit++) {
+        for (int bit = 0; bit < 64; bit++) {
             crc = crc >> 1 ^ (crc & 1) * 0x82f63b78u;
+            crc32c_byte_table[bit / 8][byte] = crc; /* then bit / 8 zeros */
         }
-        crc32c_byte_table[byte] = crc;
     }
 }
 
