@@ -95,6 +95,36 @@ static void get_exception(struct qres_bit_reader *reader, uint64_t *values,
     values[index] |= qres_bit_reader_get64(reader, extra) << width;
 }
 
+static void get_fields(struct qres_bit_reader *reader, uint64_t *values,
+                       size_t count, unsigned width) {
+#ifndef QRES_SMALL
+    /* Away from the end, each field is loaded independently of the others. */
+    if (reader->size - reader->position > count * width / 8 + 16) {
+        const uint8_t *data =
+            reader->data + reader->position - (reader->count + 7) / 8;
+        uint64_t mask = low_bits(UINT64_MAX, width);
+        size_t bit = -reader->count % 8;
+
+        for (size_t i = 0; i < count; i++, bit += width) {
+            uint64_t field = qres_load64(data + bit / 8) >> bit % 8;
+
+            if (width > 57) {
+                field |= (uint64_t)data[bit / 8 + 8] << 1 << (63 - bit % 8);
+            }
+            values[i] = field & mask;
+        }
+        reader->position = (size_t)(data - reader->data) + bit / 8;
+        reader->held = 0;
+        reader->count = 0;
+        (void)qres_bit_reader_get(reader, (unsigned)(bit % 8));
+        return;
+    }
+#endif
+    for (size_t i = 0; i < count; i++) {
+        values[i] = qres_bit_reader_get64(reader, width);
+    }
+}
+
 void qres_pack_get(struct qres_bit_reader *reader, uint64_t *values,
                    size_t count) {
     unsigned width = qres_bit_reader_get(reader, 7);
@@ -106,9 +136,7 @@ void qres_pack_get(struct qres_bit_reader *reader, uint64_t *values,
         width = 0;
         exceptions = 0;
     }
-    for (size_t i = 0; i < count; i++) {
-        values[i] = qres_bit_reader_get64(reader, width);
-    }
+    get_fields(reader, values, count, width);
     for (unsigned i = 0; i < exceptions; i++) {
         get_exception(reader, values, count, width);
     }

@@ -265,6 +265,14 @@ int qres_page_ulps_decode(struct page *page, struct qres_reader *in);
 int qres_page_ulps_apply(struct page *page, int64_t *cells);
 
 /*
+ * Before decoding, `aim` points `values` at the cells if each row has its own
+ * base integer. Afterwards, `place` moves other values to their rows and looks
+ * up ranks; it returns 0, or QRES_E_DATA for a rank outside the alphabet.
+ */
+void qres_page_values_aim(struct page *page, int64_t *cells);
+int qres_page_values_place(const struct page *page, int64_t *cells);
+
+/*
  * Base integers to cells, page_finish.c, and rows of them to samples, if these
  * are wanted; with ulps that is left to who applies them.
  */

@@ -7,7 +7,57 @@
 
 #include "qres/cells.h"
 
+#include <string.h>
+
 #define ROWS 1024 /* at a time: they stay near the processor */
+
+void qres_page_values_aim(struct page *page, int64_t *cells) {
+    if (page->value_count == page->count &&
+        (page->column->front.alphabet_count == 0 || page->is_plain)) {
+        page->values = cells; /* no need to move them */
+    }
+}
+
+/* Ranks to the values of an alphabet; 0 if one has none. */
+static int name_ranks(const struct qres_alphabet *alphabet,
+                      const int64_t *ranks, size_t count, int64_t *cells) {
+    const int64_t *values = alphabet->values;
+    uint64_t most = alphabet->count - 1;
+    uint64_t signs = 0;
+
+    /* Of a rank below zero, or a difference that is. */
+    for (size_t i = 0; i < count; i++) {
+        signs |= (uint64_t)ranks[i] | (most - (uint64_t)ranks[i]);
+    }
+    if (signs >> 63 != 0) {
+        return 0;
+    }
+    for (size_t i = 0; i < count; i++) {
+        cells[i] = values[ranks[i]];
+    }
+    return 1;
+}
+
+int qres_page_values_place(const struct page *page, int64_t *cells) {
+    int is_rank = page->column->front.alphabet_count != 0 && !page->is_plain;
+    const int64_t *values = page->values;
+
+    if (!is_rank && page->value_count == page->count) {
+        return QRES_OK;
+    }
+    for (size_t i = 0; i < page->count; i++) {
+        size_t end = qres_page_next_mark(page, i);
+
+        if (!is_rank) {
+            memcpy(cells + i, values, (end - i) * sizeof *cells);
+        } else if (!name_ranks(&page->alphabet, values, end - i, cells + i)) {
+            return QRES_E_DATA;
+        }
+        values += end - i;
+        i = end;
+    }
+    return QRES_OK;
+}
 
 /* Integers that a page of their type cannot mean lose their high bits. */
 static void reduce(const struct page *page, int64_t *cells, size_t count) {

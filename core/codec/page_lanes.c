@@ -172,55 +172,13 @@ int qres_page_lanes_encode(struct page *page, const int64_t *cells,
     return encode(page, cells, page->is_plain, out);
 }
 
-/* Ranks to the values of an alphabet; 0 if one has none. */
-static int name_ranks(const struct qres_alphabet *alphabet,
-                      const int64_t *ranks, size_t count, int64_t *cells) {
-    const int64_t *values = alphabet->values;
-    uint64_t most = alphabet->count - 1;
-    uint64_t signs = 0;
-
-    /* Of a rank below zero, or a difference that is. */
-    for (size_t i = 0; i < count; i++) {
-        signs |= (uint64_t)ranks[i] | (most - (uint64_t)ranks[i]);
-    }
-    if (signs >> 63 != 0) {
-        return 0;
-    }
-    for (size_t i = 0; i < count; i++) {
-        cells[i] = values[ranks[i]];
-    }
-    return 1;
-}
-
-/* Integers to their rows, ranks to base integers. */
-static int place_values(struct page *page, int64_t *cells) {
-    int is_rank = page->column->front.alphabet_count != 0 && !page->is_plain;
-    const int64_t *values = page->values;
-
-    if (!is_rank && page->value_count == page->count) {
-        return QRES_OK;
-    }
-    for (size_t i = 0; i < page->count; i++) {
-        size_t end = qres_page_next_mark(page, i);
-
-        if (!is_rank) {
-            memcpy(cells + i, values, (end - i) * sizeof *cells);
-        } else if (!name_ranks(&page->alphabet, values, end - i, cells + i)) {
-            return QRES_E_DATA;
-        }
-        values += end - i;
-        i = end;
-    }
-    return QRES_OK;
-}
-
 /* Integers of all lanes to where the rest of the page wants them. */
 static int take_values(struct page *page, int64_t *cells) {
     if (qres_page_may_be_narrow(page) && qres_page_narrow_take(page)) {
         return page->narrow_fits ? QRES_OK : QRES_E_DATA;
     }
     qres_lanes_take(page->direct, page->value_count, page->values);
-    return place_values(page, cells);
+    return qres_page_values_place(page, cells);
 }
 
 int qres_page_lanes_decode(struct page *page, int64_t *cells, unsigned flags,
@@ -250,14 +208,14 @@ int qres_page_lanes_decode(struct page *page, int64_t *cells, unsigned flags,
         return QRES_E_DATA;
     }
     find_run(page, &run);
-    if (page->value_count == page->count &&
-        (page->column->front.alphabet_count == 0 || page->is_plain)) {
-        page->values = cells; /* no need to move them */
-    }
+    qres_page_values_aim(page, cells);
     if ((flags & PAGE_METHOD_MASK) == QRES_METHOD_SWIFT) {
         error = qres_swift_decode(&run, swift_work(page), &bits, page->values);
-        return error == QRES_OK ? place_values(page, cells) : error;
+        return error == QRES_OK ? qres_page_values_place(page, cells) : error;
     }
+    /* A vector that crosses a cache line takes two accesses. */
+    _Static_assert(QRES_LANES_SIZE + 63 <= QRES_MIX_SIZE, "room to align");
+    page->direct = (uint8_t *)page->direct + (-(uintptr_t)page->direct & 63);
     error = (is_curve ? qres_lanes_decode_curve
                       : qres_lanes_decode)(&run, page->direct, &bits, NULL);
     return error == QRES_OK ? take_values(page, cells) : error;

@@ -100,8 +100,10 @@ static void part_accesses(void) {
 int qres_page_narrow_take(struct page *page) {
     int is_in_place = page->width == 4 && has_sample_array(page) &&
                       page->value_count == page->count;
+    /* `packed` is twice as large as needed, which leaves room to align. */
+    size_t skip = page->count >= 16 ? -(uintptr_t)page->packed & 63 : 0;
     void *room =
-        is_in_place ? (void *)page->side->samples : (void *)page->packed;
+        is_in_place ? page->side->samples : (uint8_t *)page->packed + skip;
     int32_t *values = room;
     int32_t ends[2];
 

@@ -137,36 +137,25 @@ int qres_page_packed_encode(struct page *page, const int64_t *cells,
 
 static void get_blocks(struct page *page, struct qres_bit_reader *bits,
                        unsigned mode, int64_t reference) {
+    uint64_t *packed = page->packed;
+
     QRES_ASSERT(page->value_count <= page->count);
-    for (size_t i = 0; i < page->value_count; i += QRES_PACK_BLOCK) {
-        size_t left = page->value_count - i;
+    for (size_t done = 0; done < page->value_count; done += QRES_PACK_BLOCK) {
+        size_t left = page->value_count - done;
+        size_t count = left < QRES_PACK_BLOCK ? left : QRES_PACK_BLOCK;
+        int64_t *values = page->values + done;
 
-        qres_pack_get(bits, page->packed + i,
-                      left < QRES_PACK_BLOCK ? left : QRES_PACK_BLOCK);
-    }
-    for (size_t i = 0; i < page->value_count; i++) {
-        uint64_t packed = page->packed[i];
-
-        if (mode == PACKED_DELTA) {
-            reference = qres_add64_wrap(reference, qres_unzigzag(packed));
-            page->values[i] = reference;
-        } else {
-            page->values[i] = qres_int64((uint64_t)reference + packed);
-        }
-    }
-}
-
-static int place_values(struct page *page, int64_t *cells) {
-    size_t j = 0;
-
-    for (size_t i = 0; i < page->count; i++) {
-        if (page->marks[i] == MARK_NORMAL) {
-            if (!qres_page_accept(page, page->values[j++], &cells[i])) {
-                return QRES_E_DATA;
+        qres_pack_get(bits, packed, count);
+        for (size_t i = 0; i < count; i++) {
+            if (mode == PACKED_DELTA) {
+                reference =
+                    qres_add64_wrap(reference, qres_unzigzag(packed[i]));
+                values[i] = reference;
+            } else {
+                values[i] = qres_int64((uint64_t)reference + packed[i]);
             }
         }
     }
-    return QRES_OK;
 }
 
 int qres_page_packed_decode(struct page *page, int64_t *cells, unsigned flags,
@@ -185,6 +174,7 @@ int qres_page_packed_decode(struct page *page, int64_t *cells, unsigned flags,
     if (error != QRES_OK) {
         return error;
     }
+    qres_page_values_aim(page, cells);
     get_blocks(page, &bits, mode, reference);
     error = qres_bit_reader_finish(&bits);
     if (error != QRES_OK) {
@@ -193,5 +183,5 @@ int qres_page_packed_decode(struct page *page, int64_t *cells, unsigned flags,
     if (page->links->signal != NULL) {
         page->scale = qres_model_scale(page->values, page->value_count);
     }
-    return place_values(page, cells);
+    return qres_page_values_place(page, cells);
 }

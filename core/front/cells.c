@@ -83,6 +83,14 @@ static void unorder32(int64_t *cells, size_t count) {
     }
 }
 
+static void unorder64(int64_t *cells, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        uint64_t order = (uint64_t)cells[i];
+
+        cells[i] = qres_int64(order ^ (0 - (order >> 63)) >> 1);
+    }
+}
+
 /*
  * What numbers k / (power x 2^places) between two powers of two share: their
  * floats are in line, so that a product and a sum make one. Neighbours are
@@ -193,9 +201,8 @@ static void map_cells(const struct qres_front_map *map, int64_t *cells,
     if (map->base == QRES_BASE_NATIVE) {
         return;
     }
-    if (CELLS_SHORTCUTS && map->base == QRES_BASE_ORDERED && !map->wide &&
-        !map->narrow) {
-        unorder32(cells, count);
+    if (CELLS_SHORTCUTS && map->base == QRES_BASE_ORDERED && !map->narrow) {
+        (map->wide ? unorder64 : unorder32)(cells, count);
         return;
     }
     while (i < count) {

@@ -96,7 +96,11 @@ struct lanes_words {
     size_t step;
 };
 
+/* The first arrays begin on cache lines if the structure does. */
 struct lanes {
+    uint32_t cells[LANES_CELLS]; /* integers, low 32 bits */
+    /* Decoders keep a table with pointers here first. */
+    _Alignas(8) int16_t references[QRES_TAP_COUNT_MAX][LANES_CELLS];
     struct qres_squares squares; /* encoders only */
     /* Of a context and a slot: frequency, then from bit 12 on slot - first slot
      * and from bit 24 on the label of the token. Aligned to 8, and memory for
@@ -115,9 +119,6 @@ struct lanes {
     uint32_t states[LANES_MAX]; /* of the entropy coder */
     struct lanes_leap leaps[LANES_LEAPS];
     unsigned leap_count;
-    uint32_t cells[LANES_CELLS]; /* integers, low 32 bits */
-    /* Decoders keep a table with pointers here first. */
-    _Alignas(8) int16_t references[QRES_TAP_COUNT_MAX][LANES_CELLS];
     /* Encoders only. */
     uint32_t residuals[LANES_CELLS];
     uint16_t codes[LANES_CELLS]; /* lanes_code of each */
