@@ -15,7 +15,7 @@ int qres_sequence_encode(const int64_t *values, size_t count, unsigned level,
                                                   .level = (uint8_t)level}};
     uint8_t *page = out->data + out->position;
     struct qres_page_summary summary;
-    int error = level > QRES_LEVEL_ARCHIVE ? QRES_E_ARG : out->error;
+    int error = level > QRES_LEVEL_QUICK ? QRES_E_ARG : out->error;
 
     if (error == QRES_OK) {
         error = qres_page_encode(&input.page, work, page,
@@ -28,7 +28,8 @@ int qres_sequence_encode(const int64_t *values, size_t count, unsigned level,
     input.context.work = (uint8_t *)work + QRES_PAGE_WORK_SIZE(count);
     input.rival_size = summary.size;
     input.is_thorough = 1;
-    if (qres_transform_encode(&input, page,
+    if (level == QRES_LEVEL_QUICK ||
+        qres_transform_encode(&input, page,
                               summary.size - 1 - summary.size / 64,
                               &summary.size) != QRES_OK) {
         summary.size = input.rival_size;
