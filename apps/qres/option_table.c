@@ -100,7 +100,7 @@ static const struct cli_option option_table[] = {
      FIELD(level), KNOWN_BY(PACKETS), 0, OPTION_CHOICE},
     {"group", "ROWS", "65536",
      "rows per row group, at most 65536 (default: 65536 at levels 2 to 4, "
-     "otherwise 16384; fewer for wide tables)",
+     "otherwise 16384; 4096 for text at level 4; fewer for wide tables)",
      FIELD(group), CODERS, 0, OPTION_COUNT},
     {"threads", "N", NULL,
      "number of threads, or 0 for one per processor (default: 1)",

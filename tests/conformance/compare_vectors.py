@@ -17,6 +17,25 @@ import platforms
 
 TESTS = ("test_lanes_vectors", "test_codec_narrow", "test_front_vectors",
          "test_hash_vectors")
+TEXT_TESTS = ("test_table_runs", "test_table_cells")
+TEXT_SOURCES = ("base/collections/*.c", "text/number/*.c", "text/time/*.c",
+                "text/csv/row_*.c", "text/shape/cell_*.c",
+                "text/shape/decimal_vector.c", "text/shape/shape.c",
+                "text/shape/shape_pack.c")
+
+
+def build_text_test(command: list[str], objects: list[str],
+                    program: pathlib.Path) -> None:
+    """Unused functions are dropped, because they need the rest of host/."""
+    host = TOP / "host"
+    folders = [TOP / "tests/support/plain", TOP / "tests/support",
+               *host.glob("base/*"), *host.glob("text/*")]
+    sources = [path for pattern in TEXT_SOURCES for path in host.glob(pattern)]
+    subprocess.run(
+        [*command, "-D_POSIX_C_SOURCE=200809L", "-ffunction-sections",
+         "-Wl,--gc-sections", *(f"-I{folder}" for folder in folders),
+         f"{TOP}/tests/unit/{program.name}.c", *sources, *objects, "-lm",
+         "-o", program], check=True)
 
 
 def main() -> int:
@@ -45,6 +64,9 @@ def main() -> int:
              f"{TOP}/tests/unit/{test}.c", f"{TOP}/tests/support/shapes.c",
              *objects, "-lm", "-o", program], check=True)
         subprocess.run([*target.runner, program], check=True)
+    for test in TEXT_TESTS:
+        build_text_test(command, objects, folder / test)
+        subprocess.run([*target.runner, folder / test], check=True)
     return 0
 
 

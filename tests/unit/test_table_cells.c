@@ -184,7 +184,7 @@ static void test_cells(void **context) {
             written += size != 0;
         }
     }
-    assert_in_range(written, SHAPES * CELLS / 4, SHAPES * CELLS);
+    assert_true(written >= SHAPES * CELLS / 4);
 }
 
 /* ---- whole columns ------------------------------------------------------ */
@@ -360,7 +360,7 @@ static void test_columns(void **context) {
         compare_slots(&column, true);
         check_classes(&column);
     }
-    assert_in_range(accepted, seeds * CELLS / 20, seeds * CELLS);
+    assert_true(accepted >= seeds * CELLS / 20);
 }
 
 int main(void) {

@@ -60,8 +60,9 @@ static void pages_follow_the_specification(void **state) {
 
         assert_int_equal(qres_buffer_put(&page, start, sizeof start), QRES_OK);
         assert_int_equal(qres_text_pack(&row->pattern, 1, &page), QRES_OK);
-        assert_int_equal(qres_text_series_put(row->values, 1, &page), QRES_OK);
-        assert_int_equal(qres_text_series_put(row->values + 1, 1, &page),
+        assert_int_equal(qres_text_series_put(row->values, 1, false, &page),
+                         QRES_OK);
+        assert_int_equal(qres_text_series_put(row->values + 1, 1, false, &page),
                          QRES_OK);
         if ((qres_text_unpack(page.data, page.size, 1, &text, &ends) ==
              QRES_OK) != (row->text != NULL)) {

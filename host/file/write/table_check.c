@@ -89,6 +89,24 @@ static int compare_source_cell(struct qres_column_cells *cells,
                : QRES_E_STATE;
 }
 
+static int compare_words(const struct qres_column_cells *cells,
+                         const struct qres_table_group *group, uint32_t index) {
+    const uint32_t *ends = cells->texts.ends.items;
+
+    for (uint32_t row = 0; row < group->rows; row++) {
+        struct qres_cell cell = qres_group_source_cell(group, row, index);
+        uint64_t word = (uint64_t)cells->column->cells[row];
+
+        if (word >= cells->texts.count ||
+            ends[word + 1] - ends[word] != cell.size ||
+            (cell.size != 0 && memcmp(cells->text->data + ends[word], cell.text,
+                                      cell.size) != 0)) {
+            return QRES_E_STATE;
+        }
+    }
+    return QRES_OK;
+}
+
 /* The first row is included, as a test of the stored shape. */
 static int compare_general_cells(struct qres_column_cells *cells,
                                  const struct qres_table_group *group,
@@ -96,9 +114,12 @@ static int compare_general_cells(struct qres_column_cells *cells,
     const struct qres_table_column *column = &group->column[index];
     const struct u32_array *general = &column->general_rows;
     uint32_t first_rows =
-        column->shape.kind >= QRES_SHAPE_WORDS ? group->rows : 1;
+        column->shape.kind == QRES_SHAPE_TEXT ? group->rows : 1;
     uint8_t *offsets = cells->ulp_offsets.data;
 
+    if (column->shape.kind == QRES_SHAPE_WORDS) {
+        RETURN_IF_ERROR(compare_words(cells, group, index));
+    }
     for (uint32_t row = 0; row < first_rows; row++) {
         RETURN_IF_ERROR(compare_source_cell(cells, group, row, index));
     }

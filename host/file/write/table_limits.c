@@ -14,11 +14,14 @@
 /* Cells of the widest line, as far as it can be seen. */
 static size_t count_cells(const uint8_t *text, size_t size) {
     static const char separators[] = {',', ';', '\t', '|'};
-    size_t widest = 0;
+    size_t widest = 1;
 
     for (size_t i = 0; i < sizeof separators; i++) {
         size_t cells = 1;
 
+        if (memchr(text, separators[i], size) == NULL) {
+            continue;
+        }
         for (size_t at = 0; at < size; at++) {
             cells = text[at] == '\n' ? 1 : cells;
             cells += text[at] == (uint8_t)separators[i];

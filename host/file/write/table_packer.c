@@ -25,6 +25,14 @@
 /* Text that does not repeat gets a little longer when coded. */
 #define BLOB_MAX (QRES_TABLE_TEXT_MAX + QRES_TABLE_TEXT_MAX / 4)
 
+/*
+ * A row group needs 30 bytes per cell. At level quick, first touching the memory
+ * of a large one would take longer than encoding it.
+ */
+#define QUICK_TEXT_ROWS 4096
+/* Bytes of text below which inferring a schema record would dominate there. */
+#define QUICK_RECORD_TEXT_MIN ((uint64_t)1 << 20)
+
 struct table_packer {
     const struct pack_job *job;
     struct pack_counts *counts;
@@ -122,7 +130,9 @@ static int note_columns(struct table_packer *table,
 }
 
 static uint32_t chosen_rows(const struct pack_job *job) {
-    return job->group != 0 ? job->group : QRES_ROWS_DEFAULT_AT(job->level);
+    return job->group != 0                  ? job->group
+           : job->level == QRES_LEVEL_QUICK ? QUICK_TEXT_ROWS
+                                            : QRES_ROWS_DEFAULT_AT(job->level);
 }
 
 /* As many as the source puts into a group. */
@@ -168,7 +178,8 @@ static void raise_format(struct table_packer *table,
     if (group != NULL && group->forms.has_series) {
         config->needs = QRES_FORMAT_TRANSFORMS;
     }
-    if (table->job->tail == NULL) {
+    /* Level quick requires a format that has all shapes and forms anyway. */
+    if (table->job->tail == NULL && table->job->level != QRES_LEVEL_QUICK) {
         qres_table_encoder_format(table->source, config->needs);
     }
 }
@@ -289,6 +300,12 @@ static uint64_t record_text_min(const struct pack_job *job) {
     return job->record_min != 0 ? job->record_min : SCHEMA_RECORD_TEXT_MIN;
 }
 
+/* From this size on, the compressed size decides whether a record pays. */
+static uint64_t record_text_floor(const struct pack_job *job) {
+    return job->level == QRES_LEVEL_QUICK ? QUICK_RECORD_TEXT_MIN
+                                          : SCHEMA_RECORD_FILE_MIN;
+}
+
 /* Whether the first row group is known to be the only one. */
 static bool is_only_group(const struct table_packer *table,
                           const struct qres_table_group *first) {
@@ -305,7 +322,7 @@ static bool may_need_record(const struct table_packer *table,
     const struct pack_job *job = table->job;
     uint64_t stored = table->packer.directory.group_bytes;
     uint64_t least =
-        job->record_min != 0 ? job->record_min : SCHEMA_RECORD_FILE_MIN;
+        job->record_min != 0 ? job->record_min : record_text_floor(job);
 
     /* With threads, the group may still be waiting to be encoded. */
     if (stored != 0 && is_only_group(table, first) &&
@@ -351,8 +368,9 @@ static int finish_table(struct table_packer *table) {
     table->counts->unsplit = qres_table_encoder_unsplit(table->source);
     bound_table_list(&table->bound, table->counts);
     if (table->job->tail != NULL ||
-        schema_builder_is_worthwhile(&table->schema, table->counts->bytes,
-                                     table->packer.directory.group_bytes) ||
+        (table->counts->bytes >= record_text_floor(table->job) &&
+         schema_builder_is_worthwhile(&table->schema, table->counts->bytes,
+                                      table->packer.directory.group_bytes)) ||
         table->counts->bytes >= record_text_min(table->job)) {
         schema_builder_finish(&table->schema, &table->packer.trailer);
     }

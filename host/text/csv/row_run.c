@@ -56,21 +56,24 @@ static uint64_t drop_quoted(struct quote_state *state, struct qres_cell rest,
     return ends & (wrong - 1) & ~wrong;
 }
 
+/* Ends a span at the first of `ends`, and begins the next. */
+SPECIALISED uint64_t put_span(struct qres_span *span, uint64_t ends,
+                              uint32_t block, find_first_bit *first) {
+    uint32_t end = block + first(ends);
+
+    span[0].size = end - span[0].from;
+    span[1].from = end + 1;
+    return ends & (ends - 1);
+}
+
 /* Writes up to three spans too many, which saves mispredicted branches. */
 SPECIALISED void put_spans(struct qres_span *spans, uint64_t ends,
                            uint32_t block, find_first_bit *first) {
-    uint32_t from = spans->from;
-
-    while (ends != 0) {
-#pragma GCC unroll 4
-        for (unsigned i = 0; i < 4; i++) {
-            uint32_t end = block + first(ends);
-
-            ends &= ends - 1;
-            spans->size = end - from;
-            from = end + 1;
-            (++spans)->from = from;
-        }
+    for (; ends != 0; spans += 4) {
+        ends = put_span(spans, ends, block, first);
+        ends = put_span(spans + 1, ends, block, first);
+        ends = put_span(spans + 2, ends, block, first);
+        ends = put_span(spans + 3, ends, block, first);
     }
 }
 

@@ -81,32 +81,32 @@ static int open_model(struct model *model, size_t size) {
  * From the shortest context to the longest, each draws the probability to
  * its own by how often it was seen.
  */
-static uint32_t blend(struct slot *const lines[ORDERS], uint32_t node) {
-    uint32_t p = 1u << 15;
+static inline uint32_t draw_to_slot(uint32_t p, const struct slot *slot) {
+    uint32_t trust = trusts[slot->count];
 
-    for (unsigned i = 0; i < ORDERS; i++) {
-        const struct slot *slot = &lines[i][node];
-        uint32_t trust = trusts[slot->count];
+    return (p * (256 - trust) + slot->p * trust) >> 8;
+}
 
-        p = (p * (256 - trust) + slot->p * trust) >> 8;
-    }
-    p >>= 4;
+static inline uint32_t blend(struct slot *const lines[ORDERS], uint32_t node) {
+    uint32_t p = draw_to_slot(1u << 15, &lines[0][node]);
+
+    p = draw_to_slot(draw_to_slot(p, &lines[1][node]), &lines[2][node]) >> 4;
     return p < 4 ? 4 : p > 4092 ? 4092 : p;
 }
 
-static void learn(struct slot *const lines[ORDERS], uint32_t node,
-                  unsigned bit) {
-    for (unsigned i = 0; i < ORDERS; i++) {
-        struct slot *slot = &lines[i][node];
-        uint32_t rate = rates[slot->count];
+/* `flip` is all ones for a 1, which shrinks the complement of p instead. */
+static inline void learn_slot(struct slot *slot, uint32_t flip) {
+    uint32_t p = slot->p ^ flip;
 
-        if (bit != 0) {
-            slot->p = (uint16_t)(slot->p + ((65535u - slot->p) * rate >> 16));
-        } else {
-            slot->p = (uint16_t)(slot->p - (slot->p * rate >> 16));
-        }
-        slot->count = (uint16_t)(slot->count + (slot->count < COUNT_MAX));
-    }
+    slot->p = (uint16_t)((p - (p * rates[slot->count] >> 16)) ^ flip);
+    slot->count = (uint16_t)(slot->count + (slot->count < COUNT_MAX));
+}
+
+static inline void learn(struct slot *const lines[ORDERS], uint32_t node,
+                         unsigned bit) {
+    learn_slot(&lines[0][node], bit * 0xffffu);
+    learn_slot(&lines[1][node], bit * 0xffffu);
+    learn_slot(&lines[2][node], bit * 0xffffu);
 }
 
 /* The lines of half a byte; `half` is 0, or 16 + the high half. */
@@ -174,8 +174,8 @@ static uint8_t get_byte(struct model *model,
 
 /* ---- packing --------------------------------------------------------- */
 
-static int pack_raw(const struct qres_cell *cells, size_t count,
-                    struct qres_buffer *out) {
+int qres_text_pack_raw(const struct qres_cell *cells, size_t count,
+                       struct qres_buffer *out) {
     uint8_t mode = PAGE_RAW;
     int result = qres_buffer_put(out, &mode, 1);
 
@@ -273,7 +273,7 @@ int qres_text_pack(const struct qres_cell *cells, size_t count,
             return result;
         }
     }
-    return pack_raw(cells, count, out);
+    return qres_text_pack_raw(cells, count, out);
 }
 
 /* ---- unpacking ------------------------------------------------------- */

@@ -11,6 +11,9 @@
 /* Appends a page with the texts of all cells. */
 int qres_text_pack(const struct qres_cell *cells, size_t count,
                    struct qres_buffer *out);
+/* The same without compression. */
+int qres_text_pack_raw(const struct qres_cell *cells, size_t count,
+                       struct qres_buffer *out);
 /*
  * Appends the `count` texts of a page to `text` and their ends (offsets in
  * `text`) to `ends`, an array of uint32_t. QRES_E_LIMIT when `text` would

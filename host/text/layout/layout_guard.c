@@ -98,30 +98,37 @@ int qres_layout_guard_open(struct qres_layout_guard *guard,
     return qres_layout_columns_open(&guard->tracker.columns, dialect, 0);
 }
 
+/* A name such as 10m_wind has letters where a timestamp has none. */
+static inline bool is_plain_value(struct qres_cell key) {
+    return key.size != 0 &&
+           is_ascii_digit(key.text[key.size > 18 ? 18 : key.size - 1]) &&
+           is_ascii_digit(
+               key.text[(key.text[0] == '"') | (key.text[0] == '-')]) &&
+           (key.size < 4 || key.text[3] < 'A');
+}
+
 /* The first row from `row` on that is not plainly a data row. */
 static uint32_t skip_data(const struct qres_layout_guard *guard, uint32_t row) {
     const struct qres_layout_tracker *tracker = &guard->tracker;
     const struct qres_row_reader *group = guard->group;
     uint32_t columns = tracker->columns.dialect->columns;
     bool has_values = tracker->columns.has_values;
+    const struct qres_span *spans = group->spans.items;
+    const uint8_t *text = group->text.data;
+    uint32_t end = group->rows;
+    const uint8_t *odd = group->odd.data;
+    bool has_header = tracker->columns.dialect->header;
 
     if (tracker->held.size != 0 || tracker->names.size != 0 ||
         tracker->key >= columns ||
         (tracker->headers != 0 && !qres_layout_tracker_is_in_order(tracker))) {
         return row;
     }
-    for (; row < group->rows && group->odd.data[row] == 0; row++) {
-        struct qres_span span = spans_of(group, columns, row)[tracker->key];
-        struct qres_cell key = {group->text.data + span.from, span.size};
-        size_t first =
-            key.size > 1 && (key.text[0] == '"' || key.text[0] == '-');
+    for (size_t at = (size_t)row * columns + tracker->key;
+         row < end && odd[row] == 0; row++, at += columns) {
+        struct qres_cell key = {text + spans[at].from, spans[at].size};
 
-        /* A name such as 10m_wind has letters where a timestamp has none. */
-        if (!(has_values && key.size > first &&
-              is_ascii_digit(key.text[first]) &&
-              is_ascii_digit(key.text[key.size > 18 ? 18 : key.size - 1]) &&
-              (key.size < 4 || key.text[3] < 'A')) &&
-            tracker->columns.dialect->header &&
+        if (has_header && !(has_values && is_plain_value(key)) &&
             !qres_layout_tracker_is_data(tracker, key)) {
             break;
         }

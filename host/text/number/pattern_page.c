@@ -11,7 +11,7 @@
 
 #define FIELD_TEXT_MAX 20 /* decimal digits of 2^64 - 1 */
 
-int qres_text_series_put(const int64_t *values, size_t count,
+int qres_text_series_put(const int64_t *values, size_t count, bool is_quick,
                          struct qres_buffer *out) {
     size_t work_size = QRES_SEQUENCE_WORK_SIZE(count);
     uint8_t *work = malloc(work_size + QRES_PAGE_BOUND(count, 8));
@@ -22,7 +22,9 @@ int qres_text_series_put(const int64_t *values, size_t count,
         return QRES_E_MEMORY;
     }
     qres_writer_init(&page, work + work_size, QRES_PAGE_BOUND(count, 8));
-    result = qres_sequence_encode(values, count, QRES_LEVEL_EDGE, work, &page);
+    result = qres_sequence_encode(values, count,
+                                  is_quick ? QRES_LEVEL_QUICK : QRES_LEVEL_EDGE,
+                                  work, &page);
     if (result == QRES_OK) {
         result = qres_buffer_varint(out, count);
     }

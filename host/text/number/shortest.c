@@ -48,8 +48,8 @@ struct place {
 };
 
 /* In units of 10^-scale. False: 64 bits do not hold it, or the gaps differ. */
-static bool find_place(struct place *place, const struct qres_binary *binary,
-                       int scale) {
+static inline bool find_place(struct place *place,
+                              const struct qres_binary *binary, int scale) {
     int shift = -(binary->exponent + scale);
     uint64_t five;
     qres_u128 product;

@@ -588,7 +588,7 @@ static size_t put_float(struct qres_cell_writer *writer, uint64_t bits,
             return put_number(writer, wide >> 63 != 0, magnitude, out);
         }
         *out = '-';
-        size = wide >> 63;
+        size = (size_t)(wide >> 63);
         magnitude *= writer->to_thousandths;
         return (size_t)(qres_cell_writer_threes(writer, (uint32_t)magnitude,
                                                 out + size) -

@@ -28,16 +28,39 @@
 
 #if defined(TEXT_KERNEL)
 
-#define TEXT_STEP    TEXT_KERNEL inline __attribute__((always_inline))
-#define NARROW_LANE  8u
-#define WIDE_LANE    16u
-#define EIGHT_DIGITS 100000000u
+#define TEXT_STEP       TEXT_KERNEL inline __attribute__((always_inline))
+#define NARROW_LANE     8u
+#define WIDE_LANE       16u
+#define PRINTED_VECTORS 16
+#define EIGHT_DIGITS    100000000u
 
 typedef int8_t text_i8 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
 typedef uint16_t text_u16 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
 typedef uint32_t text_u32 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
 typedef uint64_t text_u64 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
 typedef int64_t text_i64 __attribute__((vector_size(TEXT_VECTOR_SIZE)));
+
+/*
+ * The fields of a shape in every byte, and constants. Compilers that know the
+ * constants run out of registers and build them again for each vector.
+ */
+struct lane_format {
+    text_i8 scale;
+    text_i8 least;
+    text_i8 width;
+    text_i8 mark;
+    text_i8 whole_max; /* digits of a lane before the decimals */
+    text_i8 zero;      /* the character */
+    text_i8 minus;
+    text_i8 one;
+    text_i8 nine;
+    text_u16 tens;     /* bytes 10 and 1 */
+    text_u32 hundreds; /* halves 100 and 1 */
+    text_u16 ten;
+    text_u16 tenth; /* 2^16 / 10 */
+    text_u16 hundred;
+    text_u16 hundredth; /* 2^20 / 100 */
+};
 
 /* ---- instructions that C cannot express --------------------------------- */
 
@@ -54,6 +77,24 @@ TEXT_STEP text_i8 shuffle_bytes(text_i8 bytes, text_i8 indices) {
 
 TEXT_STEP text_i8 max_bytes(text_i8 a, text_i8 b) {
     return (text_i8)_mm256_max_epi8((__m256i)a, (__m256i)b);
+}
+
+/* Of unsigned bytes: a - b, or 0 if that is negative. */
+TEXT_STEP text_i8 excess_bytes(text_i8 a, text_i8 b) {
+    return (text_i8)_mm256_subs_epu8((__m256i)a, (__m256i)b);
+}
+
+/* Four digits, the first in the lowest byte, as a number. */
+TEXT_STEP text_u32 join_four_digits(text_i8 digits,
+                                    const struct lane_format *format) {
+    return (text_u32)_mm256_madd_epi16(
+        _mm256_maddubs_epi16((__m256i)digits, (__m256i)format->tens),
+        (__m256i)format->hundreds);
+}
+
+/* The upper 16 bits of each product. */
+TEXT_STEP text_u16 multiply_high(text_u16 a, text_u16 b) {
+    return (text_u16)_mm256_mulhi_epu16((__m256i)a, (__m256i)b);
 }
 
 /* Ignores the upper 32 bits of each word. */
@@ -83,6 +124,23 @@ TEXT_STEP text_i8 shuffle_bytes(text_i8 bytes, text_i8 indices) {
 
 TEXT_STEP text_i8 max_bytes(text_i8 a, text_i8 b) {
     return (text_i8)vmaxq_s8((int8x16_t)a, (int8x16_t)b);
+}
+
+TEXT_STEP text_i8 excess_bytes(text_i8 a, text_i8 b) {
+    return (text_i8)vqsubq_u8((uint8x16_t)a, (uint8x16_t)b);
+}
+
+TEXT_STEP text_u32 join_four_digits(text_i8 digits,
+                                    const struct lane_format *format) {
+    uint16x8_t twos =
+        vpaddlq_u8(vmulq_u8((uint8x16_t)digits, (uint8x16_t)format->tens));
+
+    return (text_u32)vpaddlq_u16(vmulq_u16(twos, (uint16x8_t)format->hundreds));
+}
+
+/* The factors are below 2^15, and `b` is even. */
+TEXT_STEP text_u16 multiply_high(text_u16 a, text_u16 b) {
+    return (text_u16)vqdmulhq_s16((int16x8_t)a, (int16x8_t)(b >> 1));
 }
 
 TEXT_STEP text_u64 multiply_words(text_u64 words, uint32_t factor) {
@@ -139,15 +197,6 @@ TEXT_STEP text_i8 spread_max(text_i8 bytes, unsigned lane) {
     return spread_first(bytes, lane);
 }
 
-/* The fields of a shape, in every byte. */
-struct lane_format {
-    text_i8 scale;
-    text_i8 least;
-    text_i8 width;
-    text_i8 mark;
-    text_i8 whole_max; /* digits of a lane before the decimals */
-};
-
 TEXT_STEP void open_lane_format(struct lane_format *format,
                                 const struct qres_shape *shape, unsigned lane) {
     format->scale = repeat_byte(shape->scale);
@@ -155,6 +204,17 @@ TEXT_STEP void open_lane_format(struct lane_format *format,
     format->width = repeat_byte(shape->width);
     format->mark = repeat_byte(shape->comma ? ',' : '.');
     format->whole_max = repeat_byte(lane) - format->scale;
+    format->zero = repeat_byte('0');
+    format->minus = repeat_byte('-');
+    format->one = repeat_byte(1);
+    format->nine = repeat_byte(9);
+    format->tens = (text_u16){0} + (1 << 8 | 10);
+    format->hundreds = (text_u32){0} + (1 << 16 | 100);
+    format->ten = (text_u16){0} + 10;
+    format->tenth = (text_u16){0} + 6554;
+    format->hundred = (text_u16){0} + 100;
+    format->hundredth = (text_u16){0} + 10486;
+    __asm__("" : "+m"(*format)); /* hides the values */
 }
 
 /* ---- parsing ------------------------------------------------------------ */
@@ -164,7 +224,8 @@ struct lane_cells {
     text_i8 text;
     text_i8 size;
     text_i8 is_negative;
-    text_i8 is_mark;
+    text_i8 left;  /* bytes of the cell from each byte on */
+    text_i8 tail;  /* bytes from the first mark on */
     text_i8 point; /* position of the first mark, or the size */
     text_i8 whole; /* bytes between the sign and the point */
 };
@@ -193,35 +254,33 @@ TEXT_STEP bool load_lane_cells(struct lane_cells *cells, const uint8_t *text,
     return !is_any_set((text_i8)(sizes > (int64_t)lane));
 }
 
-TEXT_STEP void locate_points(struct lane_cells *cells, text_i8 mark,
-                             unsigned lane) {
-    text_i8 left = max_bytes(cells->size - lane_positions(lane), (text_i8){0});
-
-    cells->is_negative = spread_first(cells->text == '-', lane);
-    cells->is_mark = cells->text == mark;
-    cells->point = cells->size - spread_max(cells->is_mark & left, lane);
+TEXT_STEP void locate_points(struct lane_cells *cells,
+                             const struct lane_format *format, unsigned lane) {
+    cells->left = cells->size - lane_positions(lane);
+    cells->is_negative = spread_first(cells->text == format->minus, lane);
+    cells->tail = spread_max((cells->text == format->mark) & cells->left, lane);
+    cells->point = cells->size - cells->tail;
     cells->whole = cells->point + cells->is_negative;
 }
 
-/* Sets a byte of each lane whose text the format would not print. */
+/* Sets a bit of each lane whose text the format would not print. */
 TEXT_STEP text_i8 find_violations(const struct lane_cells *cells,
                                   const struct lane_format *format,
                                   unsigned lane) {
     text_i8 at = lane_positions(lane);
-    text_i8 digit = at + cells->is_negative; /* -1 at the sign */
-    text_i8 place = at - cells->point;       /* 1 at the first decimal */
-    text_i8 places = max_bytes(cells->size - cells->point - 1, (text_i8){0});
-    text_i8 is_zero = cells->text == '0';
-    text_i8 is_last = cells->size == at + 1;
-    text_i8 is_other = (cells->text < '0') | (cells->text > '9');
-    text_i8 is_padding = ((digit == 0) & (cells->whole > format->width)) |
-                         (is_last & (place > format->least));
-    text_i8 is_wrong = (is_other & ~((digit < 0) | (~is_last & (place == 0)))) |
-                       (is_zero & is_padding) |
-                       (~is_zero & (place > format->scale));
+    text_i8 digit_max =
+        (cells->left + (format->scale + 1) > cells->tail) & format->nine;
+    text_i8 is_exempt = (cells->left == cells->tail) |
+                        (format->one > cells->left) |
+                        (cells->is_negative & (at == 0));
+    text_i8 excludes_zero =
+        ((cells->is_negative == -at) & (cells->whole > format->width)) |
+        ((cells->left == format->one) & (cells->tail > format->least + 1));
 
-    return (is_wrong & (cells->size > at)) | (cells->whole < format->width) |
-           (places < format->least);
+    return (excess_bytes(cells->text ^ format->zero, digit_max) & ~is_exempt) |
+           ((cells->text == format->zero) & excludes_zero) |
+           (format->width > cells->whole) | (cells->tail == format->one) |
+           (format->least - (format->least > 0) > cells->tail);
 }
 
 /* The magnitude times 10^scale, in the first word of each lane. */
@@ -229,12 +288,11 @@ TEXT_STEP text_u64 join_lane_digits(const struct lane_cells *cells,
                                     const struct lane_format *format,
                                     unsigned lane) {
     text_i8 offset = lane_positions(lane) - format->whole_max;
-    text_i8 from = cells->point + (offset - (offset > -1));
-    text_i8 is_digit = (from + cells->is_negative > -1) & (cells->size > from);
-    text_i8 digits =
-        shuffle_bytes(cells->text & 15, from + lane_starts(lane)) & is_digit;
-    text_u16 twos = (text_u16)digits * (10 << 8 | 1) >> 8;
-    text_u64 fours = (text_u64)((text_u32)twos * (100 << 16 | 1) >> 16);
+    text_i8 place = offset - (offset > -1); /* from the point */
+    text_i8 is_digit = (cells->whole > ~place) & (cells->tail > place);
+    text_i8 digits = shuffle_bytes(cells->text ^ format->zero,
+                                   cells->point + (place + lane_starts(lane)));
+    text_u64 fours = (text_u64)join_four_digits(digits & is_digit, format);
     text_u64 eights = multiply_words(fours, 10000) + (fours >> 32);
 
     return lane == NARROW_LANE ? eights
@@ -286,7 +344,7 @@ TEXT_STEP size_t parse_lanes(const struct qres_shape *shape,
                              lane)) {
             break;
         }
-        locate_points(&cells, format.mark, lane);
+        locate_points(&cells, &format, lane);
         if (is_any_set(cells.whole > format.whole_max)) {
             break;
         }
@@ -301,23 +359,26 @@ TEXT_KERNEL size_t parse_vectors(const struct qres_shape *shape,
                                  int64_t *cells, bool *has_gaps) {
     size_t done = parse_lanes(shape, *column, 0, NARROW_LANE, cells, has_gaps);
 
-    return parse_lanes(shape, *column, done, WIDE_LANE, cells, has_gaps);
+    return done == column->count
+               ? done
+               : parse_lanes(shape, *column, done, WIDE_LANE, cells, has_gaps);
 }
 
 /* ---- printing ----------------------------------------------------------- */
 
 /* As qres_digits_split for each word. */
-TEXT_STEP text_i8 split_lane_digits(text_u64 eights) {
+TEXT_STEP text_i8 split_lane_digits(text_u64 eights,
+                                    const struct lane_format *format) {
     text_u64 high = multiply_words(eights, 109951163) >> 40;
-    text_u32 fours =
-        (text_u32)(high | (eights - multiply_words(high, 10000)) << 32);
-    text_u32 hundreds = fours * 10486 >> 20;
+    text_u16 fours =
+        (text_u16)(high | (eights - multiply_words(high, 10000)) << 32);
+    text_u16 hundreds = multiply_high(fours, format->hundredth) >> 4;
     text_u16 twos =
-        (text_u16)(hundreds | (fours - (text_u32)((text_u16)hundreds * 100))
-                                  << 16);
-    text_u16 tens = twos * 103 >> 10;
+        hundreds |
+        (text_u16)((text_u32)(fours - hundreds * format->hundred) << 16);
+    text_u16 tens = multiply_high(twos, format->tenth);
 
-    return (text_i8)(tens | (twos - tens * 10) << 8);
+    return (text_i8)(tens | (twos - tens * format->ten) << 8);
 }
 
 /* Computes the text and size of cells from their digits and signs. */
@@ -333,12 +394,13 @@ TEXT_STEP void format_lane_cells(struct lane_cells *cells, text_i8 digits,
     text_i8 point = whole - cells->is_negative;
     text_i8 from = at + format->whole_max - point + (at > point);
     text_i8 is_point = at == point;
-    text_i8 is_filler = (from < 0) | (from > repeat_byte(lane - 1)) | is_point;
+    text_i8 is_filler =
+        (from < 0) | (from > format->whole_max + format->scale - 1) | is_point;
 
     cells->text =
-        shuffle_bytes(digits, (from + lane_starts(lane)) | is_filler) + '0' +
-        (is_point & (format->mark - '0')) +
-        (cells->is_negative & ((at == 0) & ('-' - '0')));
+        shuffle_bytes(digits, (from + lane_starts(lane)) | is_filler) +
+        format->zero + (is_point & (format->mark - format->zero)) +
+        (cells->is_negative & ((at == 0) & (format->minus - format->zero)));
     cells->size = point + places - (places > 0);
 }
 
@@ -346,52 +408,78 @@ TEXT_STEP void format_lane_cells(struct lane_cells *cells, text_i8 digits,
 #define CELL_HALVES(i)                                                         \
     magnitudes[2 * (i)] / EIGHT_DIGITS, magnitudes[2 * (i)] % EIGHT_DIGITS
 
-/* False if a cell is longer than its lane. */
-TEXT_STEP bool print_lane_cells(struct lane_cells *cells, const int64_t *in,
+struct lane_digits {
+    text_i8 digits;
+    text_i8 is_negative;
+    text_i8 is_null;
+};
+
+/* False if a cell has more digits than its lane. */
+TEXT_STEP bool load_lane_digits(struct lane_digits *split, const int64_t *in,
                                 const struct lane_format *format,
                                 unsigned lane) {
     text_i64 values = {EACH_WIDE(CELL_TWICE)};
     text_u64 magnitudes;
     text_u64 sign;
-    text_i64 is_null;
 
     if (lane == NARROW_LANE) {
         memcpy(&values, in, sizeof values);
     }
     sign = (text_u64)(values < 0);
-    is_null = (text_i64)(values == INT64_MIN);
-    magnitudes = (((text_u64)values ^ sign) - sign) & (text_u64)~is_null;
+    split->is_negative = (text_i8)sign;
+    split->is_null = (text_i8)(values == INT64_MIN);
+    magnitudes = (((text_u64)values ^ sign) - sign) & (text_u64)~split->is_null;
     if (lane == WIDE_LANE) {
         magnitudes = (text_u64){EACH_WIDE(CELL_HALVES)};
     }
-    if (is_any_set((text_i8)((text_i64)magnitudes > EIGHT_DIGITS - 1))) {
-        return false;
-    }
-    cells->is_negative = (text_i8)sign;
-    format_lane_cells(cells, split_lane_digits(magnitudes), format, lane);
-    cells->size &= (text_i8)~is_null;
-    return !is_any_set(cells->size > repeat_byte(lane));
+    split->digits = split_lane_digits(magnitudes, format);
+    return !is_any_set((text_i8)((text_i64)magnitudes > EIGHT_DIGITS - 1));
 }
 
+/* False if a text is longer than its lane. */
+TEXT_STEP bool store_lane_texts(const struct lane_digits *split,
+                                const struct lane_format *format, unsigned lane,
+                                struct qres_cell_slot *slots) {
+    struct lane_cells cells = {.is_negative = split->is_negative};
+    size_t step = TEXT_VECTOR_SIZE / lane;
+
+    format_lane_cells(&cells, split->digits, format, lane);
+    cells.size &= ~split->is_null;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < step; i++) {
+        memcpy(slots[i].text, (const uint8_t *)&cells.text + i * lane, lane);
+        slots[i].size = (uint8_t)cells.size[i * lane];
+    }
+    return !is_any_set(cells.size > format->whole_max + format->scale);
+}
+
+/* One loop for both steps would be too long for its iterations to overlap. */
 TEXT_STEP size_t print_lanes(const struct qres_shape *shape, const int64_t *in,
                              size_t count, unsigned lane,
                              struct qres_cell_slot *slots) {
     size_t step = TEXT_VECTOR_SIZE / lane;
+    struct lane_digits batch[PRINTED_VECTORS];
     struct lane_format format;
-    struct lane_cells cells;
     size_t done = 0;
+    size_t loaded;
 
     open_lane_format(&format, shape, lane);
-    for (; done + step <= count &&
-           print_lane_cells(&cells, in + done, &format, lane);
-         done += step) {
-#pragma GCC unroll 4
-        for (size_t i = 0; i < step; i++) {
-            memcpy(slots[done + i].text,
-                   (const uint8_t *)&cells.text + i * lane, lane);
-            slots[done + i].size = (uint8_t)cells.size[i * lane];
+    do {
+        size_t most = (count - done) / step;
+
+        most = most < PRINTED_VECTORS ? most : PRINTED_VECTORS;
+        loaded = 0;
+        while (loaded < most &&
+               load_lane_digits(&batch[loaded], in + done + loaded * step,
+                                &format, lane)) {
+            loaded++;
         }
-    }
+        for (size_t i = 0; i < loaded; i++, done += step) {
+            if (!store_lane_texts(&batch[i], &format, lane, slots + done)) {
+                return done;
+            }
+        }
+    } while (loaded == PRINTED_VECTORS);
     return done;
 }
 

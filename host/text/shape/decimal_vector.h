@@ -4,8 +4,8 @@
  * Module: text/shape. Spec: spec/table.md 3.1.
  *
  * Each function handles a prefix of its cells and returns the prefix's length,
- * which is 0 on other processors. The scalar code in cell_run.c, cell_writer.c
- * and survey.c continues from there, and is the reference.
+ * which is 0 on other processors. The scalar code in cell_run.c and
+ * cell_writer.c continues from there, and is the reference.
  */
 #ifndef QRES_DECIMAL_VECTOR_H
 #define QRES_DECIMAL_VECTOR_H

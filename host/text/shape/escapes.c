@@ -34,7 +34,8 @@ static int pack_distances(const int64_t *distances, size_t count,
     }
     result = qres_buffer_varint(&series, QRES_ESCAPES_SERIES + count);
     if (result == QRES_OK) {
-        result = qres_text_series_put(distances, count, &series);
+        result =
+            qres_text_series_put(distances, count, forms->is_quick, &series);
     }
     if (result == QRES_OK) {
         qres_text_forms_offer(forms, &series, from, out);

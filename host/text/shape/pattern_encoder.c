@@ -14,17 +14,20 @@
 #include "pattern_page.h"
 #include "words.h"
 
-#define STRINGS_MIN       16
-#define PATTERNS_MAX      1024
-#define SAMPLE_COUNT      2048
-#define RUN_DIGITS_MAX    17
-#define COMBINED_MAX      ((uint64_t)1 << 60) /* product of a series' radices */
-#define JOINED_FIELDS_MAX 60 /* follows from radices of at least 2 */
+#define STRINGS_MIN        16
+#define QUICK_RAW_MAX      512 /* bytes for which no model is worth its time */
+#define QUICK_PATTERN_USES 16  /* on average, below which the model is better */
+#define PATTERNS_MAX       1024
+#define SAMPLE_COUNT       2048
+#define RUN_DIGITS_MAX     17
+#define COMBINED_MAX       ((uint64_t)1 << 60) /* product of a series' radices */
+#define JOINED_FIELDS_MAX  60 /* follows from radices of at least 2 */
 
 /* Which bytes make up a field. */
 struct field_syntax {
     uint8_t digits_max;
     uint8_t letter; /* 'A' or 'a' if hexadecimal letters are digits; else 0 */
+    bool is_quick;  /* every field has its own series, of level quick */
 };
 
 struct pattern_field {
@@ -78,8 +81,8 @@ static void emit_literal(struct splitter *splitter, struct qres_buffer *out,
 static void emit_series(struct splitter *splitter, const int64_t *values,
                         size_t count) {
     if (splitter->result == QRES_OK) {
-        splitter->result =
-            qres_text_series_put(values, count, &splitter->series);
+        splitter->result = qres_text_series_put(
+            values, count, splitter->syntax.is_quick, &splitter->series);
     }
 }
 
@@ -191,11 +194,12 @@ static void flush_fields(struct splitter *splitter) {
 /* Makes the field the lowest digit of the pending series if that is cheaper. */
 static void add_field(struct splitter *splitter,
                       const struct pattern_field *field) {
-    size_t cost = measure_series(splitter, splitter->values);
+    bool is_quick = splitter->syntax.is_quick;
+    size_t cost = is_quick ? 0 : measure_series(splitter, splitter->values);
     size_t joint_cost = SIZE_MAX;
     const int64_t *chosen = splitter->values;
 
-    if (splitter->field_count != 0 &&
+    if (!is_quick && splitter->field_count != 0 &&
         field->radix <= COMBINED_MAX / splitter->product) {
         for (size_t i = 0; i < splitter->count; i++) {
             splitter->trial[i] =
@@ -250,8 +254,8 @@ static int number_patterns(const struct splitter *splitter,
                            const struct qres_cell *cells, uint8_t *keys,
                            struct qres_words *patterns, int64_t *selectors) {
     size_t count = splitter->count;
-    uint32_t limit =
-        count / 2 < PATTERNS_MAX ? (uint32_t)count / 2 : PATTERNS_MAX;
+    size_t most = count / (splitter->syntax.is_quick ? QUICK_PATTERN_USES : 2);
+    uint32_t limit = most < PATTERNS_MAX ? (uint32_t)most : PATTERNS_MAX;
     int result = QRES_OK;
 
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
@@ -371,13 +375,51 @@ void qres_text_forms_offer(struct qres_text_forms *forms,
     }
 }
 
+/* The context model takes a thousand instructions per byte, so it comes last. */
+static int pack_strings_quickly(const struct qres_cell *cells, size_t count,
+                                struct qres_text_forms *forms,
+                                struct qres_buffer *out) {
+    struct field_syntax syntax = {RUN_DIGITS_MAX, 0, true};
+    struct qres_buffer page = {0};
+    size_t size = count;
+    int result = QRES_E_LIMIT;
+
+    for (size_t i = 0; i < count; i++) {
+        size += cells[i].size;
+    }
+    if (size <= QUICK_RAW_MAX) {
+        return qres_text_pack_raw(cells, count, out);
+    }
+    if (forms->allows_series) {
+        result = pack_patterns(cells, count, syntax, &page);
+    }
+    if (forms->allows_series && result == QRES_E_LIMIT) {
+        syntax = (struct field_syntax){2, find_hex_letter(cells, count), true};
+        result = syntax.letter != 0 ? pack_patterns(cells, count, syntax, &page)
+                                    : result;
+    }
+    if (result == QRES_OK && page.size < size) {
+        forms->has_series = true;
+        result = qres_buffer_put(out, page.data, page.size);
+    } else if (result != QRES_E_MEMORY) {
+        result = qres_text_pack(cells, count, out);
+    }
+    qres_buffer_free(&page);
+    return result;
+}
+
 int qres_strings_pack(const struct qres_cell *cells, size_t count,
                       struct qres_text_forms *forms, struct qres_buffer *out) {
-    struct field_syntax syntaxes[] = {{RUN_DIGITS_MAX, 0}, {2, 0}};
+    struct field_syntax syntaxes[] = {{RUN_DIGITS_MAX, 0, false},
+                                      {2, 0, false}};
     struct qres_buffer page = {0};
     size_t from = out->size;
-    int result = qres_text_pack(cells, count, out);
+    int result;
 
+    if (forms->is_quick) {
+        return pack_strings_quickly(cells, count, forms, out);
+    }
+    result = qres_text_pack(cells, count, out);
     if (!forms->allows_series || count < STRINGS_MIN ||
         out->size - from < 2 * QRES_SERIES_GAIN_MIN) {
         return result;

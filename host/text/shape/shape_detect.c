@@ -454,16 +454,9 @@ static int find_words(struct qres_shape *shape, const struct qres_cell *cells,
                       size_t count) {
     struct qres_words words = {0};
     uint32_t limit = qres_words_limit(count);
-    int result = QRES_OK;
+    int result = qres_words_find_all(&words, cells, count, limit, NULL);
 
     memset(shape, 0, sizeof *shape);
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        uint32_t index;
-
-        if (cells[i].text != NULL) {
-            result = qres_words_find(&words, cells[i], limit, &index);
-        }
-    }
     qres_words_free(&words);
     if (result == QRES_OK || result == QRES_E_LIMIT) {
         shape->kind = result == QRES_OK ? QRES_SHAPE_WORDS : QRES_SHAPE_TEXT;

@@ -10,7 +10,8 @@
 #include "qres/fix.h"
 #include "words.h"
 
-#define SORTED_MIN 16 /* the order of fewer words does not matter */
+#define SHORT_WORD_BITS 10
+#define SORTED_MIN      16 /* the order of fewer words does not matter */
 
 static struct qres_cell word_at(const void *cells, uint32_t number) {
     return ((const struct qres_cell *)cells)[number];
@@ -42,6 +43,37 @@ int qres_words_find(struct qres_words *words, struct qres_cell cell,
         *slot = ++words->count;
     }
     *index = *slot - 1;
+    return QRES_OK;
+}
+
+int qres_words_find_all(struct qres_words *words, const struct qres_cell *cells,
+                        size_t count, uint32_t limit, int64_t *indices) {
+    /* A cache of words below eight bytes. A set bit marks the end of each. */
+    uint64_t keys[1u << SHORT_WORD_BITS] = {0};
+    uint32_t found[1u << SHORT_WORD_BITS] = {0};
+
+    for (size_t i = 0; i < count; i++) {
+        int64_t index = INT64_MIN;
+
+        if (cells[i].text != NULL) {
+            uint64_t end = (uint64_t)1 << (8 * cells[i].size & 63);
+            uint64_t key = cells[i].size < 8
+                               ? (qres_load64(cells[i].text) & (end - 1)) | end
+                               : 0;
+            size_t at =
+                (size_t)(key * HASH_MULTIPLIER >> (64 - SHORT_WORD_BITS));
+
+            if (key == 0 || keys[at] != key) {
+                RETURN_IF_ERROR(
+                    qres_words_find(words, cells[i], limit, &found[at]));
+                keys[at] = key;
+            }
+            index = found[at];
+        }
+        if (indices != NULL) {
+            indices[i] = index;
+        }
+    }
     return QRES_OK;
 }
 

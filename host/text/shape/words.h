@@ -24,6 +24,12 @@ struct qres_words {
  */
 int qres_words_find(struct qres_words *words, struct qres_cell cell,
                     uint32_t limit, uint32_t *index);
+/*
+ * The same for cells [count] that eight bytes follow. indices [count], unless
+ * NULL, gets INT64_MIN where the text is NULL.
+ */
+int qres_words_find_all(struct qres_words *words, const struct qres_cell *cells,
+                        size_t count, uint32_t limit, int64_t *indices);
 /* Removes all words and expects up to `capacity`. 0 or QRES_E_MEMORY. */
 int qres_words_reset(struct qres_words *words, size_t capacity);
 void qres_words_free(struct qres_words *words);

@@ -58,6 +58,9 @@ static bool ends_in_cr(struct qres_cell text) {
     size_t cr = 0;
     size_t lf = 0;
 
+    if (text.size == 0 || memchr(text.text, '\r', text.size) == NULL) {
+        return false;
+    }
     for (size_t i = 0; i < text.size; i++) {
         bool is_cr = text.text[i] == '\r';
 

@@ -287,29 +287,44 @@ static uint8_t *write_cell(struct qres_table_decoder *decoder, uint32_t column,
     return at + cell.size;
 }
 
+/* Copies the slots of a row from `slot` on, up to `end` or an empty one. */
+static inline size_t copy_slots(const struct qres_cell_slot *slots, size_t slot,
+                                size_t end, size_t stride, uint8_t separator,
+                                uint8_t **out) {
+    uint8_t *at = *out;
+
+    for (; slot < end && slots[slot].size != 0; slot += stride) {
+        size_t size = slots[slot].size;
+
+        memcpy(at, &slots[slot], sizeof *slots);
+        at[size] = separator;
+        at += size + 1;
+    }
+    *out = at;
+    return slot;
+}
+
 /* Joins the slots of `count` rows. The row `open_row` has no line ending. */
 static int join_slots(struct qres_table_decoder *decoder, uint32_t first,
                       uint32_t count, uint32_t open_row) {
-    const uint32_t columns = decoder->dialect->columns;
+    const struct qres_cell_slot *slots = decoder->slots.items;
+    const size_t end = (size_t)decoder->dialect->columns * count;
     const uint8_t separator = decoder->dialect->separator;
     const bool is_crlf = decoder->dialect->crlf;
+    uint8_t *at = decoder->out.data + decoder->out.size;
     int result = QRES_OK;
 
     for (uint32_t row = 0; row < count; row++) {
-        const struct qres_cell_slot *slots = decoder->slots.items + row;
-        uint8_t *at = decoder->out.data + decoder->out.size;
+        size_t slot = copy_slots(slots, row, end, count, separator, &at);
 
-        for (uint32_t i = 0; i < columns; i++) {
-            const struct qres_cell_slot *slot = &slots[(size_t)i * count];
-            size_t size = slot->size;
-
-            memcpy(at, slot, sizeof *slot);
-            if (size == 0) {
-                at = write_cell(decoder, i, first + row, at, &result);
-                RETURN_IF_ERROR(result);
+        while (slot < end) {
+            at = write_cell(decoder, (uint32_t)slot / count, first + row, at,
+                            &result);
+            if (at == NULL) {
+                return result;
             }
-            at[size] = separator;
-            at += size + 1;
+            *at++ = separator;
+            slot = copy_slots(slots, slot + count, end, count, separator, &at);
         }
         at--;
         /* Chosen rows all have an ending, unless an open quote includes it. */
@@ -321,9 +336,12 @@ static int join_slots(struct qres_table_decoder *decoder, uint32_t first,
             at += is_crlf;
             *at++ = '\n';
         }
-        RETURN_IF_ERROR(commit_rows(decoder, at));
+        if (decoder->mask != NULL || at > decoder->out.data + OUT_SIZE) {
+            RETURN_IF_ERROR(commit_rows(decoder, at));
+            at = decoder->out.data + decoder->out.size;
+        }
     }
-    return QRES_OK;
+    return commit_rows(decoder, at);
 }
 
 /* The number of chosen rows from `row` on that are printed together. */

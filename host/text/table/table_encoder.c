@@ -21,10 +21,10 @@
 #define PARSED_CELLS    1536
 #define PARSED_ROWS_MIN 128
 
-/* Quick detection sees 16 runs of rows, and may miss 1 cell in 1,024. */
+/* Quick detection sees 16 runs of rows, and may miss 1 cell in 256. */
 #define SAMPLED_RUNS        16
-#define SAMPLED_RUN_ROWS    12
-#define SAMPLED_ESCAPE_RATE 1024
+#define SAMPLED_RUN_ROWS    8
+#define SAMPLED_ESCAPE_RATE 256
 #define KEPT_ESCAPE_RATE    32
 
 struct column_parser {
@@ -65,17 +65,19 @@ static inline struct qres_cell cell_at(const struct qres_table_encoder *encoder,
 }
 
 static int gather_column(struct qres_table_encoder *encoder, uint32_t column) {
-    uint32_t rows = encoder->rows_in.rows;
-    struct qres_cell *restrict cells;
-    int result;
+    const struct qres_row_reader rows_in = encoder->rows_in;
+    const size_t columns = encoder->dialect.columns;
+    struct qres_cell *cells;
 
-    result = ARRAY_RESIZE(&encoder->cells, rows);
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(ARRAY_RESIZE(&encoder->cells, rows_in.rows));
     cells = encoder->cells.items;
-    for (uint32_t row = 0; row < rows; row++) {
-        cells[row] = cell_at(encoder, row, column);
+    for (size_t row = 0; row < rows_in.rows; row++) {
+        struct qres_span span = rows_in.spans.items[row * columns + column];
+
+        cells[row] =
+            rows_in.odd.data[row] == 0
+                ? (struct qres_cell){rows_in.text.data + span.from, span.size}
+                : (struct qres_cell){NULL, 0};
     }
     return QRES_OK;
 }
@@ -220,15 +222,18 @@ static bool detects_on_samples(const struct qres_table_encoder *encoder) {
 
 /* Includes the first and the last row. */
 static int gather_sample(struct qres_table_encoder *encoder, uint32_t column) {
-    uint32_t last_run = encoder->group.rows - SAMPLED_RUN_ROWS;
+    uint32_t rows = encoder->group.rows;
+    uint32_t run =
+        rows < 384 * SAMPLED_RUN_ROWS ? SAMPLED_RUN_ROWS / 2 : SAMPLED_RUN_ROWS;
 
-    RETURN_IF_ERROR(
-        ARRAY_RESIZE(&encoder->cells, (size_t)SAMPLED_RUNS * SAMPLED_RUN_ROWS));
-    for (uint32_t i = 0; i < encoder->cells.count; i++) {
-        uint32_t from = i / SAMPLED_RUN_ROWS * last_run / (SAMPLED_RUNS - 1);
+    RETURN_IF_ERROR(ARRAY_RESIZE(&encoder->cells, (size_t)SAMPLED_RUNS * run));
+    for (uint32_t i = 0; i < SAMPLED_RUNS; i++) {
+        uint32_t from = i * (rows - run) / (SAMPLED_RUNS - 1);
 
-        encoder->cells.items[i] =
-            cell_at(encoder, from + i % SAMPLED_RUN_ROWS, column);
+        for (uint32_t j = 0; j < run; j++) {
+            encoder->cells.items[i * run + j] =
+                cell_at(encoder, from + j, column);
+        }
     }
     return QRES_OK;
 }
@@ -238,16 +243,19 @@ static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
     struct qres_shape *shape = &encoder->group.column[index].shape;
     const struct cell_array *cells = &encoder->cells;
 
-    if (is_sampled) {
-        RETURN_IF_ERROR(gather_sample(encoder, index));
-        RETURN_IF_ERROR(qres_shape_detect_in_text(
-            shape, cells->items, cells->count, encoder->format));
-    }
-    /* The words of a large dictionary rarely repeat within a sample. */
-    if (!is_sampled || shape->kind == QRES_SHAPE_TEXT) {
-        RETURN_IF_ERROR(gather_column(encoder, index));
-        RETURN_IF_ERROR(qres_shape_detect_in_text(
-            shape, cells->items, cells->count, encoder->format));
+    RETURN_IF_ERROR(is_sampled ? gather_sample(encoder, index)
+                               : gather_column(encoder, index));
+    RETURN_IF_ERROR(qres_shape_detect_in_text(shape, cells->items, cells->count,
+                                              encoder->format));
+    if (encoder->is_quick && shape->nudged &&
+        shape->kind == QRES_SHAPE_DECIMAL && shape->least <= 1 &&
+        shape->width == 1) {
+        /* Quick pages find the ULP offsets of a float64 much faster. */
+        shape->kind = QRES_SHAPE_SHORTEST64;
+        shape->type = QRES_TYPE_F64;
+        shape->nudged = false;
+        shape->scale = 0;
+        shape->digits = 17;
     }
     qres_cell_run_open(&encoder->parsers[index].run, shape);
     return QRES_OK;

@@ -16,19 +16,13 @@ static int fill_words(struct qres_table_column *column,
                       const struct qres_cell *cells, uint32_t rows,
                       uint32_t limit, struct qres_text_forms *forms) {
     struct qres_words words = {0};
-    int result = QRES_OK;
+    int result = qres_words_find_all(&words, cells, rows, limit, column->cells);
+    uint32_t nulls = 0;
 
-    for (uint32_t row = 0; row < rows && result == QRES_OK; row++) {
-        uint32_t index = 0;
-
-        if (cells[row].text == NULL) {
-            column->cells[row] = qres_type_missing(QRES_TYPE_I64);
-            column->missing_count++;
-            continue;
-        }
-        result = qres_words_find(&words, cells[row], limit, &index);
-        column->cells[row] = index;
+    for (uint32_t row = 0; row < rows; row++) {
+        nulls += cells[row].text == NULL;
     }
+    column->missing_count = nulls;
     if (result == QRES_OK) {
         column->shape.kind = QRES_SHAPE_WORDS;
         column->shape.type = QRES_TYPE_I64;
@@ -66,16 +60,19 @@ int qres_text_column_fill(struct qres_table_column *column,
                           struct qres_text_forms *forms) {
     bool is_words = column->shape.kind == QRES_SHAPE_WORDS;
     size_t count = 0;
+    int result = QRES_E_LIMIT;
 
     column->text.size = 0;
-    column->missing_count = 0;
-    if (is_words || is_inferred_as_text(cells, rows)) {
-        int result = fill_words(column, cells, rows,
-                                is_words ? rows : rows / 4 * 3, forms);
-
-        if (result != QRES_E_LIMIT) {
-            return result;
-        }
+    /* A quick writer has seen only a sample, in which few words repeat. */
+    if (is_words || forms->is_quick) {
+        result = fill_words(column, cells, rows,
+                            is_words ? rows : qres_words_limit(rows), forms);
+    }
+    if (result == QRES_E_LIMIT && is_inferred_as_text(cells, rows)) {
+        result = fill_words(column, cells, rows, rows / 4 * 3, forms);
+    }
+    if (result != QRES_E_LIMIT) {
+        return result;
     }
     column->missing_count = 0;
     for (uint32_t row = 0; row < rows; row++) {

@@ -212,6 +212,21 @@ static void try_epochs(struct guesses *guesses) {
     }
 }
 
+/* A decimal with fewer digits before its point than any date or epoch has. */
+static bool is_small_decimal(struct qres_cell cell) {
+    size_t at = cell.text[0] == '-';
+
+    while (at < 7 && is_ascii_digit(qres_cell_byte(cell, at))) {
+        at++;
+    }
+    if (qres_cell_byte(cell, at) == '.') {
+        do {
+            at++;
+        } while (is_ascii_digit(qres_cell_byte(cell, at)));
+    }
+    return at == cell.size;
+}
+
 size_t qres_moment_guess(struct qres_cell cell,
                          char (*formats)[QRES_MOMENT_FORMAT_SIZE],
                          size_t most) {
@@ -226,7 +241,8 @@ size_t qres_moment_guess(struct qres_cell cell,
     struct qres_cell none = {(const uint8_t *)"", 0};
     struct guesses guesses = {cell, formats, most, 0};
 
-    if (cell.size < 4 || cell.size >= 2 * QRES_MOMENT_FORMAT_SIZE) {
+    if (cell.size < 4 || cell.size >= 2 * QRES_MOMENT_FORMAT_SIZE ||
+        is_small_decimal(cell)) {
         return 0;
     }
     for (size_t i = 0; i < sizeof dates / sizeof dates[0]; i++) {
