@@ -20,6 +20,8 @@ PART = re.compile(
 MACRO = re.compile(r"^[ \t]*#[ \t]*define[ \t]+(\w+)", re.MULTILINE)
 INCLUDE = re.compile(r'^#include "(?:.*/)?([^"/]+)"', re.MULTILINE)
 FUNCTION = re.compile(r"\b(\w+)\(")
+# A macro such as SIMD_INLINE may stand for `static`.
+PREFIXED = re.compile(r"^[A-Z][A-Z_0-9]+ [\w\s*]*?\b(?!qres_)(\w+)\(", re.MULTILINE)
 STRUCT = re.compile(r"\bstruct\s+(\w+)\s*[{;]")
 ENUM = re.compile(r"\benum\b[^;{}()]*\{([^}]*)\}")
 # Feature macros must come first, and these parsers have their own HTTP_GET.
@@ -34,6 +36,7 @@ class Source:
         code = bare(content)
         self.path = path
         self.names = own_names(content) | {"main"} & {*FUNCTION.findall(code)}
+        self.names |= set(PREFIXED.findall(code))
         for values in ENUM.findall(code):
             self.names |= set(re.findall(r"(?:^|,)\s*(\w+)", values))
         self.macros = set(MACRO.findall(content))
