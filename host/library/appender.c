@@ -5,6 +5,7 @@
  */
 #include "appender.h"
 #include "append_job.h"
+#include "chunks.h"
 #include "compress_job.h"
 #include "fold_replace.h"
 
