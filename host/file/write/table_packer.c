@@ -26,8 +26,8 @@
 #define BLOB_MAX (QRES_TABLE_TEXT_MAX + QRES_TABLE_TEXT_MAX / 4)
 
 /*
- * A row group needs 30 bytes per cell. At level quick, first touching the memory
- * of a large one would take longer than encoding it.
+ * A row group needs 30 bytes per cell. At level quick, first touching the
+ * memory of a large one would take longer than encoding it.
  */
 #define QUICK_TEXT_ROWS 4096
 /* Bytes of text below which inferring a schema record would dominate there. */

@@ -380,7 +380,7 @@ SPECIALISED bool read_scientific(const struct qres_cell_run *run,
     size_t negative = text[0] == '-';
     struct qres_shortest digits;
     struct plain plain;
-    int exponent;
+    int exponent = 0;
 
     if (!read_exponent(&run->shape.notation, text, &size, &exponent) ||
         !read_plain(run, text + negative, size - negative, &plain) ||

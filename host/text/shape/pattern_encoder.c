@@ -15,8 +15,8 @@
 #include "words.h"
 
 #define STRINGS_MIN        16
-#define QUICK_RAW_MAX      512 /* bytes for which no model is worth its time */
-#define QUICK_PATTERN_USES 16  /* on average, below which the model is better */
+#define QUICK_RAW_MAX      512 /* bytes that are not worth a model */
+#define QUICK_PATTERN_USES 16  /* strings per pattern, at least */
 #define PATTERNS_MAX       1024
 #define SAMPLE_COUNT       2048
 #define RUN_DIGITS_MAX     17
@@ -375,7 +375,7 @@ void qres_text_forms_offer(struct qres_text_forms *forms,
     }
 }
 
-/* The context model takes a thousand instructions per byte, so it comes last. */
+/* The context model is by far the slowest form, so it comes last. */
 static int pack_strings_quickly(const struct qres_cell *cells, size_t count,
                                 struct qres_text_forms *forms,
                                 struct qres_buffer *out) {

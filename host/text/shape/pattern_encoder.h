@@ -12,7 +12,8 @@
 
 /*
  * Like qres_text_pack, but appends a pattern page if `forms` allows it and it
- * is smaller. A quick writer does not compare the two. Returns 0 or QRES_E_MEMORY.
+ * is smaller. A quick writer does not compare the two.
+ * Returns 0 or QRES_E_MEMORY.
  */
 int qres_strings_pack(const struct qres_cell *cells, size_t count,
                       struct qres_text_forms *forms, struct qres_buffer *out);

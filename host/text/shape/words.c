@@ -53,25 +53,23 @@ int qres_words_find_all(struct qres_words *words, const struct qres_cell *cells,
     uint32_t found[1u << SHORT_WORD_BITS] = {0};
 
     for (size_t i = 0; i < count; i++) {
-        int64_t index = INT64_MIN;
+        struct qres_cell cell = cells[i];
+        uint64_t end = (uint64_t)1 << (8 * cell.size & 63);
+        uint64_t key = cell.text != NULL && cell.size < 8
+                           ? (qres_load64(cell.text) & (end - 1)) | end
+                           : 0;
+        size_t at = (size_t)(key * HASH_MULTIPLIER >> (64 - SHORT_WORD_BITS));
 
-        if (cells[i].text != NULL) {
-            uint64_t end = (uint64_t)1 << (8 * cells[i].size & 63);
-            uint64_t key = cells[i].size < 8
-                               ? (qres_load64(cells[i].text) & (end - 1)) | end
-                               : 0;
-            size_t at =
-                (size_t)(key * HASH_MULTIPLIER >> (64 - SHORT_WORD_BITS));
+        if (cell.text != NULL && (key == 0 || keys[at] != key)) {
+            int result = qres_words_find(words, cell, limit, &found[at]);
 
-            if (key == 0 || keys[at] != key) {
-                RETURN_IF_ERROR(
-                    qres_words_find(words, cells[i], limit, &found[at]));
-                keys[at] = key;
+            if (result != QRES_OK) {
+                return result;
             }
-            index = found[at];
+            keys[at] = key;
         }
         if (indices != NULL) {
-            indices[i] = index;
+            indices[i] = cell.text != NULL ? found[at] : INT64_MIN;
         }
     }
     return QRES_OK;
