@@ -119,6 +119,56 @@ QRES_SIMD static void convert_float64(struct conversion *job, size_t count) {
     }
 }
 
+/*
+ * The usual binary32 column, with twice as many lanes: below 2^22, only one
+ * integer rounds to each cell. Returns the cells done when too many have
+ * failed.
+ */
+QRES_SIMD static size_t convert_small_float32(struct conversion *job,
+                                              size_t count) {
+    const struct qres_front_map *map = job->map;
+    const int64_t *cells = job->cells;
+    int64_t *integers = job->integers;
+    uint32_t null = (uint32_t)job->null;
+    simd_u32 rounder = simd_splat(0x4b400000); /* 1.5 * 2^23 */
+    simd_f32 step = simd_f32_from_int(simd_splat((uint32_t)map->step));
+    simd_f32 divisor;
+    simd_f32 scale;
+    size_t failures = 0;
+    size_t i = 0;
+
+    if (map->narrow || (map->decimal->power | map->step) >> 24 != 0) {
+        return 0;
+    }
+    divisor = (simd_f32)simd_splat(qres_float32_from_fixed(
+        (int64_t)map->decimal->power, map->decimal->places));
+    scale = divisor / step;
+    for (; i + SIMD_LANES <= count && failures <= 16 + i / 16;
+         i += SIMD_LANES) {
+        simd_u32 halves[2];
+        simd_f32 guess;
+        simd_f32 base;
+        simd_u32 k;
+        uint32_t doubts;
+
+        simd_unzip(simd_load(cells + i), simd_load(cells + i + CELL_LANES),
+                   halves);
+        guess = (simd_f32)halves[0] * scale + (simd_f32)rounder;
+        base = (guess - (simd_f32)rounder) * step;
+        k = (simd_u32)guess - rounder;
+        doubts = simd_mask(((simd_u32)(base / divisor) != halves[0]) |
+                           (halves[0] == null) |
+                           (((simd_i32)base & INT32_MAX) >= (127 + 22) << 23));
+        simd_zip(k, simd_asr(k, 31), halves);
+        simd_store(integers + i, halves[0]);
+        simd_store(integers + i + CELL_LANES, halves[1]);
+        for (; doubts != 0; doubts &= doubts - 1, failures++) {
+            convert_cell(job, i + (size_t)__builtin_ctz(doubts));
+        }
+    }
+    return i;
+}
+
 /* Exact for +0 and normal numbers. No integer matches the other results. */
 SIMD_INLINE simd_u64 widen_float32(simd_u64 cells) {
     simd_u64 size =
@@ -132,7 +182,8 @@ SIMD_INLINE simd_u64 widen_float32(simd_u64 cells) {
  * nearest. Its value must be clearly within half a ULP of the cell, or a
  * quarter at a power of two, where the gap below is narrower.
  */
-QRES_SIMD static void convert_float32(struct conversion *job, size_t count) {
+QRES_SIMD static void convert_float32(struct conversion *job, size_t start,
+                                      size_t count) {
     const struct qres_front_map *map = job->map;
     int32_t room = 62 - (int32_t)qres_bit_length64(map->step);
     int is_wide = map->narrow;
@@ -143,7 +194,7 @@ QRES_SIMD static void convert_float32(struct conversion *job, size_t count) {
     simd_f64 limit = splat_real(1, room < 40 ? room : 40);
     simd_f64 near = splat_real(127, map->step == 1 ? -8 : -9);
 
-    for (size_t i = 0; i < count; i += CELL_LANES) {
+    for (size_t i = start; i < count; i += CELL_LANES) {
         simd_u64 cells = (simd_u64)simd_load(job->cells + i);
         simd_u64 x = is_wide ? cells : widen_float32(cells);
         simd_f64 scaled = (simd_f64)x * scale;
@@ -230,7 +281,7 @@ static size_t convert_vectors(struct conversion *job, size_t count) {
     count -= count % CELL_LANES;
     memset(job->nearness, QRES_NEARNESS_EXACT, count);
     if (map->base == QRES_BASE_DECIMAL && !map->wide) {
-        convert_float32(job, count);
+        convert_float32(job, convert_small_float32(job, count), count);
     } else if (map->base == QRES_BASE_DECIMAL &&
                map->decimal->power >> 53 == 0) {
         convert_float64(job, count);

@@ -291,7 +291,8 @@ static int favours_symbols(const struct step_search *search,
                            struct node *node) {
     struct scratch scratch = search->frame.scratch;
     size_t rows = is_brief(search) ? search->frame.root.count : QRES_ROWS_MAX;
-    size_t price = is_brief(search) ? node->sample->count / 32 : 0;
+    /* For about three decisions per value. */
+    size_t price = is_brief(search) ? node->sample->count / 12 : 0;
     uint64_t share;
 
     memset(&node->candidate.step, 0, sizeof node->candidate.step);

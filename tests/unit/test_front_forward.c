@@ -8,7 +8,7 @@
 #include "qres/nudge.h"
 #include "rows.h"
 
-#define COUNT 4099
+#define COUNT 8195
 
 /* Cells of the front end, their neighbours, powers of two and any bits. */
 static int64_t draw_cell(enum qres_type type, const struct qres_front_map *map,
@@ -41,7 +41,10 @@ static void compare(enum qres_type type, struct qres_front front) {
 
     assert_int_equal(qres_front_map_init(&map, type, &front), QRES_OK);
     for (size_t i = 0; i < COUNT; i++) {
-        cells[i] = draw_cell(type, &map, &seed);
+        /* A kernel may hand over to another if many cells fail. */
+        cells[i] = i < COUNT / 2 && i % 16 != 0
+                       ? qres_front_map_backward(&map, (int64_t)i - 999)
+                       : draw_cell(type, &map, &seed);
     }
     inexact =
         qres_cells_forward(&map, cells[5], cells, COUNT, integers, nearness);
