@@ -154,7 +154,7 @@ static int improve_slot(struct page_trial *trial,
 
 /*
  * The search prunes by the sizes of its leaves, so better leaves can lead to a
- * worse tree. Level 2 therefore also repeats the search of the default level.
+ * worse tree. Level 2 therefore also searches with the default level's leaves.
  */
 static int improve_as_archive(const struct qres_encoder *encoder,
                               struct page_trial *trial,
