@@ -84,5 +84,6 @@ void conform_vector(struct conform *c);
 void conform_start_gene(struct conform *c);
 void conform_transform(struct conform *c);
 void conform_quick(struct conform *c);
+void conform_brief(struct conform *c);
 
 #endif

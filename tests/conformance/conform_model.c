@@ -180,8 +180,6 @@ static void fold_outlook(struct conform *c) {
         plan.period =
             qres_season_find(outlook.own, OUTLOOK_COUNT, 6, outlook.levels);
         conform_u32(c, plan.period);
-        qres_fixed_plan_fit_brief(&plan, &input, &outlook.squares);
-        conform_i32(c, plan.coefficients[0]);
         qres_fixed_plan_fit(&plan, &input, &outlook.squares);
         conform_u32(c, plan.fraction);
         for (unsigned i = 0; i < qres_fixed_plan_count(&plan); i++) {

@@ -139,6 +139,7 @@ int main(void) {
     conform_anomaly(&c);
     conform_transform(&c);
     conform_quick(&c);
+    conform_brief(&c);
     conform_section(&c, NULL);
     return 0;
 }
