@@ -136,22 +136,19 @@ SIMD_INLINE simd_u32 wide_right_each(simd_u32 x, simd_u32 bits) {
 /* A gather would take longer on processors with side-channel mitigations. */
 SIMD_INLINE simd_u32 wide_look_up(const uint32_t *table, simd_u32 index) {
 #if defined(QRES_AVX2)
-    uint32_t at[8];
-    __m256i x[8];
+    __m256i x[4];
 
-    /* Loads and blends leave the one port for shuffles free. */
-    simd_store(at, index);
-    __asm__("" : "+m"(at));
     SIMD_UNROLL
-    for (size_t i = 0; i < 8; i++) {
-        x[i] = (__m256i)simd_splat(table[at[i]]);
+    for (size_t i = 0; i < 4; i++) {
+        uint64_t pair = ((simd_u64)index)[i];
+
+        /* One extraction for two indices; blends need no shuffle port. */
+        __asm__("" : "+r"(pair));
+        x[i] = _mm256_blend_epi32((__m256i)simd_splat(table[(uint32_t)pair]),
+                                  (__m256i)simd_splat(table[pair >> 32]), 0xaa);
     }
-    SIMD_UNROLL
-    for (size_t i = 0; i < 8; i += 2) {
-        x[i] = _mm256_blend_epi32(x[i], x[i + 1], 0xaa);
-    }
-    return (simd_u32)_mm256_blend_epi32(_mm256_blend_epi32(x[0], x[2], 0xcc),
-                                        _mm256_blend_epi32(x[4], x[6], 0xcc),
+    return (simd_u32)_mm256_blend_epi32(_mm256_blend_epi32(x[0], x[1], 0xcc),
+                                        _mm256_blend_epi32(x[2], x[3], 0xcc),
                                         0xf0);
 #else
     return (simd_u32){table[index[0]], table[index[1]], table[index[2]],

@@ -17,14 +17,21 @@ SIMD_INLINE void wide_give_tile(const struct lanes *lanes, size_t lane,
                                 void *values) {
     size_t width = lanes->width;
     size_t steps = lanes->steps;
+    /* Rows to prefetch ahead; the last lane lacks up to `width` of them. */
+    size_t ahead = end + width + 32 <= steps ? 32 : 0;
 
     for (size_t t = from; t < end; t += SIMD_LANES) {
         const uint32_t *cells = lanes->cells + t * width + lane;
         uint32_t block[4 * SIMD_LANES];
 
         if (size == 4) {
-            simd_transpose(cells, width, (uint32_t *)values + lane * steps + t,
-                           steps);
+            uint32_t *to = (uint32_t *)values + lane * steps + t;
+
+            SIMD_UNROLL
+            for (size_t l = 0; l < 4; l++) {
+                __builtin_prefetch(to + l * steps + ahead, 1);
+            }
+            simd_transpose(cells, width, to, steps);
             continue;
         }
         simd_transpose(cells, width, block, SIMD_LANES);
