@@ -233,6 +233,54 @@ static void fold_runs(struct conform *c) {
     }
 }
 
+#define LONG_COUNT 4200 /* enough for 16 lanes, which have their own kernels */
+
+struct long_run {
+    int64_t values[LONG_COUNT];
+    int64_t back[LONG_COUNT];
+    int16_t signal[LONG_COUNT];
+    uint8_t coded[8 * LONG_COUNT];
+};
+
+_Static_assert(QRES_LANES_SIZE + sizeof(struct long_run) <= SCRATCH_SIZE,
+               "room");
+
+/*
+ * Steps that are smooth, that follow a reference, or that have few
+ * sizes. Only a failed round trip enters the digest.
+ */
+static void fold_long_run(struct conform *c, unsigned kind) {
+    struct long_run *memory =
+        (void *)((uint8_t *)conform_scratch + QRES_LANES_SIZE);
+    struct qres_lanes_run run = {{memory->signal}, LONG_COUNT, kind == 1};
+    struct qres_bit_writer out;
+    struct qres_bit_reader in;
+    uint32_t seed = 1;
+    int32_t step = 0;
+    int64_t value = 0;
+
+    for (size_t i = 0; i < LONG_COUNT; i++) {
+        int32_t noise = (int32_t)(seed >> 24) - 128;
+
+        step = kind == 2 ? noise % 4 * 12345 : step * 3 / 4 + noise;
+        value += step + (i == LONG_COUNT - 9 ? 1 << 29 : 0);
+        memory->values[i] = value;
+        memory->signal[i] = (int16_t)noise;
+        seed = seed * 1664525u + 1013904223u;
+    }
+    qres_bit_writer_init(&out, memory->coded, sizeof memory->coded);
+    if (qres_lanes_encode(&run, memory->values, conform_scratch, &out) !=
+        QRES_OK) {
+        conform_u32(c, 4);
+    }
+    qres_bit_reader_init(&in, memory->coded, out.position);
+    if (qres_lanes_decode(&run, conform_scratch, &in, memory->back) !=
+            QRES_OK ||
+        memcmp(memory->back, memory->values, sizeof memory->back) != 0) {
+        conform_u32(c, 5);
+    }
+}
+
 #define FILE_ROWS    1100 /* a page has 1,024 at least */
 #define FILE_COLUMNS 2
 #define FILE_SIZE    (4 * FILE_COLUMNS * FILE_ROWS + 1000)
@@ -344,6 +392,9 @@ void conform_lanes(struct conform *c) {
     conform_section(c, "lanes");
     fold_pages(c);
     fold_runs(c);
+    for (unsigned kind = 0; kind < 3; kind++) {
+        fold_long_run(c, kind);
+    }
     conform_section(c, "lanes.file");
     fold_file(c, 0, 1, QRES_LEVEL_ARCHIVE);
     fold_file(c, 1, 2, QRES_LEVEL_EDGE);
