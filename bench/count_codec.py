@@ -5,6 +5,9 @@ usage: count_codec.py PROGRAM [--write]. Runs PROGRAM (count_codec.c) under
 callgrind: samples/jena.csv in columns of float32, at levels 0 and 1. A count
 may be 2 % above that of bench/instructions.txt, which --write sets. They
 hold for the compiler and the CPU named there; others are shown, not judged.
+
+count_codec.py PROGRAM --arm64 runs a static ARM64 build under QEMU instead, and
+prints the instructions per value at the levels of ARM64_LEVELS.
 """
 import pathlib
 import re
@@ -16,6 +19,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 FILE = HERE / "instructions.txt"
 SAMPLE = HERE.parent / "samples" / "jena.csv"
 SLACK = 1.02
+WAYS = (("encode", "qres_compress"), ("decode", "qres_decompress"))
+ARM64_LEVELS = {"archive": "3", "quick": "4"}
 
 
 def count(program, function, *words):
@@ -27,14 +32,55 @@ def count(program, function, *words):
     return int(found.group(1)), done.stdout.strip()
 
 
+def count_emulated(program: str, level: str) -> dict[str, int]:
+    """Instructions within each function of WAYS, from QEMU's log, which lists
+    a block's instructions once and then has a line for each execution."""
+    counts = {function: 0 for _, function in WAYS}
+    blocks: dict[str, tuple[str, int]] = {}
+    size, inside, caller = 0, "", ""
+    with subprocess.Popen(
+            ["qemu-aarch64-static", "-cpu", "cortex-a72", "-d",
+             "in_asm,exec,nochain", program, str(SAMPLE), "decode", level],
+            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+            text=True) as qemu:
+        for line in qemu.stderr or ():
+            if line.startswith("0x"):
+                size += 1
+            elif line.startswith("Trace"):
+                if size:
+                    blocks[line], size = (line.split()[-1], size), 0
+                function, instructions = blocks[line]
+                if function in counts:
+                    inside = function
+                elif not inside or function == caller:
+                    inside, caller = "", function
+                if inside:
+                    counts[inside] += instructions
+    if qemu.returncode != 0:
+        sys.exit(f"{program}: exit status {qemu.returncode}")
+    return counts
+
+
+def report_arm64(program: str) -> None:
+    rows = SAMPLE.read_text().splitlines()[1:]
+    values = sum(row.count(",") for row in rows)
+    for name, level in ARM64_LEVELS.items():
+        counts = count_emulated(program, level)
+        for way, function in WAYS:
+            print(f"{name} {way}: {counts[function] / values:.1f} "
+                  "instructions per value")
+
+
 def main():
+    if "--arm64" in sys.argv:
+        report_arm64(sys.argv[1])
+        return 0
     if not shutil.which("valgrind"):
         print("1..0 # SKIP valgrind is not installed")
         return 77
     found, build = {}, ""
     for level in "01":
-        for way, function in (("encode", "qres_compress"),
-                              ("decode", "qres_decompress")):
+        for way, function in WAYS:
             found[f"{way} {level}"], build = count(sys.argv[1], function,
                                                    way, level)
     if "--write" in sys.argv:
