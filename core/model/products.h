@@ -6,6 +6,7 @@
 #ifndef QRES_PRODUCTS_H
 #define QRES_PRODUCTS_H
 
+#include "qres/kernels.h"
 #include "qres/model.h"
 
 #include <string.h>
@@ -38,6 +39,8 @@ static inline void products_sum_plain(products_row rows[PRODUCTS_ROWS],
 /* The same in the vectors that a CPU surely has. */
 #if defined(__SSE2__)
 #include "products_sse2.h"
+#elif defined(QRES_NEON)
+#include "products_neon.h"
 #else
 #define products_sum products_sum_plain
 #endif
