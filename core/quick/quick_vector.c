@@ -427,7 +427,7 @@ SIMD_INLINE simd_u32 get_low_bits(const uint8_t *low, unsigned bit) {
 }
 
 /* Stores the low bits of the four values of each lane. */
-SIMD_INLINE void pack_low_bits(const uint32_t *values, unsigned k, unsigned bit,
+SIMD_INLINE void push_low_bits(const uint32_t *values, unsigned k, unsigned bit,
                                uint8_t *low) {
     simd_u32 mask = simd_splat(~(UINT32_MAX << k));
 
@@ -446,7 +446,7 @@ SIMD_INLINE void pack_low_bits(const uint32_t *values, unsigned k, unsigned bit,
 }
 
 /* Appends the code of each lane, at most 28 bits, two per store. */
-SIMD_INLINE void put_codes(simd_u32 codes, simd_u32 sizes,
+SIMD_INLINE void add_codes(simd_u32 codes, simd_u32 sizes,
                            struct quick_unary *unary) {
     simd_u64 first = (simd_u64)sizes & UINT32_MAX;
     /* Volatile, because loads cost less than extracting lanes. */
@@ -486,10 +486,10 @@ SIMD_INLINE uint32_t pack_quotients(const uint32_t *values, unsigned k,
     if (simd_any((simd_u32)((simd_i32)(sizes[0] + sizes[1]) > 28))) {
         simd_zip(codes[0], codes[1], codes);
         simd_zip(sizes[0], sizes[1], sizes);
-        put_codes(codes[0], sizes[0], unary);
-        put_codes(codes[1], sizes[1], unary);
+        add_codes(codes[0], sizes[0], unary);
+        add_codes(codes[1], sizes[1], unary);
     } else {
-        put_codes(codes[0] | codes[1] << sizes[0], sizes[0] + sizes[1], unary);
+        add_codes(codes[0] | codes[1] << sizes[0], sizes[0] + sizes[1], unary);
     }
     q[0] |= q[1] << 8 | q[2] << 16 | q[3] << 24;
     return simd_mask8((simd_i8)((simd_i8)q[0] == QUICK_ESCAPE));
@@ -509,7 +509,7 @@ QRES_SIMD static void vector_pack(const uint32_t *values, size_t count,
         if (blocks->parameters[b] != 0) {
             SIMD_UNROLL
             for (size_t i = 0; i < QUICK_WORDS; i += SIMD_LANES) {
-                pack_low_bits(values + i, k, bit, blocks->low + 4 * i);
+                push_low_bits(values + i, k, bit, blocks->low + 4 * i);
                 escapes |= pack_quotients(values + i, k, &local) << 4 * i;
             }
             bit += 4 * k;
