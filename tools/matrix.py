@@ -52,7 +52,7 @@ def conform_sources():
 def core_object(target, options):
     """Core in one object, which leaves undefined what it may."""
     output = build_core(target, options)
-    name = re.sub(r"(-gcc|-clang)?-\w+$", "", target.name)
+    name = re.sub(r"(-gcc|-clang|-simd)?-\w+$", "", target.name)
     command, allowed = check_symbols.targets(Path(TOP))[name]
     _, undefined = check_symbols.read_symbols(
         check_symbols.reader_of(command[0]), [output])
