@@ -31,6 +31,7 @@ set(root ${PROJECT_SOURCE_DIR})
 set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -isystem ${WASM_LIBC_HEADERS}/wasm32-wasi -std=c11
   -mbulk-memory -msign-ext -mnontrapping-fptoint -msimd128
+  -fno-vectorize -fno-slp-vectorize
   -ffile-prefix-map=${root}/= -ffunction-sections -fdata-sections
   -D_POSIX_C_SOURCE=200809L -D_FILE_OFFSET_BITS=64 -DF_WRLCK=1 -DF_SETLK=6
   -DF_DUPFD_CLOEXEC=1030 -D_Thread_local= -DQRES_COMPUTED_TABLES
@@ -99,7 +100,7 @@ foreach(part kernel decoding mixing)
 endforeach()
 set(optimise -Os ${bitcode})
 add_wasm_objects(mixing_objects core ${mixing_sources})
-set(optimise -Os -flto -fno-vectorize -fno-slp-vectorize)
+set(optimise -Os -flto)
 add_wasm_objects(kernel_objects core ${kernel_sources})
 set(optimise ${small})
 add_wasm_objects(small_objects core ${decoding_sources})
