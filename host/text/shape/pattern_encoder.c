@@ -20,7 +20,7 @@
 #define PATTERNS_MAX       1024
 #define SAMPLE_COUNT       2048
 #define RUN_DIGITS_MAX     17
-#define COMBINED_MAX       ((uint64_t)1 << 60) /* product of a series' radices */
+#define COMBINED_MAX       ((uint64_t)1 << 60) /* radix product of a series */
 #define JOINED_FIELDS_MAX  60 /* follows from radices of at least 2 */
 
 /* Which bytes make up a field. */
