@@ -13,8 +13,8 @@
 #define SEEN_TWICE          0x80000000u
 
 /*
- * A dictionary pays if values recur and leave gaps between them. Without gaps, a
- * sample finds a value's successor as often as it finds the value again.
+ * A dictionary pays if values recur and leave gaps between them. Without gaps,
+ * a sample finds a value's successor as often as it finds the value again.
  */
 static int has_recurring_values(struct quick_encoder *encoder,
                                 const struct quick_sequence *sequence,

@@ -110,8 +110,8 @@ size_t qres_quick_predictor_choose(struct quick_encoder *encoder,
                                    unsigned plane, size_t runs);
 
 /*
- * Builds the dictionary of a planned sequence. Returns the number of entries, or
- * 0 if a sample shows no promise or there are too many.
+ * Builds the dictionary of a planned sequence. Returns the number of entries,
+ * or 0 if a sample shows no promise or there are too many.
  */
 size_t qres_quick_dictionary_build(struct quick_encoder *encoder,
                                    const struct quick_sequence *sequence);

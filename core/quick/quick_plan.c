@@ -164,6 +164,7 @@ static void choose_predictors(struct quick_encoder *encoder,
     size_t outliers = count_outliers(encoder, header->null, count);
     size_t first = 0;
 
+    QRES_ASSERT(count != 0);
     sequence->has_outliers = outliers > count / 64;
     sequence->estimate =
         outliers * (header->is_wide ? 7 : 4) * sequence->count / count;

@@ -116,8 +116,8 @@ static void correlate_run(struct quick_fit *fit, const uint32_t *values,
 }
 
 /*
- * Correlations are below 2^30. Reflections are at most 1, so coefficients add up
- * to at most 2^(8 + FIT_BITS), and all sums fit 61 bits.
+ * Correlations are below 2^30. Reflections are at most 1, so coefficients add
+ * up to at most 2^(8 + FIT_BITS), and all sums fit 61 bits.
  */
 static void solve_filters(struct quick_fit *fit) {
     const int64_t *r = fit->correlations;

@@ -29,7 +29,8 @@ void qres_quick_stream_write(struct quick_stream_writer *writer,
                              uint32_t *values, size_t count,
                              struct qres_writer *out);
 
-/* Reads `count` values, padded with zeros to whole blocks, or sets in->error. */
+/* Reads `count` values, padded with zeros to whole blocks, or sets
+ * in->error. */
 void qres_quick_stream_read(struct quick_stream_reader *reader,
                             struct qres_reader *in, size_t count,
                             uint32_t *values);

@@ -306,7 +306,8 @@ static int take_plan(struct qres_appender *appender,
 
 /* ---- opening ------------------------------------------------------------ */
 
-/* Refuses a level before rows reach the log. Other errors are reported later. */
+/* Refuses a level before rows reach the log. Other errors are reported
+ * later. */
 static int check_target_level(const struct qres_appender *appender,
                               struct fault *fault) {
     struct fault ignored = {0};

@@ -25,8 +25,9 @@ struct qres_quick {
 };
 
 /*
- * Appends page->count cells to `out`, and counts those that equal qres_type_missing. Returns 0, or QRES_E_SPACE if they do not
- * fit. Incompressible cells need slightly more than their raw size.
+ * Appends page->count cells to `out`, and counts those that equal
+ * qres_type_missing. Returns 0, or QRES_E_SPACE if they do not fit.
+ * Incompressible cells need slightly more than their raw size.
  */
 QRES_MUST_CHECK QRES_API int qres_quick_encode(const struct qres_quick *page,
                                                const int64_t *cells,

@@ -1,8 +1,8 @@
 /*
  * fuzz_quick.c: quick pages, by the vector kernels and by their reference.
  *
- * Tests: fuzz of module quick. Three bytes choose the type and the rows, and the
- * rest is the page. Cells that decode must survive another round trip.
+ * Tests: fuzz of module quick. Three bytes choose the type and the rows, and
+ * the rest is the page. Cells that decode must survive another round trip.
  */
 #include "fuzz.h"
 #include "qres/quick.h"

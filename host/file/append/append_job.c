@@ -141,7 +141,8 @@ static int look_at_end(struct append_job *job, struct input *file,
             &job->head, &job->reader,
             &job->index.places.items[job->index.places.count - 1], fault);
     }
-    /* Raw and constant pages reveal no level, but only quick needs format 1.4. */
+    /* Raw and constant pages reveal no level, but only quick needs format
+     * 1.4. */
     job->level = job->format == QRES_FORMAT_QUICK ? QRES_LEVEL_QUICK
                                                   : QRES_LEVEL_DEFAULT;
     if (result == QRES_OK && job->format >= QRES_FORMAT_LANES &&
