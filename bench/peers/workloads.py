@@ -52,12 +52,11 @@ def real_csv(directory: Path) -> Iterator[tuple[str, bytes]]:
 def large_csv(data: Path) -> Iterator[tuple[str, bytes]]:
     """Repeats the weather rows, with continuing times and noise in the last digit."""
     header, body = (data / "jena_2016h1.csv").read_bytes().split(b"\n", 1)
-    text = np.frombuffer(bytearray(body * REPETITIONS), "u1")
-    last = np.flatnonzero((text == ord(",")) | (text == ord("\n"))) - 1
-    # A new trailing zero would change the format of a number.
-    last = last[(text[last] > ord("1")) & (text[last] < ord("9"))]
-    text[last] = text[last] + np.random.default_rng(1).integers(-1, 2, len(last))
-    rows = text.tobytes().splitlines(keepends=True)
+    cents = np.rint(100 * np.loadtxt(body.decode().split(), delimiter=",")).astype(int)
+    cents = np.tile(cents, (REPETITIONS, 1))
+    cents += np.random.default_rng(1).integers(-1, 2, cents.shape)
+    cells = [b"%.2f" % (value / 100) for value in range(cents.min(), cents.max() + 1)]
+    rows = np.array(cells, object)[cents - cents.min()].tolist()
     times = np.datetime64("2016-01-01T00:00:00") + 600 * np.arange(len(rows))
     yield (
         "weather",
@@ -65,6 +64,7 @@ def large_csv(data: Path) -> Iterator[tuple[str, bytes]]:
         + header
         + b"\n"
         + b"".join(
-            time + b"," + row for time, row in zip(times.astype("S19").tolist(), rows)
+            b",".join([time, *row]) + b"\n"
+            for time, row in zip(times.astype("S19").tolist(), rows)
         ),
     )
