@@ -44,8 +44,7 @@ static void take_windows(struct windows *windows, enum qres_type type,
     QRES_ASSERT(taken <= WINDOW_COUNT * WINDOW_SIZE);
 }
 
-/* As qres_detect_measure, but returns 0 after more than `misses_max` escapes.
- */
+/* As qres_detect_measure, but stops after more than `misses_max` escapes. */
 static size_t measure_front(const struct windows *windows,
                             const struct qres_front *front, size_t misses_max,
                             size_t *bits) {
@@ -59,7 +58,7 @@ static size_t measure_front(const struct windows *windows,
         return 0;
     }
     *bits = 0;
-    for (size_t i = 0; i < windows->count; i++) {
+    for (size_t i = 0; i < windows->count && i - matches <= misses_max; i++) {
         int64_t base;
 
         if (!qres_front_map_forward(&map, windows->cells[i], &base)) {
@@ -67,9 +66,6 @@ static size_t measure_front(const struct windows *windows,
             if (matches * NUDGE_SHARE < i ||
                 qres_nudge_seek(&map, windows->cells[i], &base) ==
                     QRES_NEARNESS_NONE) {
-                if (i - matches >= misses_max) {
-                    return 0;
-                }
                 *bits += width + 8;
                 continue;
             }
