@@ -132,7 +132,7 @@ static const struct argument_row argument_rows[] = {
     {"rows at the limit", MAX, QRES_TYPE_I8, 0, 0, 0, 0, 0, 0},
     {"rows above it", MAX + 1, QRES_TYPE_I8, 0, 0, 0, 0, QRES_E_ARG,
      QRES_E_ARG},
-    {"level 4", 1, QRES_TYPE_I8, 4, 0, 0, 0, QRES_E_ARG, 0},
+    {"level 5", 1, QRES_TYPE_I8, 5, 0, 0, 0, QRES_E_ARG, 0},
     {"bytes", 1, QRES_TYPE_BYTES, 0, 0, 0, 0, QRES_E_ARG, QRES_E_ARG},
     {"type 11", 1, 11, 0, 0, 0, 0, QRES_E_ARG, QRES_E_ARG},
     {"float without front end", 1, QRES_TYPE_F32, 0, 0, 0, 0, QRES_E_ARG,

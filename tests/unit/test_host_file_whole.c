@@ -128,7 +128,7 @@ static void refuses(void **state) {
         struct qres_compression how;
         const char *reason;
     } rows[] = {
-        {{.level = "quick"}, "memory: invalid level 'quick'"},
+        {{.level = "rapid"}, "memory: invalid level 'rapid'"},
         {{.format = "0.3"}, "memory: invalid format '0.3'"},
         {{.level = "archive", .format = "1.0"},
          "does not support level archive"},
