@@ -236,10 +236,15 @@ static void read_cells(struct quick_decoder *decoder, size_t count,
     }
 }
 
+static int is_little_endian(void) {
+    const uint32_t one = 1;
+
+    return qres_load32((const uint8_t *)&one) == 1;
+}
+
 /* Stores 32-bit samples without widening them to cells first. */
 static void store_narrow(const struct quick_decoder *decoder, size_t count,
                          uint8_t *samples, size_t stride) {
-    const uint32_t one = 1;
     uint32_t null = decoder->entry_count;
 
     if (null != 0) {
@@ -249,8 +254,8 @@ static void store_narrow(const struct quick_decoder *decoder, size_t count,
             qres_store32(samples + i * stride,
                          (uint32_t)decoder->entries[index]);
         }
-    } else if (stride == 4 && qres_load32((const uint8_t *)&one) == 1) {
-        memcpy(samples, decoder->low, 4 * count); /* little-endian */
+    } else if (stride == 4 && is_little_endian()) {
+        memcpy(samples, decoder->low, 4 * count);
     } else {
         for (size_t i = 0; i < count; i++) {
             qres_store32(samples + i * stride, decoder->low[i]);
@@ -260,6 +265,11 @@ static void store_narrow(const struct quick_decoder *decoder, size_t count,
 
 static void read_samples(struct quick_decoder *decoder, enum qres_type type,
                          size_t count, uint8_t *samples, size_t stride) {
+    if (qres_type_width(type) == 8 && stride == 8 &&
+        (uintptr_t)samples % 8 == 0 && is_little_endian()) {
+        read_cells(decoder, count, (int64_t *)(void *)samples);
+        return;
+    }
     for (size_t first = 0; first < count; first += QUICK_TILE) {
         size_t rows = quick_tile_rows(count, first);
 
