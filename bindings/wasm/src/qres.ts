@@ -19,14 +19,22 @@ export type { Logical, TimeUnit };
 export interface CompressOptions {
   /** The file name to show in error messages. Default: "file". */
   name?: string;
-  /** Default: "archive". "quick" is the fastest, and "best" the smallest. */
-  level?: "fast" | "edge" | "best" | "archive" | "quick";
+  /** Default: "archive". `CompressSettings` also accepts "quick". */
+  level?: "fast" | "edge" | "best" | "archive";
   /**
    * Absolute error bound for all columns ("0.05") or for each column
    * ("temp_c=0.05,rain_mm=0.1"). Default: lossless.
    */
   maxError?: string;
 }
+
+/** "quick" is the fastest, and "best" the smallest. Levels may be added. */
+export type Level = "fast" | "edge" | "best" | "archive" | "quick";
+
+/** `CompressOptions` with every level. */
+export type CompressSettings = Omit<CompressOptions, "level"> & {
+  level?: Level;
+};
 
 /** The type of a column's values: numbers, strings or timestamps. */
 export type Kind = "integer" | "real" | "text" | "time";
@@ -206,6 +214,7 @@ export interface Qres {
   open(bytes: Uint8Array, name?: string): Table;
   /** Compresses a text table and returns the .qres file. */
   compress(text: Uint8Array, options?: CompressOptions): Uint8Array;
+  compress(text: Uint8Array, options?: CompressSettings): Uint8Array;
   /** Decompresses a .qres file; see `Table.text`. */
   text(file: Uint8Array, name?: string): Uint8Array;
 }
@@ -458,7 +467,7 @@ class Module implements Qres {
     return new OpenTable(memory, at);
   }
 
-  compress(text: Uint8Array, options: CompressOptions = {}): Uint8Array {
+  compress(text: Uint8Array, options: CompressSettings = {}): Uint8Array {
     const memory = this.#memory;
     const copy = memory.put(text);
     const { name = "file", level, maxError } = options;
