@@ -214,6 +214,7 @@ export interface Qres {
   open(bytes: Uint8Array, name?: string): Table;
   /** Compresses a text table and returns the .qres file. */
   compress(text: Uint8Array, options?: CompressOptions): Uint8Array;
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the first is released
   compress(text: Uint8Array, options?: CompressSettings): Uint8Array;
   /** Decompresses a .qres file; see `Table.text`. */
   text(file: Uint8Array, name?: string): Uint8Array;
