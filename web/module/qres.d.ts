@@ -5,7 +5,7 @@ export type { Logical, TimeUnit };
 export interface CompressOptions {
     /** The file name to show in error messages. Default: "file". */
     name?: string;
-    /** Default: "archive". */
+    /** Default: "archive". `CompressSettings` also accepts "quick". */
     level?: "fast" | "edge" | "best" | "archive";
     /**
      * Absolute error bound for all columns ("0.05") or for each column
@@ -13,6 +13,12 @@ export interface CompressOptions {
      */
     maxError?: string;
 }
+/** "quick" is the fastest, and "best" the smallest. Levels may be added. */
+export type Level = "fast" | "edge" | "best" | "archive" | "quick";
+/** `CompressOptions` with every level. */
+export type CompressSettings = Omit<CompressOptions, "level"> & {
+    level?: Level;
+};
 /** The type of a column's values: numbers, strings or timestamps. */
 export type Kind = "integer" | "real" | "text" | "time";
 /** Describes a column of a table. */
@@ -183,6 +189,7 @@ export interface Qres {
     open(bytes: Uint8Array, name?: string): Table;
     /** Compresses a text table and returns the .qres file. */
     compress(text: Uint8Array, options?: CompressOptions): Uint8Array;
+    compress(text: Uint8Array, options?: CompressSettings): Uint8Array;
     /** Decompresses a .qres file; see `Table.text`. */
     text(file: Uint8Array, name?: string): Uint8Array;
 }

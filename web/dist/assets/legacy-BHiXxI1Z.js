@@ -1,1 +1,0 @@
-import{Ft as e}from"./index-D7nPok5w.js";e();
