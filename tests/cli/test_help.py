@@ -128,10 +128,12 @@ def check_choices(name: str, text: str, choices: Choices, build: Path,
             # The slower commands get the shorter table.
             table = "day1.csv" if command in ("qres bench", "qres stream") \
                 else "weather.csv"
+            # An append never raises the format, so the file is created with these.
+            sets_format = option == "--for" or chosen in ("--level 4", "--level quick")
             line = CHOICE_LINES[name].format_map({
                 "input": "samples.raw" if option == "--type" else table,
                 "type": chosen if option == "--type" else "",
-                "for": chosen if option == "--for" else ""})
+                "for": chosen if sets_format else ""})
             shell(f"{line} {chosen}", build, work)
 
 
