@@ -17,6 +17,9 @@
 
 #include "native_only.h"
 
+/* Interleaving holds a row group twice, so larger ones are decoded in place. */
+#define INTERLEAVED_SIZE_MAX ((size_t)8 << 20)
+
 /* The header of an array to which rows were appended is in the last note. */
 static int find_last_note(struct restorer *restorer, struct qres_array *array,
                           struct fault *fault) {
@@ -269,7 +272,8 @@ static int decode_sample_rows(struct restorer *restorer,
                                      .count = reader->schema.column_count,
                                      .row_count = group->view.row_count};
 
-    if (columns.count == 1 || columns.width == 0) {
+    if (columns.count == 1 || columns.width == 0 ||
+        columns.row_count * row_size > INTERLEAVED_SIZE_MAX) {
         samples.bytes = restorer->rows;
         samples.row_size = row_size;
         return file_reader_columns(reader, group, &samples, fault);
