@@ -13,7 +13,8 @@ from functools import partial
 from hashlib import sha256
 from pathlib import Path
 
-sys.path[:0] = ["spec/reference", "tests/support"]
+sys.path.insert(0, "spec/reference")
+sys.path.insert(0, "tests/support")
 import tap
 from entropy import Bytes, Refused
 from qres_reference import read_file, restore
