@@ -1,7 +1,7 @@
 /*
  * time_ranges.h: sets of time ranges.
  *
- * Module: engine.
+ * Module: series/row.
  */
 #ifndef QRES_TIME_RANGES_H
 #define QRES_TIME_RANGES_H

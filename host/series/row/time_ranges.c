@@ -1,7 +1,7 @@
 /*
  * time_ranges.c: sets of time ranges.
  *
- * Module: engine.
+ * Module: series/row.
  */
 #include "time_ranges.h"
 
