@@ -8,6 +8,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "qres/fix.h"
 #include "watcher.h"
 #include "watcher_parts.h"
 
@@ -292,6 +293,34 @@ static void nothing_is_no_event(void **state) {
     watcher_free(&watcher);
 }
 
+/* The host has faster forms of two functions of the core. */
+static void levels_and_neighbours_are_those_of_the_core(void **state) {
+    const struct sensor_view view = {.is_amount = true};
+    struct qres_watch_peer peers[SENSORS] = {{0}};
+    size_t chosen[QRES_WATCH_PEERS];
+    struct sensor sensors[SENSORS];
+    struct watcher watcher;
+
+    (void)state;
+    watch_all(&watcher, sensors, keep);
+    for (int64_t mean = 1; mean < INT64_MAX / 2; mean += 1 + mean / 9973) {
+        assert_int_equal(view_level(sensors, &view, sensors, &view, mean),
+                         qres_q16_log2_u64((uint64_t)mean).raw);
+    }
+    for (uint32_t hour = 0; hour < 4 * WATCH_WEEK; hour++) {
+        for (size_t i = 0; i < SENSORS; i++) {
+            qres_watch_compare(&peers[i], watch_own_level(&watcher, 0, hour),
+                               i == 0 ? 0 : watch_level(&watcher, 0, i, hour),
+                               hour);
+        }
+    }
+    assert_int_equal(qres_watch_choose(peers, SENSORS, peers[0].off, chosen),
+                     SENSORS - 1);
+    assert_memory_equal(watcher.posts[0].neighbours, chosen,
+                        (SENSORS - 1) * sizeof *chosen);
+    free_all(&watcher);
+}
+
 int main(void) {
     struct rows rows = {.count = 0};
 
@@ -302,5 +331,6 @@ int main(void) {
     ROWS_TABLE(&rows, events_are_found, event_rows);
     ROWS_TEST(&rows, the_dead_are_estimated);
     ROWS_TEST(&rows, nothing_is_no_event);
+    ROWS_TEST(&rows, levels_and_neighbours_are_those_of_the_core);
     return rows_run("host_watch", &rows);
 }

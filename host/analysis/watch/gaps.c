@@ -7,13 +7,6 @@
 
 #include "watcher_parts.h"
 
-static int by_size_down(const void *a, const void *b) {
-    int64_t x = *(const int64_t *)a;
-    int64_t y = *(const int64_t *)b;
-
-    return (x < y) - (x > y);
-}
-
 /*
  * A gap is told from six hours on, and six times as long as usual. Who is
  * silent every night is not missing: what comes more often than every second
@@ -25,9 +18,9 @@ static int64_t least_gap(const struct watch_post *post, int64_t *gaps,
     int64_t least = 6 * post->interval_s;
 
     least = least > WATCH_LEAST_S ? least : WATCH_LEAST_S;
-    qsort(gaps, count, sizeof *gaps, by_size_down);
-    if (count > rank && 2 * gaps[rank] > least && gaps[rank] >= least) {
-        least = 2 * gaps[rank];
+    sensor_sort(gaps, count);
+    if (count > rank && gaps[count - 1 - rank] >= least) {
+        least = 2 * gaps[count - 1 - rank];
     }
     return least;
 }
@@ -97,7 +90,7 @@ static int tell_gaps(struct watcher *watcher, size_t sensor,
 int watch_find_gaps(struct watcher *watcher, size_t sensor) {
     size_t room = watcher->sensors[sensor].hours.count + 1;
     struct reading *readings = malloc(room * sizeof *readings);
-    int64_t *gaps = malloc(room * sizeof *gaps);
+    int64_t *gaps = malloc(2 * room * sizeof *gaps);
     int result = readings != NULL && gaps != NULL ? QRES_OK : QRES_E_MEMORY;
 
     if (result == QRES_OK) {

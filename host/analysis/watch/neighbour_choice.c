@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "qres/kernels.h"
 #include "shortlist.h"
 #include "watcher_parts.h"
 
@@ -17,6 +18,7 @@
 #define WORSE      2    /* times as far off as at best is no beginning */
 #define PAIRS_MAX  4096 /* more would take too long */
 #define EXACT_MAX  128  /* sensors; more are compared with a shortlist only */
+#define PAIR_LANES 8    /* pairs that are compared at once */
 
 static bool is_same(const char *a, const char *b) {
     return a == NULL || b == NULL || strcmp(a, b) == 0;
@@ -27,76 +29,90 @@ static bool may_match(const struct sensor *a, const struct sensor *b) {
            is_same(a->quantity, b->quantity) && is_same(a->unit, b->unit);
 }
 
-/* What two sensors have in common, and how far one moves by itself. */
-struct pair {
-    struct qres_watch_peer candidate;
-    struct qres_watch_peer alone;
+/* The levels of each pair in the hours that both sensors have. */
+struct pair_lanes {
+    int32_t mine[HOURS][PAIR_LANES];
+    int32_t theirs[HOURS][PAIR_LANES];
+    int32_t counts[PAIR_LANES];
 };
 
-static void add(struct pair *pair, int32_t own, int32_t theirs,
-                uint32_t hours) {
-    qres_watch_compare(&pair->candidate, own, theirs, hours);
-    qres_watch_compare(&pair->alone, own, 0, hours);
+/* A struct qres_watch_peer for each pair, and for its first sensor alone. */
+struct peer_lanes {
+    int32_t usual[2 * PAIR_LANES];
+    int32_t off[2 * PAIR_LANES];
+};
+
+static inline int32_t limit_size(int32_t value, int32_t max) {
+    value = value > max ? max : value;
+    return value < -max ? -max : value;
 }
 
-static int32_t see(const struct watcher *watcher, size_t own, size_t other,
-                   size_t hour) {
-    return view_level(&watcher->sensors[own], &watcher->posts[own].view,
-                      &watcher->sensors[other], &watcher->posts[other].view,
-                      watcher->posts[other].means[hour]);
-}
-
-/*
- * Their difference from an hour on, while both have readings. Two that wander
- * may stay close by chance, but then their changes have nothing in common.
- */
-static struct pair compare(const struct watcher *watcher, size_t own,
-                           size_t other, size_t from) {
-    struct pair levels = {{0}, {0}};
-    struct pair changes = {{0}, {0}};
-    int32_t mine[HOURS];
-    int32_t theirs[HOURS];
-    uint32_t hours = 0;
-
-    for (size_t i = from; i < watcher->hour_count && hours < HOURS; i++) {
-        mine[hours] = watch_own_level(watcher, own, i);
-        if (mine[hours] == QRES_WATCH_NONE) {
-            continue;
-        }
-        theirs[hours] =
-            other == own ? mine[hours] : see(watcher, own, other, i);
-        if (theirs[hours] == QRES_WATCH_NONE ||
-            watcher->posts[own].words[i].is_outlier !=
-                watcher->posts[other].words[i].is_outlier) {
-            continue;
-        }
-        add(&levels, mine[hours], theirs[hours], hours);
-        if (hours >= CHANGE) {
-            add(&changes, mine[hours] - mine[hours - CHANGE],
-                theirs[hours] - theirs[hours - CHANGE], hours - CHANGE);
-        }
-        hours++;
-    }
-    if (hours < (from == 0 ? LEAST : HOURS / 2) ||
-        changes.candidate.off >= changes.alone.off) {
-        levels.candidate.off = 0;
-    }
-    return levels;
+/* Rounds half away from zero. */
+static inline int32_t divide_by(int32_t value, int32_t half, double inverse) {
+    return (int32_t)((value + (value < 0 ? -half : half)) * inverse);
 }
 
 /*
- * How far off the other is. Beside one that was there in its calmest days only,
- * a sensor seems near to everybody: so it is scaled to how far the sensor moves
- * in all hours.
+ * Gives the results of qres_watch_compare() for the levels or, with a `lag`,
+ * for their changes. The lanes share each divisor, so the loops vectorise.
  */
-static uint32_t distance(const struct pair *pair, uint32_t alone) {
-    uint64_t off = (uint64_t)pair->candidate.off * alone;
+static inline __attribute__((always_inline)) struct peer_lanes
+compare_lanes_loop(const struct pair_lanes *pairs, int32_t lag) {
+    struct peer_lanes peers = {{0}, {0}};
+    int32_t counts[2 * PAIR_LANES];
+    int32_t mask = lag != 0 ? -1 : 0;
+    int32_t end = 0;
 
-    if (off == 0) {
-        return 0;
+    for (size_t k = 0; k < 2 * PAIR_LANES; k++) {
+        counts[k] = pairs->counts[k % PAIR_LANES] - lag;
+        end = counts[k] > end ? counts[k] : end;
     }
-    off = off / pair->alone.off + 1;
-    return off > UINT32_MAX ? UINT32_MAX : (uint32_t)off;
+    for (int32_t i = 0; i < end; i++) {
+        int32_t hours = i < 2 ? 2 : i;
+        /* The excess keeps a whole quotient from being rounded down. */
+        double inverse = (1 + 0x1p-40) / hours;
+        int32_t values[2 * PAIR_LANES];
+
+        for (size_t k = 0; k < PAIR_LANES; k++) {
+            int32_t mine = pairs->mine[i + lag][k] - (pairs->mine[i][k] & mask);
+            int32_t theirs =
+                pairs->theirs[i + lag][k] - (pairs->theirs[i][k] & mask);
+
+            mine = 64 * limit_size(mine, QRES_WATCH_MOST);
+            values[k] = mine - 64 * limit_size(theirs, QRES_WATCH_MOST);
+            values[PAIR_LANES + k] = mine;
+        }
+        if (i == 0) {
+            memcpy(peers.usual, values, sizeof values);
+        }
+        for (size_t k = 0; k < 2 * PAIR_LANES; k++) {
+            int32_t beside = limit_size(values[k] - peers.usual[k], 1 << 25);
+            int32_t step =
+                divide_by(abs(beside) - peers.off[k], hours / 2, inverse);
+            int32_t off = peers.off[k] + (step & -(int32_t)(i < counts[k]));
+
+            peers.usual[k] += divide_by(beside, hours / 2, inverse);
+            peers.off[k] = off > 1 ? off : 1;
+        }
+    }
+    return peers;
+}
+
+#ifdef QRES_AVX2
+QRES_AVX2 static struct peer_lanes
+compare_lanes_avx2(const struct pair_lanes *pairs, int32_t lag) {
+    return compare_lanes_loop(pairs, lag);
+}
+#endif
+
+static struct peer_lanes compare_lanes(const struct pair_lanes *pairs,
+                                       int32_t lag) {
+#ifdef QRES_AVX2
+    if ((qres_kernels_here() & QRES_KERNEL_AVX2) != 0) {
+        return compare_lanes_avx2(pairs, lag);
+    }
+#endif
+    return compare_lanes_loop(pairs, lag);
 }
 
 /* The sensors that one is compared with. */
@@ -104,11 +120,97 @@ struct choice {
     struct qres_watch_peer *candidates; /* [sensor_count] */
     size_t *others;                     /* [count] indices of sensors */
     size_t count;
+    bool has_short_pair; /* which only the first block accepts */
+    struct pair_lanes *pairs;
+    /* The levels of all sensors on the current scale, computed on demand. */
+    int32_t *levels;      /* [sensor_count][hour_count] */
+    size_t *level_counts; /* [sensor_count] */
 };
+
+static void fill_lane(const struct watcher *watcher, size_t own, size_t other,
+                      size_t from, const struct choice *choice, size_t lane) {
+    const struct watch_word *mine = watcher->posts[own].words;
+    const struct watch_word *theirs = watcher->posts[other].words;
+    int32_t *levels = choice->levels + other * watcher->hour_count;
+    size_t *known = &choice->level_counts[other];
+    struct pair_lanes *pairs = choice->pairs;
+    size_t count = 0;
+
+    for (size_t i = from; i < watcher->hour_count && count < HOURS;) {
+        size_t end = i + HOURS - count;
+
+        end = end < watcher->hour_count ? end : watcher->hour_count;
+        for (; *known < end; ++*known) {
+            levels[*known] = watch_level(watcher, own, other, *known);
+        }
+        for (; i < end; i++) {
+            if (mine[i].level != QRES_WATCH_NONE &&
+                levels[i] != QRES_WATCH_NONE &&
+                mine[i].is_outlier == theirs[i].is_outlier) {
+                pairs->mine[count][lane] = mine[i].level;
+                pairs->theirs[count++][lane] = levels[i];
+            }
+        }
+    }
+    pairs->counts[lane] = (int32_t)count;
+}
+
+/*
+ * How far off the other is. Beside one that was there in its calmest days only,
+ * a sensor seems near to everybody: so it is scaled to how far the sensor moves
+ * in all hours.
+ */
+static uint32_t distance(const struct peer_lanes *peers, size_t lane,
+                         uint32_t alone) {
+    uint64_t off = (uint64_t)peers->off[lane] * alone /
+                       (uint64_t)peers->off[PAIR_LANES + lane] +
+                   1;
+
+    return off > UINT32_MAX ? UINT32_MAX : (uint32_t)off;
+}
+
+/*
+ * Measures the candidates from `first` on, as many as there are lanes. Number
+ * 0 is the sensor itself, and sets `alone`. Two sensors that wander may stay
+ * close by chance, but then their changes have nothing in common.
+ */
+static void measure_lanes(const struct watcher *watcher, size_t own,
+                          size_t from, struct choice *choice, size_t first,
+                          uint32_t *alone) {
+    int32_t *counts = choice->pairs->counts;
+    struct peer_lanes levels;
+    struct peer_lanes changes;
+
+    memset(counts, 0, sizeof choice->pairs->counts);
+    for (size_t k = 0; k < PAIR_LANES && first + k <= choice->count; k++) {
+        fill_lane(watcher, own,
+                  first + k == 0 ? own : choice->others[first + k - 1], from,
+                  choice, k);
+    }
+    levels = compare_lanes(choice->pairs, 0);
+    *alone = first == 0 ? (uint32_t)levels.off[PAIR_LANES] : *alone;
+    for (size_t k = 0; k < PAIR_LANES; k++) {
+        choice->has_short_pair |= counts[k] >= LEAST && counts[k] < HOURS / 2;
+        /* qres_watch_choose() would reject one beyond 7/8. */
+        if (first + k == 0 || counts[k] < (from == 0 ? LEAST : HOURS / 2) ||
+            8 * (uint64_t)distance(&levels, k, *alone) >=
+                7 * (uint64_t)*alone) {
+            counts[k] = 0;
+        }
+    }
+    changes = compare_lanes(choice->pairs, CHANGE);
+    for (size_t k = 0; k < PAIR_LANES; k++) {
+        if (counts[k] != 0 && changes.off[k] < changes.off[PAIR_LANES + k]) {
+            choice->candidates[choice->others[first + k - 1]].off =
+                distance(&levels, k, *alone);
+        }
+    }
+}
 
 static void list_all(const struct watcher *watcher, size_t own,
                      struct choice *choice) {
     choice->count = 0;
+    choice->has_short_pair = false;
     for (size_t i = 0; i < watcher->sensor_count; i++) {
         if (i != own &&
             may_match(&watcher->sensors[own], &watcher->sensors[i])) {
@@ -137,17 +239,15 @@ static void keep_nearest(const float *distances, struct choice *choice) {
 
 /* The neighbours from an hour on; returns how far off the second one is. */
 static uint32_t choose_from(struct watcher *watcher, size_t own, size_t from,
-                            const struct choice *choice) {
+                            struct choice *choice) {
     struct qres_watch_peer *candidates = choice->candidates;
     struct watch_post *post = &watcher->posts[own];
     size_t count = watcher->sensor_count;
-    uint32_t alone = compare(watcher, own, own, from).alone.off;
+    uint32_t alone = 0;
 
     memset(candidates, 0, count * sizeof *candidates);
-    for (size_t i = 0; i < choice->count; i++) {
-        struct pair pair = compare(watcher, own, choice->others[i], from);
-
-        candidates[choice->others[i]].off = distance(&pair, alone);
+    for (size_t i = 0; i <= choice->count; i += PAIR_LANES) {
+        measure_lanes(watcher, own, from, choice, i, &alone);
     }
     post->start = from;
     post->neighbour_count =
@@ -161,25 +261,54 @@ static uint32_t choose_from(struct watcher *watcher, size_t own, size_t from,
  * were not like the later ones, as when a fleet is being set up, with the first
  * that are.
  */
-static void choose(struct watcher *watcher, size_t own,
-                   const struct choice *choice) {
+static void choose(struct watcher *watcher, size_t own, struct choice *choice) {
     uint32_t offs[BLOCKS_MAX] = {choose_from(watcher, own, 0, choice)};
     uint32_t best = offs[0];
     size_t pairs = watcher->sensor_count * watcher->sensor_count;
     size_t count = 1;
     size_t first = 0;
+    const struct watch_post earliest = watcher->posts[own];
+    size_t begin = 0; /* of its readings; earlier blocks repeat the first */
+
+    while (begin < watcher->hour_count &&
+           earliest.means[begin] == SENSOR_NONE) {
+        begin++;
+    }
 
     while (pairs <= PAIRS_MAX && count < BLOCKS_MAX &&
            (count + 1) * BLOCK <= watcher->hour_count) {
-        offs[count] = choose_from(watcher, own, count * BLOCK, choice);
+        offs[count] = count * BLOCK <= begin && !choice->has_short_pair
+                          ? offs[0]
+                          : choose_from(watcher, own, count * BLOCK, choice);
         best = offs[count] < best ? offs[count] : best;
         count++;
     }
     while (best != UINT32_MAX && offs[first] / WORSE > best) {
         first++;
     }
-    if (count > 1) {
+    if (first == 0) {
+        watcher->posts[own] = earliest;
+    } else if (first != count - 1) {
         (void)choose_from(watcher, own, first * BLOCK, choice);
+    }
+}
+
+/* Chooses for all sensors with the scale of `first`, which share levels. */
+static void choose_on_scale(struct watcher *watcher, size_t first,
+                            struct shortlist *list, struct choice *choice) {
+    size_t count = watcher->sensor_count;
+
+    memset(choice->level_counts, 0, count * sizeof *choice->level_counts);
+    for (size_t i = first; i < count; i++) {
+        if (watcher->posts[i].scale != first) {
+            continue;
+        }
+        list_all(watcher, i, choice);
+        if (count > EXACT_MAX && choice->count > SHORTLIST_COUNT) {
+            shortlist_measure(list, i, HOURS);
+            keep_nearest(list->distances, choice);
+        }
+        choose(watcher, i, choice);
     }
 }
 
@@ -194,21 +323,26 @@ int watch_choose_neighbours(struct watcher *watcher) {
     }
     choice.candidates = calloc(count + 1, sizeof *choice.candidates);
     choice.others = calloc(count + 1, sizeof *choice.others);
-    if (choice.candidates == NULL || choice.others == NULL) {
+    choice.pairs = calloc(1, sizeof *choice.pairs);
+    choice.levels = calloc(count + 1, watcher->hour_count * sizeof(int32_t));
+    choice.level_counts = calloc(count + 1, sizeof *choice.level_counts);
+    if (choice.candidates == NULL || choice.others == NULL ||
+        choice.pairs == NULL || choice.levels == NULL ||
+        choice.level_counts == NULL) {
         result = QRES_E_MEMORY;
     } else if (count > EXACT_MAX) {
         result = shortlist_open(&list, watcher);
     }
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        list_all(watcher, i, &choice);
-        if (count > EXACT_MAX && choice.count > SHORTLIST_COUNT) {
-            shortlist_measure(&list, i, HOURS);
-            keep_nearest(list.distances, &choice);
+        if (watcher->posts[i].scale == i) {
+            choose_on_scale(watcher, i, &list, &choice);
         }
-        choose(watcher, i, &choice);
     }
     shortlist_close(&list);
     free(choice.candidates);
     free(choice.others);
+    free(choice.pairs);
+    free(choice.levels);
+    free(choice.level_counts);
     return result;
 }

@@ -7,8 +7,6 @@
  * reach the hourly means. The core check bounds their influence only with three
  * or more neighbours, and only after three weeks of learning.
  */
-#include <stdlib.h>
-
 #include "watcher_parts.h"
 
 /* A sensor with a smaller range, in 1/16 steps, mostly rests at one value. */
@@ -34,14 +32,10 @@ static int64_t find_edge(const int64_t *from, const int64_t *last, int64_t base,
     return *from;
 }
 
-int watch_mark_outliers(struct watcher *watcher, size_t sensor) {
+void watch_mark_outliers(struct watcher *watcher, size_t sensor,
+                         const int64_t *sorted, size_t count) {
     struct watch_post *post = &watcher->posts[sensor];
-    size_t count;
-    int64_t *sorted = sensor_sorted_means(&watcher->sensors[sensor], &count);
 
-    if (sorted == NULL) {
-        return QRES_E_MEMORY;
-    }
     if (count != 0) {
         const int64_t *lower = &sorted[count / 10];
         const int64_t *upper = &sorted[count - 1 - count / 10];
@@ -54,8 +48,6 @@ int watch_mark_outliers(struct watcher *watcher, size_t sensor) {
                 (post->means[i] < low || post->means[i] > high);
         }
     }
-    free(sorted);
-    return QRES_OK;
 }
 
 /*
@@ -70,7 +62,7 @@ static unsigned find_contradiction(const struct qres_watch *watch,
     uint64_t limit = 0;
     size_t count = 0;
 
-    for (unsigned i = 0; i < QRES_WATCH_PEERS; i++) {
+    for (unsigned i = 0; i < QRES_WATCH_PEERS && count <= 2; i++) {
         if (theirs[i] != QRES_WATCH_NONE && watch->peers[i].off != 0) {
             errors[count] =
                 64 * ((int64_t)theirs[i] - reference) + watch->peers[i].usual;

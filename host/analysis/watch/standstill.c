@@ -93,12 +93,13 @@ static bool is_rest(const struct run *runs, size_t count,
 
 static bool is_still(const struct watch_post *post, const struct run *runs,
                      size_t count, const struct run *run, int64_t longest) {
-    double moved = movement(post, run);
+    double moved;
     bool rests;
 
     if (length(run) < LEAST_S || 2 * length(run) < 3 * longest) {
         return false;
     }
+    moved = movement(post, run);
     rests = is_rest(runs, count, run);
     if (moved >= 0) {
         /* In the first week the bound is a guess. */

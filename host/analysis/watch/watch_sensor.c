@@ -241,30 +241,46 @@ int64_t sensor_mean(const struct sensor *sensor, size_t hour) {
     }
     sum = sensor->hours.items[hour].sum;
     count = sensor->hours.items[hour].count;
+    if (count == 1) {
+        return 16 * sum;
+    }
     rest = 16 * (sum % count);
     rest += rest < 0 ? -count / 2 : count / 2;
     return 16 * (sum / count) + rest / count;
 }
 
-int64_t *sensor_sorted_means(const struct sensor *sensor, size_t *count) {
-    int64_t *means = malloc((sensor->hours.count + 1) * sizeof *means);
+void sensor_sort(int64_t *numbers, size_t count) {
+    int64_t *sorted = numbers + count;
+    int64_t min = INT64_MAX;
+    uint64_t bits = 0;
 
-    *count = 0;
-    if (means == NULL) {
-        return NULL;
+    for (size_t i = 0; i < count; i++) {
+        min = numbers[i] < min ? numbers[i] : min;
     }
-    for (size_t i = 0; i < sensor->hours.count; i++) {
-        if (sensor->hours.items[i].count != 0) {
-            means[(*count)++] = sensor_mean(sensor, i);
+    for (size_t i = 0; i < count; i++) {
+        bits |= (uint64_t)numbers[i] - (uint64_t)min;
+    }
+    for (unsigned shift = 0; bits != 0; shift += 8, bits >>= 8) {
+        size_t starts[257] = {0};
+
+        for (size_t i = 0; i < count; i++) {
+            starts[(((uint64_t)numbers[i] - (uint64_t)min) >> shift & 255) +
+                   1]++;
         }
+        for (size_t i = 1; i < 256; i++) {
+            starts[i] += starts[i - 1];
+        }
+        for (size_t i = 0; i < count; i++) {
+            sorted[starts[((uint64_t)numbers[i] - (uint64_t)min) >> shift &
+                          255]++] = numbers[i];
+        }
+        memcpy(numbers, sorted, count * sizeof *numbers);
     }
-    qsort(means, *count, sizeof *means, compare_i64s);
-    return means;
 }
 
 int64_t sensor_interval(const struct sensor *sensor,
                         const struct sensor_clock *clock) {
-    int64_t *gaps = malloc((sensor->hours.count + 1) * sizeof *gaps);
+    int64_t *gaps = malloc((2 * sensor->hours.count + 1) * sizeof *gaps);
     size_t count = 0;
     int64_t before = -1;
     int64_t median = 0;
@@ -284,7 +300,7 @@ int64_t sensor_interval(const struct sensor *sensor,
         }
     }
     if (count != 0) {
-        qsort(gaps, count, sizeof *gaps, compare_i64s);
+        sensor_sort(gaps, count);
         median = gaps[count / 2];
     }
     free(gaps);

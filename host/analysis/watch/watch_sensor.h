@@ -73,8 +73,8 @@ void sensor_free(struct sensor *sensor);
 
 /* Mean of an hour in 1/16 of the sensor's step, half away from zero. */
 int64_t sensor_mean(const struct sensor *sensor, size_t hour);
-/* Those of all hours with readings, ascending; allocated, or NULL. */
-int64_t *sensor_sorted_means(const struct sensor *sensor, size_t *count);
+/* Sorts in linear time. The array must have room for twice the count. */
+void sensor_sort(int64_t *numbers, size_t count);
 /* A number of steps as a value. */
 double sensor_value(const struct sensor *sensor, double steps);
 /* Seconds between readings, mostly; 0: fewer than two; or QRES_E_MEMORY. */

@@ -6,7 +6,6 @@
 #include "watch_view.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 #include "qres/fix.h"
 #include "qres/watch.h"
@@ -15,24 +14,16 @@
 #define LOG_ONE 65536.0
 
 /* Whether the mean distance from the mean is above 0.4 of the mean. */
-static bool is_amount(const struct sensor *sensor, double *mean) {
+static bool is_amount(const int64_t *means, size_t count, double *mean) {
     double sum = 0;
     double off = 0;
-    size_t count = 0;
 
-    for (size_t i = 0; i < sensor->hours.count && count < WEEKS; i++) {
-        if (sensor->hours.items[i].count != 0) {
-            sum += (double)sensor_mean(sensor, i);
-            count++;
-        }
+    for (size_t i = 0; i < count; i++) {
+        sum += (double)means[i];
     }
-    *mean = count != 0 ? sum / (double)count : 0;
-    count = 0;
-    for (size_t i = 0; i < sensor->hours.count && count < WEEKS; i++) {
-        if (sensor->hours.items[i].count != 0) {
-            off += fabs((double)sensor_mean(sensor, i) - *mean);
-            count++;
-        }
+    *mean = sum / (double)count;
+    for (size_t i = 0; i < count; i++) {
+        off += fabs((double)means[i] - *mean);
     }
     return *mean > 0 && off > 0.4 * sum;
 }
@@ -48,28 +39,33 @@ static void fit(struct sensor_view *view, const int64_t *sorted, size_t count) {
     }
 }
 
-int view_choose(struct sensor_view *view, const struct sensor *sensor) {
-    size_t count;
-    int64_t *means = sensor_sorted_means(sensor, &count);
+struct sensor_view view_choose(const int64_t *means, const int64_t *sorted,
+                               size_t count) {
+    struct sensor_view view = {0};
     double mean;
 
-    *view = (struct sensor_view){0};
-    if (means == NULL) {
-        return QRES_E_MEMORY;
-    }
     if (count != 0) {
-        fit(view, means, count);
+        fit(&view, sorted, count);
         /* A liar may be below zero now and then. */
-        if (means[count / 200] >= 0 && is_amount(sensor, &mean)) {
-            view->is_amount = true;
-            view->lift = 16;
-            while ((double)view->lift * 2.8 < mean) {
-                view->lift *= 2;
+        if (sorted[count / 200] >= 0 &&
+            is_amount(means, count < WEEKS ? count : WEEKS, &mean)) {
+            view.is_amount = true;
+            view.lift = 16;
+            while ((double)view.lift * 2.8 < mean) {
+                view.lift *= 2;
             }
         }
     }
-    free(means);
-    return QRES_OK;
+    return view;
+}
+
+/* Equals qres_q16_log2_u64(), which is slower and decides only near a tie. */
+static int32_t log_level(uint64_t amount) {
+    double exact = log2((double)amount) * LOG_ONE;
+    int32_t level = (int32_t)(exact + 0.49);
+
+    return level == (int32_t)(exact + 0.51) ? level
+                                            : qres_q16_log2_u64(amount).raw;
 }
 
 /* As many steps of a sensor with other decimals; half away from zero. */
@@ -94,7 +90,7 @@ int32_t view_level(const struct sensor *viewer, const struct sensor_view *view,
     if (view->is_amount) {
         mean = rescale(mean, seen->decimals, viewer->decimals);
         mean = mean < 0 ? 0 : mean;
-        return qres_q16_log2_u64((uint64_t)(mean + view->lift)).raw;
+        return log_level((uint64_t)mean + (uint64_t)view->lift);
     }
     mean = rescale(mean - seen_view->middle, seen->decimals, viewer->decimals);
     mean = qres_asr64(mean + half, view->shift);

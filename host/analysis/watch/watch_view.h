@@ -17,9 +17,9 @@ struct sensor_view {
     int64_t lift;   /* added to amounts before their logarithm, the same */
 };
 
-/* QRES_E_MEMORY. A sensor without readings gets some view. */
-QRES_MUST_CHECK int view_choose(struct sensor_view *view,
-                                const struct sensor *sensor);
+/* `means` are those of the hours with readings, in time order and sorted. */
+struct sensor_view view_choose(const int64_t *means, const int64_t *sorted,
+                               size_t count);
 
 /* What `viewer` sees of a mean of another, or of its own; SENSOR_NONE gives
  * QRES_WATCH_NONE. */

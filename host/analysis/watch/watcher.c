@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fault.h"
 #include "watcher_parts.h"
 
 int64_t watch_time(const struct watcher *watcher, size_t hour) {
@@ -18,14 +17,6 @@ int64_t watch_time(const struct watcher *watcher, size_t hour) {
 
 size_t watch_hour(const struct watcher *watcher, int64_t time_s) {
     return (size_t)((time_s - watcher->clock.start_s) / watcher->clock.hour_s);
-}
-
-int32_t watch_own_level(const struct watcher *watcher, size_t sensor,
-                        size_t hour) {
-    const struct sensor *own = &watcher->sensors[sensor];
-    const struct sensor_view *view = &watcher->posts[sensor].view;
-
-    return view_level(own, view, own, view, watcher->posts[sensor].means[hour]);
 }
 
 void watch_hear(const struct watcher *watcher, size_t sensor, size_t hour,
@@ -39,10 +30,7 @@ void watch_hear(const struct watcher *watcher, size_t sensor, size_t hour,
         if (i < post->neighbour_count &&
             (post->words[hour].ignored >> i & 1) == 0 &&
             (watcher->posts[other].words[hour].state & WORD_SPOKEN) != 0) {
-            theirs[i] = view_level(&watcher->sensors[sensor], &post->view,
-                                   &watcher->sensors[other],
-                                   &watcher->posts[other].view,
-                                   watcher->posts[other].means[hour]);
+            theirs[i] = watch_level(watcher, sensor, other, hour);
         }
     }
 }
@@ -78,9 +66,7 @@ static struct qres_watch_peer compare(const struct watcher *watcher,
         if (own->means[i] != SENSOR_NONE && post->means[i] != SENSOR_NONE &&
             ((own->words[i].state | post->words[i].state) & WORD_STILL) == 0) {
             away[count] = 64 * ((int64_t)watch_own_level(watcher, sensor, i) -
-                                view_level(&watcher->sensors[sensor],
-                                           &own->view, &watcher->sensors[other],
-                                           &post->view, post->means[i]));
+                                watch_level(watcher, sensor, other, i));
             sum += away[count++];
         }
     }
@@ -131,7 +117,6 @@ static void judge_hour(struct watcher *watcher, size_t sensor, size_t hour) {
         post->past[hour / WATCH_DAY] = post->watch;
     }
     if (hour < post->start) {
-        word->expected = QRES_WATCH_NONE;
         return;
     }
     own = watch_screen(watcher, sensor, hour, own, theirs);
@@ -150,22 +135,85 @@ static void judge_hour(struct watcher *watcher, size_t sensor, size_t hour) {
     word->state |= post->watch.suspect != 0 ? WORD_SUSPECT : 0;
 }
 
-static void judge_all(struct watcher *watcher) {
+/* Judges the hours from the start of `day` on, with the state of that time. */
+static void judge_from(struct watcher *watcher, size_t day) {
     for (size_t i = 0; i < watcher->sensor_count; i++) {
-        qres_watch_init(&watcher->posts[i].watch);
+        watcher->posts[i].watch = watcher->posts[i].past[day];
     }
-    for (size_t hour = 0; hour < watcher->hour_count; hour++) {
+    for (size_t hour = day * WATCH_DAY; hour < watcher->hour_count; hour++) {
         speak(watcher, hour);
         for (size_t i = 0; i < watcher->sensor_count; i++) {
-            judge_hour(watcher, i, hour);
+            if (watcher->posts[i].neighbour_count != 0) {
+                judge_hour(watcher, i, hour);
+            }
         }
     }
 }
 
+/* The last day that starts before any sensor is stuck, or else the first. */
+static size_t find_day_before_still(const struct watcher *watcher) {
+    size_t first = watcher->hour_count;
+
+    for (size_t i = 0; i < watcher->sensor_count; i++) {
+        for (size_t hour = 0; hour < first; hour++) {
+            if ((watcher->posts[i].words[hour].state & WORD_STILL) != 0) {
+                first = hour;
+            }
+        }
+    }
+    return first == 0 ? 0 : (first - 1) / WATCH_DAY;
+}
+
 /* ---- all of it ---------------------------------------------------------- */
+
+static bool has_same_scale(const struct watcher *watcher, size_t a, size_t b) {
+    const struct sensor_view *first = &watcher->posts[a].view;
+    const struct sensor_view *second = &watcher->posts[b].view;
+
+    return watcher->sensors[a].decimals == watcher->sensors[b].decimals &&
+           first->lift == second->lift &&
+           (first->is_amount || first->shift == second->shift);
+}
+
+/* `known` is a workspace for three numbers per hour. */
+static int open_post(struct watcher *watcher, size_t index, int64_t *known) {
+    const struct sensor *sensor = &watcher->sensors[index];
+    struct watch_post *post = &watcher->posts[index];
+    size_t hours = watcher->hour_count;
+    int64_t *sorted = known + hours;
+    size_t count = 0;
+
+    post->words = calloc(hours + 1, sizeof *post->words);
+    post->past = calloc(hours / WATCH_DAY + 1, sizeof *post->past);
+    post->means = calloc(hours + 1, sizeof *post->means);
+    post->interval_s = sensor_interval(sensor, &watcher->clock);
+    if (post->words == NULL || post->past == NULL || post->means == NULL ||
+        post->interval_s < 0) {
+        return QRES_E_MEMORY;
+    }
+    qres_watch_init(&post->past[0]);
+    post->is_fine = 2 * post->interval_s <= watcher->clock.hour_s;
+    for (size_t i = 0; i < hours; i++) {
+        known[count] = sorted[count] = post->means[i] = sensor_mean(sensor, i);
+        count += post->means[i] != SENSOR_NONE;
+    }
+    sensor_sort(sorted, count);
+    post->view = view_choose(known, sorted, count);
+    while (!has_same_scale(watcher, post->scale, index)) {
+        post->scale++;
+    }
+    for (size_t i = 0; i < hours; i++) {
+        post->words[i].level = view_level(sensor, &post->view, sensor,
+                                          &post->view, post->means[i]);
+        post->words[i].expected = QRES_WATCH_NONE;
+    }
+    watch_mark_outliers(watcher, index, sorted, count);
+    return QRES_OK;
+}
 
 static int open_posts(struct watcher *watcher) {
     size_t hours = 0;
+    int64_t *workspace;
     int result = QRES_OK;
 
     /* Once; to judge anew, free it first. */
@@ -178,31 +226,14 @@ static int open_posts(struct watcher *watcher) {
     watcher->hour_count = hours;
     watcher->fit = malloc(WATCH_FIT_COUNT * sizeof *watcher->fit);
     watcher->posts = calloc(watcher->sensor_count + 1, sizeof *watcher->posts);
-    for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
-        struct watch_post *post =
-            watcher->posts != NULL ? &watcher->posts[i] : NULL;
-
-        if (post == NULL || watcher->fit == NULL) {
-            return QRES_E_MEMORY;
-        }
-        post->words = calloc(hours + 1, sizeof *post->words);
-        post->past = calloc(hours / WATCH_DAY + 1, sizeof *post->past);
-        post->means = calloc(hours + 1, sizeof *post->means);
-        if (post->words == NULL || post->past == NULL || post->means == NULL) {
-            return QRES_E_MEMORY;
-        }
-        for (size_t k = 0; k < hours; k++) {
-            post->means[k] = sensor_mean(&watcher->sensors[i], k);
-        }
-        post->interval_s =
-            sensor_interval(&watcher->sensors[i], &watcher->clock);
-        if (post->interval_s < 0) {
-            return QRES_E_MEMORY;
-        }
-        post->is_fine = 2 * post->interval_s <= watcher->clock.hour_s;
-        RETURN_IF_ERROR(view_choose(&post->view, &watcher->sensors[i]));
-        result = watch_mark_outliers(watcher, i);
+    workspace = calloc(3 * hours + 1, sizeof *workspace);
+    if (watcher->fit == NULL || watcher->posts == NULL || workspace == NULL) {
+        result = QRES_E_MEMORY;
     }
+    for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
+        result = open_post(watcher, i, workspace);
+    }
+    free(workspace);
     return result;
 }
 
@@ -284,7 +315,7 @@ int watcher_judge(struct watcher *watcher) {
         result = watch_choose_neighbours(watcher);
     }
     if (result == QRES_OK) {
-        judge_all(watcher);
+        judge_from(watcher, 0);
     }
     for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
         result = watch_find_gaps(watcher, i);
@@ -294,7 +325,8 @@ int watcher_judge(struct watcher *watcher) {
         result = watch_find_still(watcher, i);
     }
     if (result == QRES_OK && watcher->events.count != gap_count) {
-        judge_all(watcher); /* without those who stand still */
+        /* Again, without the sensors that are stuck. */
+        judge_from(watcher, find_day_before_still(watcher));
     }
     for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
         result = watch_find_suspects(watcher, i);

@@ -43,6 +43,7 @@ struct watch_event {
 
 /* What is known of an hour of a sensor. */
 struct watch_word {
+    int32_t level;    /* of its mean, or QRES_WATCH_NONE */
     int32_t expected; /* level, or QRES_WATCH_NONE */
     uint32_t bound;
     uint8_t state;   /* WORD_* */
@@ -56,6 +57,7 @@ struct watch_word {
 /* What a sensor knows of others. */
 struct watch_post {
     struct sensor_view view;
+    size_t scale; /* the first sensor whose view gives the same levels */
     size_t neighbours[QRES_WATCH_PEERS]; /* the nearest first */
     size_t neighbour_count;
     size_t start;       /* hour from which on they are compared */

@@ -17,11 +17,28 @@ int watch_choose_neighbours(struct watcher *watcher);
 /* What the neighbours of a sensor said in an hour. */
 void watch_hear(const struct watcher *watcher, size_t sensor, size_t hour,
                 int32_t theirs[QRES_WATCH_PEERS]);
-int32_t watch_own_level(const struct watcher *watcher, size_t sensor,
-                        size_t hour);
 
-/* outliers.c: sets `is_outlier` in the sensor's hours. */
-int watch_mark_outliers(struct watcher *watcher, size_t sensor);
+static inline int32_t watch_own_level(const struct watcher *watcher,
+                                      size_t sensor, size_t hour) {
+    return watcher->posts[sensor].words[hour].level;
+}
+
+/* The level of another sensor in the view of `sensor`. */
+static inline int32_t watch_level(const struct watcher *watcher, size_t sensor,
+                                  size_t other, size_t hour) {
+    const struct watch_post *own = &watcher->posts[sensor];
+    const struct watch_post *post = &watcher->posts[other];
+
+    return own->scale == post->scale
+               ? post->words[hour].level
+               : view_level(&watcher->sensors[sensor], &own->view,
+                            &watcher->sensors[other], &post->view,
+                            post->means[hour]);
+}
+
+/* outliers.c: sets `is_outlier` in the sensor's hours, from its sorted means. */
+void watch_mark_outliers(struct watcher *watcher, size_t sensor,
+                         const int64_t *sorted, size_t count);
 /*
  * Decides which neighbours the sensor ignores in this hour, and writes the
  * levels of the others. Returns `own`, limited if it is an outlier.
