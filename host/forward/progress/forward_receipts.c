@@ -11,7 +11,7 @@
 #include "forward_files.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
-#include "shared_log.h"
+#include "series_log.h"
 
 #define RECEIPT_SIZE    sizeof(struct forward_receipt)
 #define PRUNE_COUNT_MIN (FORWARD_RECEIPTS_KEPT + FORWARD_RECEIPTS_KEPT / 4)
@@ -150,19 +150,18 @@ static int add_file(struct forward_receipts *receipts, const char *path,
     return fault_code(fault, result);
 }
 
-static int add_logged(void *context, const struct shared_log_record *record,
-                      struct fault *fault) {
-    return fault_code(fault, forward_receipts_add(
-                                 context, series_record_note(record->payload)));
-}
-
 int forward_receipts_load(struct forward_receipts *receipts, const char *state,
                           struct fault *fault) {
-    struct shared_log_selection selection = {.kind = SHARED_LOG_SERIES};
+    struct series_log log;
     char path[FORWARD_PATH_SIZE];
-    int result =
-        shared_log_select(state, &selection, add_logged, receipts, fault);
+    int result = series_log_read(&log, state, NULL, fault);
 
+    for (size_t i = 0; i < log.streams.count && result == QRES_OK; i++) {
+        struct qres_cell notes = qres_buffer_view(&log.streams.items[i].notes);
+
+        result = fault_code(fault, forward_receipts_add(receipts, notes));
+    }
+    series_log_free(&log);
     forward_path(state, NULL, "receipts", path);
     return result == QRES_OK ? add_file(receipts, path, fault) : result;
 }

@@ -201,8 +201,7 @@ void forward_queues_seal(struct forward_queues *queues) {
 }
 
 void forward_queues_rest(struct forward_queues *queues) {
-    qres_buffer_free(&queues->records);
-    qres_buffer_free(&queues->payloads);
+    series_log_free(&queues->log);
 }
 
 /* ---- reading ------------------------------------------------------------ */

@@ -8,6 +8,7 @@
 #define QRES_FORWARD_QUEUES_H
 
 #include "forward_cursor.h"
+#include "series_log.h"
 
 #define FORWARD_WINDOW_SIZE ((size_t)8 << 20)
 
@@ -17,9 +18,7 @@ struct forward_queues {
     struct forward_cursor cursor;
     struct fault
         problem; /* of a queue that the last survey could not examine */
-    /* The series records that the logs had at the last survey. */
-    struct qres_buffer records;
-    struct qres_buffer payloads;
+    struct series_log log; /* at the last survey */
 };
 
 /* The rows of a queue with first <= position < end. */

@@ -12,100 +12,29 @@
 
 #include "queue_kinds.h"
 #include "segment_reader.h"
-#include "shared_log.h"
 
 #define ORDER(a, b) (((a) > (b)) - ((a) < (b)))
 #define READ_TRIES  20 /* while compaction replaces segments */
 
-struct copied_record {
-    uint32_t queue;
-    uint64_t position;
-    size_t offset; /* in `payloads` */
-    size_t size;
-};
-
-static size_t count_records(const struct forward_queues *queues) {
-    return queues->records.size / sizeof(struct copied_record);
-}
-
-static const struct copied_record *
-record_at(const struct forward_queues *queues, size_t index) {
-    return (const struct copied_record *)(const void *)queues->records.data +
-           index;
-}
-
-static bool is_last_of_queue(const struct forward_queues *queues,
-                             size_t index) {
-    return index + 1 == count_records(queues) ||
-           record_at(queues, index + 1)->queue !=
-               record_at(queues, index)->queue;
-}
-
-static int read_record(const struct forward_queues *queues, size_t index,
-                       series_row_put *put, void *context,
-                       struct fault *fault) {
-    const struct copied_record *record = record_at(queues, index);
-    const struct qres_cell payload = {queues->payloads.data + record->offset,
-                                      record->size};
-
-    return series_record_read(payload, record->position, put, context, fault);
-}
-
-/* ---- the logs ----------------------------------------------------------- */
-
-static int copy_record(void *context, const struct shared_log_record *record,
-                       struct fault *fault) {
-    struct forward_queues *queues = context;
-    const struct copied_record copy = {
-        forward_cursor_add(&queues->cursor, record->name, FORWARD_SERIES_QUEUE),
-        record->position, queues->payloads.size, record->payload.size};
-
-    return copy.queue != NAME_NONE &&
-                   qres_buffer_put(&queues->payloads, record->payload.text,
-                                   copy.size) == QRES_OK &&
-                   qres_buffer_put(&queues->records, &copy, sizeof copy) ==
-                       QRES_OK
-               ? QRES_OK
-               : fault_code(fault, QRES_E_MEMORY);
-}
-
-static int compare_records(const void *left, const void *right) {
-    const struct copied_record *a = left;
-    const struct copied_record *b = right;
-
-    return a->queue != b->queue ? ORDER(a->queue, b->queue)
-                                : ORDER(a->position, b->position);
-}
-
-static int raise_end(void *context, const struct series_row *row,
-                     struct fault *fault) {
-    struct queue_mark *mark = context;
-
-    (void)fault;
-    mark->end = row->sequence < mark->end ? mark->end : row->sequence + 1;
-    return QRES_OK;
-}
-
 int series_queue_read_logs(struct forward_queues *queues, struct fault *fault) {
-    struct shared_log_selection selection = {.kind = SHARED_LOG_SERIES};
-    int result;
+    struct series_log *log = &queues->log;
 
-    queues->records.size = queues->payloads.size = 0;
-    result = shared_log_select(queues->state, &selection, copy_record, queues,
-                               fault);
-    if (count_records(queues) != 0) {
-        qsort(queues->records.data, count_records(queues),
-              sizeof(struct copied_record), compare_records);
-    }
-    for (size_t i = 0; i < count_records(queues) && result == QRES_OK; i++) {
-        if (is_last_of_queue(queues, i)) {
-            struct forward_queue *queue =
-                forward_cursor_at(&queues->cursor, record_at(queues, i)->queue);
+    series_log_free(log);
+    RETURN_IF_ERROR(series_log_read(log, queues->state, NULL, fault));
+    for (uint32_t i = 0; i < log->names.count; i++) {
+        const char *name = (const char *)name_table_at(&log->names, i).text;
+        uint32_t number =
+            forward_cursor_add(&queues->cursor, name, FORWARD_SERIES_QUEUE);
+        uint64_t end = log->streams.items[i].end_sequence;
+        struct queue_mark *mark;
 
-            result = read_record(queues, i, raise_end, &queue->mark, fault);
+        if (number == NAME_NONE) {
+            return fault_memory(fault);
         }
+        mark = &forward_cursor_at(&queues->cursor, number)->mark;
+        mark->end = end > mark->end ? end : mark->end;
     }
-    return result;
+    return QRES_OK;
 }
 
 /* ---- a window ----------------------------------------------------------- */
@@ -205,26 +134,12 @@ static int add_logged(void *context, const struct series_row *row,
                       struct fault *fault) {
     struct window_read *read = context;
 
-    return is_in_window(read->window, row) && !is_stored(&read->list, row)
-               ? fault_code(fault, forward_rows_add(&read->window->rows, row))
-               : QRES_OK;
-}
-
-static int read_logged(const struct forward_queues *queues, uint32_t number,
-                       struct window_read *read, struct fault *fault) {
-    int result = QRES_OK;
-
-    for (size_t i = 0; i < count_records(queues) && result == QRES_OK; i++) {
-        const struct copied_record *record = record_at(queues, i);
-
-        if (record->queue == number && record->position < read->window->end &&
-            (is_last_of_queue(queues, i) ||
-             record[1].position > read->window->first)) {
-            result = read_record(queues, i, add_logged, read, fault);
-            shrink(read->window);
-        }
+    if (is_in_window(read->window, row) && !is_stored(&read->list, row)) {
+        RETURN_IF_ERROR(
+            fault_code(fault, forward_rows_add(&read->window->rows, row)));
+        shrink(read->window);
     }
-    return result;
+    return QRES_OK;
 }
 
 static int compare_starts(const void *left, const void *right) {
@@ -301,7 +216,11 @@ static int read_once(const struct forward_queues *queues, uint32_t number,
         }
     }
     if (result == QRES_OK) {
-        result = read_logged(queues, number, &read, fault);
+        const struct logged_range range = {INT64_MIN, INT64_MAX, window->first,
+                                           window->end - 1};
+
+        result = logged_stream_expand(series_log_find(&queues->log, stream),
+                                      range, add_logged, &read, fault);
     }
     if (result == QRES_OK) {
         result = fault_code(fault, count_lost(&read));

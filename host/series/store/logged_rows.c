@@ -8,62 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "series_record.h"
-#include "shared_log.h"
-
 #define DAY_S 86400
-
-/* Precedes each payload in a list. */
-struct record_head {
-    uint64_t first_sequence;
-    size_t size;
-};
-
-static struct qres_buffer *list_of(const struct logged_records *records,
-                                   uint32_t stream) {
-    return (struct qres_buffer *)(void *)records->lists.data + stream;
-}
-
-static int copy_record(void *context, const struct shared_log_record *record,
-                       struct fault *fault) {
-    static const struct qres_buffer empty;
-    const struct record_head head = {record->position, record->payload.size};
-    struct logged_records *records = context;
-    uint32_t stream;
-
-    stream = name_table_add(&records->streams, qres_cell_of(record->name));
-    if (stream == NAME_NONE ||
-        (stream == records->lists.size / sizeof empty &&
-         qres_buffer_put(&records->lists, &empty, sizeof empty) != QRES_OK) ||
-        qres_buffer_put(list_of(records, stream), &head, sizeof head) !=
-            QRES_OK ||
-        qres_buffer_put(list_of(records, stream), record->payload.text,
-                        head.size) != QRES_OK) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    return QRES_OK;
-}
-
-int logged_records_read(struct logged_records *records, const char *state,
-                        struct fault *fault) {
-    struct shared_log_selection selection = {.kind = SHARED_LOG_SERIES,
-                                             .name = records->only};
-    int result =
-        shared_log_select(state, &selection, copy_record, records, fault);
-
-    records->damage = selection.damage;
-    return result;
-}
-
-void logged_records_free(struct logged_records *records) {
-    for (uint32_t i = 0; i < records->lists.size / sizeof records->lists; i++) {
-        qres_buffer_free(list_of(records, i));
-    }
-    qres_buffer_free(&records->lists);
-    name_table_free(&records->streams);
-}
-
-/* ---- decoding ----------------------------------------------------------- */
 
 struct decoding {
     struct logged_rows *rows;
@@ -130,46 +75,30 @@ static int add_row(void *context, const struct series_row *row,
     return fault_code(fault, add_fields(rows, row));
 }
 
-int logged_rows_decode(struct logged_rows *rows,
-                       const struct logged_records *records, const char *stream,
-                       const struct segment_list *stored, struct fault *fault) {
-    uint32_t number = name_table_find(&records->streams, qres_cell_of(stream));
+int logged_rows_decode(struct logged_rows *rows, const struct series_log *log,
+                       const char *stream, const struct segment_list *stored,
+                       struct fault *fault) {
     struct decoding decoding = {.rows = rows, .stored = stored};
-    const struct qres_buffer *list;
-    int result = QRES_OK;
 
-    if (number == NAME_NONE) {
-        return QRES_OK;
-    }
-    list = list_of(records, number);
-    for (size_t at = 0; at < list->size && result == QRES_OK;) {
-        struct record_head head;
-
-        memcpy(&head, list->data + at, sizeof head);
-        at += sizeof head;
-        result =
-            series_record_read((struct qres_cell){list->data + at, head.size},
-                               head.first_sequence, add_row, &decoding, fault);
-        at += head.size;
-    }
-    return result;
+    return logged_stream_expand(series_log_find(log, stream), LOGGED_ALL,
+                                add_row, &decoding, fault);
 }
 
 int logged_rows_read(struct logged_rows *rows, struct segment_list *stored,
                      const char *state, const char *stream,
                      struct fault *fault) {
-    struct logged_records records = {.only = stream};
-    int result = logged_records_read(&records, state, fault);
+    struct series_log log;
+    int result = series_log_read(&log, state, stream, fault);
 
     *stored = (struct segment_list){0};
     if (result == QRES_OK) {
         result = segment_list_read(stored, state, stream, fault);
     }
     if (result == QRES_OK) {
-        result = logged_rows_decode(rows, &records, stream, stored, fault);
+        result = logged_rows_decode(rows, &log, stream, stored, fault);
     }
-    rows->damage = records.damage;
-    logged_records_free(&records);
+    rows->damage = log.damage;
+    series_log_free(&log);
     return result;
 }
 

@@ -9,18 +9,7 @@
 #define QRES_LOGGED_ROWS_H
 
 #include "segment_reader.h"
-
-/* Copies of series records. Zeroed is empty. */
-struct logged_records {
-    const char *only; /* the one stream of interest; NULL: all */
-    struct name_table streams;
-    struct qres_buffer lists; /* a struct qres_buffer for each stream */
-    struct fault damage;      /* if durable records are missing */
-};
-
-int logged_records_read(struct logged_records *records, const char *state,
-                        struct fault *fault);
-void logged_records_free(struct logged_records *records);
+#include "series_log.h"
 
 /* Zeroed is empty. */
 struct logged_rows {
@@ -32,9 +21,9 @@ struct logged_rows {
 };
 
 /* Decodes the records of one stream. */
-int logged_rows_decode(struct logged_rows *rows,
-                       const struct logged_records *records, const char *stream,
-                       const struct segment_list *stored, struct fault *fault);
+int logged_rows_decode(struct logged_rows *rows, const struct series_log *log,
+                       const char *stream, const struct segment_list *stored,
+                       struct fault *fault);
 /* Reads the logs and then the list. Free both in any case. */
 int logged_rows_read(struct logged_rows *rows, struct segment_list *stored,
                      const char *state, const char *stream,

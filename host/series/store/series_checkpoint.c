@@ -144,7 +144,7 @@ struct sequence_range {
 };
 
 /* Stores the rows below range->end (0: all), and sets `range` to theirs. */
-static int store_range(const struct logged_records *records, const char *state,
+static int store_range(const struct series_log *log, const char *state,
                        const char *stream, struct sequence_range *range,
                        struct fault *fault) {
     struct logged_rows logged = {.limit = range->end};
@@ -152,7 +152,7 @@ static int store_range(const struct logged_records *records, const char *state,
     int result = segment_list_lock(&list, state, stream, true, fault);
 
     if (result == QRES_OK) {
-        result = logged_rows_decode(&logged, records, stream, &list, fault);
+        result = logged_rows_decode(&logged, log, stream, &list, fault);
     }
     range->first = range->end = logged.end_sequence;
     for (size_t i = 0; i < row_set_count(&logged.set); i++) {
@@ -172,7 +172,7 @@ static int store_range(const struct logged_records *records, const char *state,
  * Long keys and names can exceed the size limit of a summary. Such rows are
  * stored in parts, because they would otherwise block the log for good.
  */
-static int store_stream(const struct logged_records *records, const char *state,
+static int store_stream(const struct series_log *log, const char *state,
                         const char *stream, struct fault *fault) {
     uint64_t limit = 0;
     uint64_t step = 0;
@@ -181,7 +181,7 @@ static int store_stream(const struct logged_records *records, const char *state,
     for (;;) {
         struct sequence_range range = {.end = limit};
         struct fault own = {0};
-        int result = store_range(records, state, stream, &range, &own);
+        int result = store_range(log, state, stream, &range, &own);
 
         end = range.end > end ? range.end : end;
         if (result == QRES_E_LIMIT && range.end - range.first > 1) {
@@ -198,29 +198,38 @@ static int store_stream(const struct logged_records *records, const char *state,
     }
 }
 
-int series_store_checkpoint(const char *state, struct fault *fault) {
-    struct logged_records records = {0};
-    int result = logged_records_read(&records, state, fault);
-    uint32_t count = result == QRES_OK ? records.streams.count : 0;
+int series_store_checkpoint_log(struct series_log *log, const char *state,
+                                struct fault *fault) {
+    int result = QRES_OK;
 
-    for (uint32_t i = 0; i < count; i++) {
-        const char *stream =
-            (const char *)name_table_at(&records.streams, i).text;
-        struct fault own = {0};
+    for (uint32_t i = 0; i < log->names.count; i++) {
+        const char *stream = (const char *)name_table_at(&log->names, i).text;
+        struct fault *own = &log->streams.items[i].failure;
 
-        if (store_stream(&records, state, stream, &own) != QRES_OK) {
+        if (fault_code(own, store_stream(log, state, stream, own)) != QRES_OK) {
             result =
-                fault_set(fault, own.result, "%.60s: %s", stream, own.reason);
+                fault_set(fault, own->result, "%.60s: %s", stream, own->reason);
         }
     }
     /* The rows are stored; the hourly compaction reports what fails here. */
-    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+    for (uint32_t i = 0; i < log->names.count; i++) {
+        const char *stream = (const char *)name_table_at(&log->names, i).text;
         struct fault ignored = {0};
 
-        (void)segment_merge_recent(
-            state, (const char *)name_table_at(&records.streams, i).text,
-            &ignored);
+        if (log->streams.items[i].failure.result == QRES_OK) {
+            (void)segment_merge_recent(state, stream, &ignored);
+        }
     }
-    logged_records_free(&records);
+    return result;
+}
+
+int series_store_checkpoint(const char *state, struct fault *fault) {
+    struct series_log log;
+    int result = series_log_read(&log, state, NULL, fault);
+
+    if (result == QRES_OK) {
+        result = series_store_checkpoint_log(&log, state, fault);
+    }
+    series_log_free(&log);
     return result;
 }

@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -13,42 +12,12 @@
 
 #include "dir_list.h"
 #include "segment_list.h"
-#include "series_record.h"
+#include "series_log.h"
 #include "series_store.h"
-#include "shared_log.h"
-
-struct last_record {
-    uint64_t position;
-    struct qres_buffer payload;
-};
-
-static int keep_last_record(void *context,
-                            const struct shared_log_record *record,
-                            struct fault *fault) {
-    struct last_record *last = context;
-
-    if (record->position < last->position) {
-        return QRES_OK;
-    }
-    last->position = record->position;
-    last->payload.size = 0;
-    return fault_code(fault,
-                      qres_buffer_put(&last->payload, record->payload.text,
-                                      record->payload.size));
-}
-
-static int count_row(void *context, const struct series_row *row,
-                     struct fault *fault) {
-    (void)fault;
-    *(uint64_t *)context = row->sequence + 1;
-    return QRES_OK;
-}
 
 int series_store_count(const char *state, const char *stream, uint64_t *count,
                        struct fault *fault) {
-    struct shared_log_selection selection = {.kind = SHARED_LOG_SERIES,
-                                             .name = stream};
-    struct last_record last = {0};
+    struct series_log log;
     struct segment_list list = {0};
     int result;
 
@@ -56,19 +25,17 @@ int series_store_count(const char *state, const char *stream, uint64_t *count,
     if (!series_store_exists(state, stream)) {
         return QRES_OK;
     }
-    result =
-        shared_log_select(state, &selection, keep_last_record, &last, fault);
-    if (result == QRES_OK) {
-        result = series_record_read(
-            (struct qres_cell){last.payload.data, last.payload.size},
-            last.position, count_row, count, fault);
+    result = series_log_read(&log, state, stream, fault);
+    *count = series_log_find(&log, stream)->end_sequence;
+    if (series_log_find(&log, stream)->is_malformed) {
+        result = fault_set(fault, QRES_E_DATA, LOGGED_MALFORMED);
     }
     if (result == QRES_OK) {
         result = segment_list_read(&list, state, stream, fault);
     }
     *count = list.end_sequence > *count ? list.end_sequence : *count;
     segment_list_free(&list);
-    qres_buffer_free(&last.payload);
+    series_log_free(&log);
     return result;
 }
 

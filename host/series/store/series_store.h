@@ -10,6 +10,8 @@
 
 #include "series_row.h"
 
+struct series_log;
+
 /* The right to number the rows of a stream, which one process has at a time. */
 struct series_claim {
     int lock;
@@ -43,6 +45,9 @@ bool series_store_is_claimed(const char *state, const char *stream);
  * crash or an error. It needs several times the size of the logs in memory.
  */
 int series_store_checkpoint(const char *state, struct fault *fault);
+/* The same for logs in memory. Each stream succeeds or fails on its own. */
+int series_store_checkpoint_log(struct series_log *log, const char *state,
+                                struct fault *fault);
 
 /* The limits of retention, which a merged segment must not outlive by much. */
 struct series_compaction {
