@@ -6,7 +6,9 @@ becomes one device. The month uses no measured value twice, and changes none.
 
 import csv
 import lzma
-from collections.abc import Iterator
+import random
+from collections.abc import Iterable, Iterator
+from itertools import chain, islice
 from pathlib import Path
 from typing import NamedTuple
 
@@ -14,13 +16,25 @@ DAYS = 30
 SPAN_S = DAYS * 86400
 BATCH_LINES = 5000  # the batch size that InfluxDB recommends
 FLEET = ("temperature_c", "pressure_hpa", "pm25_ug", "ozone_ug")
-SOURCES = {
-    "weather": "Jena weather station, every 10 minutes",
-    "power": "UCI household power, every minute",
-    "air": "UCI Beijing air quality, hourly",
-    "gas": "UCI gas sensor array, hourly",
-    "server": "Grafana export of six servers, every minute",
-    "cloud": "NAB server and machine metrics, every 5 minutes",
+CPU_MODES = "user system idle nice iowait irq softirq steal guest guest_nice"
+CPU_FIELDS = tuple(f"usage_{mode}" for mode in CPU_MODES.split())
+CAPACITIES = {"load_capacity": 5000, "fuel_capacity": 300, "nominal_consumption": 19}
+# The upper limit, largest step and decimal places of each random walk.
+TRUCK_FIELDS = {
+    "readings": {
+        "latitude": (90, 0.005, 5),
+        "longitude": (180, 0.005, 5),
+        "elevation": (5000, 10, 0),
+        "velocity": (100, 10, 0),
+        "heading": (360, 5, 0),
+        "grade": (100, 5, 0),
+        "fuel_consumption": (50, 5, 1),
+    },
+    "diagnostics": {
+        "fuel_state": (1, 0.01, 1),
+        "current_load": (5000, 0.1, 0),
+        "status": (5, 1, 0),
+    },
 }
 
 Table = list[list[str]]  # with a header row
@@ -31,12 +45,15 @@ class Point(NamedTuple):
     measurement: str
     tags: str
     fields: list[tuple[str, str]]
+    milliseconds: int = 0
 
 
 class Workload(NamedTuple):
     batches: list[bytes]
-    samples: dict[str, int]  # by measurement
-    series: dict[str, int]
+    samples: int
+    series: int
+    end_s: int
+    recent: tuple[bytes, ...] = ()  # further batches, sent just before the queries
 
 
 def read(path: Path) -> Table:
@@ -77,44 +94,93 @@ def real_points(data: Path, corpus: Path) -> Iterator[Point]:
         yield from windows(table, "cloud", f"metric={path.stem}", 300)
 
 
-def make_workload(points: list[Point], start_s: int) -> Workload:
-    """The points in time order, as devices would send them."""
-    samples: dict[str, int] = {}
-    series: dict[str, set[tuple[str, str]]] = {}
-    lines = []
-    for time_s, name, tags, fields in sorted(points, key=lambda point: point.time_s):
-        samples[name] = samples.get(name, 0) + len(fields)
-        series.setdefault(name, set()).update((tags, field) for field, _ in fields)
-        lines.append(
-            f"{name},{tags} {','.join(map('='.join, fields))} {start_s + time_s}\n"
-        )
+def cpu_points(hosts: int, rows: int) -> Iterator[Point]:
+    """Ten tags and ten integer random walks per host, every 10 s."""
+    draws = random.Random(1)
+    pick = draws.randrange
+    keys = [
+        f"hostname=host_{host},region=eu-west-{pick(9)},datacenter=hall-{pick(24)}"
+        f",rack={pick(100)},os=Ubuntu16.{pick(3)},arch=x{64 + 22 * pick(2)}"
+        f",team=T{pick(4)},service={pick(20)},service_version={pick(2)}"
+        f",service_environment=stage-{pick(3)}"
+        for host in range(hosts)
+    ]
+    walks = [[draws.uniform(0, 100) for _ in CPU_FIELDS] for _ in keys]
+    steps = [draws.gauss(0, 1) for _ in range(65536)]
+    for row in range(rows):
+        for key, walk in zip(keys, walks):
+            moved = zip(walk, draws.choices(steps, k=len(walk)))
+            walk[:] = [x + step if 0 <= x + step < 101 else x for x, step in moved]
+            fields = [(name, f"{int(x)}i") for name, x in zip(CPU_FIELDS, walk)]
+            yield Point(10 * row, "cpu", key, fields)
+
+
+def truck_points(truck: int, rows: int) -> Iterator[tuple[int, Point]]:
+    """Times of arrival and points. A tenth are lost, and a twentieth are late."""
+    draws = random.Random(truck)
+    key = (
+        f"name=truck_{truck},fleet=fleet-{truck % 4},driver=driver-{truck % 7}"
+        f",model=F-{truck % 3}50,device_version=v{truck % 5}.0"
+    )
+    constants = [(name, str(x // (1 + truck % 3))) for name, x in CAPACITIES.items()]
+    for measurement, shapes in TRUCK_FIELDS.items():
+        walks = {name: draws.uniform(0, shape[0]) for name, shape in shapes.items()}
+        for time_s in range(0, 10 * rows, 10):
+            fields = constants.copy()
+            for name, (limit, step, places) in shapes.items():
+                walks[name] = min(limit, abs(walks[name] + draws.uniform(-step, step)))
+                fields.append((name, f"{walks[name]:.{places}f}"))
+            delay_s = draws.randrange(600) if draws.random() < 0.05 else 0
+            if draws.random() >= 0.1:
+                yield time_s + delay_s, Point(time_s, measurement, key, fields)
+
+
+def item_points(items: int, days: int) -> Iterator[Point]:
+    """One value per item and day, week by week as InfluxDB exports them."""
+    pick = random.Random(2).randrange
+    for week in range(0, days, 7):
+        for item in range(items):
+            for day in range(week, min(days, week + 7)):
+                name, fields = f"Item{item}", [("value", str(pick(300) / 10))]
+                time_s = 86400 * day + item
+                yield Point(time_s, name, f"item={name}", fields, pick(1000))
+
+
+def make_workload(points: Iterable[Point], span_s: int, end_s: int) -> Workload:
+    samples, lines = 0, []
+    series: dict[tuple[str, str], dict[str, str]] = {}
+    for time_s, name, tags, fields, milliseconds in points:
+        samples += len(fields)
+        series.setdefault((name, tags), {}).update(fields)
+        time_ns = (end_s - span_s + time_s) * 10**9 + milliseconds * 10**6
+        lines.append(f"{name},{tags} {','.join(map('='.join, fields))} {time_ns}\n")
     batches = [
         "".join(lines[at : at + BATCH_LINES]).encode()
         for at in range(0, len(lines), BATCH_LINES)
     ]
-    return Workload(batches, samples, {name: len(s) for name, s in series.items()})
+    return Workload(batches, samples, sum(map(len, series.values())), end_s)
 
 
-def start_of(now_s: int) -> int:
-    """The month is the 30 days before yesterday."""
-    return (now_s // 86400 - 1 - DAYS) * 86400
+def tsbs(rows: int, end_s: int) -> Workload:
+    """100 hosts and 100 trucks. Another 15 minutes of the hosts are `recent`."""
+    hosts, span_s = cpu_points(100, rows + 90), 10 * (rows + 90)
+    trucks = sorted(x for truck in range(100) for x in truck_points(truck, rows // 4))
+    points = chain(islice(hosts, 100 * rows), (point for _, point in trucks))
+    stored = make_workload(points, span_s, end_s)
+    return stored._replace(recent=tuple(make_workload(hosts, span_s, end_s).batches))
 
 
-def month(data: Path, corpus: Path, now_s: int) -> Workload:
-    return make_workload(list(real_points(data, corpus)), start_of(now_s))
-
-
-def fleet(data: Path, now_s: int) -> Workload:
-    """The last half hour of 1,000 devices with ten fields, which report every 10 s."""
-    header, *rows = read(data / "jena_2016h1.csv")
-    points = [
-        Point(
-            10 * step,
-            "fleet",
-            f"device=d{device}",
-            list(zip(header[:10], rows[25 * device + step])),
-        )
-        for step in range(180)
-        for device in range(1000)
-    ]
-    return make_workload(points, now_s - 1800)
+def generate(name: str, data: Path, scale: float, now_s: int) -> Workload:
+    """Every workload ends at noon yesterday (UTC), whatever the time of the run."""
+    end_s = now_s // 86400 * 86400 - 43200
+    if name == "tsbs":
+        return tsbs(round(2880 * scale), end_s)
+    if name == "sparse":
+        days = 5 * 365
+        return make_workload(item_points(round(500 * scale), days), 86400 * days, end_s)
+    if name == "real":
+        points = sorted(real_points(data, data.parent / "corpus"), key=lambda x: x[0])
+        return make_workload(points[: round(len(points) * scale)], SPAN_S, end_s)
+    hosts = int(name.removeprefix("hosts-"))
+    rows = max(1, round(300_000 * scale / hosts))
+    return make_workload(cpu_points(hosts, rows), 10 * rows, end_s)

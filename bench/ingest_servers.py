@@ -3,7 +3,6 @@
 Each server listens on loopback only, with usage reports and self-monitoring off.
 """
 
-import csv
 import http.client
 import json
 import os
@@ -14,6 +13,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 from urllib.parse import quote
 
@@ -41,6 +41,8 @@ class Usage:
     cpu_s: float = 0  # with child processes
     rss: int = 0  # bytes, at the peak
     child_rss: int = 0
+    pss: int = 0  # of all processes together, at the peak
+    written: int = 0  # bytes
 
 
 def free_port() -> int:
@@ -57,23 +59,42 @@ def wait_for(condition: Callable[[], bool]) -> None:
         time.sleep(0.1)
 
 
-def sample_memory(pid: int, usage: Usage, is_child: bool = False) -> None:
-    """ru_maxrss is of no use: it starts at the size of this Python process."""
-    with suppress(OSError, IndexError):  # the process has ended
-        status = Path(f"/proc/{pid}/status").read_text()
-        peak = 1024 * int(status.split("VmHWM:")[1].split()[0])
-        if is_child:
-            usage.child_rss = max(usage.child_rss, peak)
-        else:
-            usage.rss = max(usage.rss, peak)
+def read_tree(pid: int, name: str) -> Iterator[str]:
+    """A file in /proc for the process, and then for each living descendant."""
+    with suppress(OSError):  # the process has ended
+        yield Path(f"/proc/{pid}/{name}").read_text()
         for children in Path(f"/proc/{pid}/task").glob("*/children"):
             for child in children.read_text().split():
-                sample_memory(int(child), usage, True)
+                yield from read_tree(int(child), name)
+
+
+def size_in(text: str, key: str) -> int:
+    return 1024 * int(text.split(key)[1].split()[0]) if key in text else 0
+
+
+def tree_pss(pid: int, processes: int | None = None) -> int:
+    # Between vfork and exec, a child shows the memory of its parent again.
+    distinct = set(islice(read_tree(pid, "smaps_rollup"), processes))
+    return sum(size_in(text, "Pss:") for text in distinct)
+
+
+def tree_cpu_s(pid: int) -> float:
+    """User and system time, with living and ended descendants."""
+    times = (text.rsplit(")", 1)[1].split()[11:15] for text in read_tree(pid, "stat"))
+    return sum(int(x) for each in times for x in each) / os.sysconf("SC_CLK_TCK")
+
+
+def sample_memory(pid: int, usage: Usage) -> None:
+    """ru_maxrss is of no use: it starts at the size of this Python process."""
+    peaks = [size_in(text, "VmHWM:") for text in read_tree(pid, "status")]
+    usage.rss = max([usage.rss, *peaks[:1]])
+    usage.child_rss = max([usage.child_rss, *peaks[1:]])
+    usage.pss = max(usage.pss, tree_pss(pid))
 
 
 @contextmanager
 def measured(
-    command: Sequence[str | Path], log: Path, usage: Usage, is_child: bool = False
+    command: Sequence[str | Path], log: Path, usage: Usage | None = None
 ) -> Iterator["subprocess.Popen[bytes]"]:
     """Runs a command, and waits for its end after the block."""
     has_ended = threading.Event()
@@ -81,8 +102,8 @@ def measured(
         process = subprocess.Popen(command, stdout=output, stderr=output)
 
     def watch() -> None:
-        while not has_ended.wait(0.01):
-            sample_memory(process.pid, usage, is_child)
+        while usage and not has_ended.wait(0.01):
+            sample_memory(process.pid, usage)
 
     watcher = threading.Thread(target=watch)
     watcher.start()
@@ -97,7 +118,9 @@ def measured(
         process.returncode = os.waitstatus_to_exitcode(status)
         has_ended.set()
         watcher.join()
-    usage.cpu_s += resources.ru_utime + resources.ru_stime
+    if usage:
+        usage.cpu_s += resources.ru_utime + resources.ru_stime
+        usage.written += 512 * resources.ru_oublock
     if process.returncode != 0:
         raise RuntimeError(
             f"{command[0]} exited with {process.returncode}: "
@@ -108,6 +131,8 @@ def measured(
 class Server:
     name = ""
     pid = 0
+    refusals = 0
+    options: tuple[str | Path, ...] = ()
 
     def __init__(self, directory: Path, build: Path) -> None:
         self.state = directory / "state"
@@ -119,9 +144,16 @@ class Server:
     def command(self) -> list[str | Path]:
         raise NotImplementedError
 
-    def count_samples(self, measurements: list[str]) -> int:
-        """What a query finds after a restart."""
-        raise NotImplementedError
+    def count_samples(self) -> int:
+        path = "/query?db=bench&q=" + quote("SELECT count(*) FROM /.*/")
+        return sum(
+            count or 0
+            for series in json.loads(self.request("GET", path))["results"][0]["series"]
+            for count in series["values"][0][1:]
+        )
+
+    def settle(self) -> None:
+        """Waits for background work that must precede a measurement."""
 
     def compact_online(self) -> None:
         """Compacts the stored data while the server runs."""
@@ -142,6 +174,7 @@ class Server:
                 return text
             if response.status != 503 or time.monotonic() > end:
                 raise RuntimeError(f"{self.name}: {path}: {response.status} {text!r}")
+            self.refusals += 1
             time.sleep(0.1)
 
     def is_listening(self) -> bool:
@@ -149,18 +182,24 @@ class Server:
             return probe.connect_ex(("127.0.0.1", self.port)) == 0
 
     @contextmanager
-    def running(self, usage: Usage) -> Iterator[None]:
+    def running(self, usage: Usage | None = None) -> Iterator[None]:
         with measured(self.command(), self.log, usage) as process:
             self.pid = process.pid
             wait_for(self.is_listening)
             yield
-            sample_memory(process.pid, usage)
+            if usage:
+                sample_memory(process.pid, usage)
             process.terminate()
 
-    def write(self, batches: list[bytes]) -> None:
+    def write(self, batches: Sequence[bytes], precision: str = "s") -> int:
+        """Returns the rows that a client without retries would report as failed."""
         self.request("POST", "/query?q=CREATE+DATABASE+bench")
+        failed = 0
         for batch in batches:
-            self.request("POST", "/write?db=bench&precision=s", batch)
+            before = self.refusals
+            self.request("POST", f"/write?db=bench&precision={precision}", batch)
+            failed += batch.count(b"\n") if self.refusals > before else 0
+        return failed
 
 
 class Qres(Server):
@@ -175,34 +214,17 @@ class Qres(Server):
             f"127.0.0.1:{self.port}",
             "--influx",
             "yes",
+            *self.options,
         ]
 
+    def settle(self) -> None:
+        """The first hourly maintenance starts within 4 s of the recorder."""
+        time.sleep(4.5)
+        wait_for(lambda: "--tend" not in "".join(read_tree(self.pid, "cmdline")))
+
     def compact_offline(self, usage: Usage) -> None:
-        command = [*self.command(), "--tend", "--watch-days", "0"]
-        with measured(command, self.log, usage, is_child=True):
+        with measured([*self.command(), "--tend"], self.log, usage):
             pass
-
-    def check_sensors(self) -> float:
-        usage = Usage()
-        with measured([*self.command(), "--tend"], self.log, usage, is_child=True):
-            pass
-        return usage.cpu_s
-
-    def count_samples(self, measurements: list[str]) -> int:
-        count = 0
-        for name in measurements:
-            text = subprocess.run(
-                [self.build / "qres", "query", "--state", self.state, name],
-                capture_output=True,
-                text=True,
-                check=True,
-            ).stdout
-            # Each row also has its time and one tag.
-            count += sum(
-                len(row) - row.count("") - 2
-                for row in csv.reader(text.splitlines()[1:])
-            )
-        return count
 
 
 class VictoriaMetrics(Server):
@@ -214,7 +236,11 @@ class VictoriaMetrics(Server):
             f"-storageDataPath={self.state}",
             f"-httpListenAddr=127.0.0.1:{self.port}",
             "-retentionPeriod=3",
+            *self.options,
         ]
+
+    def settle(self) -> None:
+        self.request("GET", "/internal/force_flush")
 
     def is_merged(self) -> bool:
         lines = self.request("GET", "/metrics").decode().splitlines()
@@ -225,16 +251,13 @@ class VictoriaMetrics(Server):
         )
 
     def compact_online(self) -> None:
-        self.request("GET", "/internal/force_flush")
+        self.settle()
         self.request("GET", "/internal/force_merge")
         time.sleep(1)  # the merge starts in the background
         wait_for(self.is_merged)
 
-    def count_samples(self, measurements: list[str]) -> int:
-        with self.running(Usage()):
-            text = self.request(
-                "GET", "/api/v1/export?match[]=" + quote('{db="bench"}')
-            )
+    def count_samples(self) -> int:
+        text = self.request("GET", "/api/v1/export?match[]=" + quote('{db="bench"}'))
         return sum(len(json.loads(line)["values"]) for line in text.splitlines())
 
 
@@ -263,14 +286,3 @@ class InfluxDB(Server):
 
     def compact_online(self) -> None:
         wait_for(self.is_compacted)
-
-    def count_samples(self, measurements: list[str]) -> int:
-        with self.running(Usage()):
-            text = self.request(
-                "GET", "/query?db=bench&q=" + quote("SELECT count(*) FROM /.*/")
-            )
-        return sum(
-            count or 0
-            for series in json.loads(text)["results"][0]["series"]
-            for count in series["values"][0][1:]
-        )

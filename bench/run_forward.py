@@ -68,11 +68,6 @@ anomaly detection. Elapsed time depends on the other load of the machine.
 
 
 class Recorder(Qres):
-    options: tuple[str | Path, ...] = ()
-
-    def command(self) -> list[str | Path]:
-        return [*super().command(), *self.options]
-
     def status(self) -> Any:
         return json.loads(self.request("GET", "/api/status"))
 

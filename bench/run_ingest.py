@@ -1,121 +1,170 @@
 #!/usr/bin/env python3
 """run_ingest.py: measures qresd beside VictoriaMetrics and InfluxDB.
 
-Sends the same line protocol to each server over HTTP, and writes
+Sends the same line protocol to each server over HTTP, and queries it. A full run writes
 bench/results/ingest.md. Requires Linux, and Debian's victoria-metrics and influxdb.
 If a server or the datasets are missing, nothing is measured and the exit code is 77.
 """
 
 import argparse
+import math
 import platform
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
+from collections import Counter
 from pathlib import Path
+from statistics import geometric_mean
 from typing import NamedTuple
 
 import ingest_data
 from ingest_data import Workload
-from ingest_servers import InfluxDB, Qres, Server, Usage, VictoriaMetrics
+from ingest_queries import QUERIES, describe, sorted_values, time_ms
+from ingest_servers import InfluxDB, Qres, Server, Usage, VictoriaMetrics, tree_pss
 
 HERE = Path(__file__).resolve().parent
-BYTES_TARGET = 1.0
-RSS_TARGET_MB = 32
+SERVERS: dict[str, tuple[type[Server], tuple[str, ...]]] = {
+    "qresd": (Qres, ()),
+    "qresd-plain": (Qres, ("--anomaly-sensitivity", "off", "--watch-days", "0")),
+    "VictoriaMetrics": (VictoriaMetrics, ("-retentionPeriod=6y",)),
+    "InfluxDB": (InfluxDB, ()),
+}
+WORKLOADS = {
+    "tsbs": "Synthetic, with the shapes of the Time Series Benchmark Suite: 8 hours of "
+    "100 hosts with ten tags and ten integer random walks (`cpu-only`), and 2 hours of "
+    "100 trucks with decimals, gaps and late rows (`iot`), every 10 s. Another "
+    "15 minutes of the hosts arrive just before the queries, and stay in the log.",
+    "real": "Jena weather, UCI household power, air quality and gas sensors, a Grafana "
+    "export and NAB metrics. Timestamps are regular and cover 30 days; each further "
+    "30 days of a recording become another device.",
+    **{f"hosts-{n}": f"`cpu-only` with {n:,} hosts." for n in (100, 1000, 10000)},
+    "sparse": "An import of 500 measurements with one value per day for five years.",
+}
+# These directories do not grow with the stored history.
+FIXED_PARTS = ("wal", "cache", "detectors")
 
 PAGE = """\
-# Ingestion beside VictoriaMetrics and InfluxDB
+# The recorder beside VictoriaMetrics and InfluxDB
 
 Written by `bench/run_ingest.py BUILD`. One run on {processor}, with
 Debian's {versions}.
 
-Each server receives the same {samples:,} samples over HTTP on loopback, from one
-client, in time order and in batches of 5,000 lines. The values are real. Timestamps are
-regular and cover 30 days; each further 30 days of a recording become another device.
-
-{data}
-
-## Results
-
-{results}
-
-- Sizes are those of the files after a forced compaction and a clean shutdown:
-  `qresd --tend`, `/internal/force_merge`, and for InfluxDB a full compaction after 5 s
-  without writes. They include indexes and the rollups of `qresd`.
-  Write-ahead logs and caches do not grow with the stored history. Nor does the state of
-  the anomaly detectors, 944 bytes per series, which `anomaly-sensitivity = off` omits.
-- CPU time is user and system time from start to exit, with compaction and child
-  processes. It includes the anomaly detectors of `qresd`. Its hourly comparison of
-  sensors, which the other servers lack and `watch-days = 0` disables, is listed apart.
-- `qresd` and InfluxDB sync each batch before they answer; VictoriaMetrics does not.
-- The peak RSS of child processes, `qresd --tend` among them, is sampled every 10 ms.
-- The run with 10,000 series sends 180 rows from each of 1,000 devices with ten fields.
-- After a restart, a query of each server returns as many samples as were sent.
-
-## Targets
-
 {targets}
 
-## Where the bytes of `qresd` are
+## Method
 
-{parts}
+- One client sends batches of 5,000 lines over HTTP on loopback, and repeats refused
+  ones. `qresd` and InfluxDB sync each batch first; VictoriaMetrics has no log.
+- `qresd` has its default settings. `qresd-plain` runs without anomaly detection and
+  sensor comparison (`--anomaly-sensitivity off --watch-days 0`).
+- CPU time, memory and written bytes cover all processes from start to exit, and one
+  forced compaction. For `qresd` that is `--tend`, with one hourly sensor comparison.
+- Proportional set size (PSS) is sampled every 10 ms. That of `--tend` is added to
+  that of the recorder, because they normally run together.
+- Stored bytes include indexes, rollups and alerts, but no logs, caches or detector
+  state. Files and disk use include everything.
+- After a restart, each server must return as many samples as were sent, and the same
+  values for each query. Files are in the page cache; caches of responses are off.
+
+{sections}
 """
 
 
 class Result(NamedTuple):
-    name: str
-    sizes: dict[str, int]  # of the files, by their path in the state directory
-    usage: Usage
-    compaction_cpu_s: float  # after the server has stopped
-    fleet: Usage
-    sensor_check_cpu_s: float
-
-    @property
-    def size(self) -> int:
-        return sum(self.sizes.values())
-
-    @property
-    def fixed_size(self) -> int:
-        return sum(
-            size
-            for path, size in self.sizes.items()
-            if path.startswith(("wal/", "cache/", "detectors/"))
-        )
+    cpu_ns: float
+    tend_ns: float
+    pss_mb: float
+    stored: float
+    written: float
+    files: int
+    disk_mb: float
+    refusals: int
+    failed_rows: int
+    parts: dict[str, float]  # bytes per sample, by directory
+    query_ms: list[float]
 
 
-def stored_size(path: Path) -> int:
-    """Without the holes of a sparse file, such as InfluxDB's series file."""
-    status = path.stat()
-    return min(status.st_size, 512 * status.st_blocks)
+MEASURES = {
+    "CPU time per sample, ns": "{0.cpu_ns:,.0f}",
+    "Part of that in `qresd --tend`, ns": "{0.tend_ns:,.0f}",
+    "Peak PSS of all processes, MB": "{0.pss_mb:.1f}",
+    "Bytes stored per sample": "{0.stored:.2f}",
+    "Bytes written per sample": "{0.written:.1f}",
+    "Files": "{0.files:,}",
+    "Disk use, MB": "{0.disk_mb:.1f}",
+    "Refused writes": "{0.refusals:,}",
+    "Failed inserts without retries": "{0.failed_rows:,}",
+}
+
+
+def ingest(server: Server, workload: Workload) -> Result:
+    online, offline = Usage(), Usage()
+    with server.running(online):
+        server.settle()
+        failed_rows = server.write(workload.batches, "ns")
+        server.compact_online()
+        resident = tree_pss(server.pid, processes=1)
+    server.compact_offline(offline)
+    entries = {path: path.stat() for path in server.state.rglob("*")}
+    files = {path: status for path, status in entries.items() if path.is_file()}
+    sizes: Counter[str] = Counter()
+    for path, status in files.items():
+        # Without the holes of a sparse file, such as InfluxDB's series file.
+        size = min(status.st_size, 512 * status.st_blocks)
+        sizes[path.relative_to(server.state).parts[0]] += size
+    parts = {part: size / workload.samples for part, size in sizes.most_common()}
+    return Result(
+        cpu_ns=1e9 * (online.cpu_s + offline.cpu_s) / workload.samples,
+        tend_ns=1e9 * offline.cpu_s / workload.samples,
+        pss_mb=max(online.pss, resident + offline.pss) / 1e6,
+        stored=sum(size for part, size in parts.items() if part not in FIXED_PARTS),
+        written=(online.written + offline.written) / workload.samples,
+        files=len(files),
+        disk_mb=sum(512 * status.st_blocks for status in entries.values()) / 1e6,
+        refusals=server.refusals,
+        failed_rows=failed_rows,
+        parts=parts,
+        query_ms=[],
+    )
+
+
+def query(
+    server: Server, name: str, workload: Workload, answers: dict[str, list[float]]
+) -> list[float]:
+    """CPU times of the queries. The first server fills in `answers`."""
+    times = []
+    with server.running():
+        if (found := server.count_samples()) != workload.samples:
+            sys.exit(f"{server.name} returned {found} of {workload.samples} samples")
+        if name in QUERIES:
+            server.write(workload.recent, "ns")
+            server.settle()
+        for each in QUERIES.get(name, []):
+            path = each.path(server, workload.end_s)
+            values = sorted_values(server, path)
+            first = answers.setdefault(describe(each), values)
+            if len(values) != len(first) or not all(map(math.isclose, values, first)):
+                sys.exit(f"{server.name} has a different answer to {describe(each)}")
+            times.append(time_ms(server, path))
+    return times
 
 
 def measure(
-    kind: type[Server], directory: Path, build: Path, month: Workload, fleet: Workload
-) -> Result:
-    server = kind(directory / kind.name / "month", build)
-    usage = Usage()
-    with server.running(usage):
-        server.write(month.batches)
-        server.compact_online()
-    online_s = usage.cpu_s
-    server.compact_offline(usage)
-    check_s = server.check_sensors() if isinstance(server, Qres) else 0
-    sizes = {
-        str(path.relative_to(server.state)): stored_size(path)
-        for path in server.state.rglob("*")
-        if path.is_file()
-    }
-    found = server.count_samples(list(month.samples))
-    if found != sum(month.samples.values()):
-        sys.exit(
-            f"{kind.name} returned {found} of {sum(month.samples.values())} samples"
-        )
-    server = kind(directory / kind.name / "fleet", build)
-    fleet_usage = Usage()
-    with server.running(fleet_usage):
-        server.write(fleet.batches)
-    return Result(kind.name, sizes, usage, usage.cpu_s - online_s, fleet_usage, check_s)
+    name: str, workload: Workload, options: argparse.Namespace
+) -> dict[str, Result]:
+    results = {}
+    answers: dict[str, list[float]] = {}
+    for title in options.servers:
+        with tempfile.TemporaryDirectory() as scratch:
+            directory = (options.keep or Path(scratch)).resolve() / name / title
+            kind, arguments = SERVERS[title]
+            server = kind(directory, options.build.resolve())
+            server.options = arguments
+            results[title] = ingest(server, workload)
+            results[title].query_ms.extend(query(server, name, workload, answers))
+    return results
 
 
 def table(header: list[str], rows: list[list[str]]) -> str:
@@ -123,96 +172,43 @@ def table(header: list[str], rows: list[list[str]]) -> str:
     return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
 
 
-def megabytes(size: int) -> str:
-    return f"{size / 1e6:.1f}" if size else "none"
-
-
-def results_table(results: list[Result], samples: int) -> str:
-    rows = {
-        "Bytes per sample, whole directory": [
-            f"{each.size / samples:.2f}" for each in results
-        ],
-        "Bytes per sample, without logs, caches and detector state": [
-            f"{(each.size - each.fixed_size) / samples:.2f}" for each in results
-        ],
-        "Samples per CPU second": [
-            f"{round(samples / each.usage.cpu_s, -3):,.0f}" for each in results
-        ],
-        "CPU seconds": [f"{each.usage.cpu_s:.2f}" for each in results],
-        "CPU seconds of `qresd --tend` among them": [
-            f"{each.compaction_cpu_s:.2f}" if each.compaction_cpu_s else "none"
-            for each in results
-        ],
-        "Further CPU seconds for one sensor comparison of the month": [
-            f"{each.sensor_check_cpu_s:.2f}" if each.sensor_check_cpu_s else "none"
-            for each in results
-        ],
-        "Peak RSS, MB": [megabytes(each.usage.rss) for each in results],
-        "Peak RSS of a child process, MB": [
-            megabytes(each.usage.child_rss) for each in results
-        ],
-        "Peak RSS with 10,000 series, MB": [
-            megabytes(each.fleet.rss) for each in results
-        ],
-        "Peak RSS of a child process with 10,000 series, MB": [
-            megabytes(each.fleet.child_rss) for each in results
-        ],
-    }
-    return table(
-        ["Measure", *(each.name for each in results)],
-        [[name, *cells] for name, cells in rows.items()],
+def section(name: str, workload: Workload, results: dict[str, Result]) -> str:
+    rows = [[title, *map(x.format, results.values())] for title, x in MEASURES.items()]
+    for number, each in enumerate(QUERIES.get(name, [])):
+        times = (f"{result.query_ms[number]:.1f}" for result in results.values())
+        rows.append([f"Query CPU time, ms: {describe(each)}", *times])
+    title, first = next(iter(results.items()))
+    parts = ", ".join(f"`{part}` {size:.3f}" for part, size in first.parts.items())
+    return (
+        f"## Workload `{name}`\n\n{WORKLOADS[name]}\n"
+        f"It has {workload.samples:,} samples in {workload.series:,} series.\n\n"
+        f"{table(['Measure', *results], rows)}\n\n"
+        f"Bytes per sample in the directories of {title}: {parts}."
     )
 
 
-def parts_table(qres: Result, month: Workload) -> str:
-    samples = sum(month.samples.values())
-    parts: dict[str, list[int]] = {}
-    for path, size in qres.sizes.items():
-        names = path.split("/")
-        part = "/".join(names[:2]) if names[0] == "archive" else names[0]
-        parts.setdefault(part, []).append(size)
+def judge(results: dict[str, dict[str, Result]]) -> list[list[str]]:
+    ours = {name: each["qresd"] for name, each in results.items()}
+    theirs = {name: each["VictoriaMetrics"] for name, each in results.items()}
+    tsbs, rival, many = ours["tsbs"], theirs["tsbs"], ours["hosts-10000"]
+    speeds = {name: theirs[name].cpu_ns / ours[name].cpu_ns for name in results}
+    queries = geometric_mean(tsbs.query_ms) / geometric_mean(rival.query_ms)
+    growth = many.cpu_ns / ours["hosts-100"].cpu_ns
     rows = []
-    for part, sizes in sorted(parts.items()):
-        own = month.samples.get(part.removeprefix("archive/"))
-        rows.append(
-            [
-                f"`{part}`",
-                str(len(sizes)),
-                f"{sum(sizes):,}",
-                f"{sum(sizes) / samples:.3f}",
-                f"{sum(sizes) / own:.2f}" if own else "",
-            ]
-        )
-    return table(
-        ["Path", "Files", "Bytes", "Per sample of all", "Per own sample"], rows
-    )
-
-
-def judge(results: list[Result], samples: int) -> list[list[str]]:
-    qres, victoria = results[:2]
-    size = qres.size / samples
-    speed = victoria.usage.cpu_s / qres.usage.cpu_s
-    rss_mb = qres.fleet.rss / 1e6
-    return [
-        [name, figure, "met" if is_met else "missed"]
-        for name, figure, is_met in (
-            (
-                f"At most {BYTES_TARGET} bytes per sample",
-                f"{size:.2f}",
-                size <= BYTES_TARGET,
-            ),
-            (
-                "More samples per CPU second than VictoriaMetrics",
-                f"{speed:.2f} times",
-                speed > 1,
-            ),
-            (
-                f"At most {RSS_TARGET_MB} MB with 10,000 series",
-                f"{rss_mb:.1f} MB",
-                rss_mb <= RSS_TARGET_MB,
-            ),
-        )
-    ]
+    for title, figure, relation, target in (
+        ("Samples per CPU second, `tsbs`, ratio", speeds["tsbs"], "≥", 2),
+        ("Samples per CPU second, `real`, ratio", speeds["real"], "≥", 1.5),
+        ("Peak memory, `tsbs`, ratio", tsbs.pss_mb / rival.pss_mb, "≤", 0.15),
+        ("Bytes stored, `tsbs`, ratio", tsbs.stored / rival.stored, "≤", 0.7),
+        ("Query CPU time, `tsbs`, geometric mean of ratios", queries, "≤", 1),
+        ("Bytes written per sample, `tsbs`", tsbs.written, "≤", 5),
+        ("Growth of CPU time per sample from 1,000 to 100,000 series", growth, "≤", 2),
+        ("Refused writes", sum(each.refusals for each in ours.values()), "≤", 0),
+    ):
+        is_met = figure >= target if relation == "≥" else figure <= target
+        verdict = "met" if is_met else "missed"
+        rows.append([title, f"{round(figure, 2)}", f"{relation} {target}", verdict])
+    return rows
 
 
 def describe_processor() -> str:
@@ -241,33 +237,7 @@ def describe_servers() -> str:
     return " and ".join(versions.stdout.splitlines())
 
 
-def write_page(results: list[Result], month: Workload) -> None:
-    samples = sum(month.samples.values())
-    page = PAGE.format(
-        processor=describe_processor(),
-        versions=describe_servers(),
-        samples=samples,
-        data=table(
-            ["Measurement", "Source", "Series", "Samples"],
-            [
-                [
-                    f"`{name}`",
-                    source,
-                    f"{month.series[name]:,}",
-                    f"{month.samples[name]:,}",
-                ]
-                for name, source in ingest_data.SOURCES.items()
-            ],
-        ),
-        results=results_table(results, samples),
-        targets=table(["Target", "Measured", "Result"], judge(results, samples)),
-        parts=parts_table(results[0], month),
-    )
-    (HERE / "results/ingest.md").write_text(page)
-    print(page)
-
-
-def main() -> int:
+def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="directory with qres and qresd")
     parser.add_argument(
@@ -277,11 +247,9 @@ def main() -> int:
         default=HERE.parents[1] / "shared/data",
         help="the public datasets, with ../corpus beside them",
     )
-    parser.add_argument(
-        "--only-qres",
-        action="store_true",
-        help="print the figures of qresd, and write no page",
-    )
+    parser.add_argument("--workloads", nargs="+", choices=WORKLOADS, default=WORKLOADS)
+    parser.add_argument("--servers", nargs="+", choices=SERVERS, default=SERVERS)
+    parser.add_argument("--scale", type=float, default=1, help="share of the rows")
     parser.add_argument(
         "--keep",
         type=Path,
@@ -291,35 +259,40 @@ def main() -> int:
     parser.add_argument(
         "--check", action="store_true", help="fail if a target is missed"
     )
-    options = parser.parse_args()
-    corpus = options.data.parent / "corpus"
-    missing = [str(path) for path in (options.data, corpus) if not path.is_dir()]
-    if not options.only_qres:
-        missing += [
-            name for name in ("victoria-metrics", "influxd") if not shutil.which(name)
-        ]
+    return parser.parse_args()
+
+
+def main() -> int:
+    options = parse_options()
+    programs = {"VictoriaMetrics": "victoria-metrics", "InfluxDB": "influxd"}
+    needed = [programs[title] for title in options.servers if title in programs]
+    missing = [name for name in needed if not shutil.which(name)]
+    if "real" in options.workloads:
+        paths = options.data, options.data.parent / "corpus"
+        missing += [str(path) for path in paths if not path.is_dir()]
     if missing:
         print(f"SKIPPED: {', '.join(missing)} not found", file=sys.stderr)
         return 77
-    month = ingest_data.month(options.data, corpus, int(time.time()))
-    fleet = ingest_data.fleet(options.data, int(time.time()))
-    samples = sum(month.samples.values())
-    kinds = [Qres] if options.only_qres else [Qres, VictoriaMetrics, InfluxDB]
-    with tempfile.TemporaryDirectory() as scratch:
-        directory = (options.keep or Path(scratch)).resolve()
-        results = [
-            measure(kind, directory, options.build.resolve(), month, fleet)
-            for kind in kinds
-        ]
-    if options.only_qres:
-        print(
-            results_table(results, samples), parts_table(results[0], month), sep="\n\n"
-        )
+    results, sections, now_s = {}, [], int(time.time())
+    for name in options.workloads:
+        workload = ingest_data.generate(name, options.data, options.scale, now_s)
+        results[name] = measure(name, workload, options)
+        sections.append(section(name, workload, results[name]))
+        print(sections[-1], end="\n\n", flush=True)
+    if (options.workloads, options.servers) != (WORKLOADS, SERVERS):
         return 0
-    write_page(results, month)
-    return int(
-        options.check and any(row[2] != "met" for row in judge(results, samples))
+    verdicts = judge(results)
+    header = ["`qresd`; ratios are to VictoriaMetrics", "Measured", "Target", "Result"]
+    print(table(header, verdicts))
+    page = PAGE.format(
+        processor=describe_processor(),
+        versions=describe_servers(),
+        targets=table(header, verdicts),
+        sections="\n\n".join(sections),
     )
+    if options.scale == 1:
+        (HERE / "results/ingest.md").write_text(page)
+    return int(options.check and any(row[-1] != "met" for row in verdicts))
 
 
 if __name__ == "__main__":

@@ -8,7 +8,6 @@ writes bench/results/sensor_check.md. Requires Linux.
 import argparse
 import math
 import random
-import re
 import subprocess
 import sys
 import tempfile
@@ -16,7 +15,8 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from ingest_servers import Qres, Usage, measured
+from ingest_servers import Qres, Usage
+from run_ingest import describe_processor
 
 DEVICES = 1000
 FIELDS = 10
@@ -90,13 +90,11 @@ def main() -> int:
                 samples += (batch.count(b"\n") + 1) * FIELDS
         command = [*server.command(), "--tend"]
         subprocess.run([*command, "--watch-days", "0"], check=True, capture_output=True)
-        with measured(command, server.log, check):
-            pass
+        server.compact_offline(check)
         found = set((server.state / "watched/fleet").read_text().splitlines())
     planted = planted_faults()
-    processor = re.search("model name.*: (.*)", Path("/proc/cpuinfo").read_text())
     page = PAGE.format(
-        processor=processor[1] if processor else "an unknown processor",
+        processor=describe_processor(),
         devices=DEVICES,
         fields=FIELDS,
         samples=samples,

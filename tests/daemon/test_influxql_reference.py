@@ -17,7 +17,7 @@ from urllib.parse import urlencode
 from harness import BUILD, HANG_LIMIT_S, main
 from influx_recorder import Influx
 from influxql_queries import all_queries, climate_lines, late_lines, other_lines
-from reference_databases import InfluxDB, Usage
+from reference_databases import InfluxDB
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 WRITE = "/write?db=bench&precision=ms"
@@ -82,7 +82,7 @@ def answers_match_influxdb(node):
     first = "\n".join([*climate_lines(), *other_lines()])
     late = "\n".join(late_lines())
     reference = InfluxDB(node.folder / "influxdb", BUILD)
-    with reference.running(Usage()):
+    with reference.running():
         reference.write([])
         reference.request("POST", WRITE, first.encode())
         reference.request("POST", WRITE, late.encode())
