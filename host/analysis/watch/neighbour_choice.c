@@ -29,6 +29,11 @@ static bool may_match(const struct sensor *a, const struct sensor *b) {
            is_same(a->quantity, b->quantity) && is_same(a->unit, b->unit);
 }
 
+/* Levels are kept times four, with these flags in the lowest bits. */
+#define LEVEL_OUTLIER 1
+#define LEVEL_MISSING 2
+#define LEVEL_FLAGS   3
+
 /* The levels of each pair in the hours that both sensors have. */
 struct pair_lanes {
     int32_t mine[HOURS][PAIR_LANES];
@@ -60,7 +65,7 @@ static inline __attribute__((always_inline)) struct peer_lanes
 compare_lanes_loop(const struct pair_lanes *pairs, int32_t lag) {
     struct peer_lanes peers = {{0}, {0}};
     int32_t counts[2 * PAIR_LANES];
-    int32_t mask = lag != 0 ? -1 : 0;
+    int32_t mask = lag != 0 ? ~LEVEL_FLAGS : 0;
     int32_t end = 0;
 
     for (size_t k = 0; k < 2 * PAIR_LANES; k++) {
@@ -74,12 +79,13 @@ compare_lanes_loop(const struct pair_lanes *pairs, int32_t lag) {
         int32_t values[2 * PAIR_LANES];
 
         for (size_t k = 0; k < PAIR_LANES; k++) {
-            int32_t mine = pairs->mine[i + lag][k] - (pairs->mine[i][k] & mask);
-            int32_t theirs =
-                pairs->theirs[i + lag][k] - (pairs->theirs[i][k] & mask);
+            int32_t mine = (pairs->mine[i + lag][k] & ~LEVEL_FLAGS) -
+                           (pairs->mine[i][k] & mask);
+            int32_t theirs = (pairs->theirs[i + lag][k] & ~LEVEL_FLAGS) -
+                             (pairs->theirs[i][k] & mask);
 
-            mine = 64 * limit_size(mine, QRES_WATCH_MOST);
-            values[k] = mine - 64 * limit_size(theirs, QRES_WATCH_MOST);
+            mine = 16 * limit_size(mine, 4 * QRES_WATCH_MOST);
+            values[k] = mine - 16 * limit_size(theirs, 4 * QRES_WATCH_MOST);
             values[PAIR_LANES + k] = mine;
         }
         if (i == 0) {
@@ -120,6 +126,7 @@ struct choice {
     struct qres_watch_peer *candidates; /* [sensor_count] */
     size_t *others;                     /* [count] indices of sensors */
     size_t count;
+    size_t begin;        /* of its readings; earlier blocks repeat the first */
     bool has_short_pair; /* which only the first block accepts */
     struct pair_lanes *pairs;
     /* The levels of all sensors on the current scale, computed on demand. */
@@ -127,29 +134,47 @@ struct choice {
     size_t *level_counts; /* [sensor_count] */
 };
 
+/* The levels of `other`, of which at least those before `end` are set. */
+static const int32_t *load_levels(const struct watcher *watcher, size_t own,
+                                  size_t other, size_t end,
+                                  const struct choice *choice) {
+    int32_t *levels = choice->levels + other * watcher->hour_count;
+
+    for (size_t i = choice->level_counts[other]; i < end; i++) {
+        int32_t level = watch_level(watcher, own, other, i);
+
+        levels[i] =
+            level == QRES_WATCH_NONE
+                ? LEVEL_MISSING
+                : 4 * level +
+                      LEVEL_OUTLIER * watcher->posts[other].words[i].is_outlier;
+        choice->level_counts[other] = i + 1;
+    }
+    return levels;
+}
+
 static void fill_lane(const struct watcher *watcher, size_t own, size_t other,
                       size_t from, const struct choice *choice, size_t lane) {
-    const struct watch_word *mine = watcher->posts[own].words;
-    const struct watch_word *theirs = watcher->posts[other].words;
-    int32_t *levels = choice->levels + other * watcher->hour_count;
-    size_t *known = &choice->level_counts[other];
     struct pair_lanes *pairs = choice->pairs;
     size_t count = 0;
 
-    for (size_t i = from; i < watcher->hour_count && count < HOURS;) {
+    for (size_t i = from > choice->begin ? from : choice->begin;
+         i < watcher->hour_count && count < HOURS;) {
         size_t end = i + HOURS - count;
+        const int32_t *mine;
+        const int32_t *theirs;
 
         end = end < watcher->hour_count ? end : watcher->hour_count;
-        for (; *known < end; ++*known) {
-            levels[*known] = watch_level(watcher, own, other, *known);
-        }
+        mine = load_levels(watcher, own, own, end, choice);
+        theirs = load_levels(watcher, own, other, end, choice);
         for (; i < end; i++) {
-            if (mine[i].level != QRES_WATCH_NONE &&
-                levels[i] != QRES_WATCH_NONE &&
-                mine[i].is_outlier == theirs[i].is_outlier) {
-                pairs->mine[count][lane] = mine[i].level;
-                pairs->theirs[count++][lane] = levels[i];
-            }
+            int32_t level = mine[i];
+            int32_t their_level = theirs[i];
+
+            pairs->mine[count][lane] = level;
+            pairs->theirs[count][lane] = their_level;
+            count += (((level ^ their_level) & LEVEL_FLAGS) |
+                      (level & LEVEL_MISSING)) == 0;
         }
     }
     pairs->counts[lane] = (int32_t)count;
@@ -211,6 +236,11 @@ static void list_all(const struct watcher *watcher, size_t own,
                      struct choice *choice) {
     choice->count = 0;
     choice->has_short_pair = false;
+    choice->begin = 0;
+    while (choice->begin < watcher->hour_count &&
+           watcher->posts[own].means[choice->begin] == SENSOR_NONE) {
+        choice->begin++;
+    }
     for (size_t i = 0; i < watcher->sensor_count; i++) {
         if (i != own &&
             may_match(&watcher->sensors[own], &watcher->sensors[i])) {
@@ -268,16 +298,10 @@ static void choose(struct watcher *watcher, size_t own, struct choice *choice) {
     size_t count = 1;
     size_t first = 0;
     const struct watch_post earliest = watcher->posts[own];
-    size_t begin = 0; /* of its readings; earlier blocks repeat the first */
-
-    while (begin < watcher->hour_count &&
-           earliest.means[begin] == SENSOR_NONE) {
-        begin++;
-    }
 
     while (pairs <= PAIRS_MAX && count < BLOCKS_MAX &&
            (count + 1) * BLOCK <= watcher->hour_count) {
-        offs[count] = count * BLOCK <= begin && !choice->has_short_pair
+        offs[count] = count * BLOCK <= choice->begin && !choice->has_short_pair
                           ? offs[0]
                           : choose_from(watcher, own, count * BLOCK, choice);
         best = offs[count] < best ? offs[count] : best;
