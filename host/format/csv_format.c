@@ -112,10 +112,10 @@ int csv_put_cell(const struct format_writer *writer, uint32_t column,
                : value_printer_put(printed, value, out);
 }
 
-int csv_put_row(const struct format_writer *writer,
-                const struct printed_column *columns,
-                const struct qres_cells *cells, uint64_t row,
-                struct qres_buffer *out) {
+static int csv_put_row(const struct format_writer *writer,
+                       const struct printed_column *columns,
+                       const struct qres_cells *cells, uint64_t row,
+                       struct qres_buffer *out) {
     bool is_alone = writer->count == 1 && !writer->is_array;
     int result = QRES_OK;
 

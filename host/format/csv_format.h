@@ -18,11 +18,6 @@ int csv_put_string(struct qres_buffer *out, const uint8_t *text, size_t size);
 /* Appends the header row, and the units row if there is one; counts both. */
 int csv_put_header(const struct format_writer *writer, struct qres_buffer *out,
                    uint32_t *lines);
-/* Appends a row with its line ending; see value_printer_prepare. */
-int csv_put_row(const struct format_writer *writer,
-                const struct printed_column *columns,
-                const struct qres_cells *cells, uint64_t row,
-                struct qres_buffer *out);
 /* Appends one cell. `is_alone`: it is the only one in its row. */
 int csv_put_cell(const struct format_writer *writer, uint32_t column,
                  const struct printed_column *printed,

@@ -441,8 +441,10 @@ static void columns_keep_their_state_by_name(void **state) {
         assert_int_equal(column->summary.hour.count, GAUGE_FIRST + 1);
         assert_false(column->summary.hour.changes);
     }
-    assert_int_equal(gauges.past.row_count, 1);
-    assert_memory_equal(gauges.past.names.data, "gone", 4);
+    assert_ptr_equal(memchr(gauges.past.data, '\n', gauges.past.size),
+                     gauges.past.data + gauges.past.size - 1);
+    assert_memory_equal(gauges.past.data + sizeof "1970-01-01T00:00:00Z",
+                        "gone", 4);
     gauges_free(&gauges);
 }
 

@@ -1,10 +1,9 @@
 /*
- * test_host_recorder_stream.c: typed batches, and new sources and sinks.
+ * test_host_recorder_stream.c: new sources and sinks.
  *
  * Tests: host/recorder/stream and source. The source and the sink below are all
  * that a new one requires, apart from its table entry.
  */
-#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,27 +14,9 @@
 #include "sink.h"
 #include "source.h"
 
-#define DAY_S  INT64_C(1797724800) /* 2026-12-20 */
-#define SECOND INT64_C(1000000000)
+#define DAY_S INT64_C(1797724800) /* 2026-12-20 */
 
-/* ---- a source of typed rows, and a sink that collects them -------------- */
-
-static const struct qres_field fields[] = {
-    {.name = "time", .kind = QRES_TIME},
-    {.name = "temp", .kind = QRES_F64, .unit = "K"},
-    {.name = "count", .kind = QRES_U64},
-    {.name = "state, raw", .kind = QRES_TEXT}};
-static const int64_t times[] = {(DAY_S + 86399) * SECOND,
-                                (DAY_S + 86400) * SECOND + SECOND / 2,
-                                (DAY_S + 3600) * SECOND};
-static const double temps[] = {0.1 + 0.2, NAN, -21.5};
-static const uint64_t counts[] = {UINT64_MAX, 0, 7};
-static const uint8_t has_count[] = {0x5};
-static const int64_t offsets[] = {0, 2, 7, 9};
-static const struct qres_cells cells[] = {{times, NULL, NULL},
-                                          {temps, NULL, NULL},
-                                          {counts, has_count, NULL},
-                                          {"ona,\"b\"NA", NULL, offsets}};
+/* ---- a source of table rows, and a sink that collects them -------------- */
 
 #define HEADER "time,temp,count,\"state, raw\"\n"
 #define ROW_1                                                                  \
@@ -44,11 +25,18 @@ static const struct qres_cells cells[] = {{times, NULL, NULL},
 #define ROW_3 "2026-12-20T01:00:00.000Z,-21.5,7,\"NA\"\n"
 
 static void poll_sample(struct source *source) {
-    const struct stream_batch batch = {fields, cells, 4, 3};
-    struct fault fault = {0};
+    static const char *const lines[] = {ROW_1, ROW_2, ROW_3};
+    static const int64_t seconds[] = {86399, 86400, 3600};
 
-    assert_int_equal(
-        stream_put_batch(&source->stream, STREAM_ROWS, &batch, &fault), 0);
+    for (size_t i = 0; i < 3; i++) {
+        const struct stream_row row = {
+            .header = {(const uint8_t *)HEADER, strlen(HEADER) - 1},
+            .cells = {(const uint8_t *)lines[i], strlen(lines[i]) - 1},
+            .time_s = DAY_S + seconds[i],
+            .has_own_time = true};
+
+        assert_int_equal(stream_put_row(&source->stream, STREAM_ROWS, &row), 0);
+    }
     source_close(source);
 }
 
@@ -146,7 +134,7 @@ static void assert_day(const char *state, const char *day,
 
 /* ---- cases -------------------------------------------------------------- */
 
-static void typed_rows_reach_their_days_and_the_sink(void **state) {
+static void rows_reach_their_days_and_the_sink(void **state) {
     struct recording *own = start_recording();
     const struct stream *stream = &own->source.stream;
 
@@ -157,86 +145,9 @@ static void typed_rows_reach_their_days_and_the_sink(void **state) {
     assert_false(source_is_done(&own->source));
     assert_int_equal(uv_run(&own->loop, UV_RUN_DEFAULT), 0);
     assert_true(source_is_done(&own->source));
-    assert_int_equal(stream->stats.columns, 4);
     assert_int_equal(stream->stats.durable[STREAM_ROWS], 3);
     assert_day(own->state, "2026-12-20", HEADER ROW_1 ROW_3);
     assert_day(own->state, "2026-12-21", HEADER ROW_2);
-    end_recording(own);
-}
-
-static const int64_t null_last[] = {0, 0, INT64_MIN};
-static const int64_t far_last[] = {0, 0, INT64_MAX};
-
-/* Each replaces one column of the valid batch. */
-static const struct invalid_batch {
-    const char *name;
-    size_t column;
-    struct qres_field field;
-    struct qres_cells cells;
-    int result;
-    const char *reason;
-} invalid_batches[] = {{"no timestamps",
-                        0,
-                        {.name = "time", .kind = QRES_I64},
-                        {times, NULL, NULL},
-                        QRES_E_ARG,
-                        "timestamp column"},
-                       {"null timestamp by value",
-                        0,
-                        {.name = "time", .kind = QRES_TIME},
-                        {null_last, NULL, NULL},
-                        QRES_E_ARG,
-                        "row 3: the timestamp is null"},
-                       {"null timestamp by bitmap",
-                        0,
-                        {.name = "time", .kind = QRES_TIME},
-                        {times, has_count, NULL},
-                        QRES_E_ARG,
-                        "row 2: the timestamp is null"},
-                       {"year out of range",
-                        0,
-                        {.name = "time", .kind = QRES_TIME_US},
-                        {far_last, NULL, NULL},
-                        QRES_E_RANGE,
-                        "row 3"},
-                       {"repeated name",
-                        1,
-                        {.name = "count", .kind = QRES_F64},
-                        {temps, NULL, NULL},
-                        QRES_E_ARG,
-                        "count"},
-                       {"line feed",
-                        3,
-                        {.name = "state", .kind = QRES_TEXT},
-                        {"on\"b\"\ncNA", NULL, offsets},
-                        QRES_E_DATA,
-                        "row 2: a string contains a line feed"},
-                       {"NUL byte",
-                        3,
-                        {.name = "state", .kind = QRES_TEXT},
-                        {"onabcdeN\0", NULL, offsets},
-                        QRES_E_DATA,
-                        "row 3"}};
-
-static void invalid_batch_changes_nothing(void **state) {
-    const struct invalid_batch *row = *state;
-    struct recording *own = start_recording();
-    struct stream *stream = &own->source.stream;
-    struct qres_field changed_fields[4];
-    struct qres_cells changed_cells[4];
-    const struct stream_batch batch = {changed_fields, changed_cells, 4, 3};
-    struct fault fault = {0};
-
-    memcpy(changed_fields, fields, sizeof fields);
-    memcpy(changed_cells, cells, sizeof cells);
-    changed_fields[row->column] = row->field;
-    changed_cells[row->column] = row->cells;
-    assert_int_equal(stream_put_batch(stream, STREAM_ROWS, &batch, &fault),
-                     row->result);
-    assert_non_null(strstr(fault.reason, row->reason));
-    assert_true(stream_is_durable(stream));
-    assert_int_equal(stream->stats.read[STREAM_ROWS], 0);
-    assert_text(sink_find(stream, &collecting_sink)->state, "");
     end_recording(own);
 }
 
@@ -246,7 +157,6 @@ int main(int argc, char **argv) {
     if (argc == 5 && strcmp(argv[1], CODING_OPTION) == 0) {
         return code_here(argv[2], argv[3], argv[4]);
     }
-    ROWS_TEST(&rows, typed_rows_reach_their_days_and_the_sink);
-    ROWS_TABLE(&rows, invalid_batch_changes_nothing, invalid_batches);
+    ROWS_TEST(&rows, rows_reach_their_days_and_the_sink);
     return rows_run("recorder_stream", &rows);
 }

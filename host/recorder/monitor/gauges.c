@@ -5,13 +5,16 @@
  */
 #include "gauges.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "csv_format.h"
 #include "gauge_alerts.h"
 #include "lines.h"
 #include "name_table.h"
+#include "wall_clock.h"
 #include "qres/hash.h"
 
 #define DIGITS_MOST 18
@@ -70,6 +73,56 @@ static bool stands_for_nothing(struct column_gauge *column, int64_t sample) {
     return absent_is(&column->absent, value);
 }
 
+/* Appends a header cell with only the quotes that it requires. */
+static int put_hour_name(struct qres_buffer *out, struct qres_cell name) {
+    size_t quote = name.size >= 2 && name.text[0] == '"' &&
+                   name.text[name.size - 1] == '"';
+    uint8_t *text = calloc(name.size + 1, 1);
+    size_t size = 0;
+    int result;
+
+    if (text == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = quote; i < name.size - quote; i++) {
+        text[size] = name.text[i];
+        size += name.text[i] != '\0' && name.text[i] != '\n';
+        i += quote != 0 && name.text[i] == '"' && name.text[i + 1] == '"';
+    }
+    result = csv_put_string(out, text, size);
+    free(text);
+    return result;
+}
+
+/* The line is lost without memory, or if a table cannot hold it. */
+static void put_hour_line(struct gauges *gauges, struct qres_cell name,
+                          const struct hour_summary *summary) {
+    const struct sensor_hour *hour = &summary->hour;
+    struct qres_buffer *out = &gauges->past;
+    size_t start = out->size;
+    char numbers[128];
+    char time[40];
+
+    gauges->past_s = gauges->hour * HOUR_SECONDS;
+    (void)wall_clock_format(gauges->past_s, WALL_CLOCK_SECOND, time,
+                            sizeof time);
+    (void)snprintf(numbers, sizeof numbers,
+                   ",%" PRIu32 ",%" PRIu32 ",%" PRId64 ",%" PRId64
+                   ",%d,%d,%d,%d\n",
+                   summary->decimals, hour->count, hour->sum, hour->last,
+                   (int)hour->first_s, (int)hour->last_s,
+                   hour->changes ? (int)hour->change_s : -1, (int)hour->same_s);
+    if (gauges->past_s < CSV_SECONDS_MIN || gauges->past_s >= CSV_SECONDS_END ||
+        time[0] == '\0' ||
+        qres_buffer_put(out, time, strlen(time)) != QRES_OK ||
+        qres_buffer_put(out, ",", 1) != QRES_OK ||
+        put_hour_name(out, name) != QRES_OK ||
+        qres_buffer_put(out, numbers, strlen(numbers)) != QRES_OK ||
+        out->size - start > QRES_TABLE_LINE_MAX) {
+        out->size = start;
+    }
+}
+
 void gauges_end_hour(struct gauges *gauges) {
     struct qres_cell head = {gauges->names.data, gauges->names.size};
     struct qres_cell name;
@@ -78,9 +131,8 @@ void gauges_end_hour(struct gauges *gauges) {
          i < gauges->count && qres_row_next_cell(&head, ',', &name); i++) {
         struct hour_summary *summary = &gauges->columns[i].summary;
 
-        if (summary->hour.count != 0) { /* lost if memory runs out */
-            (void)hour_batch_add(&gauges->past, gauges->hour * HOUR_SECONDS,
-                                 name, summary->decimals, &summary->hour);
+        if (summary->hour.count != 0) {
+            put_hour_line(gauges, name, summary);
         }
         *summary = (struct hour_summary){0};
     }
@@ -340,6 +392,6 @@ bool gauges_reading(const struct gauges *gauges, size_t column,
 void gauges_free(struct gauges *gauges) {
     free(gauges->columns);
     qres_buffer_free(&gauges->names);
-    hour_batch_free(&gauges->past);
+    qres_buffer_free(&gauges->past);
     *gauges = (struct gauges){0};
 }

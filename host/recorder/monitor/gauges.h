@@ -10,11 +10,14 @@
 
 #include "gauge.h"
 #include "hook.h"
-#include "hour_batch.h"
 #include "hour_summary.h"
 #include "learner_set.h"
 #include "table.h"
 #include "watch_absent.h"
+
+/* Of STREAM.hours. Names that end in _s are seconds of the hour, or -1. */
+#define HOURS_HEADER                                                           \
+    "time,column,decimals,readings,sum,last,first_s,last_s,change_s,same_s"
 
 struct column_gauge {
     struct gauge gauge;
@@ -34,7 +37,9 @@ struct gauges {
     uint8_t quiet; /* see gauge_group_is_new() */
     int64_t hour;  /* since 1970; INT64_MIN: no row came */
     unsigned late; /* rows of earlier hours, without another between them */
-    struct hour_batch past; /* hours that are over, for the caller to take */
+    /* Lines of STREAM.hours, which the caller takes after each row. */
+    struct qres_buffer past;
+    int64_t past_s; /* their time */
 };
 
 /*

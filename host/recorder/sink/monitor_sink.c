@@ -64,22 +64,24 @@ static struct learner_set *learners_of(const struct sink *sink) {
 }
 
 static void store_hours(struct sink *sink) {
-    struct hour_batch *past = &table_of(sink)->past;
+    struct qres_buffer *past = &table_of(sink)->past;
+    struct stream_row row = {.header = qres_cell_of(HOURS_HEADER),
+                             .time_s = table_of(sink)->past_s,
+                             .has_own_time = true};
 
-    if (past->row_count != 0) {
-        struct qres_cells cells[HOUR_FIELD_COUNT];
-        const struct stream_batch batch = {hour_fields, cells, HOUR_FIELD_COUNT,
-                                           past->row_count};
-        struct fault fault = {0};
-
-        hour_batch_cells(past, cells);
-        if (stream_put_batch(sink->stream, STREAM_HOURS, &batch, &fault) !=
-            QRES_OK) {
-            news("%s: an hourly summary was lost: %s",
-                 sink->stream->config.name, fault.reason);
+    for (size_t start = 0, end = 0; end < past->size; end++) {
+        if (past->data[end] != '\n') {
+            continue;
         }
-        hour_batch_free(past);
+        row.cells = (struct qres_cell){past->data + start, end - start};
+        if (stream_put_row(sink->stream, STREAM_HOURS, &row) != QRES_OK) {
+            news("%s: an hourly summary was lost: out of memory",
+                 sink->stream->config.name);
+            break;
+        }
+        start = end + 1;
     }
+    qres_buffer_free(past);
 }
 
 static void put_row(struct sink *sink, const struct stream_row *row) {

@@ -44,14 +44,6 @@ struct stream_row {
     bool quotes_strings;    /* a quoted cell is never a number or null */
 };
 
-/* Typed columns. The first is a QRES_TIME or QRES_TIME_US without nulls. */
-struct stream_batch {
-    const struct qres_field *fields; /* [field_count] */
-    const struct qres_cells *cells;  /* [field_count] */
-    uint64_t field_count;
-    uint64_t row_count;
-};
-
 /* Rows of several days may alternate, so that many day files can be open. */
 #define STREAM_DAY_COUNT_MAX  8
 #define STREAM_FILE_COUNT_MAX (STREAM_DAY_COUNT_MAX + 1)
@@ -228,19 +220,6 @@ int stream_put_record(struct stream *stream, struct qres_cell payload,
                       uint64_t row_count);
 /* Counts a row that was refused, and logs the reason at most once a minute. */
 void stream_reject(struct stream *stream, const char *reason);
-
-/*
- * The same as stream_put_row() for typed columns. Each row goes to the day of
- * its timestamp. Units are not stored. The batch is not used after the call.
- *
- * Returns 0, or an error with its reason in `fault`: QRES_E_ARG for invalid
- * fields or a null timestamp, QRES_E_DATA for a string with a line feed or NUL
- * byte, QRES_E_RANGE for a year outside 1 to 9999, QRES_E_LIMIT for a row that
- * is too long. The stream is then unchanged. Only QRES_E_MEMORY can leave the
- * first rows buffered.
- */
-int stream_put_batch(struct stream *stream, enum stream_content content,
-                     const struct stream_batch *batch, struct fault *fault);
 
 /*
  * Buffers a record for config.journal. Returns 0 or QRES_E_MEMORY. A commit
