@@ -5,93 +5,71 @@
  */
 #include "day_scan.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 
-#include "day_rows.h"
+#include "day_reader.h"
+#include "query_columns.h"
 #include "rollup_list.h"
+#include "row_queue.h"
 #include "value_math.h"
 
 struct scanned_day {
-    struct query_range range;
-    struct day_rows rows;
-    struct query_columns columns;
+    struct day_file file;
+    struct query_columns columns; /* for their titles */
+    struct day_reader reader;
+    struct u32_array selected; /* columns of the file */
+    struct u32_array fields;   /* the number of each in the request */
     struct row_queue queue;
-    struct qres_buffer cells;
-    struct series_value *values; /* [requested fields] */
-    uint32_t *fields;            /* [columns.count] numbers, or NAME_NONE */
-    struct qres_buffer *strings; /* [columns.count] */
+    ARRAY(struct series_value) values; /* of the requested fields */
 };
 
-static int report_damage(const struct day_file *file, struct fault *fault) {
-    return file == NULL || file->damage.result == QRES_OK
-               ? QRES_OK
-               : fault_set(fault, file->damage.result, "%s: %s",
-                           strrchr(file->path, '/') + 1, file->damage.reason);
-}
-
-static bool is_deleted(const struct day_file *file) {
+/* An empty tail without a file has neither columns nor rows. */
+static int open_day(struct scanned_day *day, struct fault *fault) {
+    const char *path = day->file.path;
     bool has_tail;
 
-    if (file->is_open) {
-        return false;
+    if (!day_file_describe(&day->file, true)) {
+        (void)rollup_of_day(path, &has_tail);
+        return !has_tail && access(path, F_OK) != 0
+                   ? fault_set(fault, QRES_E_FOUND, "%s: no such file", path)
+                   : day_file_report(&day->file, fault);
     }
-    (void)rollup_of_day(file->path, &has_tail);
-    return !has_tail && access(file->path, F_OK) != 0;
-}
-
-static int open_day(struct scanned_day *day, struct day_file file,
-                    struct ns_range range, struct fault *fault) {
-    *day = (struct scanned_day){
-        .range = {{range.first, true}, {ns_add(range.last, 1), true}},
-        .rows = {.range = &day->range, .with_types = true}};
-    if (day_rows_add(&day->rows, file) != QRES_OK ||
-        query_columns_open(&day->columns) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    if (is_deleted(day_rows_file(&day->rows, 0))) {
-        return fault_set(fault, QRES_E_FOUND, "%s: no such file", file.path);
-    }
+    RETURN_IF_ERROR(query_columns_open(&day->columns));
     query_columns_next_source(&day->columns);
     query_columns_name_time(&day->columns, qres_cell_of("time"),
                             qres_cell_of(""));
-    if (day_rows_add_columns(day_rows_file(&day->rows, 0), &day->columns) !=
-        QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    day_rows_begin(&day->rows);
+    query_columns_add_day(&day->columns, &day->file);
     return query_columns_finish(&day->columns, NULL, "", fault);
 }
 
 static void close_day(struct scanned_day *day) {
-    for (uint32_t i = 0; day->strings != NULL && i < day->columns.count; i++) {
-        qres_buffer_free(&day->strings[i]);
-    }
-    free(day->strings);
-    free(day->fields);
-    free(day->values);
-    qres_buffer_free(&day->cells);
+    day_reader_close(&day->reader);
+    ARRAY_FREE(&day->selected);
+    ARRAY_FREE(&day->fields);
+    ARRAY_FREE(&day->values);
     row_queue_free(&day->queue);
     query_columns_free(&day->columns);
-    day_rows_free(&day->rows);
-}
-
-static struct qres_cell title_of(const struct query_column *column) {
-    return (struct qres_cell){column->title.data, column->title.size};
+    day_file_free(&day->file);
 }
 
 int day_scan_fields(const char *path, struct segment_summary *schema,
                     struct fault *fault) {
-    struct scanned_day day;
-    int result =
-        open_day(&day, (struct day_file){.path = path}, ALL_TIME, fault);
+    struct scanned_day day = {.file.path = path};
+    int result = open_day(&day, fault);
 
+    /* Without fields no scan follows that would report damage. */
     if (result == QRES_OK && day.columns.count == 1) {
-        result = report_damage(day_rows_file(&day.rows, 0), fault);
+        (void)day_reader_open(&day.reader, &day.file,
+                              (struct day_selection){0});
+        while (day_reader_bounds(&day.reader, &(struct day_bounds){0})) {
+        }
+        day_reader_close(&day.reader);
+        result = day_file_report(&day.file, fault);
     }
     for (uint32_t i = 1; i < day.columns.count && result == QRES_OK; i++) {
         const struct query_column *column = &day.columns.of[i];
-        uint32_t field = summary_add_field(schema, title_of(column));
+        uint32_t field =
+            summary_add_field(schema, qres_buffer_view(&column->title));
         unsigned type = (column->types & NUMERIC_TYPES) != 0 ? SERIES_FLOAT
                         : column->types == 1u << SERIES_NULL ? SERIES_NULL
                                                              : SERIES_STRING;
@@ -108,73 +86,75 @@ int day_scan_fields(const char *path, struct segment_summary *schema,
 
 /* ---- rows --------------------------------------------------------------- */
 
-static int parse_row(struct scanned_day *day, struct qres_cell line,
-                     uint32_t field_count) {
-    const struct query_cell *cells;
-    int result;
+static int pass_day_row(struct scanned_day *day, const struct queued_row *row,
+                        const uint8_t *bytes, struct row_sink *sink) {
+    struct qres_cell line = {bytes, row->size};
 
-    day->cells.size = 0;
-    result = day_rows_cells(day_rows_file(&day->rows, 0), &day->columns, line,
-                            &day->cells);
-    cells = (const void *)day->cells.data;
-    memset(day->values, 0, field_count * sizeof *day->values);
-    for (size_t i = 1; i < day->cells.size / sizeof *cells && result == QRES_OK;
-         i++) {
-        uint32_t column = cells[i].column;
-
-        result = query_cell_value(&cells[i], &day->strings[column],
-                                  &day->values[day->fields[column]]);
+    for (uint32_t i = 1; i < day->fields.count; i++) {
+        RETURN_IF_ERROR(
+            day_reader_value(&day->reader, row->origin, i, &line,
+                             &day->values.items[day->fields.items[i]]));
     }
-    return result;
+    return sink->put_row(sink, row->time_ns, day->values.items);
 }
 
-static int select_columns(struct scanned_day *day,
-                          const struct name_table *fields) {
-    day->values = calloc((size_t)fields->count + 1, sizeof *day->values);
-    day->fields = calloc(day->columns.count, sizeof *day->fields);
-    day->strings = calloc(day->columns.count, sizeof *day->strings);
-    if (day->values == NULL || day->fields == NULL || day->strings == NULL) {
-        return QRES_E_MEMORY;
+/* In time order, on which the rounding of sums depends. */
+static int pass_group(struct scanned_day *day, const struct time_ranges *times,
+                      const struct row_request *request) {
+    struct fault *fault = &request->control->fault;
+    struct day_reader *reader = &day->reader;
+    const struct queued_row *first;
+    const uint8_t *bytes;
+
+    while (day_reader_row(reader)) {
+        const struct queued_row row = {.time_ns = reader->clock.previous.utc_ns,
+                                       .origin = reader->next - 1,
+                                       .size = (uint32_t)reader->line.size};
+        struct ns_range same;
+
+        if (time_ranges_find(times, row.time_ns, &same)) {
+            RETURN_IF_ERROR(
+                row_queue_add(&day->queue, row, reader->line.text, fault));
+        }
     }
-    for (uint32_t i = 1; i < day->columns.count; i++) {
-        day->fields[i] = name_table_find(fields, title_of(&day->columns.of[i]));
-        day->columns.of[i].is_needed = day->fields[i] != NAME_NONE;
+    while ((first = row_queue_peek(&day->queue, &bytes)) != NULL) {
+        RETURN_IF_ERROR(pass_day_row(day, first, bytes, request->sink));
+        RETURN_IF_ERROR(row_queue_pop(&day->queue, fault));
     }
     return QRES_OK;
 }
 
-static int pass_group(struct scanned_day *day, const struct time_ranges *times,
-                      const struct row_request *request) {
-    struct fault *fault = &request->control->fault;
-    const struct day_file *damaged;
-    const struct queued_row *row;
-    const uint8_t *bytes;
-    int result =
-        day_rows_load(&day->rows, &day->columns, &day->queue, &damaged, fault);
+static int pass_day(struct scanned_day *day, const struct time_ranges *times,
+                    const struct row_request *request) {
+    struct ns_range span = time_ranges_span(times);
+    const struct query_range range = {{span.first, true},
+                                      {ns_add(span.last, 1), true}};
 
-    while (result == QRES_OK &&
-           (row = row_queue_peek(&day->queue, &bytes)) != NULL) {
-        struct ns_range same;
+    RETURN_IF_ERROR(ARRAY_PAD(&day->values, request->fields->count + 1));
+    for (uint32_t i = 0; i < day->columns.count; i++) {
+        uint32_t field = name_table_find(
+            request->fields, qres_buffer_view(&day->columns.of[i].title));
 
-        if (time_ranges_find(times, row->time_ns, &same)) {
-            result = parse_row(day, (struct qres_cell){bytes, row->size},
-                               request->fields->count);
-            if (result == QRES_OK) {
-                result = request->sink->put_row(request->sink, row->time_ns,
-                                                day->values);
-            }
-        }
-        if (result == QRES_OK) {
-            result = row_queue_pop(&day->queue, fault);
+        if (i == 0 || field != NAME_NONE) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&day->selected, i));
+            RETURN_IF_ERROR(ARRAY_PUSH(&day->fields, field));
         }
     }
-    return result == QRES_OK ? report_damage(damaged, fault) : result;
+    (void)day_reader_open(&day->reader, &day->file,
+                          (struct day_selection){.columns = day->selected,
+                                                 .is_typed = true,
+                                                 .range = &range});
+    while (day_reader_group(&day->reader)) {
+        RETURN_IF_ERROR(pass_group(day, times, request));
+    }
+    day_reader_close(&day->reader);
+    return day_file_report(&day->file, &request->control->fault);
 }
 
 int day_scan(const char *path, const struct time_zone *zone,
              const struct time_ranges *times,
              const struct row_request *request) {
-    struct scanned_day day;
+    struct scanned_day day = {.file = {.path = path, .zone = zone}};
     bool is_wanted = false;
     int result =
         request->sink->select_key(request->sink, qres_cell_of(""), &is_wanted);
@@ -182,13 +162,9 @@ int day_scan(const char *path, const struct time_zone *zone,
     if (result != QRES_OK || !is_wanted) {
         return result;
     }
-    result = open_day(&day, (struct day_file){.path = path, .zone = zone},
-                      time_ranges_span(times), &request->control->fault);
-    if (result == QRES_OK) {
-        result = select_columns(&day, request->fields);
-    }
-    while (result == QRES_OK && day_rows_has_more(&day.rows)) {
-        result = pass_group(&day, times, request);
+    result = open_day(&day, &request->control->fault);
+    if (result == QRES_OK && day.file.columns.count != 0) {
+        result = pass_day(&day, times, request);
     }
     close_day(&day);
     return result == QRES_OK ? query_control_check(request->control) : result;

@@ -35,7 +35,12 @@ static int read_text(void *context, uint32_t index, int64_t *value,
 struct column_numbers files_rows_numbers(struct qres_rows *rows,
                                          uint32_t index) {
     return (struct column_numbers){
-        &rows->printer, index, rows->columns.of[index].kind, read_text, rows};
+        &rows->printer,
+        index,
+        rows->columns.of[index].kind,
+        read_text,
+        rows,
+        file_meanings_of(&rows->printer.meanings, rows->printer.chosen[index])};
 }
 
 /* Behind the values that the column has. */

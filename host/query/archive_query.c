@@ -12,7 +12,11 @@
 
 #include "files_door.h"
 #include "query_state.h"
+#include "row_reader.h"
 #include "series_record.h"
+
+/* In the origin of a table row: its time is that of the row before it. */
+#define DAY_ROW_TIMELESS (UINT32_C(1) << 31)
 
 /* The context for the series rows of one part. */
 struct part_rows {
@@ -62,27 +66,32 @@ static int write_cells(struct archive_query *query, int64_t time_ns) {
                : result;
 }
 
+/* The surplus cells of a malformed row are dropped. */
 static int write_table_row(struct archive_query *query,
                            const struct queued_row *row,
                            struct qres_cell line) {
-    const struct day_file *file =
-        day_rows_file(&query->days, row->origin & ~DAY_ROW_TIMELESS);
-    int result;
+    const struct query_day *day =
+        &query->days.items[row->origin & ~DAY_ROW_TIMELESS];
+    const struct u32_array *selected = &day->selection.columns;
+    struct query_cell cell = {.value.type = SERIES_STRING};
 
-    if (file->prefix_count != 0 && query->request.form == QRES_CSV &&
+    if (day->is_prefix && query->request.form == QRES_CSV &&
         !query->request.escapes_formulas && query->request.where_count == 0 &&
-        file->part == 0) {
-        return query_writer_line(&query->writer, line, file->prefix_count);
+        day->part == 0) {
+        return query_writer_line(&query->writer, line,
+                                 (uint32_t)selected->count);
     }
-    result = begin_cells(query, &query->parts[file->part]);
-    if (result == QRES_OK) {
-        result = day_rows_cells(file, &query->columns, line, &query->cells);
+    RETURN_IF_ERROR(begin_cells(query, &query->parts[day->part]));
+    for (size_t i = 0; i < selected->count &&
+                       qres_row_next_cell(&line, ',', &cell.value.text);
+         i++) {
+        cell.column = day->file.columns.items[selected->items[i]].column;
+        cell.format = &day->file.columns.items[selected->items[i]].format;
+        RETURN_IF_ERROR(qres_buffer_put(&query->cells, &cell, sizeof cell));
     }
-    return result == QRES_OK
-               ? write_cells(query, (row->origin & DAY_ROW_TIMELESS) != 0
-                                        ? INT64_MIN
-                                        : row->time_ns)
-               : result;
+    return write_cells(query, (row->origin & DAY_ROW_TIMELESS) != 0
+                                  ? INT64_MIN
+                                  : row->time_ns);
 }
 
 static int write_series_row(void *context, const struct series_row *row,
@@ -103,17 +112,55 @@ static int write_series_row(void *context, const struct series_row *row,
 
 /* ---- the merge ---------------------------------------------------------- */
 
-static int load_table_rows(struct archive_query *query) {
-    const struct day_file *damaged;
-    struct qres_error error = {0};
-    int result = day_rows_load(&query->days, &query->columns, &query->queue,
-                               &damaged, query->fault);
+static int queue_table_rows(struct archive_query *query, uint32_t day) {
+    struct day_reader *reader = &query->reader;
+    const struct query_instant *time = &reader->clock.previous;
 
-    if (result != QRES_OK || damaged == NULL) {
-        return result;
+    while (day_reader_row(reader)) {
+        const struct queued_row row = {
+            .time_ns = time->utc_ns,
+            .origin = day | (reader->has_time ? 0 : DAY_ROW_TIMELESS),
+            .size = (uint32_t)reader->line.size};
+
+        if (query_range_overlaps(&query->range, *time, *time)) {
+            RETURN_IF_ERROR(row_queue_add(&query->queue, row, reader->line.text,
+                                          query->fault));
+        } else {
+            query->timeless_rows += !reader->has_time;
+        }
     }
-    result = files_fail(damaged->path, &damaged->damage, &error);
-    return query_report_damage(query, &error) ? QRES_OK : result;
+    return QRES_OK;
+}
+
+/* Compaction may have changed the row groups since the steps were planned. */
+static int load_table_rows(struct archive_query *query) {
+    const struct query_step *step = &query->steps.items[query->next_step];
+    struct query_day *day = &query->days.items[step->day];
+    struct day_reader *reader = &query->reader;
+    struct qres_error error = {0};
+    int result;
+
+    if (step->end_row <= day->selection.end_row) {
+        if (reader->file == NULL) {
+            (void)day_reader_open(reader, &day->file, day->selection);
+            reader->clock.previous = day->before;
+        }
+        while (reader->printer.group_row < step->end_row &&
+               day_reader_group(reader)) {
+            RETURN_IF_ERROR(queue_table_rows(query, step->day));
+        }
+        if (reader->fault.result == QRES_OK) {
+            query->next_step++;
+            return QRES_OK;
+        }
+    }
+    while (query->steps.items[query->next_step++].end_row != UINT64_MAX) {
+    }
+    day_reader_close(reader);
+    day_file_close(&day->file);
+    result = files_fail(day->file.path, &day->file.damage, &error);
+    return result == QRES_OK || query_report_damage(query, &error) ? QRES_OK
+                                                                   : result;
 }
 
 static int write_queued(struct archive_query *query,
@@ -130,17 +177,20 @@ static int write_queued(struct archive_query *query,
 
 /* Writes all table rows and queued rows up to and including a time. */
 static int write_until(struct archive_query *query, int64_t time_ns) {
-    const struct day_rows *days = &query->days;
     int result = QRES_OK;
 
     while (result == QRES_OK) {
         const uint8_t *bytes = NULL;
         const struct queued_row *row = row_queue_peek(&query->queue, &bytes);
         bool is_due = row != NULL && row->time_ns <= time_ns;
+        const struct query_step *step =
+            query->next_step < query->steps.count
+                ? &query->steps.items[query->next_step]
+                : NULL;
 
-        if (day_rows_has_more(days) && days->floor_ns <= time_ns &&
-            (!is_due || days->floor_ns < row->time_ns ||
-             (days->floor_ns == row->time_ns && row->rank != 0))) {
+        if (step != NULL && step->floor_ns <= time_ns &&
+            (!is_due || step->floor_ns < row->time_ns ||
+             (step->floor_ns == row->time_ns && row->rank != 0))) {
             result = load_table_rows(query);
         } else if (is_due) {
             result = write_queued(query, row, bytes);
@@ -211,7 +261,7 @@ int archive_query_open(struct archive_query **query,
                                      .measurement_column = QUERY_NO_COLUMN,
                                      .last_series_ns = INT64_MIN,
                                      .fault = fault};
-    return query_plan(*query, parameter);
+    return fault_code(fault, query_plan(*query, parameter));
 }
 
 int archive_query_run(struct archive_query *query, struct query_counts *counts,
@@ -237,8 +287,7 @@ int archive_query_run(struct archive_query *query, struct query_counts *counts,
         (query->damage_result == QRES_OK || writer->row_count != 0)) {
         result = query_writer_finish(writer);
     }
-    *counts =
-        (struct query_counts){writer->row_count, query->days.timeless_rows};
+    *counts = (struct query_counts){writer->row_count, query->timeless_rows};
     return result != QRES_OK ? result : query->damage_result;
 }
 
@@ -285,7 +334,13 @@ void archive_query_close(struct archive_query *query) {
     name_table_free(&query->scan_fields);
     query_writer_close(&query->writer);
     row_queue_free(&query->queue);
-    day_rows_free(&query->days);
+    day_reader_close(&query->reader);
+    for (size_t i = 0; i < query->days.count; i++) {
+        day_file_free(&query->days.items[i].file);
+        ARRAY_FREE(&query->days.items[i].selection.columns);
+    }
+    ARRAY_FREE(&query->days);
+    ARRAY_FREE(&query->steps);
     query_columns_free(&query->columns);
     for (size_t i = 0; i < query->part_count; i++) {
         free_part(&query->parts[i]);

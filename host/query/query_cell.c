@@ -88,10 +88,10 @@ static bool is_bracketed_null(const struct qres_meaning *meaning,
            qres_meaning_is_null(meaning, inner);
 }
 
-enum stored_kind query_cell_classify(const struct query_cell *cell,
+enum stored_kind query_cell_classify(const struct stored_format *format,
+                                     struct qres_cell text,
                                      char literal[QRES_SHAPE_CELL_MAX]) {
-    const struct qres_meaning *meaning = &cell->format->meaning;
-    struct qres_cell text = cell->value.text;
+    const struct qres_meaning *meaning = &format->meaning;
     bool is_string = is_quoted(text);
     struct qres_cell bare;
 
@@ -99,7 +99,7 @@ enum stored_kind query_cell_classify(const struct query_cell *cell,
         return STORED_NULL;
     }
     if (is_string && meaning->kind == QRES_MEANING_TEXT &&
-        (cell->format->quotes_strings || !meaning->mixed)) {
+        (format->quotes_strings || !meaning->mixed)) {
         return STORED_STRING;
     }
     if (qres_meaning_number(meaning, text, literal)) {
@@ -116,11 +116,11 @@ enum stored_kind query_cell_classify(const struct query_cell *cell,
                                                           : STORED_STRING;
 }
 
-int query_cell_value(const struct query_cell *cell, struct qres_buffer *room,
-                     struct series_value *value) {
+int query_cell_value(const struct stored_format *format, struct qres_cell cell,
+                     struct qres_buffer *room, struct series_value *value) {
     char literal[QRES_SHAPE_CELL_MAX];
-    enum stored_kind kind = query_cell_classify(cell, literal);
-    struct qres_cell text = query_cell_trim(cell->value.text);
+    enum stored_kind kind = query_cell_classify(format, cell, literal);
+    struct qres_cell text = query_cell_trim(cell);
 
     *value = (struct series_value){.type = SERIES_NULL};
     if (kind == STORED_NULL) {
@@ -134,7 +134,7 @@ int query_cell_value(const struct query_cell *cell, struct qres_buffer *room,
             return QRES_OK;
         }
     }
-    *value = cell->value;
+    *value = (struct series_value){.type = SERIES_STRING, .text = cell};
     return query_cell_unquote(&value->text, room);
 }
 

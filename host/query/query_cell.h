@@ -35,14 +35,15 @@ struct qres_cell query_cell_trim(struct qres_cell text);
 enum stored_kind { STORED_NULL, STORED_LITERAL, STORED_STRING };
 
 /* What a stored cell is in JSON. `literal` receives a number or Boolean. */
-enum stored_kind query_cell_classify(const struct query_cell *cell,
+enum stored_kind query_cell_classify(const struct stored_format *format,
+                                     struct qres_cell text,
                                      char literal[QRES_SHAPE_CELL_MAX]);
 /*
  * A stored cell as a field. Numbers are floats, except integers that a float
  * cannot hold. A string may point into `room`. Returns 0 or QRES_E_MEMORY.
  */
-int query_cell_value(const struct query_cell *cell, struct qres_buffer *room,
-                     struct series_value *value);
+int query_cell_value(const struct stored_format *format, struct qres_cell cell,
+                     struct qres_buffer *room, struct series_value *value);
 /* The types of a stored column in an array, as in struct query_column. */
 unsigned query_cell_types(const struct stored_format *format);
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "day_reader.h"
 #include "near_word.h"
 #include "utf8.h"
 
@@ -99,6 +100,22 @@ void query_columns_name_time(struct query_columns *columns,
     } else if (column->name != number) {
         column->name = number_name(columns, qres_cell_of("time"));
         column->heading.size = 0;
+    }
+}
+
+void query_columns_add_day(struct query_columns *columns,
+                           struct day_file *file) {
+    for (size_t i = 0; i < file->columns.count; i++) {
+        struct day_column *own = &file->columns.items[i];
+        struct qres_cell name = qres_buffer_view(&own->name);
+
+        if (i == 0) {
+            query_columns_name_time(columns, name, own->heading);
+        } else {
+            own->column =
+                query_columns_add(columns, name, own->heading, QUERY_STORED,
+                                  query_cell_types(&own->format));
+        }
     }
 }
 

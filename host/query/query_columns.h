@@ -15,6 +15,8 @@
 #define QUERY_NO_COLUMN UINT32_MAX
 #define QUERY_TIME_TYPE (1u << SERIES_TYPE_COUNT) /* beside enum series_type */
 
+struct day_file;
+
 /* What a column is in the sources that have it. */
 enum query_role {
     QUERY_TAG = 1,
@@ -68,6 +70,9 @@ uint32_t query_columns_add(struct query_columns *columns, struct qres_cell name,
 /* Column 0 is called `time` unless all sources give it one other name. */
 void query_columns_name_time(struct query_columns *columns,
                              struct qres_cell name, struct qres_cell heading);
+/* Adds the columns of a described file, and sets their `column`. */
+void query_columns_add_day(struct query_columns *columns,
+                           struct day_file *file);
 /* The first column after the timestamp with that name, or QUERY_NO_COLUMN. */
 uint32_t query_columns_find(const struct query_columns *columns,
                             struct qres_cell name);

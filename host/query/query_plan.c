@@ -12,6 +12,8 @@
 
 #define FIRST_DAY "0000-00-00"
 #define LAST_DAY  "9999-99-99"
+/* Opening a file compresses its logged rows, so the last ones stay open. */
+#define OPEN_FILE_COUNT 4
 
 /* ---- parts -------------------------------------------------------------- */
 
@@ -146,23 +148,67 @@ static int find_range(struct archive_query *query, const char **parameter) {
 
 /* ---- files -------------------------------------------------------------- */
 
-static const char *day_of_path(const char *path) {
-    return strrchr(path, '/') + 1;
+/* Errors of the file become its damage, which its last step reports. */
+static void add_steps(struct archive_query *query, struct query_day *day) {
+    struct query_step step = {.day = (uint32_t)(day - query->days.items)};
+    size_t step_count = query->steps.count; /* up to the last one in range */
+    uint64_t timeless_rows = 0;             /* after that one */
+    struct day_reader reader;
+    struct day_bounds group;
+
+    (void)day_reader_open(
+        &reader, &day->file,
+        (struct day_selection){.is_time_only = true, .is_typed = true});
+    day->before = reader.clock.previous;
+    while (day_reader_bounds(&reader, &group)) {
+        bool is_in_range =
+            query_range_overlaps(&query->range, group.first, group.last);
+
+        if (!is_in_range && day->selection.end_row == 0) {
+            day->selection.first_row = group.end_row;
+            day->before = reader.clock.previous;
+            query->timeless_rows += group.timeless_rows;
+            continue;
+        }
+        step.end_row = group.end_row;
+        step.floor_ns = is_in_range ? group.first.utc_ns : INT64_MAX;
+        (void)fault_code(&reader.fault, ARRAY_PUSH(&query->steps, step));
+        timeless_rows += group.timeless_rows;
+        if (is_in_range) {
+            day->selection.end_row = group.end_row;
+            step_count = query->steps.count;
+            timeless_rows = 0;
+        }
+    }
+    query->steps.count = step_count;
+    query->timeless_rows += timeless_rows;
+    day_reader_close(&reader);
 }
 
 static int add_file(struct archive_query *query, size_t part, size_t index) {
-    const struct day_file file = {.path = query->parts[part].files.paths[index],
-                                  .part = (uint32_t)part,
-                                  .zone = query->parts[part].zone};
+    size_t count = query->days.count;
+    const struct query_step end = {(uint32_t)count, UINT64_MAX, INT64_MAX};
+    struct query_day *day;
 
-    return fault_code(query->fault, day_rows_add(&query->days, file));
+    if (count >= OPEN_FILE_COUNT) {
+        day_file_close(&query->days.items[count - OPEN_FILE_COUNT].file);
+    }
+    RETURN_IF_ERROR(ARRAY_PAD(&query->days, count + 1));
+    day = &query->days.items[count];
+    day->part = (uint32_t)part;
+    day->file.path = query->parts[part].files.paths[index];
+    day->file.zone = query->parts[part].zone;
+    if (day_file_describe(&day->file, query->request.form != QRES_CSV)) {
+        add_steps(query, day);
+    }
+    return ARRAY_PUSH(&query->steps, end);
 }
 
 /* Without a day in the range, the latest one may have to name the columns. */
 static int survey_files(struct archive_query *query, size_t index) {
     const struct query_range *range = &query->range;
     struct archive_list *files = &query->parts[index].files;
-    size_t before = day_rows_count(&query->days);
+    size_t before = query->days.count;
     char first[ARCHIVE_DAY_SIZE];
     char last[ARCHIVE_DAY_SIZE];
     struct fault fault = {0};
@@ -180,7 +226,7 @@ static int survey_files(struct archive_query *query, size_t index) {
     archive_day_of(series_seconds(range->from.time_ns) - QUERY_DAY_S, first);
     archive_day_of(series_seconds(range->to.time_ns) + QUERY_DAY_S, last);
     for (size_t i = 0; i < files->count && result == QRES_OK; i++) {
-        const char *day = day_of_path(files->paths[i]);
+        const char *day = strrchr(files->paths[i], '/') + 1;
 
         if ((range->from.time_ns <= 1 - INT64_MAX ||
              strncmp(day, first, ARCHIVE_DAY_SIZE - 1) >= 0) &&
@@ -189,28 +235,21 @@ static int survey_files(struct archive_query *query, size_t index) {
             result = add_file(query, index, i);
         }
     }
-    return result == QRES_OK && files->count != 0 &&
-                   day_rows_count(&query->days) == before
+    return result == QRES_OK && files->count != 0 && query->days.count == before
                ? add_file(query, index, files->count - 1)
                : result;
 }
 
 static int survey_parts(struct archive_query *query) {
-    int result = QRES_OK;
-
-    query->days.range = &query->range;
-    query->days.with_types = query->request.form != QRES_CSV;
-    for (size_t i = 0; i < query->part_count && result == QRES_OK; i++) {
+    for (size_t i = 0; i < query->part_count; i++) {
         struct query_part *part = &query->parts[i];
 
         if (i == 0 || query_conditions_allow(query, part->measurement)) {
-            result = survey_files(query, i);
-            if (result == QRES_OK) {
-                result = query_series_survey(query, part);
-            }
+            RETURN_IF_ERROR(survey_files(query, i));
+            RETURN_IF_ERROR(query_series_survey(query, part));
         }
     }
-    return result;
+    return QRES_OK;
 }
 
 /* ---- columns ------------------------------------------------------------ */
@@ -221,8 +260,8 @@ static bool has_rows_in_range(const struct archive_query *query) {
     for (size_t i = 0; i < query->part_count; i++) {
         has_rows = has_rows || query->parts[i].is_in_range;
     }
-    for (size_t i = 0; i < day_rows_count(&query->days); i++) {
-        has_rows = has_rows || day_rows_file(&query->days, i)->spans.size != 0;
+    for (size_t i = 0; i < query->days.count; i++) {
+        has_rows = has_rows || query->days.items[i].selection.end_row != 0;
     }
     return has_rows;
 }
@@ -261,13 +300,12 @@ static int add_columns(struct archive_query *query) {
             result = query_series_add_tags(query, part);
         }
     }
-    for (size_t i = 0; i < day_rows_count(&query->days) && result == QRES_OK;
-         i++) {
-        struct day_file *file = day_rows_file(&query->days, i);
+    for (size_t i = 0; i < query->days.count && result == QRES_OK; i++) {
+        struct query_day *day = &query->days.items[i];
 
-        if (takes_all || file->spans.size != 0) {
-            begin_source(query, &query->parts[file->part]);
-            result = day_rows_add_columns(file, columns);
+        if (takes_all || day->selection.end_row != 0) {
+            begin_source(query, &query->parts[day->part]);
+            query_columns_add_day(columns, &day->file);
         }
     }
     for (size_t i = 0; i < query->part_count && result == QRES_OK; i++) {
@@ -279,33 +317,52 @@ static int add_columns(struct archive_query *query) {
     return fault_code(query->fault, result);
 }
 
-static void skip_files_without_values(struct archive_query *query) {
-    for (size_t i = 0; i < day_rows_count(&query->days); i++) {
-        struct day_file *file = day_rows_file(&query->days, i);
-        bool has_value = false;
+/* Skips a file that has none of the selected values. */
+static int select_day_columns(const struct query_columns *columns,
+                              struct query_day *day) {
+    struct u32_array *selected = &day->selection.columns;
+    bool has_value = !query_columns_need_value(columns);
 
-        for (uint32_t k = 0; k < file->column_count; k++) {
-            has_value =
-                has_value || query_columns_is_value(&query->columns,
-                                                    file->columns[k].column);
-        }
-        if (!has_value) {
-            day_rows_skip(file);
+    day->is_prefix = true;
+    for (uint32_t i = 0; i < day->file.columns.count; i++) {
+        uint32_t column = day->file.columns.items[i].column;
+
+        if (i == 0 || columns->of[column].is_needed) {
+            has_value |= query_columns_is_value(columns, column);
+            day->is_prefix &= columns->of[column].position == selected->count;
+            RETURN_IF_ERROR(ARRAY_PUSH(selected, i));
         }
     }
+    day->selection.end_row = has_value ? day->selection.end_row : 0;
+    return QRES_OK;
+}
+
+static int finish_steps(struct archive_query *query) {
+    int64_t floor_ns = INT64_MAX;
+
+    for (size_t i = query->steps.count; i-- > 0;) {
+        struct query_step *step = &query->steps.items[i];
+        struct query_day *day = &query->days.items[step->day];
+
+        if (step->end_row == UINT64_MAX) {
+            RETURN_IF_ERROR(select_day_columns(&query->columns, day));
+        } else if (day->selection.end_row != 0 && step->floor_ns < floor_ns) {
+            floor_ns = step->floor_ns;
+        }
+        step->floor_ns = floor_ns;
+    }
+    return QRES_OK;
 }
 
 int query_plan(struct archive_query *query, const char **parameter) {
     char option[16];
-    int result;
 
     *parameter = "where";
-    if (query_conditions_parse(query) != QRES_OK ||
-        find_parts(query) != QRES_OK ||
-        find_range(query, parameter) != QRES_OK ||
-        survey_parts(query) != QRES_OK || add_columns(query) != QRES_OK) {
-        return query->fault->result;
-    }
+    RETURN_IF_ERROR(query_conditions_parse(query));
+    RETURN_IF_ERROR(find_parts(query));
+    RETURN_IF_ERROR(find_range(query, parameter));
+    RETURN_IF_ERROR(survey_parts(query));
+    RETURN_IF_ERROR(add_columns(query));
     query->has_columns =
         query->columns.count > 1 || query->columns.of[0].name != NAME_NONE;
     if (!query->has_columns) {
@@ -314,15 +371,9 @@ int query_plan(struct archive_query *query, const char **parameter) {
     }
     *parameter = "columns";
     (void)snprintf(option, sizeof option, "%scolumns", query->request.prefix);
-    result = query_columns_finish(&query->columns, query->request.columns,
-                                  option, query->fault);
-    if (result != QRES_OK) {
-        return result;
-    }
-    if (query_columns_need_value(&query->columns)) {
-        skip_files_without_values(query);
-    }
-    day_rows_begin(&query->days);
+    RETURN_IF_ERROR(query_columns_finish(
+        &query->columns, query->request.columns, option, query->fault));
     *parameter = "where";
-    return query_conditions_resolve(query);
+    RETURN_IF_ERROR(query_conditions_resolve(query));
+    return finish_steps(query);
 }

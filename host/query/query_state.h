@@ -7,8 +7,9 @@
 #define QRES_QUERY_STATE_H
 
 #include "archive_query.h"
-#include "day_rows.h"
+#include "day_reader.h"
 #include "query_writer.h"
+#include "row_queue.h"
 #include "series_scan.h"
 #include "stream_name.h"
 
@@ -35,6 +36,25 @@ struct query_condition {
     bool is_in_name; /* the column has names of series, such as t{TAG=VALUE} */
 };
 
+/* A day file, with the row groups from the first to the last in the range. */
+struct query_day {
+    struct day_file file;
+    uint32_t part;
+    struct day_selection selection; /* end_row 0: it has no such rows */
+    struct query_instant before;    /* the time of the row before them */
+    bool is_prefix; /* the selected columns are the first of the output */
+};
+
+/*
+ * A row group to read, or the end of a file. A row can be written only when no
+ * remaining step has an earlier one.
+ */
+struct query_step {
+    uint32_t day;
+    uint64_t end_row; /* UINT64_MAX: the end */
+    int64_t floor_ns; /* no row of the range here or later is earlier */
+};
+
 struct archive_query {
     struct query_request request;
     struct query_range range;
@@ -48,7 +68,12 @@ struct archive_query {
     uint32_t measurement_column; /* or QUERY_NO_COLUMN */
     unsigned time_digits;
     int64_t last_series_ns; /* INT64_MIN: there are none */
-    struct day_rows days;
+
+    ARRAY(struct query_day) days;
+    ARRAY(struct query_step) steps;
+    size_t next_step;
+    struct day_reader reader; /* of that step; open if it has a file */
+    uint64_t timeless_rows;   /* that the range left out */
 
     /* The scan that planning left open, if execution can use it as it is. */
     struct series_scan *scan;

@@ -136,7 +136,7 @@ static void put_stored_json(struct query_writer *writer,
     char literal[QRES_SHAPE_CELL_MAX];
     struct qres_cell text = cell->value.text;
 
-    switch (query_cell_classify(cell, literal)) {
+    switch (query_cell_classify(cell->format, text, literal)) {
     case STORED_NULL:
         put(writer, "null", 4);
         break;

@@ -193,6 +193,26 @@ def cells_become_json_values(node):
     ]
 
 
+def stored_numbers_equal_their_text(node):
+    """The row groups differ in whether their stored numbers can be used."""
+    rows = [[START + i, i / 4, i] for i in range(500)]
+    rows[110][1] = None
+    rows[210][1] = 1e-30
+    rows[310], rows[320] = rows[320], rows[310]
+    rows[410][2] = 2**53 + 1
+    lines = [f"{iso(t)},{'NA' if a is None else a},{b}" for t, a, b in rows]
+    lines[50] += ",surplus"
+    put_day(node, "2025-02-28", ["time,a,b", *lines], "--group", "100")
+    for first in (0, 150):
+        query = f"SELECT a, b FROM x WHERE time >= {START + first}s"
+        (result,) = json.loads(run(node, "--json", "--influxql", query).stdout)[
+            "results"
+        ]
+        assert result["series"][0]["values"] == [
+            [iso(t), a, b] for t, a, b in sorted(rows)[first:]
+        ]
+
+
 def late_rows_are_sorted_beyond_the_memory_budget(node):
     """Ordered rows need no temporary file, and 10 MB of shuffled ones do."""
     rows = [
@@ -381,6 +401,7 @@ if __name__ == "__main__":
                 each_timestamp_is_parsed_on_its_own,
                 time_zone_applies_to_local_timestamps,
                 cells_become_json_values,
+                stored_numbers_equal_their_text,
                 series_have_typed_values,
                 names_are_unique_and_valid,
                 table_rows_and_measurements_merge,

@@ -24,8 +24,7 @@
 static bool is_plain(const struct column_numbers *numbers,
                      const struct qres_shape *shape) {
     const struct printer *printer = numbers->printer;
-    const struct qres_meaning *meaning =
-        file_meanings_of(&printer->meanings, printer->chosen[numbers->index]);
+    const struct qres_meaning *meaning = numbers->meaning;
     bool is_whole = shape->scale == 0 && shape->least == 0;
 
     /* 20,058 may be coded as thousands and mean 20.058. */
@@ -196,9 +195,7 @@ static bool parse_rounded(const struct column_numbers *numbers,
 
 bool column_numbers_bound(const struct column_numbers *numbers,
                           const struct qres_shape *shape, int64_t ends[2]) {
-    const struct printer *printer = numbers->printer;
-    const struct qres_meaning *meaning =
-        file_meanings_of(&printer->meanings, printer->chosen[numbers->index]);
+    const struct qres_meaning *meaning = numbers->meaning;
 
     for (unsigned i = 0; i < 2; i++) {
         if (shape->type == QRES_TYPE_F64) {

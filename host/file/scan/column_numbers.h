@@ -20,6 +20,7 @@ struct column_numbers {
     uint64_t kind;  /* QRES_F64, QRES_I64 or QRES_TIME */
     column_text *read;
     void *context;
+    const struct qres_meaning *meaning; /* NULL: unknown */
 };
 
 /*

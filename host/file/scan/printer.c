@@ -109,7 +109,9 @@ static int print_columns(struct printer *printer) {
                      : QRES_OK;
 
     if (result == QRES_OK && has_texts) {
-        result = qres_table_decoder_group(printer->text, &printer->table.group);
+        result = is_text(printer) ? print_text(printer)
+                                  : qres_table_decoder_group(
+                                        printer->text, &printer->table.group);
     } else if (result == QRES_OK) {
         count_rows(printer);
     }
@@ -129,8 +131,7 @@ static int print_table_group(struct printer *printer, struct fault *fault) {
         result = time_rows_read(&printer->combined, &printer->table.group);
     }
     if (result == QRES_OK) {
-        result =
-            is_text(printer) ? print_text(printer) : print_columns(printer);
+        result = print_columns(printer);
     }
     return result == QRES_OK
                ? result

@@ -8,55 +8,24 @@
 #include <stdio.h>
 
 #include "day_reader.h"
-#include "day_survey.h"
 #include "qres/hash.h"
 #include "queue_kinds.h"
-#include "row_reader.h"
 #include "unique_names.h"
 
 /* A row without a timestamp has that of the row before it. */
 #define CONTEXT_ROW_COUNT 256
 
-static int name_file(const char *path, const struct fault *cause,
-                     struct fault *fault) {
-    return cause->result == QRES_OK
-               ? QRES_OK
-               : fault_set(fault, cause->result, "%s: %s",
-                           strrchr(path, '/') + 1, cause->reason);
-}
-
-/* False at the end of the file, and on an error. */
-static bool next_line(struct day_reader *reader, struct qres_cell *line) {
-    bool has_more = true;
-
-    while (has_more && reader->fault.result == QRES_OK) {
-        if (day_reader_line(reader, line)) {
-            return true;
-        }
-        (void)day_reader_group(reader, &has_more);
-    }
-    return false;
-}
-
-/* Sets the end and the fingerprint of an open file. */
-static int identify(const struct day_file *file, struct queue_mark *mark,
-                    struct fault *fault) {
+/* Sets the end and the fingerprint, unless the file has no rows. */
+static void identify(struct day_file *file, struct queue_mark *mark) {
     struct day_reader reader;
-    const struct group_index *index = &reader.printer.index;
-    struct qres_cell line;
 
-    (void)day_reader_open(&reader, &file->in,
-                          (struct print_job){.format = &csv_format});
-    if (next_line(&reader, &line) && index->places.count != 0) {
-        const struct group_place *last =
-            &index->places.items[index->places.count - 1];
-
-        mark->end = last->first_row + last->group.row_count;
-        mark->fingerprint = 1 + (uint64_t)qres_crc32c(0, line.text, line.size);
+    if (day_reader_open(&reader, file, (struct day_selection){0}) &&
+        day_reader_next(&reader)) {
+        mark->end = day_reader_count(&reader);
+        mark->fingerprint =
+            1 + (uint64_t)qres_crc32c(0, reader.line.text, reader.line.size);
     }
-    *fault = reader.fault;
     day_reader_close(&reader);
-    return fault->result;
 }
 
 int day_queue_survey(const char *path, struct queue_mark *mark,
@@ -67,13 +36,9 @@ int day_queue_survey(const char *path, struct queue_mark *mark,
     if (found.stamp != 0 && found.stamp == mark->stamp) {
         return QRES_OK;
     }
-    if (day_file_open(&file)) {
-        (void)identify(&file, &found, &file.damage);
-    }
+    identify(&file, &found);
     day_file_free(&file);
-    if (file.damage.result != QRES_OK) {
-        return name_file(path, &file.damage, fault);
-    }
+    RETURN_IF_ERROR(day_file_report(&file, fault));
     if (found.fingerprint != mark->fingerprint) {
         *mark = found;
         return QRES_OK;
@@ -94,24 +59,16 @@ struct day_read {
     struct forward_window *window;
     struct day_file file;
     struct unique_names names; /* of its columns */
-    struct query_clock clock;
-    struct qres_buffer room;
-    uint64_t position; /* of the next row */
+    uint64_t position;         /* of the next row */
+    struct query_clock clock;  /* continues after a damaged row group */
 };
 
 static int name_columns(struct day_read *read) {
-    struct qres_cell header = qres_buffer_view(&read->file.header);
-
-    for (uint32_t i = 0; i < read->file.column_count; i++) {
-        struct qres_cell name = qres_cell_of("");
+    for (uint32_t i = 0; i < read->file.columns.count; i++) {
+        struct qres_cell name =
+            qres_buffer_view(&read->file.columns.items[i].name);
         char number[16];
 
-        (void)qres_row_next_cell(&header, ',', &name);
-        name = query_cell_trim(name);
-        if (query_cell_unquote(&name, &read->room) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-        name = query_cell_trim(name);
         if (name.size == 0) {
             (void)snprintf(number, sizeof number, "%u", (unsigned)i);
             name = qres_cell_of(number);
@@ -123,50 +80,37 @@ static int name_columns(struct day_read *read) {
     return unique_names_finish(&read->names) ? QRES_OK : QRES_E_MEMORY;
 }
 
-static int add_cell(struct day_read *read, uint32_t column,
-                    struct qres_cell text) {
-    struct query_cell cell = {.format = &read->file.columns[column].format,
-                              .value = {.type = SERIES_STRING, .text = text}};
-    struct series_value value;
-    int result = query_cell_value(&cell, &read->room, &value);
+static int add_day_row(struct day_read *read, struct day_reader *reader) {
+    const struct series_row head = {.time_ns = reader->clock.previous.utc_ns,
+                                    .revision = read->position++,
+                                    .key = qres_cell_of("")};
 
-    if (result != QRES_OK || value.type == SERIES_NULL) {
-        return result;
-    }
-    return forward_rows_add_value(&read->window->rows,
-                                  qres_buffer_view(&read->names.items[column]),
-                                  &value);
-}
-
-static int add_line(struct day_read *read, struct qres_cell line) {
-    struct series_row head = {.revision = read->position++,
-                              .key = qres_cell_of("")};
-    struct qres_cell cell = head.key;
-    int result;
-
-    (void)qres_row_next_cell(&line, ',', &cell);
-    (void)query_clock_advance(&read->clock, cell);
     if (head.revision < read->window->first) {
         return QRES_OK;
     }
-    head.time_ns = read->clock.previous.utc_ns;
-    result = row_set_add(&read->window->rows.set, &head);
-    for (uint32_t i = 1; i < read->file.column_count && result == QRES_OK &&
-                         qres_row_next_cell(&line, ',', &cell);
-         i++) {
-        result = add_cell(read, i, cell);
+    RETURN_IF_ERROR(row_set_add(&read->window->rows.set, &head));
+    for (uint32_t i = 1; i < reader->printer.chosen_count; i++) {
+        struct series_value value;
+
+        RETURN_IF_ERROR(day_reader_value(reader, reader->next - 1, i,
+                                         &reader->line, &value));
+        if (value.type != SERIES_NULL) {
+            RETURN_IF_ERROR(forward_rows_add_value(
+                &read->window->rows, qres_buffer_view(&read->names.items[i]),
+                &value));
+        }
     }
-    return result;
+    return QRES_OK;
 }
 
 /* When clocks go back, only the earlier rows tell which hour is meant. */
 static uint64_t find_first_needed(const struct day_read *read) {
-    const struct query_clock *clock = &read->clock;
+    const struct time_zone *zone = read->file.zone;
+    int64_t day_s = read->clock.day_s;
 
     return read->window->first < CONTEXT_ROW_COUNT ||
-                   time_zone_offset(clock->zone, clock->day_s - QUERY_DAY_S) !=
-                       time_zone_offset(clock->zone,
-                                        clock->day_s + 2 * QUERY_DAY_S)
+                   time_zone_offset(zone, day_s - QUERY_DAY_S) !=
+                       time_zone_offset(zone, day_s + 2 * QUERY_DAY_S)
                ? 0
                : read->window->first - CONTEXT_ROW_COUNT;
 }
@@ -186,55 +130,48 @@ static void skip_damage(struct day_read *read,
     window->lost_count = window->end - read->position;
 }
 
-static int read_lines(struct day_read *read, uint64_t first,
-                      struct fault *fault) {
+static int read_day_rows(struct day_read *read, uint64_t first) {
     struct forward_window *window = read->window;
-    const struct print_job job = {
-        .format = &csv_format, .first_row = first, .end_row = window->end};
+    const struct day_selection selection = {
+        .is_typed = true, .first_row = first, .end_row = window->end};
     struct day_reader reader;
-    struct qres_cell line;
 
     read->position = first;
-    (void)day_reader_open(&reader, &read->file.in, job);
-    while (read->position < window->end && next_line(&reader, &line)) {
-        (void)fault_code(&reader.fault, add_line(read, line));
+    (void)day_reader_open(&reader, &read->file, selection);
+    reader.clock = read->clock;
+    while (read->position < window->end && day_reader_next(&reader)) {
+        (void)fault_code(&reader.fault, add_day_row(read, &reader));
         if (row_set_size(&window->rows.set) > window->size_max) {
             window->end = read->position;
         }
     }
-    *fault = reader.fault;
-    if (queue_is_damage(fault->result) && read->position >= window->first) {
-        (void)name_file(read->file.path, fault, &window->damage);
+    read->clock = reader.clock;
+    read->file.damage = reader.fault;
+    if (queue_is_damage(reader.fault.result) &&
+        read->position >= window->first) {
+        (void)day_file_report(&read->file, &window->damage);
         skip_damage(read, &reader.printer.index);
-        *fault = (struct fault){0};
+        read->file.damage = reader.fault = (struct fault){0};
     }
     day_reader_close(&reader);
-    return fault->result;
+    return read->file.damage.result;
 }
 
-static int read_file(struct day_read *read, uint64_t fingerprint,
-                     struct fault *fault) {
-    const struct query_range all = {{INT64_MIN, true}, {INT64_MAX, true}};
+/* Errors become the damage of the file. */
+static void read_file(struct day_read *read, uint64_t fingerprint) {
     struct day_file *file = &read->file;
     struct queue_mark found = {0};
 
-    if (day_file_open(file) &&
-        identify(file, &found, &file->damage) == QRES_OK) {
-        day_survey(file, &all, true);
-    }
-    if (file->column_count == 0 && file->damage.result != QRES_OK) {
-        *fault = file->damage;
-        return fault->result;
-    }
-    if (found.fingerprint != fingerprint || found.end < read->window->end) {
-        return fault_set(fault, QRES_E_FOUND, "it was deleted or replaced");
-    }
     query_clock_start(&read->clock, file->zone, query_time_day(file->path));
-    if (fault_code(fault, name_columns(read)) == QRES_OK &&
-        queue_is_damage(read_lines(read, find_first_needed(read), fault))) {
-        (void)read_lines(read, read->window->first, fault);
+    identify(file, &found);
+    if (found.fingerprint != fingerprint || found.end < read->window->end) {
+        (void)fault_set(&file->damage, QRES_E_FOUND,
+                        "it was deleted or replaced");
+    } else if (day_file_describe(file, true) &&
+               fault_code(&file->damage, name_columns(read)) == QRES_OK &&
+               queue_is_damage(read_day_rows(read, find_first_needed(read)))) {
+        (void)read_day_rows(read, read->window->first);
     }
-    return fault->result;
 }
 
 int day_queue_read(const char *state, const char *stream, const char *path,
@@ -242,15 +179,13 @@ int day_queue_read(const char *state, const char *stream, const char *path,
                    struct fault *fault) {
     struct day_read read = {.window = window, .file.path = path};
     struct time_zone *zone = NULL;
-    struct fault cause = {0};
 
-    if (query_time_zone(&zone, state, stream, &cause) == QRES_OK) {
+    if (query_time_zone(&zone, state, stream, &read.file.damage) == QRES_OK) {
         read.file.zone = zone;
-        (void)read_file(&read, mark->fingerprint, &cause);
+        read_file(&read, mark->fingerprint);
     }
     day_file_free(&read.file);
     unique_names_free(&read.names);
-    qres_buffer_free(&read.room);
     time_zone_close(zone);
-    return name_file(path, &cause, fault);
+    return day_file_report(&read.file, fault);
 }

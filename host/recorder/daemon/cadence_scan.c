@@ -11,9 +11,8 @@
 #include <string.h>
 
 #include "archive.h"
+#include "day_reader.h"
 #include "device_silence.h"
-#include "qres-files.h"
-#include "query_time.h"
 #include "segment_list.h"
 #include "series_scan.h"
 
@@ -127,36 +126,22 @@ static void survey_series(struct survey *survey) {
 
 /* ---- tables ------------------------------------------------------------- */
 
-static int append_text(void *context, const void *bytes, size_t size) {
-    return qres_buffer_put(context, bytes, size);
-}
-
 static void survey_day(struct survey *survey, const char *path,
                        uint64_t first_row, const struct time_zone *zone) {
-    const struct qres_selection selection = {.columns = "0",
-                                             .first_row = first_row};
-    struct qres_buffer text = {0};
-    struct qres_file *file = NULL;
-    struct query_clock clock;
+    const struct day_selection selection = {
+        .is_time_only = true, .is_typed = true, .first_row = first_row};
+    struct day_file file = {.path = path, .zone = zone};
+    struct day_reader reader;
 
-    if (qres_open(&file, path, NULL, NULL) == QRES_OK) {
-        (void)qres_file_export(file, &selection, QRES_CSV, append_text, &text,
-                               NULL);
-    }
-    qres_file_close(file);
-    query_clock_start(&clock, zone, query_time_day(path));
-    for (size_t at = 0; at < text.size;) {
-        const uint8_t *end = memchr(text.data + at, '\n', text.size - at);
-        struct qres_cell line = {text.data + at,
-                                 end != NULL ? (size_t)(end - text.data) - at
-                                             : text.size - at};
-
-        at += line.size + 1;
-        if (query_clock_advance(&clock, line)) {
-            note_row(&survey->all, series_seconds(clock.previous.utc_ns));
+    (void)day_reader_open(&reader, &file, selection);
+    while (day_reader_next(&reader)) {
+        if (reader.has_time) {
+            note_row(&survey->all,
+                     series_seconds(reader.clock.previous.utc_ns));
         }
     }
-    qres_buffer_free(&text);
+    day_reader_close(&reader);
+    day_file_free(&file);
 }
 
 static void survey_table(struct survey *survey) {
