@@ -9,6 +9,7 @@ import base64
 import json
 import math
 import random
+import select
 import socket
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -88,13 +89,17 @@ def queries_wait_while_recording_continues(node):
         f"Content-Type: {FORM['Content-Type']}\r\n\r\n{form}"
     )
 
+    def is_occupied():
+        with socket.create_connection(("127.0.0.1", server.port)) as probe:
+            probe.sendall(b"GET /api/v1/streams/n/samples HTTP/1.1\r\n")
+            probe.sendall(b"Host: localhost\r\n\r\n")
+            return not select.select([probe], [], [], 1)[0]
+
     def occupy():
         peers = [socket.create_connection(("127.0.0.1", server.port)) for _ in "123456"]
         for peer in peers:
             peer.sendall(request.encode())
-        node.wait_for(
-            lambda: server.ask("GET", "/api/v1/streams/n/samples").status > 500
-        )
+        node.wait_for(is_occupied)
         return peers
 
     peers = occupy()
