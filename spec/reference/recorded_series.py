@@ -40,7 +40,7 @@ def read_records(log: bytes) -> Iterator[tuple[bytes, bytes, int, bytes]]:
     headers = [
         struct.unpack_from("<4sQ", log, at + 8)
         for at in (0, 4096)
-        if log[at : at + 8] == b"QRESWAL\1"
+        if log[at : at + 8] in (b"QRESWAL\1", b"QRESWAL\2")
         and struct.unpack_from("<I", log, at + 20)[0] == crc32c(log[at : at + 20])
     ]
     salt, first = max(headers, key=lambda header: header[1])
@@ -69,8 +69,7 @@ def unzigzag(number: int) -> int:
     return number >> 1 ^ -(number & 1)
 
 
-def read_value(data: Any) -> tuple[int, Any]:
-    kind = data.number(1)
+def read_value(data: Any, kind: int) -> tuple[int, Any]:
     require(kind <= STRING, "DATA", "type of a value")
     if kind == FLOAT:
         return kind, struct.unpack("<d", data.take(8))[0]
@@ -90,9 +89,36 @@ def read_payload(payload: bytes, sequence: int) -> Iterator[Row]:
         row = Row(time_ns, flags & 1 == 1, data.take(data.varint()), sequence)
         if flags & 2:
             names = [data.take(data.varint()) for _ in range(data.varint())]
-        values = {name: read_value(data) for name in names}
+        values = {name: read_value(data, data.number(1)) for name in names}
         row.fields = {name: value for name, value in values.items() if value[0]}
         sequence += 1
+        yield row
+
+
+def read_fields(layout: Any, values: Any) -> Iterator[tuple[bytes, tuple[int, Any]]]:
+    while layout.left():
+        kind, name = layout.number(1), layout.take(layout.number(1))
+        if kind == FLOAT and (code := values.varint()) % 8 != 7:
+            yield name, (kind, unzigzag(code // 8) / 10 ** (code % 8))
+        elif kind:
+            yield name, read_value(values, kind)
+
+
+def read_numbered(payload: bytes, position: int, scopes: Any) -> Iterator[Row]:
+    data = Bytes(payload)
+    distance, count, _, _, size = (data.varint() for _ in range(5))
+    rows = Bytes(data.take(size))
+    defined = scopes.setdefault(position - distance, {})
+    while data.left():
+        defined.setdefault(data.varint(), data.take(data.varint()))
+    time_ns = 0
+    for sequence in range(position, position + count):
+        key, code, step, size = (rows.varint() for _ in range(4))
+        time_ns += unzigzag(step) * 1000 ** (code % 4)
+        time_ns = (time_ns + 2**63) % 2**64 - 2**63
+        layout = Bytes(defined[code // 4 * 2 + 1])
+        row = Row(time_ns, layout.number(1) == 1, defined[2 * key], sequence)
+        row.fields = dict(read_fields(layout, Bytes(rows.take(size))))
         yield row
 
 
@@ -149,9 +175,14 @@ def read_stream(state: Path, stream: str) -> list[Row]:
             stored[month] = -negated_end
             rows += read_segment(path.read_bytes())
     for path in state.glob("wal/*.wal"):
+        scopes: dict[int, dict[int, bytes]] = {}
         for kind, name, position, payload in read_records(path.read_bytes()):
-            if (kind, name) == (b"s", stream.encode()):
-                logged = read_payload(payload, position)
+            if kind in b"sn" and name == stream.encode():
+                logged = (
+                    read_payload(payload, position)
+                    if kind == b"s"
+                    else read_numbered(payload, position, scopes)
+                )
                 rows += [r for r in logged if r.sequence >= stored.get(month_of(r), 0)]
     merged: dict[object, Row] = {}
     for row in sorted(rows, key=lambda row: row.sequence):

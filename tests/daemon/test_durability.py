@@ -257,13 +257,15 @@ def line_protocol(run):
     run.start(*words, clock=clock)
     for batch in range(6):
         lines, stored = points(batch)
+        if batch == 4:  # a record each: they extend the log and share definitions
+            lines += [f'y,id=a text="{"y" * 95000}" {i}' for i in range(4)]
         wait_until(lambda lines=lines: is_written(lines))
         acknowledged += stored
         check(run.read_durable(), acknowledged)
         if batch in (1, 3):
             wait_until(is_stored)
     run.cut_power()
-    assert run.read() == acknowledged
+    assert run.read() == acknowledged and len(run.read("y")) == 4
 
 
 def table_checkpoints(run):

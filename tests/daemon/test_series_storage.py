@@ -4,8 +4,10 @@
 Usage: test_series_storage.py BUILD [CASE...]. Prints TAP.
 """
 
+import fcntl
 import shutil
 import sys
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from harness import DAY_S, NOON, main
 from influx_recorder import Influx, column, run_at, segments
@@ -79,7 +81,88 @@ def deleted_stream_is_claimed_again(node):
     assert column(node, "m", "v")[-4:] == ["2", "4", "3", "5"]
 
 
+def post(server, text):
+    return server.ask("POST", "/write?precision=s", text)
+
+
+def fill_log(server, first, end):
+    """Each request logs 0.3 MB, which merge into one row. None may be refused."""
+    for i in range(first, end):
+        response = post(server, f'm,d=a v={i},pad="{"x" * 3000}" {NOON + i}\n' * 100)
+        assert response.status == 204, response.text
+
+
+def bulk_writer_waits_while_live_writer_continues(node):
+    server = Influx(node)
+    fill_log(server, 0, 1)
+    with (
+        ThreadPoolExecutor() as pool,
+        (node.state / "archive/m/series/write.lock").open("a") as lock,
+    ):
+        fcntl.flock(lock, fcntl.LOCK_EX)  # holds up the checkpoint
+        fill_log(server, 1, 11)
+        bulk = pool.submit(fill_log, server, 11, 20)
+        assert not wait([bulk], timeout=4.5).done
+        assert server.write(f"m,d=a v=20 {NOON + 20}").status == 204
+    bulk.result()
+    assert column(node, "m", "v") == [str(i) for i in range(21)]
+    server.stop()
+
+
+def unwritable_stream_fails_alone(node):
+    obstacle = node.state / "archive/bad/series/write.lock"
+    obstacle.mkdir(parents=True)  # permissions would not stop root
+    for run in range(2):  # the second begins with the logs of a kill
+        server = Influx(node)
+        assert server.write(f"bad,d=a v={run} {NOON + run}").status == 204
+        fill_log(server, 30 * run, 30 * run + 30)
+        refused = post(server, f"bad,d=a v=2 {NOON + 2}")
+        assert refused.status == 503 and "series of bad" in refused.text, refused.text
+        assert column(node, "bad", "v") == ["0", "1"][: run + 1]
+        if run == 0:
+            server.process.kill()
+            node.end(server.process)
+    obstacle.rmdir()
+    fill_log(server, 60, 75)
+    assert server.write(f"bad,d=a v=2 {NOON + 2}").status == 204
+    node.wait_for(lambda: len(list(node.state.glob("wal/*"))) == 1)
+    server.stop()
+    assert column(node, "bad", "v") == ["0", "1", "2"]
+    assert column(node, "m", "v") == [str(i) for i in range(75)]
+
+
+def no_write_is_refused_at_100000_series(node):
+    server = Influx(node, "--anomaly-sensitivity", "off", "--watch-days", "0")
+    fields = ",".join(f"f{i}=1i" for i in range(10))
+    for step in range(4):
+        text = "".join(f"m,d=x{i}y {fields} {NOON + step}\n" for i in range(10000))
+        assert post(server, text).status == 204
+    assert (node.state / "wal/0.wal").read_bytes().count(b"d=x77y") == 2
+    server.process.kill()
+    node.end(server.process)
+    assert len(column(node, "m", "f9")) == 40000
+
+
+def damaged_definition_loses_no_other_record(node):
+    server = Influx(node)
+    for i in range(6):
+        line = f'm,d=first v={i},pad="{"x" * 5000}" {NOON + i}'
+        assert server.write(line).status == 204
+    server.process.kill()
+    node.end(server.process)
+    log = node.state / "wal/0.wal"
+    assert log.read_bytes().count(b"d=first") == 3
+    log.write_bytes(log.read_bytes().replace(b"d=first", b"d=wrong", 2))
+    Influx(node).stop()
+    assert column(node, "m", "d") == ["first"] * 4
+    assert column(node, "m", "v") == ["2", "3", "4", "5"]
+
+
 CASES = (
+    bulk_writer_waits_while_live_writer_continues,
+    unwritable_stream_fails_alone,
+    no_write_is_refused_at_100000_series,
+    damaged_definition_loses_no_other_record,
     keep_days_counts_from_arrival,
     keep_size_deletes_the_oldest_arrival,
     gateway_that_starts_in_1970,

@@ -8,6 +8,7 @@
 
 #include "fuzz.h"
 #include "segment_summary.h"
+#include "series_log.h"
 #include "series_record.h"
 #include "stream_name.h"
 
@@ -33,16 +34,28 @@ static bool are_equal(const struct qres_buffer *a,
                              (struct qres_cell){b->data, b->size}) == 0;
 }
 
-static void try_rows(struct qres_cell input) {
-    struct copy first = {0};
-    struct copy second = {0};
+static int read_logged(uint8_t kind, struct qres_cell payload,
+                       struct copy *copy) {
+    const struct shared_log_record record = {kind, "s", 0, payload};
+    struct series_log log = {0};
     struct fault fault = {0};
 
-    (void)series_record_read(input, 0, copy_row, &first, &fault);
-    fault = (struct fault){0};
-    FUZZ_REQUIRE(series_record_read(
-                     (struct qres_cell){first.payload.data, first.payload.size},
-                     0, copy_row, &second, &fault) == QRES_OK);
+    FUZZ_REQUIRE(series_log_add(&log, &record, &fault) == QRES_OK);
+    (void)logged_stream_expand(series_log_find(&log, "s"), LOGGED_ALL, copy_row,
+                               copy, &fault);
+    series_log_free(&log);
+    return fault.result;
+}
+
+/* Reading a plain record encodes it as a numbered one. */
+static void try_rows(uint8_t kind, struct qres_cell input) {
+    struct copy first = {0};
+    struct copy second = {0};
+
+    (void)read_logged(kind, input, &first);
+    FUZZ_REQUIRE(read_logged(SHARED_LOG_SERIES,
+                             qres_buffer_view(&first.payload),
+                             &second) == QRES_OK);
     FUZZ_REQUIRE(are_equal(&first.payload, &second.payload));
     qres_buffer_free(&first.payload);
     qres_buffer_free(&second.payload);
@@ -87,7 +100,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     char *text = size == 0 ? NULL : strndup((const char *)data, size);
 
     if (text != NULL) {
-        try_rows((struct qres_cell){data, size});
+        try_rows(SHARED_LOG_SERIES, (struct qres_cell){data, size});
+        try_rows(SHARED_LOG_NUMBERED, (struct qres_cell){data, size});
         try_summary(text);
         try_name((struct qres_cell){data, size});
     }

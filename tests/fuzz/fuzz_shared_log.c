@@ -77,6 +77,10 @@ static size_t make_file(struct dice *dice, uint8_t *file) {
             struct dice bytes = dice_part(dice, 512);
 
             memcpy(file + offset, bytes.data, bytes.size);
+        } else if (offset % 4 == 1) {
+            shared_log_extent_put(
+                (struct shared_log_extent){(uint32_t)offset, dice_u16(dice)},
+                file + SHARED_LOG_HEADER_SIZE);
         } else {
             size = offset;
         }

@@ -123,7 +123,8 @@ static void ring_is_reused(void **state) {
         struct found found;
 
         if (add(&own, size) == QRES_E_SPACE) {
-            assert_true(shared_log_is_half_full(&own.log));
+            assert_true(own.log.end.used - own.log.begin.used >=
+                        SMALL_SIZE / 2);
             assert_int_equal(shared_log_release(&own.log, &mark, &fault), 0);
             mark = own.log.end;
             continue;
@@ -220,6 +221,7 @@ static const struct damage {
     bool is_reported;
 } damages[] = {{"first header", 13, 0, 0x3f, false},
                {"second header", PAGE + 13, 0, 0x3f, false},
+               {"extent", SHARED_LOG_HEADER_SIZE, 0, 0x3f, false},
                {"both headers", 13, PAGE + 13, 0, true},
                {"salt of the first record", RECORD(0), 0, 0x3e, true},
                {"size in the middle", RECORD(2) + 28, 0, 0x3b, true},

@@ -1,7 +1,7 @@
 /*
  * shared_log.c: reads the write-ahead logs in STATE/wal.
  *
- * Module: file/wal. Spec: spec/wal.md 4. A reader searches the whole file for
+ * Module: file/wal. Spec: spec/wal.md 4. A reader searches the ring for
  * records and orders them by number, so damage hides only the records it hits.
  */
 #include "shared_log.h"
@@ -75,7 +75,10 @@ static struct run *runs_of(const struct snapshot *snapshot, size_t *count) {
 
 static bool is_selected(const struct shared_log_selection *selection,
                         const struct shared_log_record *record) {
-    return (selection->kind == 0 || selection->kind == record->kind) &&
+    int kind =
+        record->kind == SHARED_LOG_NUMBERED ? SHARED_LOG_SERIES : record->kind;
+
+    return (selection->kind == 0 || selection->kind == kind) &&
            (selection->name == NULL ||
             strcmp(selection->name, record->name) == 0);
 }
@@ -141,23 +144,25 @@ static int search_window(struct snapshot *snapshot, struct qres_cell window,
     return QRES_OK;
 }
 
-static int search_ring(struct snapshot *snapshot, struct fault *fault) {
+static int search_range(struct snapshot *snapshot, size_t offset, size_t end,
+                        struct fault *fault) {
     uint8_t *window = malloc(WINDOW_SIZE);
-    uint64_t offset = SHARED_LOG_RING_OFFSET;
     size_t size = 0;
     bool is_last = false;
     int result = window != NULL ? QRES_OK : fault_code(fault, QRES_E_MEMORY);
 
     while (window != NULL && result == QRES_OK && !is_last) {
+        size_t wanted = end - offset < WINDOW_SIZE - size ? end - offset
+                                                          : WINDOW_SIZE - size;
         size_t got = 0;
         size_t at = 0;
         size_t limit;
 
-        result = input_read_at(&snapshot->file, offset, window + size,
-                               WINDOW_SIZE - size, &got, fault);
+        result = input_read_at(&snapshot->file, offset, window + size, wanted,
+                               &got, fault);
         offset += got;
         size += got;
-        is_last = size < WINDOW_SIZE || offset >= SHARED_LOG_SIZE_MAX;
+        is_last = size < WINDOW_SIZE || offset == end;
         limit = is_last ? size : size - SHARED_LOG_RECORD_MAX;
         for (; !snapshot->has_header && at < limit; at++) {
             snapshot->has_data |= window[at] != 0;
@@ -172,6 +177,22 @@ static int search_ring(struct snapshot *snapshot, struct fault *fault) {
     }
     free(window);
     return result;
+}
+
+static int search_ring(struct snapshot *snapshot, struct fault *fault) {
+    uint8_t bytes[SHARED_LOG_EXTENT_SIZE] = {0};
+    struct shared_log_extent extent;
+    size_t got;
+
+    RETURN_IF_ERROR(input_read_at(&snapshot->file, SHARED_LOG_HEADER_SIZE,
+                                  bytes, sizeof bytes, &got, fault));
+    extent = shared_log_extent_read(bytes);
+    if (extent.end <= extent.begin) {
+        RETURN_IF_ERROR(
+            search_range(snapshot, extent.begin, SHARED_LOG_SIZE_MAX, fault));
+        extent.begin = SHARED_LOG_RING_OFFSET;
+    }
+    return search_range(snapshot, extent.begin, extent.end, fault);
 }
 
 static int compare_runs(const void *left, const void *right) {

@@ -14,8 +14,9 @@
 
 /* The values are part of the format. */
 enum shared_log_kind {
-    SHARED_LOG_TABLE = 't', /* text for the -tail of a day file */
-    SHARED_LOG_SERIES = 's' /* rows of series_record.h */
+    SHARED_LOG_TABLE = 't',   /* text for the -tail of a day file */
+    SHARED_LOG_SERIES = 's',  /* rows of series_record.h */
+    SHARED_LOG_NUMBERED = 'n' /* numbered_rows.h; selected along with 's' */
 };
 
 struct shared_log_record {

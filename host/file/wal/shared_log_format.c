@@ -9,7 +9,7 @@
 
 #include "qres/hash.h"
 
-#define VERSION 1
+#define VERSION 2
 
 static const uint8_t magic[] = {'Q', 'R', 'E', 'S', 'W', 'A', 'L'};
 
@@ -48,7 +48,29 @@ int shared_log_header_read(const uint8_t bytes[SHARED_LOG_HEADER_SIZE],
     }
     header->salt = qres_load32(bytes + HEADER_SALT);
     header->first = qres_load64(bytes + HEADER_FIRST);
-    return bytes[HEADER_VERSION] == VERSION ? QRES_OK : QRES_E_VERSION;
+    return bytes[HEADER_VERSION] == VERSION || bytes[HEADER_VERSION] == 1
+               ? QRES_OK
+               : QRES_E_VERSION;
+}
+
+void shared_log_extent_put(struct shared_log_extent extent,
+                           uint8_t out[SHARED_LOG_EXTENT_SIZE]) {
+    qres_store32(out, extent.begin);
+    qres_store32(out + 4, extent.end);
+    qres_store32(out + 8, qres_crc32c(0, out, 8));
+}
+
+struct shared_log_extent
+shared_log_extent_read(const uint8_t bytes[SHARED_LOG_EXTENT_SIZE]) {
+    const struct shared_log_extent all = {SHARED_LOG_RING_OFFSET,
+                                          SHARED_LOG_SIZE_MAX};
+    const struct shared_log_extent extent = {qres_load32(bytes),
+                                             qres_load32(bytes + 4)};
+
+    return qres_load32(bytes + 8) == qres_crc32c(0, bytes, 8) &&
+                   extent.begin <= all.end && extent.end >= all.begin
+               ? extent
+               : all;
 }
 
 size_t shared_log_record_size(const struct shared_log_record *record) {

@@ -11,8 +11,9 @@
 /* Part of the format. */
 #define SHARED_LOG_PAGE_SIZE   ((size_t)4096)
 #define SHARED_LOG_RING_OFFSET (2 * SHARED_LOG_PAGE_SIZE)
-#define SHARED_LOG_SIZE_MAX    ((size_t)8 << 20)
+#define SHARED_LOG_SIZE_MAX    ((size_t)64 << 20)
 #define SHARED_LOG_HEADER_SIZE 24
+#define SHARED_LOG_EXTENT_SIZE 12
 #define SHARED_LOG_FRAME_SIZE  38
 #define SHARED_LOG_NAME_MAX    255
 #define SHARED_LOG_RECORD_MAX                                                  \
@@ -38,6 +39,18 @@ void shared_log_header_put(const struct shared_log_header *header,
 /* Returns 0, QRES_E_DATA or QRES_E_VERSION. */
 int shared_log_header_read(const uint8_t bytes[SHARED_LOG_HEADER_SIZE],
                            struct shared_log_header *header);
+
+/* The offsets of the live records. It wraps around unless begin < end. */
+struct shared_log_extent {
+    uint32_t begin;
+    uint32_t end;
+};
+
+void shared_log_extent_put(struct shared_log_extent extent,
+                           uint8_t out[SHARED_LOG_EXTENT_SIZE]);
+/* The whole ring if the bytes are not intact. */
+struct shared_log_extent
+shared_log_extent_read(const uint8_t bytes[SHARED_LOG_EXTENT_SIZE]);
 
 size_t shared_log_record_size(const struct shared_log_record *record);
 /* `out` has room for shared_log_record_size() bytes. */

@@ -20,12 +20,14 @@
 #include "shared_log_format.h"
 #include "writeback.h"
 
-#define PAGE          SHARED_LOG_PAGE_SIZE
-#define RING          SHARED_LOG_RING_OFFSET
-#define LOG_COUNT_MAX 1000
-#define GROWTH_MIN    ((size_t)1 << 16)
-#define GROWTH_MAX    ((size_t)1 << 20)
-#define COMMIT_MAX    ((size_t)1 << 20) /* bounds the memory */
+#define PAGE           SHARED_LOG_PAGE_SIZE
+#define RING           SHARED_LOG_RING_OFFSET
+#define LOG_COUNT_MAX  1000
+#define GROWTH_MIN     ((size_t)1 << 16)
+#define GROWTH_MAX     ((size_t)1 << 20)
+#define EXTENT_STEP    ((size_t)1 << 16)
+#define FIRST_SIZE_MAX ((size_t)4 << 20)
+#define COMMIT_MAX     ((size_t)1 << 20) /* bounds the memory */
 
 static bool write_at(int fd, const uint8_t *bytes, size_t size, size_t offset) {
     while (size != 0) {
@@ -167,7 +169,7 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
     char *directory = shared_log_path(state, "");
     int result;
 
-    *log = (struct shared_log_writer){.size_max = SHARED_LOG_SIZE_MAX};
+    *log = (struct shared_log_writer){.size_max = FIRST_SIZE_MAX};
     log->begin.offset = log->end.offset = RING;
     if (directory == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
@@ -255,7 +257,7 @@ int shared_log_add(struct shared_log_writer *log,
     size_t size = shared_log_record_size(record);
     int result;
 
-    QRES_ASSERT(log->path != NULL);
+    QRES_ASSERT(log->path != NULL && log->size_max <= SHARED_LOG_SIZE_MAX);
     if (log->staged_offset != 0 || at + size > COMMIT_MAX) {
         return QRES_E_SPACE;
     }
@@ -270,7 +272,27 @@ int shared_log_add(struct shared_log_writer *log,
                           log->end.number + log->staged_count,
                           log->staged_count, log->staged.data + at);
     log->staged_count++;
+    log->added_size += size;
     return QRES_OK;
+}
+
+/* Covers the records up to `end`, with a margin so that it rarely changes. */
+static bool write_extent(struct shared_log_writer *log, size_t end,
+                         bool wraps) {
+    struct shared_log_extent extent = {
+        (uint32_t)log->begin.offset,
+        (uint32_t)((end / EXTENT_STEP + 1) * EXTENT_STEP)};
+    uint8_t bytes[SHARED_LOG_EXTENT_SIZE];
+
+    if (wraps && extent.end > extent.begin) {
+        extent.end = extent.begin;
+    }
+    if (extent.end == log->extent_end) {
+        return true;
+    }
+    log->extent_end = extent.end;
+    shared_log_extent_put(extent, bytes);
+    return write_at(log->fd, bytes, sizeof bytes, SHARED_LOG_HEADER_SIZE);
 }
 
 int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
@@ -287,7 +309,9 @@ int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
     QRES_ASSERT(offset != 0);
     /* After a failed sync the kernel considers the pages clean. */
     if (!write_at(log->fd, log->staged.data, size, offset) ||
+        !write_extent(log, offset + size, offset < log->begin.offset) ||
         writeback_sync_data(log->fd) != 0) {
+        log->extent_end = 0;
         return write_failed(fault);
     }
     log->end.used +=
@@ -304,9 +328,8 @@ int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
     return QRES_OK;
 }
 
-bool shared_log_is_half_full(const struct shared_log_writer *log) {
-    return log->path != NULL &&
-           log->end.used - log->begin.used >= log->size_max / 2;
+size_t shared_log_capacity(const struct shared_log_writer *log) {
+    return is_wrapped(log) ? log->size : log->size_max;
 }
 
 int shared_log_release(struct shared_log_writer *log,
@@ -328,5 +351,9 @@ int shared_log_release(struct shared_log_writer *log,
     if (log->begin.number == log->end.number && log->staged_count == 0) {
         log->begin.offset = log->end.offset = RING;
     }
+    /* This only saves readers time. The next commit makes it durable. */
+    log->extent_end = 0;
+    (void)write_extent(log, log->end.offset, is_wrapped(log));
+    log->extent_end = 0;
     return QRES_OK;
 }

@@ -22,9 +22,11 @@ struct shared_log_writer {
     int fd;
     uint32_t salt;
     size_t size;                  /* of the file */
-    size_t size_max;              /* the caller may lower it after opening */
+    size_t size_max;              /* the caller may change it, up to 64 MiB */
     struct shared_log_mark begin; /* the last checkpoint */
     struct shared_log_mark end;   /* the last commit */
+    uint64_t added_size;          /* bytes of all records so far */
+    uint32_t extent_end;          /* as it is durable; 0: unknown */
     struct qres_buffer staged;    /* records of the next commit */
     uint32_t staged_count;
     size_t staged_offset; /* where a failed commit wrote them; otherwise 0 */
@@ -45,8 +47,8 @@ int shared_log_add(struct shared_log_writer *log,
  * see them, and the next call writes the same bytes again.
  */
 int shared_log_commit(struct shared_log_writer *log, struct fault *fault);
-/* Whether the committed records fill half of the ring. */
-bool shared_log_is_half_full(const struct shared_log_writer *log);
+/* The size that the file can reach before records must be freed. */
+size_t shared_log_capacity(const struct shared_log_writer *log);
 /* Frees the records before `mark`, an earlier value of log->end. */
 int shared_log_release(struct shared_log_writer *log,
                        const struct shared_log_mark *mark, struct fault *fault);

@@ -209,6 +209,13 @@ bool http_body_tick(struct http_exchange *exchange) {
                (exchange->flags.is_write ? WRITE_BODY_S : READ_BODY_S);
 }
 
+void *http_take_body(struct http_exchange *exchange) {
+    void *memory = exchange->body.bytes.data;
+
+    exchange->body.bytes = (struct qres_buffer){0};
+    return memory;
+}
+
 void http_body_free(struct http_exchange *exchange) {
     struct http_body *body = &exchange->body;
 

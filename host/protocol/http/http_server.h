@@ -127,6 +127,8 @@ void http_answer(struct http_exchange *exchange, unsigned status,
  */
 void http_refuse(struct http_exchange *exchange, unsigned status,
                  const char *code, const char *message);
+/* In the handler: takes over the memory of request->body, to free() it. */
+void *http_take_body(struct http_exchange *exchange);
 /* The answer comes later. */
 void http_wait(struct http_exchange *exchange,
                const struct http_worker *worker);

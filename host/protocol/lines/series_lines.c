@@ -281,6 +281,7 @@ static int take_line_protocol(struct delivery *delivery, struct qres_cell line,
     int result;
 
     lines->sends_line_protocol = true;
+    lines->protocol.known_max = LINE_PROTOCOL_KNOWN_MAX;
     lines->protocol.now_ns = arrival_ns(lines, time);
     lines->protocol.uses_arrival = lines_use_arrival(lines);
     result = line_protocol_parse(&lines->protocol, line, &delivery->measurement,

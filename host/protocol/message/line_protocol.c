@@ -22,7 +22,8 @@
 #define QUOTED_SIZE_MAX 40 /* bytes of input in an error message */
 /* Bounds how far an unbalanced quote makes the scanner look ahead. */
 #define MULTI_LINE_COUNT_MAX 64
-#define EPOCH_DIGITS_MIN     9 /* seconds since 1973 */
+#define KNOWN_SIZE_PER_KEY   512 /* bytes, on average */
+#define EPOCH_DIGITS_MIN     9   /* seconds since 1973 */
 
 enum scan_mode {
     SCAN_EXTENT, /* finds the end of the line, whatever the values are */
@@ -41,12 +42,14 @@ struct scan {
     struct fault *fault;            /* or NULL */
 
     struct qres_cell measurement;
+    const uint8_t *tags_end;
     struct qres_cell timestamp;  /* empty if the line has none */
     struct qres_cell last_field; /* its name */
     size_t tag_count;
     size_t field_count;
     unsigned multi_line_count;
     bool has_integer;
+    bool has_known_layout;
 };
 
 static bool fail(struct scan *scan, const char *problem, struct qres_cell text,
@@ -90,8 +93,21 @@ static void skip_blanks(struct scan *scan) {
 
 static bool read_unsigned(struct qres_cell text, uint64_t *value) {
     uint64_t sum = 0;
+    size_t i = 0;
 
-    for (size_t i = 0; i < text.size; i++) {
+    /* Timestamps are long, so eight digits are combined pairwise at once. */
+    for (; i < 16 && i + 8 <= text.size; i += 8) {
+        const uint64_t ones = UINT64_C(0x0101010101010101);
+        uint64_t word = qres_load64(text.text + i) ^ '0' * ones;
+
+        if (((word | (word + 6 * ones)) & 0xf0 * ones) != 0) {
+            return false;
+        }
+        word = (word * 10 + (word >> 8)) & UINT64_C(0x00ff00ff00ff00ff);
+        word = (word * 100 + (word >> 16)) & UINT64_C(0x0000ffff0000ffff);
+        sum = sum * 100000000 + (uint32_t)(word * 10000 + (word >> 32));
+    }
+    for (; i < text.size; i++) {
         unsigned digit = text.text[i] - (unsigned)'0';
 
         if (digit > 9 || (i >= 19 && sum > (UINT64_MAX - digit) / 10)) {
@@ -116,33 +132,47 @@ static bool read_signed(struct qres_cell text, int64_t *value) {
     return true;
 }
 
-/*
- * A decimal of up to 15 digits and its power of ten are exact doubles, so one
- * division rounds correctly (Clinger 1990), unless it has excess precision.
- */
-static bool read_short_float(struct qres_cell text, double *value) {
-    size_t sign = text.text[0] == '-';
-    size_t point = text.size;
-    int64_t mantissa = 0;
+static inline const uint8_t *add_digits(const uint8_t *at, const uint8_t *end,
+                                        uint64_t *sum) {
+    for (; at != end && is_ascii_digit(*at); at++) {
+        *sum = *sum * 10 + (*at - (unsigned)'0');
+    }
+    return at;
+}
 
-    if (FLT_EVAL_METHOD != 0 || text.size - sign > 15) {
+/*
+ * Reads a number of up to 15 digits in one pass, or else consumes nothing.
+ * These digits and their power of ten are exact doubles, so one division rounds
+ * correctly (Clinger 1990), unless it has excess precision.
+ */
+static inline bool scan_short_number(struct scan *scan,
+                                     struct series_value *value) {
+    const uint8_t *end = scan->end;
+    bool is_negative = scan->at != end && *scan->at == '-';
+    const uint8_t *first = scan->at + is_negative;
+    uint64_t digits = 0;
+    const uint8_t *point = add_digits(first, end, &digits);
+    bool is_integer = point != end && *point == 'i';
+    bool has_point = point != end && *point == '.';
+    const uint8_t *at =
+        has_point ? add_digits(point + 1, end, &digits) : point + is_integer;
+
+    if (FLT_EVAL_METHOD != 0 || point == first || at - first > 15 ||
+        (at != end && *at != ',' && *at != ' ')) {
         return false;
     }
-    for (size_t i = sign; i < text.size; i++) {
-        if (is_ascii_digit(text.text[i])) {
-            mantissa = mantissa * 10 + (text.text[i] - '0');
-        } else if (text.text[i] == '.' && point == text.size) {
-            point = i;
-        } else {
-            return false;
-        }
+    scan->at = at;
+    value->type = is_integer ? SERIES_INTEGER : SERIES_FLOAT;
+    if (is_integer) {
+        value->integer = is_negative ? -(int64_t)digits : (int64_t)digits;
+        return true;
     }
-    *value = (double)mantissa;
-    if (point != text.size) {
-        *value /= (double)qres_number_power((unsigned)(text.size - point - 1));
+    value->real = (double)(int64_t)digits;
+    if (has_point) {
+        value->real /= (double)qres_number_power((unsigned)(at - point - 1));
     }
-    *value = sign != 0 ? -*value : *value;
-    return text.size > sign + (point != text.size);
+    value->real = is_negative ? -value->real : value->real;
+    return true;
 }
 
 static bool read_long_float(struct qres_cell text, double *value) {
@@ -195,8 +225,7 @@ static bool read_value(struct qres_cell text, struct series_value *value) {
         return read_boolean(text, &value->integer);
     }
     value->type = SERIES_FLOAT;
-    return read_short_float(text, &value->real) ||
-           read_long_float(text, &value->real);
+    return read_long_float(text, &value->real);
 }
 
 /* ---- tokens ------------------------------------------------------------- */
@@ -311,6 +340,25 @@ static bool scan_tag(struct scan *scan) {
            fail(scan, "duplicate tag", name, "send each tag once");
 }
 
+static bool scan_value(struct scan *scan, struct qres_cell name,
+                       struct series_value *value) {
+    struct qres_cell word;
+
+    if (skip_byte(scan, '"')) {
+        value->type = SERIES_STRING;
+        return read_string(scan, &value->text);
+    }
+    word = read_word(scan);
+    if (word.size == 0) {
+        return fail(scan, "missing value of field", name,
+                    "omit a field that has no value");
+    }
+    return scan->mode == SCAN_EXTENT || read_value(word, value) ||
+           fail(scan, "invalid field value", word,
+                "expected a finite number, a 64-bit integer with i or "
+                "u, true, false or a quoted string");
+}
+
 static bool scan_field(struct scan *scan) {
     struct qres_cell name = read_name(scan, NAME_OF_FIELD);
     struct series_value value = {.type = SERIES_STRING};
@@ -318,22 +366,8 @@ static bool scan_field(struct scan *scan) {
     if (name.size == 0 || !skip_byte(scan, '=')) {
         return fail(scan, "invalid field", name, "expected NAME=VALUE");
     }
-    if (skip_byte(scan, '"')) {
-        if (!read_string(scan, &value.text)) {
-            return false;
-        }
-    } else {
-        struct qres_cell word = read_word(scan);
-
-        if (word.size == 0) {
-            return fail(scan, "missing value of field", name,
-                        "omit a field that has no value");
-        }
-        if (scan->mode != SCAN_EXTENT && !read_value(word, &value)) {
-            return fail(scan, "invalid field value", word,
-                        "expected a finite number, a 64-bit integer with i or "
-                        "u, true, false or a quoted string");
-        }
+    if (!scan_short_number(scan, &value) && !scan_value(scan, name, &value)) {
+        return false;
     }
     scan->last_field = name;
     scan->field_count++;
@@ -360,6 +394,7 @@ static bool scan_line(struct scan *scan) {
             return false;
         }
     }
+    scan->tags_end = scan->at;
     skip_blanks(scan);
     if (is_at_end(scan)) {
         return fail(scan, "missing fields in", line,
@@ -453,6 +488,169 @@ static bool read_time(struct scan *scan, int64_t precision_ns,
     return true;
 }
 
+/* ---- known keys --------------------------------------------------------- */
+
+/* The first three are numbers in line_protocol.texts. */
+struct known_prefix {
+    uint32_t measurement;
+    uint32_t key;
+    uint32_t names; /* of fields, each after two bytes with its size and type */
+    uint32_t next;  /* the prefix that followed it last time */
+    struct row_memo memo; /* for lines with all these fields and a timestamp */
+};
+
+static void forget_prefixes(struct line_protocol *parser) {
+    name_table_free(&parser->prefixes);
+    name_table_free(&parser->texts);
+    ARRAY_FREE(&parser->known);
+}
+
+/* Omits names with escapes, because lines are compared as they are. */
+static int list_plain_names(const struct series_row *row,
+                            struct qres_buffer *names) {
+    for (size_t i = 0; i < row->field_count; i++) {
+        const struct qres_cell name = row->fields[i].name;
+        uint8_t size = 0;
+
+        while (size < name.size && name.text[size] > '"' &&
+               name.text[size] != ',' && name.text[size] != '=' &&
+               name.text[size] != '\\') {
+            size++;
+        }
+        if (size == name.size) {
+            const uint8_t head[] = {size, (uint8_t)row->fields[i].value.type};
+
+            RETURN_IF_ERROR(qres_buffer_put(names, head, sizeof head));
+            RETURN_IF_ERROR(qres_buffer_put(names, name.text, size));
+        }
+    }
+    return QRES_OK;
+}
+
+/* Without memory, the next such line is parsed in full again. */
+static void remember_prefix(struct line_protocol *parser,
+                            struct qres_cell prefix,
+                            struct qres_cell measurement,
+                            const struct series_row *row) {
+    struct name_table *texts = &parser->texts;
+    struct qres_buffer names = {0};
+    struct known_prefix known = {.names = NAME_NONE};
+
+    if (parser->prefixes.count > parser->known_max ||
+        (parser->prefixes.text.size + texts->text.size) / KNOWN_SIZE_PER_KEY >
+            parser->known_max) {
+        forget_prefixes(parser);
+    }
+    known.measurement = name_table_add(texts, measurement);
+    known.key = name_table_add(texts, row->key);
+    if (list_plain_names(row, &names) == QRES_OK) {
+        known.names = name_table_add(texts, qres_buffer_view(&names));
+    }
+    qres_buffer_free(&names);
+    if (known.measurement == NAME_NONE || known.key == NAME_NONE ||
+        known.names == NAME_NONE ||
+        ARRAY_PAD(&parser->known, (size_t)parser->prefixes.count + 1) !=
+            QRES_OK) {
+        return;
+    }
+    parser->last_prefix = name_table_add(&parser->prefixes, prefix);
+    if (parser->last_prefix != NAME_NONE) {
+        parser->known.items[parser->last_prefix] = known;
+    }
+}
+
+/* Consumes the text through the first unescaped space. */
+static uint32_t find_prefix(struct line_protocol *parser, struct scan *scan) {
+    struct qres_cell prefix = {scan->at, 0};
+    uint32_t unused = 0;
+    uint32_t *next = parser->last_prefix < parser->known.count
+                         ? &parser->known.items[parser->last_prefix].next
+                         : &unused;
+
+    do {
+        const uint8_t *space =
+            memchr(scan->at, ' ', (size_t)(scan->end - scan->at));
+
+        if (space == NULL || space == prefix.text) {
+            return NAME_NONE;
+        }
+        prefix.size = (size_t)(space - prefix.text);
+        scan->at = space + 1;
+    } while (prefix.text[prefix.size - 1] == '\\');
+    *next = name_table_guess(&parser->prefixes, prefix, *next);
+    return *next;
+}
+
+/* Reads fields that are among `names`, in that order. Returns their number. */
+static size_t read_known_fields(struct scan *scan, struct qres_cell names,
+                                struct series_field *fields) {
+    size_t count = 0;
+    bool is_same = true;
+
+    for (size_t at = 0; at < names.size; at += 2u + names.text[at]) {
+        const struct qres_cell name = {names.text + at + 2, names.text[at]};
+        struct series_field *field = &fields[count];
+
+        if ((size_t)(scan->end - scan->at) <= name.size ||
+            scan->at[name.size] != '=' ||
+            memcmp(scan->at, name.text, name.size) != 0) {
+            is_same = false;
+            continue;
+        }
+        scan->at += name.size + 1;
+        field->name = name;
+        if (!scan_short_number(scan, &field->value) &&
+            !scan_value(scan, name, &field->value)) {
+            return 0;
+        }
+        count++;
+        is_same &= field->value.type == names.text[at + 1];
+        if (!skip_byte(scan, ',')) {
+            scan->has_known_layout =
+                is_same && at + 2 + name.size == names.size;
+            return count;
+        }
+    }
+    return 0;
+}
+
+/* False if the line has anything new or invalid, or may exceed a limit. */
+static bool parse_known(struct line_protocol *parser, struct qres_cell line,
+                        struct qres_cell *measurement, struct series_row *row) {
+    struct scan scan = {.at = line.text,
+                        .end = line.text + line.size,
+                        .mode = SCAN_BUILD,
+                        .scratch = parser->scratch.data};
+    /* The builder once held all of the names, and never shrinks. */
+    struct series_field *fields = parser->builder.fields.items;
+    struct known_prefix *known;
+
+    parser->last_prefix = find_prefix(parser, &scan);
+    if (parser->last_prefix == NAME_NONE || line.size > SERIES_ROW_SIZE_MAX) {
+        return false;
+    }
+    known = &parser->known.items[parser->last_prefix];
+    *measurement = name_table_at(&parser->texts, known->measurement);
+    *row = (struct series_row){.time_ns = parser->now_ns,
+                               .key = name_table_at(&parser->texts, known->key),
+                               .fields = fields};
+    row->field_count = read_known_fields(
+        &scan, name_table_at(&parser->texts, known->names), fields);
+    if (row->field_count == 0 || !skip_byte(&scan, ' ')) {
+        return row->field_count != 0 && scan.at == scan.end;
+    }
+    scan.timestamp = (struct qres_cell){scan.at, (size_t)(scan.end - scan.at)};
+    row->has_own_time = true;
+    if (parser->uses_arrival ||
+        !read_time(&scan, parser->precision_ns, &row->time_ns)) {
+        return false;
+    }
+    parser->memo = scan.has_known_layout ? &known->memo : NULL;
+    return true;
+}
+
+/* ---- any line ----------------------------------------------------------- */
+
 int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
                         struct qres_cell *measurement, struct series_row *row,
                         struct fault *fault) {
@@ -467,9 +665,13 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
                          "a line has %zu bytes; the limit is %d", line.size,
                          LINE_PROTOCOL_SIZE_MAX);
     }
+    parser->memo = NULL;
     parser->scratch.size = 0;
     if (qres_buffer_put(&parser->scratch, NULL, line.size) != QRES_OK) {
         return fault_code(fault, QRES_E_MEMORY);
+    }
+    if (parser->known_max != 0 && parse_known(parser, line, measurement, row)) {
+        return QRES_OK;
     }
     scan.at = line.text;
     scan.end = line.text + line.size;
@@ -491,7 +693,12 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
         series_builder_key(&parser->builder, parser->key);
     }
     *measurement = scan.measurement;
-    return series_builder_finish(&parser->builder, row, fault);
+    RETURN_IF_ERROR(series_builder_finish(&parser->builder, row, fault));
+    if (parser->known_max != 0 && *scan.tags_end == ' ') {
+        line.size = (size_t)(scan.tags_end - line.text);
+        remember_prefix(parser, line, *measurement, row);
+    }
+    return QRES_OK;
 }
 
 /* Not a key=value pair, a number, a timestamp, JSON or a quoted cell. */
@@ -534,4 +741,5 @@ bool line_protocol_detect(struct qres_cell line) {
 void line_protocol_free(struct line_protocol *parser) {
     series_builder_free(&parser->builder);
     qres_buffer_free(&parser->scratch);
+    forget_prefixes(parser);
 }

@@ -6,22 +6,34 @@
 #ifndef QRES_LINE_PROTOCOL_H
 #define QRES_LINE_PROTOCOL_H
 
+#include "numbered_rows.h"
 #include "series_builder.h"
 
-#define LINE_PROTOCOL_SIZE_MAX 262144 /* bytes of a line */
+#define LINE_PROTOCOL_SIZE_MAX  262144 /* bytes of a line */
+#define LINE_PROTOCOL_KNOWN_MAX 16384  /* suits a sender of unknown size */
 
 /* Receives a row and its measurement. A result other than 0 is passed back. */
 typedef int measurement_put(void *context, struct qres_cell measurement,
                             const struct series_row *row, struct fault *fault);
 
-/* Zeroed, with the first four filled in. */
+/* Zeroed, with the first five filled in. */
 struct line_protocol {
     int64_t now_ns;       /* the time of lines without a timestamp */
     int64_t precision_ns; /* unit of timestamps; 0: chosen by their magnitude */
     struct qres_cell key; /* tags that every row gets; they override its own */
     bool uses_arrival;    /* timestamps are ignored */
+    /*
+     * It remembers up to so many keys, and parses only the values of their
+     * lines. Unless this is 0, `key` must be empty, and `builder` lacks the row.
+     */
+    size_t known_max;
+    struct row_memo *memo; /* out: for the last row, until the next; or NULL */
     struct series_builder builder;
     struct qres_buffer scratch;
+    struct name_table prefixes;       /* the text before the fields */
+    ARRAY(struct known_prefix) known; /* numbered like them */
+    struct name_table texts;          /* which those refer to */
+    uint32_t last_prefix;
 };
 
 /*

@@ -8,6 +8,7 @@
 #define QRESD_CODING_H
 
 #include "archive.h"
+#include "log_recovery.h"
 
 #define CODING_OPTION "--code" /* PATH SIZE NAMES; the tail is standard input */
 
@@ -19,7 +20,8 @@ int code_here(const char *path, const char *size, const char *names);
 #define CHECKPOINT_OPTION "--checkpoint-logs" /* STATE */
 
 /* The same two sides for log_recovery_run(). */
-int checkpoint_apart(const char *state, struct fault *fault);
+int checkpoint_apart(const char *state, struct unstored_streams *unstored,
+                     struct fault *fault);
 int checkpoint_here(const char *state);
 
 #endif

@@ -16,6 +16,7 @@
 #include "name_table.h"
 #include "recorded_names.h"
 #include "row_tail.h"
+#include "series_log.h"
 #include "series_store.h"
 #include "tail_link.h"
 
@@ -24,11 +25,11 @@
 struct recovery {
     const char *state;
     bool is_found;
-    bool is_abandoned;                /* the log that is being read */
-    bool has_series;                  /* the same */
-    struct name_table tails;          /* the names of its records so far */
-    struct forward_receipts receipts; /* in those records */
-    struct fault failure;             /* the first */
+    bool has_series; /* in the log that is being read */
+    bool has_live_log;
+    struct name_table tails;           /* the names of its records so far */
+    struct unstored_streams *unstored; /* or NULL */
+    struct fault failure;              /* the first */
 };
 
 static int note_abandoned(void *context, const char *file,
@@ -84,14 +85,8 @@ static int recover_record(void *context, const struct shared_log_record *record,
     uint64_t link = tail_link_of(record);
     struct fault of_tail = {0};
 
-    if (record->kind == SHARED_LOG_SERIES) {
-        recovery->has_series = true;
-        return fault_code(
-            fault, forward_receipts_add(&recovery->receipts,
-                                        series_record_note(record->payload)));
-    }
-    if (!recovery->is_abandoned || link == 0 ||
-        name_table_find(&recovery->tails, name) != NAME_NONE) {
+    recovery->has_series |= record->kind != SHARED_LOG_TABLE;
+    if (link == 0 || name_table_find(&recovery->tails, name) != NAME_NONE) {
         return QRES_OK;
     }
     if (name_table_add(&recovery->tails, name) == NAME_NONE) {
@@ -127,9 +122,80 @@ static int remove_log(const char *path, const struct fault *damage,
     return QRES_OK;
 }
 
+const struct fault *unstored_streams_find(const struct unstored_streams *list,
+                                          const char *stream) {
+    for (unsigned i = 0; i < list->count; i++) {
+        if (strcmp(list->names[i], stream) == 0) {
+            return &list->faults[i];
+        }
+    }
+    return NULL;
+}
+
+static void list_unstored(const struct series_log *log,
+                          struct unstored_streams *list) {
+    for (uint32_t i = 0; i < log->names.count; i++) {
+        if (log->streams.items[i].failure.result == QRES_OK) {
+            continue;
+        }
+        if (list->count == UNSTORED_COUNT_MAX) {
+            list->count = 0;
+            return;
+        }
+        (void)snprintf(list->names[list->count], STREAM_NAME_SIZE, "%s",
+                       (const char *)name_table_at(&log->names, i).text);
+        list->faults[list->count++] = log->streams.items[i].failure;
+    }
+}
+
+static int save_receipts(const struct series_log *log, const char *state,
+                         struct fault *fault) {
+    struct forward_receipts receipts = {0};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < log->streams.count && result == QRES_OK; i++) {
+        const struct logged_stream *stream = &log->streams.items[i];
+
+        if (stream->failure.result == QRES_OK) {
+            result = forward_receipts_add(&receipts,
+                                          qres_buffer_view(&stream->notes));
+        }
+    }
+    if (result == QRES_OK) {
+        result = forward_receipts_save(&receipts, state, fault);
+    }
+    forward_receipts_free(&receipts);
+    return fault_code(fault, result);
+}
+
+/* Covers all logs. Its error replaces an earlier one. */
+static void store_logged_series(struct recovery *recovery) {
+    struct series_log log;
+    struct fault fault = {0};
+    struct fault of_streams = {0};
+
+    if (series_log_read(&log, recovery->state, NULL, &fault) == QRES_OK) {
+        (void)series_store_checkpoint_log(&log, recovery->state, &of_streams);
+        (void)save_receipts(&log, recovery->state, &fault);
+    }
+    if (recovery->has_live_log && log.damage.result != QRES_OK) {
+        news("%s", log.damage.reason);
+    }
+    if (recovery->unstored != NULL) {
+        recovery->unstored->count = 0;
+        if (fault.result == QRES_OK) {
+            list_unstored(&log, recovery->unstored);
+        }
+    }
+    if (fault.result != QRES_OK || of_streams.result != QRES_OK) {
+        recovery->failure = fault.result != QRES_OK ? fault : of_streams;
+    }
+    series_log_free(&log);
+}
+
 static int recover_log(void *context, const char *file, struct fault *fault) {
     struct recovery *all = context;
-    struct recovery log = {.state = all->state};
+    struct recovery log = {.state = all->state, .unstored = all->unstored};
     struct shared_log_selection selection = {.file = file};
     char *path = shared_log_path(all->state, file);
     int lock;
@@ -138,42 +204,38 @@ static int recover_log(void *context, const char *file, struct fault *fault) {
         return fault_code(fault, QRES_E_MEMORY);
     }
     lock = shared_log_lock(path);
-    log.is_abandoned = lock >= 0;
+    if (lock < 0) {
+        all->has_live_log = true;
+        free(path);
+        return QRES_OK;
+    }
     (void)shared_log_select(log.state, &selection, recover_record, &log,
                             &log.failure);
     if (selection.damage.result != QRES_OK) {
         news("%s", selection.damage.reason);
     }
     if (log.has_series) {
-        struct fault of_series = {0};
-
-        if (series_store_checkpoint(log.state, &of_series) != QRES_OK ||
-            forward_receipts_save(&log.receipts, log.state, &of_series) !=
-                QRES_OK) {
-            log.failure = of_series;
-        }
+        store_logged_series(&log);
     }
-    if (lock >= 0 && log.failure.result == QRES_OK) {
+    if (log.failure.result == QRES_OK) {
         (void)remove_log(path, &selection.damage, &log.failure);
     }
-    if (lock >= 0) {
-        (void)close(lock);
-    }
+    (void)close(lock);
     if (all->failure.result == QRES_OK) {
         all->failure = log.failure;
     }
     name_table_free(&log.tails);
-    forward_receipts_free(&log.receipts);
     free(path);
     return QRES_OK;
 }
 
-int log_recovery_run(const char *state, struct fault *fault) {
-    struct recovery all = {.state = state};
-    int result = shared_log_list(state, recover_log, &all, fault);
+int log_recovery_run(const char *state, struct unstored_streams *unstored,
+                     struct fault *fault) {
+    struct recovery all = {.state = state, .unstored = unstored};
 
-    if (result != QRES_OK) {
-        return result;
+    RETURN_IF_ERROR(shared_log_list(state, recover_log, &all, fault));
+    if (all.has_live_log) {
+        store_logged_series(&all);
     }
     *fault = all.failure;
     return fault->result;

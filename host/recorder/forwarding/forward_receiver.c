@@ -181,7 +181,7 @@ static int store_rows(struct forward_receiver *receiver,
     }
     if (result == QRES_OK) {
         result = stream_put_record(stream, qres_buffer_view(&record.payload),
-                                   &record.writer, row_set_count(&rows.set));
+                                   row_set_count(&rows.set));
     }
     if (result == QRES_OK) {
         count_rows(receiver, request, row_set_count(&rows.set));

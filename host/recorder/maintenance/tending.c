@@ -283,7 +283,7 @@ static void recover_logs(const char *state) {
     struct fault fault = {0};
 
     if (log_recovery_is_needed(state) &&
-        log_recovery_run(state, &fault) != QRES_OK) {
+        log_recovery_run(state, NULL, &fault) != QRES_OK) {
         news("cannot recover the write-ahead log of an earlier run: %s; its "
              "rows stay readable, and recovery will be retried",
              fault.reason);

@@ -4,19 +4,25 @@
  * Module: recorder/serve. A body is parsed in slices, and each slice is durable
  * before the next one begins. This bounds both the rows in memory and the time
  * for which other requests wait. Writers drop a batch after a 4xx status, so
- * whatever a retry can fix is 503.
+ * whatever a retry can fix is 503. Importers do not retry, so a large body waits
+ * while the log is crowded.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "group_commit.h"
 #include "line_protocol.h"
 #include "wall_clock.h"
 #include "web_parts.h"
 
-#define SLICE_SIZE       ((size_t)512 << 10)
-#define SLICE_LINE_COUNT 10000
-#define SYNC_TIMEOUT_MS  4000 /* Telegraf gives up after 5 s */
-#define LOG_INTERVAL_S   60
+#define SLICE_SIZE        ((size_t)512 << 10)
+#define SLICE_LINE_COUNT  10000
+#define SLICE_NEW_STREAMS 32 /* each takes several syncs */
+#define BULK_SIZE         ((size_t)64 << 10)
+#define WAIT_STEP_MS      100
+#define WAIT_MAX_S        600
+#define SYNC_TIMEOUT_MS   4000 /* Telegraf gives up after 5 s */
+#define LOG_INTERVAL_S    60
 /* Unparsed bytes, of all requests, above which large bodies are refused. */
 #define HELD_SIZE_MAX ((size_t)32 << 20)
 
@@ -33,8 +39,10 @@ struct influx_write {
     struct http_exchange *exchange;
     uv_timer_t timer; /* starts the next slice, or ends the wait for the disk */
     ARRAY(struct mark) marks; /* those not reached yet */
-    struct qres_buffer held;  /* the body after its first slice */
-    struct qres_cell rest;    /* of the body */
+    void *body;               /* NULL once it is parsed */
+    size_t body_size;
+    uint64_t sliced_ms;    /* when the last slice was parsed */
+    struct qres_cell rest; /* of the body */
     int64_t now_ns;
     int64_t precision_ns;
     uint64_t line_count; /* without comments and empty lines */
@@ -49,6 +57,12 @@ static void on_closed(uv_handle_t *timer) {
     free(timer->data);
 }
 
+static void release_body(struct influx_write *write) {
+    write->web->ingest.held_size -= write->body != NULL ? write->body_size : 0;
+    free(write->body);
+    write->body = NULL;
+}
+
 static void discard(void *context) {
     struct influx_write *write = context;
     struct web_ingest *ingest = &write->web->ingest;
@@ -58,8 +72,7 @@ static void discard(void *context) {
         at = &(*at)->next;
     }
     *at = write->next;
-    ingest->held_size -= write->held.size;
-    qres_buffer_free(&write->held);
+    release_body(write);
     ARRAY_FREE(&write->marks);
     uv_close((uv_handle_t *)&write->timer, on_closed);
 }
@@ -87,11 +100,6 @@ static void acknowledge(struct influx_write *write) {
     discard(write);
 }
 
-static void on_timeout(uv_timer_t *timer) {
-    refuse(timer->data, "busy",
-           "the disk did not sync the rows within 4 s; retry later");
-}
-
 /* ---- rows --------------------------------------------------------------- */
 
 /* `stream` is NULL if the line has none. */
@@ -116,73 +124,65 @@ static void reject(struct influx_write *write, struct stream *stream,
     }
 }
 
-/* Such a stream would buffer the same rows again with every retry. */
-static int check_writable(const struct source_set *set,
-                          struct qres_cell measurement, struct fault *fault) {
-    char name[STREAM_NAME_SIZE];
-    const struct source *source = stream_name_escape(measurement, name)
-                                      ? source_set_find(set, name)
-                                      : NULL;
-
-    return source != NULL && source->own_name != NULL &&
-                   source->stream.is_failing
-               ? fault_set(fault, QRES_E_IO, "%s",
-                           source->stream.failure.reason)
-               : QRES_OK;
-}
-
-static bool has_failing_stream(const struct source_set *set) {
-    for (size_t i = set->settings->count; i < set->count; i++) {
-        if (set->sources[i].stream.is_failing) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* `touched` has a byte for each source, which becomes 1 if it gets a row. */
-static int touch(struct qres_buffer *touched, size_t number) {
-    size_t size = touched->size;
-
-    if (number >= size) {
-        if (qres_buffer_put(touched, NULL, number + 1 - size) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-        memset(touched->data + size, 0, touched->size - size);
-    }
-    touched->data[number] = 1;
-    return QRES_OK;
-}
-
-/* Counts invalid lines. Returns an error only if a retry may succeed. */
-static int put_lines(struct influx_write *write, struct qres_buffer *touched,
+/* `touched` has an entry for each source, which is 1 if it gets a row. */
+static int put_point(struct influx_write *write, struct qres_cell line,
+                     struct u32_array *touched, struct stream **into,
                      struct fault *fault) {
     struct source_set *set = write->web->config.status->set;
     struct line_protocol *parser = &write->web->ingest.parser;
-    bool must_check = has_failing_stream(set);
-    size_t start = write->rest.size;
+    struct row_memo unsaved = {0};
+    struct row_memo *memo;
+    struct qres_cell name;
+    struct series_row row;
+    struct stream *stream;
+    size_t number;
 
+    RETURN_IF_ERROR(line_protocol_parse(parser, line, &name, &row, fault));
+    memo = parser->memo != NULL ? parser->memo : &unsaved;
+    if (memo->stream == NULL || set->is_closed) {
+        memo->stream = source_set_stream(set, NULL, name, fault);
+    }
+    *into = stream = memo->stream;
+    if (stream == NULL) {
+        return fault->result;
+    }
+    /* Such a stream would buffer the same rows again with every retry. */
+    if (stream->is_failing) {
+        return fault_set(fault, QRES_E_IO, "%s", stream->failure.reason);
+    }
+    number = (size_t)((struct source *)stream->config.context - set->sources);
+    if (number >= touched->count || touched->items[number] == 0) {
+        RETURN_IF_ERROR(fault_code(fault, ARRAY_PAD(touched, number + 1)));
+        touched->items[number] = 1;
+        stream_note_input(stream);
+    }
+    return stream_put_memoized(stream, &row, memo, stream->stats.last_input_s,
+                               fault);
+}
+
+/* Counts invalid lines. Returns an error only if a retry may succeed. */
+static int put_lines(struct influx_write *write, struct u32_array *touched,
+                     struct fault *fault) {
+    struct source_set *set = write->web->config.status->set;
+    struct line_protocol *parser = &write->web->ingest.parser;
+    size_t start = write->rest.size;
+    size_t stream_count = source_set_measurement_count(set);
+
+    parser->known_max = (size_t)set->budget.count + SLICE_LINE_COUNT;
     parser->now_ns = write->now_ns;
     parser->precision_ns = write->precision_ns;
     for (unsigned i = 0;
-         i < SLICE_LINE_COUNT && start - write->rest.size < SLICE_SIZE; i++) {
+         i < SLICE_LINE_COUNT && start - write->rest.size < SLICE_SIZE &&
+         source_set_measurement_count(set) < stream_count + SLICE_NEW_STREAMS;
+         i++) {
         struct qres_cell line = line_protocol_next(&write->rest);
-        struct qres_cell name;
-        struct series_row row;
         struct stream *stream = NULL;
 
         if (line.size == 0) {
             break;
         }
         write->line_count++;
-        if (line_protocol_parse(parser, line, &name, &row, fault) == QRES_OK &&
-            (!must_check || check_writable(set, name, fault) == QRES_OK) &&
-            source_set_put(set, NULL, name, &row, &stream, fault) == QRES_OK) {
-            const struct source *source = stream->config.context;
-
-            (void)fault_code(fault,
-                             touch(touched, (size_t)(source - set->sources)));
-        }
+        (void)put_point(write, line, touched, &stream, fault);
         if (fault->result == QRES_E_DATA || fault->result == QRES_E_LIMIT) {
             reject(write, stream, fault);
             fault->result = QRES_OK;
@@ -193,22 +193,31 @@ static int put_lines(struct influx_write *write, struct qres_buffer *touched,
     return fault->result;
 }
 
-static int hold_rest(struct influx_write *write) {
-    if (write->rest.size == 0 || write->held.size != 0) {
-        return QRES_OK;
-    }
-    if (qres_buffer_put(&write->held, write->rest.text, write->rest.size) !=
-        QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    write->rest.text = write->held.data;
-    write->web->ingest.held_size += write->held.size;
-    return QRES_OK;
-}
-
 /* ---- slices ------------------------------------------------------------- */
 
 static void on_slice(uv_timer_t *timer);
+
+static void on_wait(uv_timer_t *timer) {
+    struct influx_write *write = timer->data;
+    const struct group_commit *group =
+        write->web->config.status->set->config.group;
+    uint64_t waited_ms = uv_now(timer->loop) - write->sliced_ms;
+    bool is_disk_slow =
+        group->is_committing &&
+        uv_now(timer->loop) - group->started_ms >= SYNC_TIMEOUT_MS;
+
+    if (waited_ms >= (is_disk_slow && write->body_size <= BULK_SIZE
+                          ? SYNC_TIMEOUT_MS
+                          : WAIT_MAX_S * 1000)) {
+        refuse(write, "busy",
+               is_disk_slow
+                   ? "the disk did not sync the rows within 4 s; retry later"
+                   : "a checkpoint of the write-ahead log did not finish "
+                     "within 10 minutes; retry later");
+    } else if (write->marks.count == 0) {
+        on_slice(timer);
+    }
+}
 
 /* Answers the request, or schedules its next slice, if the last is durable. */
 static void advance(struct influx_write *write) {
@@ -235,7 +244,6 @@ static void advance(struct influx_write *write) {
     if (write->rest.size == 0) {
         acknowledge(write);
     } else {
-        http_extend_timeout(write->exchange, 2 * SYNC_TIMEOUT_MS / 1000);
         /* With 0 ms, libuv would not poll between slices without rows. */
         (void)uv_timer_start(&write->timer, on_slice, 1, 0);
     }
@@ -244,28 +252,35 @@ static void advance(struct influx_write *write) {
 static void on_slice(uv_timer_t *timer) {
     struct influx_write *write = timer->data;
     struct source_set *set = write->web->config.status->set;
-    struct qres_buffer touched = {0};
+    struct u32_array touched = {0};
     struct fault fault = {0};
 
-    if (put_lines(write, &touched, &fault) == QRES_OK) {
-        (void)fault_code(&fault, hold_rest(write));
+    http_extend_timeout(write->exchange, WAIT_MAX_S);
+    (void)uv_timer_start(timer, on_wait, WAIT_STEP_MS, WAIT_STEP_MS);
+    if (write->body_size > BULK_SIZE && set->config.group->is_crowded &&
+        !set->is_closed) {
+        return;
     }
-    for (size_t i = 0; i < touched.size; i++) {
+    if (put_lines(write, &touched, &fault) == QRES_OK &&
+        write->rest.size == 0) {
+        release_body(write);
+    }
+    for (size_t i = 0; i < touched.count; i++) {
         struct stream *stream = &set->sources[i].stream;
         struct mark mark = {stream, stream->stats.read[STREAM_ROWS]};
 
-        if (touched.data[i] != 0) {
+        if (touched.items[i] != 0) {
             (void)fault_code(&fault, ARRAY_PUSH(&write->marks, mark));
         }
     }
-    qres_buffer_free(&touched);
+    ARRAY_FREE(&touched);
     if (fault.result != QRES_OK) {
         refuse(write, fault.result == QRES_E_IO ? "unwritten" : "busy",
                fault.reason);
         return;
     }
     uv_update_time(timer->loop);
-    (void)uv_timer_start(timer, on_timeout, SYNC_TIMEOUT_MS, 0);
+    write->sliced_ms = uv_now(timer->loop);
     advance(write);
 }
 
@@ -277,6 +292,8 @@ void web_ingest_advance(struct web *web) {
         next = write->next;
         if (write->marks.count != 0) {
             advance(write);
+        } else if (uv_timer_get_repeat(&write->timer) != 0) {
+            (void)uv_timer_start(&write->timer, on_wait, 0, WAIT_STEP_MS);
         }
     }
 }
@@ -314,8 +331,11 @@ static const char *find_overload(const struct web *web, size_t body_size) {
     if (set->is_closed) {
         return "the recorder is stopping or reloading; retry later";
     }
-    if (source_set_is_full(set) ||
-        (body_size > SLICE_SIZE && web->ingest.held_size > HELD_SIZE_MAX)) {
+    if (body_size > BULK_SIZE && web->ingest.held_size > HELD_SIZE_MAX) {
+        return "over 32 MiB of other requests are waiting; retry later, or "
+               "send fewer at once";
+    }
+    if (source_set_is_full(set)) {
         return "too many rows are waiting for the disk; retry later";
     }
     return NULL;
@@ -352,10 +372,14 @@ void web_ingest_write(struct web *web, const struct http_request *request,
     *write = (struct influx_write){.next = web->ingest.writes,
                                    .web = web,
                                    .exchange = exchange,
+                                   .body = http_take_body(exchange),
+                                   .body_size = request->body_size,
+                                   .sliced_ms = uv_now(web->config.loop),
                                    .rest = {request->body, request->body_size},
                                    .now_ns = (int64_t)wall_clock_us() * 1000,
                                    .precision_ns = precision_ns};
     web->ingest.writes = write;
+    web->ingest.held_size += write->body_size;
     (void)uv_timer_init(web->config.loop, &write->timer);
     write->timer.data = write;
     http_wait(exchange,

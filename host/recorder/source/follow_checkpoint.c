@@ -48,11 +48,17 @@ static uint64_t count_file(const struct source *source,
         return config->journal != NULL ? config->journal->message_count : 0;
     }
     if (strcmp(file->name, STREAM_SERIES_FILE) == 0) {
-        if (!log_recovery_is_needed(config->state) ||
-            checkpoint_apart(config->state, fault) == QRES_OK) {
-            (void)series_store_count(config->state, config->name, &rows,
-                                     of_count);
+        struct unstored_streams unstored = {0};
+        struct fault own = {0};
+
+        if (log_recovery_is_needed(config->state) &&
+            checkpoint_apart(config->state, &unstored, &own) != QRES_OK &&
+            (unstored.count == 0 ||
+             unstored_streams_find(&unstored, config->name) != NULL)) {
+            *fault = own;
+            return 0;
         }
+        (void)series_store_count(config->state, config->name, &rows, of_count);
         return rows;
     }
     stream_archive_name(is_of_table ? source->stream.table->config.name

@@ -211,6 +211,7 @@ static void sweep_series(struct stream *stream) {
     if (moved != NULL &&
         series_index_sweep(&stream->series, stream->config.budget, moved) ==
             QRES_OK) {
+        stream->sweep_count++;
         for (struct sink *sink = stream->sinks; sink != NULL;
              sink = sink->next) {
             if (sink->type->renumber != NULL) {

@@ -20,6 +20,13 @@
 #define RETRY_MS         60000 /* of a checkpoint */
 #define RETRY_MIN_MS     1000  /* if the log is full */
 
+/* A checkpoint costs some time for each key, and 40 bytes for each row. */
+#define LOGGED_SIZE_PER_KEY 2048
+#define LOGGED_ROWS_PER_KEY 64
+#define LOGGED_KEYS_MIN     1024
+#define LOGGED_KEYS_MAX     16384
+#define LOGGED_ROWS_MIN     131072
+
 static void schedule(struct group_commit *group);
 
 static uint64_t now_ms(const struct group_commit *group) {
@@ -99,8 +106,8 @@ static void resume(struct stream *stream) {
 static void on_series_work(uv_work_t *work) {
     struct group_commit *group = work->data;
 
-    group->checkpoint.of_series = (struct fault){0};
-    (void)checkpoint_apart(group->state, &group->checkpoint.of_series);
+    (void)checkpoint_apart(group->state, &group->checkpoint.unstored,
+                           &group->checkpoint.of_series);
 }
 
 static void on_series_done(uv_work_t *work, int status) {
@@ -108,10 +115,27 @@ static void on_series_done(uv_work_t *work, int status) {
 
     (void)status;
     group->checkpoint.is_storing_series = false;
-    if (group->checkpoint.of_series.result != QRES_OK) {
-        group->checkpoint.failure = group->checkpoint.of_series;
-    }
     schedule(group);
+}
+
+static size_t count_logged_keys(const struct commit_batch *batch) {
+    return batch->key_count < LOGGED_KEYS_MIN   ? LOGGED_KEYS_MIN
+           : batch->key_count > LOGGED_KEYS_MAX ? LOGGED_KEYS_MAX
+                                                : (size_t)batch->key_count;
+}
+
+/* Whether enough was logged since the last checkpoint began. */
+static bool is_log_large(const struct group_commit *group) {
+    const struct commit_batch *batch = &group->batch;
+    const struct log_checkpoint *last = &group->checkpoint;
+    size_t keys = count_logged_keys(batch);
+    uint64_t size = batch->log.end.used -
+                    (batch->log.salt == last->salt ? last->mark.used : 0);
+
+    return batch->needs_room || size >= (uint64_t)keys * LOGGED_SIZE_PER_KEY ||
+           size > shared_log_capacity(&batch->log) / 2 ||
+           (batch->row_count >= LOGGED_ROWS_MIN &&
+            batch->row_count >= (uint64_t)keys * LOGGED_ROWS_PER_KEY);
 }
 
 static bool is_checkpoint_due(const struct group_commit *group) {
@@ -119,11 +143,13 @@ static bool is_checkpoint_due(const struct group_commit *group) {
     uint64_t passed_ms = now_ms(group) - group->checkpoint.ended_ms;
 
     if (group->checkpoint.reported.result != QRES_OK) {
-        return passed_ms >= RETRY_MIN_MS &&
-               (batch->needs_room ||
-                passed_ms >= RETRY_MS / wall_clock_speed());
+        return (batch->unstored.count != 0 &&
+                batch->failure.result == QRES_OK && is_log_large(group)) ||
+               (passed_ms >= RETRY_MIN_MS &&
+                (batch->needs_room ||
+                 passed_ms >= RETRY_MS / wall_clock_speed()));
     }
-    return batch->needs_room || shared_log_is_half_full(&batch->log) ||
+    return is_log_large(group) ||
            (batch->log.end.number != batch->log.begin.number &&
             passed_ms >= CHECKPOINT_MS / wall_clock_speed());
 }
@@ -135,12 +161,20 @@ static void start_checkpoint(struct group_commit *group) {
 
     checkpoint->is_running = true;
     checkpoint->failure = (struct fault){0};
-    checkpoint->mark = batch->log.end;
+    checkpoint->of_series = (struct fault){0};
+    checkpoint->unstored.count = 0;
+    checkpoint->seals = checkpoint->is_pinned && is_log_large(group) &&
+                        batch->log.staged_count == 0;
+    /* The records of a failed commit need the definitions before them. */
+    checkpoint->mark =
+        batch->log.staged_count == 0 ? batch->log.end : batch->log.begin;
     checkpoint->salt = batch->log.salt;
     checkpoint->has_series = batch->has_series;
     /* Records of a failed commit come after the mark. */
     batch->has_series &= batch->log.staged_count != 0;
     batch->needs_room = false;
+    batch->row_count = batch->key_count = 0;
+    batch->epoch++;
     for (struct stream *stream = group->streams; stream != NULL;
          stream = stream->turn.next) {
         stream->turn.needs_checkpoint =
@@ -154,10 +188,65 @@ static void start_checkpoint(struct group_commit *group) {
                       on_series_done) == 0;
 }
 
+/*
+ * A failing stream may not use the log that follows a sealed one. Returns
+ * whether any failing stream may have rows in the current log.
+ */
+static bool exclude_unstored(struct group_commit *group, bool is_sealed) {
+    bool is_pinned = false;
+
+    for (struct stream *stream = group->streams; stream != NULL;
+         stream = stream->turn.next) {
+        for (struct stream *each = stream; each != NULL;
+             each = each->next_part) {
+            const struct fault *fault = unstored_streams_find(
+                &group->batch.unstored, each->config.name);
+
+            if (is_sealed || each->writer.unstored != NULL) {
+                each->writer.unstored = fault;
+            } else {
+                is_pinned |= fault != NULL;
+            }
+        }
+    }
+    return is_pinned;
+}
+
+/* Returns whether the records before the mark are no longer needed. */
+static bool isolate_failure(struct group_commit *group) {
+    struct log_checkpoint *checkpoint = &group->checkpoint;
+    struct commit_batch *batch = &group->batch;
+    bool is_sealed;
+
+    batch->unstored = checkpoint->unstored;
+    if (checkpoint->failure.result != QRES_OK) {
+        batch->unstored.count = 0;
+    } else {
+        checkpoint->failure = checkpoint->of_series;
+    }
+    is_sealed = checkpoint->seals && batch->unstored.count != 0 &&
+                ARRAY_PUSH(&group->sealed, batch->log) == QRES_OK;
+    if (is_sealed) {
+        batch->log = (struct shared_log_writer){0};
+    }
+    checkpoint->seals = false;
+    checkpoint->is_pinned = exclude_unstored(group, is_sealed);
+    return checkpoint->failure.result == QRES_OK ||
+           (batch->unstored.count != 0 && !checkpoint->is_pinned);
+}
+
+static void close_sealed(struct group_commit *group, bool is_checkpointed) {
+    for (size_t i = 0; i < group->sealed.count; i++) {
+        shared_log_close(&group->sealed.items[i], is_checkpointed);
+    }
+    ARRAY_FREE(&group->sealed);
+}
+
 /* No commit may be running. The next one frees the ring. */
 static void end_checkpoint(struct group_commit *group) {
     struct log_checkpoint *checkpoint = &group->checkpoint;
     struct commit_batch *batch = &group->batch;
+    bool can_release = isolate_failure(group);
     bool has_failed = checkpoint->failure.result != QRES_OK;
 
     if (has_failed && checkpoint->reported.result == QRES_OK) {
@@ -166,15 +255,16 @@ static void end_checkpoint(struct group_commit *group) {
              checkpoint->failure.reason);
     } else if (!has_failed && checkpoint->reported.result != QRES_OK) {
         news("checkpoints of the write-ahead log resumed");
+        close_sealed(group, true);
     }
     checkpoint->is_running = false;
     checkpoint->reported = checkpoint->failure;
     checkpoint->ended_ms = now_ms(group);
     batch->has_series |= has_failed && checkpoint->has_series;
     batch->release = checkpoint->mark;
-    batch->must_release = !has_failed && batch->log.path != NULL &&
+    batch->must_release = can_release && batch->log.path != NULL &&
                           batch->log.salt == checkpoint->salt;
-    batch->needs_room &= has_failed;
+    batch->needs_room &= !can_release;
     group->has_checkpoint_ended = true;
 }
 
@@ -322,7 +412,8 @@ static void enqueue_pending(struct stream *stream) {
 /* A stalled stream finishes its queue first, so that its rows are reported. */
 static bool is_ready(const struct group_commit *group,
                      const struct stream *stream) {
-    if (stream->is_busy) {
+    if (stream->is_busy ||
+        (group->is_crowded && stream->pending_size > PENDING_SIZE_MAX / 2)) {
         return false;
     }
     return stream->writer.is_stalled
@@ -340,7 +431,7 @@ static bool is_commit_due(struct group_commit *group) {
         is_due |= is_ready(group, stream) &&
                   (stream->turn.is_urgent || stream->writer.is_stalled);
     }
-    return is_due;
+    return is_due && !group->checkpoint.seals;
 }
 
 /* Streams that could wait come along, as the sync costs the same. */
@@ -366,7 +457,8 @@ static void start_commit(struct group_commit *group) {
         batch->streams = stream;
     }
     batch->now_ms = group->started_ms = now_ms(group);
-    batch->blocked = group->checkpoint.reported;
+    batch->blocked = batch->unstored.count == 0 ? group->checkpoint.reported
+                                                : (struct fault){0};
     group->due_ms = 0;
     group->pending_size = 0;
     group->has_checkpoint_ended = false;
@@ -396,22 +488,36 @@ static void start_timer(struct group_commit *group, uint64_t delay_ms) {
     }
 }
 
-static void schedule(struct group_commit *group) {
+/* No commit may be running. A quarter of the ring is kept for live writers. */
+static void advance_checkpoint(struct group_commit *group) {
     struct log_checkpoint *checkpoint = &group->checkpoint;
+    struct shared_log_writer *log = &group->batch.log;
+    size_t size = 2 * count_logged_keys(&group->batch) * LOGGED_SIZE_PER_KEY;
 
+    log->size_max = size > log->size_max ? size : log->size_max;
+    if (!checkpoint->is_running && !group->batch.must_release &&
+        is_checkpoint_due(group)) {
+        start_checkpoint(group);
+    }
+    if (checkpoint->is_running && checkpoint->stream_count == 0 &&
+        !checkpoint->is_storing_series) {
+        end_checkpoint(group);
+    }
+    group->is_crowded =
+        checkpoint->is_running &&
+        (is_log_large(group) ||
+         log->end.used - log->begin.used > shared_log_capacity(log) / 4 * 3);
+}
+
+static void schedule(struct group_commit *group) {
     if (group->is_stopped) {
         return;
     }
     if (group->due_ms != 0 && now_ms(group) >= group->due_ms) {
         make_all_urgent(group);
     }
-    if (!group->is_committing && !checkpoint->is_running &&
-        !group->batch.must_release && is_checkpoint_due(group)) {
-        start_checkpoint(group);
-    }
-    if (!group->is_committing && checkpoint->is_running &&
-        checkpoint->stream_count == 0 && !checkpoint->is_storing_series) {
-        end_checkpoint(group);
+    if (!group->is_committing) {
+        advance_checkpoint(group);
     }
     if (group->upkeep_stream == NULL) {
         start_upkeep(group);
@@ -494,7 +600,7 @@ void group_commit_open(struct group_commit *group) {
     group->timer.data = group;
     group->checkpoint.ended_ms = now_ms(group);
     if (log_recovery_is_needed(group->state) &&
-        checkpoint_apart(group->state, &fault) != QRES_OK) {
+        checkpoint_apart(group->state, NULL, &fault) != QRES_OK) {
         news("cannot recover the write-ahead log of an earlier run: %s; its "
              "rows stay readable, and recovery will be retried",
              fault.reason);
@@ -525,11 +631,12 @@ void group_commit_close(struct group_commit *group) {
 
     if ((batch->has_series ||
          (checkpoint->is_running && checkpoint->has_series)) &&
-        checkpoint_apart(group->state, &fault) != QRES_OK) {
+        checkpoint_apart(group->state, NULL, &fault) != QRES_OK) {
         news("cannot checkpoint the write-ahead log: %s; its rows stay "
              "readable, and the next start will recover them",
              fault.reason);
     }
+    close_sealed(group, fault.result == QRES_OK);
     shared_log_close(&batch->log,
                      fault.result == QRES_OK && !group->has_unsaved_rows);
 }

@@ -8,6 +8,7 @@
 #ifndef QRESD_GROUP_COMMIT_H
 #define QRESD_GROUP_COMMIT_H
 
+#include "log_recovery.h"
 #include "shared_log_writer.h"
 #include "stream.h"
 
@@ -21,6 +22,10 @@ struct commit_batch {
     struct fault blocked; /* why a full log does not get room; or 0 */
     struct fault failure; /* of the log; it is not retried in this batch */
     bool has_series;      /* were logged since the last checkpoint began */
+    uint64_t row_count;   /* of those */
+    uint64_t key_count;
+    uint64_t epoch; /* changes when keys must be defined again */
+    struct unstored_streams unstored; /* by the last checkpoint */
     bool needs_room;
     bool must_release; /* the records before `release` */
     struct shared_log_mark release;
@@ -31,7 +36,10 @@ struct log_checkpoint {
     bool is_running;
     bool has_series;
     bool is_storing_series;
-    size_t stream_count; /* whose upkeep it waits for */
+    bool is_pinned; /* only a few failing streams keep the log from reuse */
+    bool seals;     /* commits wait for it, so that the log can be set aside */
+    struct unstored_streams unstored; /* the worker's */
+    size_t stream_count;              /* whose upkeep it waits for */
     struct shared_log_mark mark;
     uint32_t salt;          /* of the log that the mark belongs to */
     struct fault of_series; /* the worker's */
@@ -66,6 +74,8 @@ struct group_commit {
 
     struct log_checkpoint checkpoint;
     bool has_checkpoint_ended; /* since the last commit started */
+    bool is_crowded; /* bulk input must wait for the running checkpoint */
+    ARRAY(struct shared_log_writer) sealed; /* with rows of failing streams */
 };
 
 /* Recovers the logs of recorders that crashed. The log is created on demand. */

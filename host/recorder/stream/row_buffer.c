@@ -10,7 +10,9 @@
 
 #include "group_commit.h"
 
-#define SPARE_SIZE_MAX 16384
+#define SPARE_SIZE_MAX       16384
+#define UNUSED_KEY_COUNT_MAX 4096
+#define LAYOUTS_SIZE_MAX     ((size_t)1 << 18)
 
 void row_buffer_free(struct row_buffer *list) {
     while (list != NULL) {
@@ -18,6 +20,7 @@ void row_buffer_free(struct row_buffer *list) {
 
         qres_buffer_free(&list->header);
         qres_buffer_free(&list->rows);
+        numbered_block_free(&list->block);
         free(list->count_by_part);
         free(list);
         list = next;
@@ -129,25 +132,42 @@ struct row_buffer *row_buffer_add(struct stream *stream,
     return buffer;
 }
 
-int row_buffer_add_series(struct stream *stream, const struct series_row *row) {
+static size_t size_of_block(const struct row_buffer *buffer) {
+    return buffer->block.definitions.size + buffer->block.rows.size;
+}
+
+/* Keys and layouts that keep changing must not accumulate. */
+static void limit_numbering(struct stream *stream) {
+    struct row_numbering *numbering = &stream->numbering;
+
+    if (numbering->keys.count >
+            stream->series.keys.count + UNUSED_KEY_COUNT_MAX ||
+        numbering->keys.count > LABEL_MAX / 4 ||
+        numbering->layouts.text.size > LAYOUTS_SIZE_MAX) {
+        row_numbering_reset(numbering);
+    }
+}
+
+int row_buffer_add_series(struct stream *stream, const struct series_row *row,
+                          struct row_memo *memo) {
     struct row_buffer *buffer = find_latest(stream, STREAM_ROWS);
     size_t before;
 
-    if (buffer == NULL || !buffer->is_series ||
-        buffer->rows.size > SHARED_LOG_PAYLOAD_MAX - SERIES_RECORD_ROW_MAX) {
+    if (buffer == NULL || buffer->block.row_count == 0 ||
+        size_of_block(buffer) >
+            SHARED_LOG_PAYLOAD_MAX - SERIES_RECORD_ROW_MAX) {
         buffer = add_buffer(stream, STREAM_ROWS, (struct qres_cell){NULL, 0});
         if (buffer == NULL) {
             return QRES_E_MEMORY;
         }
         buffer->is_series = true;
-        buffer->record = (struct series_record_writer){0};
+        limit_numbering(stream);
     }
-    before = buffer->rows.size;
-    if (series_record_put(&buffer->record, &buffer->rows, row) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
+    before = size_of_block(buffer);
+    RETURN_IF_ERROR(
+        numbered_block_put(&buffer->block, &stream->numbering, row, memo));
     buffer->count++;
-    count_bytes(stream, buffer->rows.size - before);
+    count_bytes(stream, size_of_block(buffer) - before);
     return QRES_OK;
 }
 
@@ -162,7 +182,7 @@ static int add_records(struct stream *stream, struct row_buffer *buffer,
 }
 
 int row_buffer_add_record(struct stream *stream, struct qres_cell payload,
-                          const struct series_record_writer *writer,
+
                           uint64_t row_count) {
     struct row_buffer *buffer =
         add_buffer(stream, STREAM_ROWS, (struct qres_cell){0});
@@ -172,7 +192,6 @@ int row_buffer_add_record(struct stream *stream, struct qres_cell payload,
         return QRES_E_MEMORY;
     }
     buffer->is_series = true;
-    buffer->record = *writer;
     buffer->count = row_count;
     return QRES_OK;
 }
@@ -210,12 +229,16 @@ void row_buffer_recycle(struct stream *stream, struct row_buffer *list) {
 
         list = buffer->next;
         buffer->next = NULL;
-        if (stream->spare != NULL || buffer->rows.capacity > SPARE_SIZE_MAX) {
+        if (stream->spare != NULL || buffer->rows.capacity > SPARE_SIZE_MAX ||
+            size_of_block(buffer) > SPARE_SIZE_MAX) {
             row_buffer_free(buffer);
             continue;
         }
         buffer->header.size = 0;
         buffer->rows.size = 0;
+        buffer->block.rows.size = buffer->block.definitions.size = 0;
+        buffer->block.row_count = 0;
+        buffer->block.previous_ns = 0;
         buffer->count = 0;
         buffer->is_series = false;
         buffer->replaces_journal = false;

@@ -18,9 +18,9 @@ struct row_buffer {
     char day[ARCHIVE_DAY_SIZE];
     enum stream_content content;
     bool quotes_strings; /* see struct stream_row */
-    /* `rows` is the payload of one record; there is no header or day. */
+    /* One record, in `block` or else in `rows`; there is no header or day. */
     bool is_series;
-    struct series_record_writer record;
+    struct numbered_block block;
     /* With STREAM_JOURNAL, `rows` has records and `count` their messages. */
     bool replaces_journal;
 };
@@ -30,10 +30,11 @@ struct row_buffer *row_buffer_add(struct stream *stream,
                                   enum stream_content content,
                                   const struct stream_row *row);
 /* The same for series. Returns 0 or QRES_E_MEMORY. */
-int row_buffer_add_series(struct stream *stream, const struct series_row *row);
-/* The same for the start of a new record. */
+int row_buffer_add_series(struct stream *stream, const struct series_row *row,
+                          struct row_memo *memo);
+/* The same for the payload of a plain record. */
 int row_buffer_add_record(struct stream *stream, struct qres_cell payload,
-                          const struct series_record_writer *writer,
+
                           uint64_t row_count);
 /* Frees a list of written buffers, but may keep one as stream->spare. */
 void row_buffer_recycle(struct stream *stream, struct row_buffer *list);

@@ -59,8 +59,9 @@ static bool count_parts(const struct stream *table, struct row_buffer *buffer) {
 
 /* ---- input -------------------------------------------------------------- */
 
-static void count_outliers(struct stream *stream, int64_t time_s) {
-    uint64_t found = time_outliers_add(&stream->times, time_s, wall_clock_s());
+static void count_outliers(struct stream *stream, int64_t time_s,
+                           int64_t now_s) {
+    uint64_t found = time_outliers_add(&stream->times, time_s, now_s);
 
     if (found != 0 && stream->stats.time_outliers == 0) {
         news("%s: received a timestamp far from those of the other rows; "
@@ -104,7 +105,7 @@ int stream_put_row(struct stream *stream, enum stream_content content,
     }
     stream_note_time(stream, row->time_s);
     if (row->has_own_time) {
-        count_outliers(stream, row->time_s);
+        count_outliers(stream, row->time_s, wall_clock_s());
     }
     if (stream->part_count != 0 && !count_parts(stream, buffer)) {
         return QRES_E_MEMORY;
@@ -147,10 +148,10 @@ static void log_series_limit(struct stream *stream, const struct fault *fault) {
 }
 
 static void observe_series(struct stream *stream, const struct series_row *row,
-                           const uint32_t *numbers) {
+                           const uint32_t *numbers, int64_t now_s) {
     stream_note_time(stream, series_seconds(row->time_ns));
     if (row->has_own_time) {
-        count_outliers(stream, series_seconds(row->time_ns));
+        count_outliers(stream, series_seconds(row->time_ns), now_s);
     }
     for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
         if (sink->type->put_series != NULL) {
@@ -168,35 +169,64 @@ static int put_unindexed(struct stream *stream, const struct series_row *row,
                          struct fault *fault) {
     log_series_limit(stream, fault);
     *fault = (struct fault){0};
-    if (fault_code(fault, row_buffer_add_series(stream, row)) == QRES_OK) {
+    if (fault_code(fault, row_buffer_add_series(
+                              stream, row, &(struct row_memo){0})) == QRES_OK) {
         stream->stats.read[STREAM_ROWS]++;
     }
     return fault->result;
 }
 
-int stream_put_series(struct stream *stream, const struct series_row *row,
-                      struct fault *fault) {
+/* Leaves the series of the fields in stream->series.numbers. */
+static int index_row(struct stream *stream, const struct series_row *row,
+                     struct row_memo *memo, struct fault *fault) {
     const uint32_t *numbers;
 
+    if (memo->sweep == stream->sweep_count + 1) {
+        for (uint32_t i = 0; i < row->field_count; i++) {
+            stream->series.numbers.items[i] = memo->first_series + i;
+        }
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(series_index_add(&stream->series, stream->config.budget,
+                                     row, &numbers, fault));
+    for (uint32_t i = 0; i < row->field_count; i++) {
+        if (numbers[i] != numbers[0] + i) {
+            return QRES_OK;
+        }
+        memo->first_series = numbers[0];
+    }
+    memo->sweep = stream->sweep_count + 1;
+    return QRES_OK;
+}
+
+int stream_put_series(struct stream *stream, const struct series_row *row,
+                      struct fault *fault) {
+    return stream_put_memoized(stream, row, &(struct row_memo){0},
+                               wall_clock_s(), fault);
+}
+
+int stream_put_memoized(struct stream *stream, const struct series_row *row,
+                        struct row_memo *memo, int64_t now_s,
+                        struct fault *fault) {
     if (stream->config.is_test) {
         if (stream->stats.read[STREAM_ROWS]++ == 0) {
             print_first_series(stream, row);
         }
         return QRES_OK;
     }
-    if (series_index_add(&stream->series, stream->config.budget, row, &numbers,
-                         fault) != QRES_OK) {
+    if (index_row(stream, row, memo, fault) != QRES_OK) {
         return fault->result == QRES_E_LIMIT &&
                        (stream->config.checkpoint != NULL ||
                         stream->config.journal != NULL)
                    ? put_unindexed(stream, row, fault)
                    : fault->result;
     }
-    if (fault_code(fault, row_buffer_add_series(stream, row)) != QRES_OK) {
+    if (fault_code(fault, row_buffer_add_series(stream, row, memo)) !=
+        QRES_OK) {
         return fault->result;
     }
     stream->stats.read[STREAM_ROWS]++;
-    observe_series(stream, row, numbers);
+    observe_series(stream, row, stream->series.numbers.items, now_s);
     return QRES_OK;
 }
 
@@ -207,7 +237,7 @@ static int index_buffered(void *context, const struct series_row *row,
 
     if (series_index_add(&stream->series, stream->config.budget, row, &numbers,
                          fault) == QRES_OK) {
-        observe_series(stream, row, numbers);
+        observe_series(stream, row, numbers, wall_clock_s());
     } else {
         log_series_limit(stream, fault);
         *fault = (struct fault){0};
@@ -216,11 +246,11 @@ static int index_buffered(void *context, const struct series_row *row,
 }
 
 int stream_put_record(struct stream *stream, struct qres_cell payload,
-                      const struct series_record_writer *writer,
+
                       uint64_t row_count) {
     struct fault ignored = {0}; /* the rows are stored in any case */
 
-    if (row_buffer_add_record(stream, payload, writer, row_count) != QRES_OK) {
+    if (row_buffer_add_record(stream, payload, row_count) != QRES_OK) {
         return QRES_E_MEMORY;
     }
     stream->stats.read[STREAM_ROWS] += row_count;

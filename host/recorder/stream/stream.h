@@ -13,6 +13,7 @@
 #include "archive.h"
 #include "cadence.h"
 #include "hook.h"
+#include "numbered_rows.h"
 #include "qres-files.h"
 #include "row_time.h"
 #include "series_index.h"
@@ -132,8 +133,11 @@ struct stream_writer {
     struct stream_archive *latest;    /* of STREAM_ROWS; or NULL */
     struct series_claim claim;
     bool has_claim;
-    struct row_buffer *queue;  /* oldest first */
-    struct row_buffer *staged; /* in the log, but not committed yet */
+    struct numbered_scope scope;
+    uint64_t epoch; /* of the commit batch, when the scope began */
+    const struct fault *unstored; /* why it may not log series; or NULL */
+    struct row_buffer *queue;     /* oldest first */
+    struct row_buffer *staged;    /* in the log, but not committed yet */
     struct row_buffer *spent;
     uint64_t appended[STREAM_INPUT_COUNT]; /* earlier rows may be missing */
     uint64_t appended_journal_size;
@@ -161,6 +165,8 @@ struct stream {
     struct stream_turn turn;
     struct sink *sinks;
     struct series_index series; /* that it received in this run */
+    uint32_t sweep_count;       /* of that index */
+    struct row_numbering numbering;
 
     struct row_buffer *pending;      /* oldest first */
     struct row_buffer *pending_last; /* of that list, if it is not empty */
@@ -210,13 +216,17 @@ int stream_put_row(struct stream *stream, enum stream_content content,
  */
 int stream_put_series(struct stream *stream, const struct series_row *row,
                       struct fault *fault);
+/* The same, and faster. `now_s` is the time of arrival. */
+int stream_put_memoized(struct stream *stream, const struct series_row *row,
+                        struct row_memo *memo, int64_t now_s,
+                        struct fault *fault);
 /*
  * The same for the payload of a log record, which becomes durable atomically.
- * `writer` is the one that wrote it. Rows beyond max-series bypass only the
- * sinks. Returns 0, or QRES_E_MEMORY without buffering any row.
+ * Rows beyond max-series bypass only the sinks. Returns 0, or QRES_E_MEMORY
+ * without buffering any row.
  */
 int stream_put_record(struct stream *stream, struct qres_cell payload,
-                      const struct series_record_writer *writer,
+
                       uint64_t row_count);
 /* Counts a row that was refused, and logs the reason at most once a minute. */
 void stream_reject(struct stream *stream, const char *reason);

@@ -254,4 +254,6 @@ void stream_close(struct stream *stream, bool has_time) {
     writer->queue = writer->staged = stream->pending = stream->spare = NULL;
     sink_free_all(stream);
     series_index_free(&stream->series);
+    row_numbering_reset(&stream->numbering);
+    numbered_scope_reset(&writer->scope);
 }

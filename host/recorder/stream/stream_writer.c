@@ -96,6 +96,33 @@ int stream_sync(const struct stream *stream, struct fault *fault) {
     return commit_log(&stream->config.group->batch, fault);
 }
 
+static int add_block(struct commit_batch *batch, struct stream_writer *writer,
+                     struct shared_log_record record, struct fault *fault) {
+    const struct numbered_block *block = &writer->queue->block;
+    struct shared_log_writer *log = &batch->log;
+    uint64_t begin = log->added_size;
+    struct qres_buffer payload = {0};
+    int result;
+
+    if (writer->epoch != batch->epoch) {
+        writer->epoch = batch->epoch;
+        numbered_scope_reset(&writer->scope);
+    }
+    result =
+        numbered_record_build(&writer->scope, block, record.position, &payload);
+    record.kind = SHARED_LOG_NUMBERED;
+    record.payload = qres_buffer_view(&payload);
+    result = result == QRES_OK ? shared_log_add(log, &record, fault)
+                               : fault_code(fault, result);
+    if (result == QRES_OK) {
+        batch->key_count -= writer->scope.key_count;
+        numbered_scope_add(&writer->scope, block, begin, log->added_size);
+        batch->key_count += writer->scope.key_count;
+    }
+    qres_buffer_free(&payload);
+    return result;
+}
+
 /* `archive` is NULL for series rows. */
 static int add_record(struct stream *stream, struct archive *archive,
                       struct fault *fault) {
@@ -112,9 +139,12 @@ static int add_record(struct stream *stream, struct archive *archive,
         return archive_log(archive, record.payload, buffer->count, &batch->log,
                            fault);
     }
-    result = shared_log_add(&batch->log, &record, fault);
+    result = buffer->block.row_count != 0
+                 ? add_block(batch, &stream->writer, record, fault)
+                 : shared_log_add(&batch->log, &record, fault);
     if (result == QRES_OK) {
         stream->writer.claim.next_sequence += buffer->count;
+        batch->row_count += buffer->count;
         batch->has_series = true;
     }
     return result;
@@ -163,6 +193,11 @@ static int append_series(struct stream *stream, struct fault *fault) {
     struct stream_writer *writer = &stream->writer;
     struct stream_file file = {STREAM_SERIES_FILE, 0};
 
+    if (writer->unstored != NULL) {
+        return fault_set(fault, QRES_E_IO,
+                         "cannot store the series of %.60s: %s", config->name,
+                         writer->unstored->reason);
+    }
     if ((writer->has_claim ? series_claim_renew : series_claim_open)(
             &writer->claim, config->state, config->name, fault) != QRES_OK) {
         return fault->result;
@@ -342,6 +377,7 @@ static void prepare_log(struct commit_batch *batch) {
              "may be lost; recording continues in a new log",
              batch->log.path);
         shared_log_close(&batch->log, false);
+        batch->epoch++;
         batch->needs_room = true; /* a checkpoint saves the table rows */
     } else if (batch->must_release) {
         (void)shared_log_release(&batch->log, &batch->release, &batch->failure);

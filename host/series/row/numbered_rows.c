@@ -36,7 +36,15 @@ static double scale_digits(int64_t digits, unsigned scale) {
 #endif
 }
 
-static uint8_t *store_number(uint8_t *out, uint64_t value) {
+static inline uint8_t *store_number(uint8_t *out, uint64_t value) {
+    /* A branch between one and two bytes would be unpredictable. */
+    if (value < 0x4000) {
+        unsigned has_more = value >= 0x80;
+
+        out[has_more] = (uint8_t)(value >> 7);
+        out[0] = (uint8_t)(value | has_more << 7);
+        return out + 1 + has_more;
+    }
     for (; value >= 0x80; value >>= 7) {
         *out++ = (uint8_t)(value | 0x80);
     }
@@ -55,6 +63,10 @@ static uint8_t *store_real(uint8_t *out, const struct series_value *value) {
         *out = NOT_DECIMAL;
         qres_store64(out + 1, value->natural);
         return out + 9;
+    }
+    if (scale >= 4 && digits % 10000 == 0) {
+        digits /= 10000;
+        scale -= 4;
     }
     for (; scale != 0 && digits % 10 == 0; scale--) {
         digits /= 10;
@@ -231,12 +243,10 @@ static uint8_t *store_fields(uint8_t *out, const struct series_row *row) {
 
 int numbered_block_put(struct numbered_block *block,
                        struct row_numbering *numbering,
-                       const struct series_row *row) {
+                       const struct series_row *row, struct row_memo *memo) {
     int64_t step = qres_sub64_wrap(row->time_ns, block->previous_ns);
     size_t bound = (4 + row->field_count) * QRES_VARINT_MAX;
     unsigned unit = 0;
-    uint32_t key;
-    uint32_t layout;
     uint8_t *out;
 
     if (block->row_count == 0) {
@@ -250,15 +260,18 @@ int numbered_block_put(struct numbered_block *block,
 
         bound += value->type == SERIES_STRING ? value->text.size : 0;
     }
-    RETURN_IF_ERROR(number_row(numbering, row, &key, &layout));
-    RETURN_IF_ERROR(define_label(block, numbering, KEY_LABEL(key)));
-    RETURN_IF_ERROR(define_label(block, numbering, LAYOUT_LABEL(layout)));
+    if (memo->generation != numbering->generation + 1) {
+        RETURN_IF_ERROR(number_row(numbering, row, &memo->key, &memo->layout));
+        memo->generation = numbering->generation + 1;
+    }
+    RETURN_IF_ERROR(define_label(block, numbering, KEY_LABEL(memo->key)));
+    RETURN_IF_ERROR(define_label(block, numbering, LAYOUT_LABEL(memo->layout)));
     RETURN_IF_ERROR(qres_buffer_put(&block->rows, NULL, bound));
     for (; unit < 3 && step != 0 && step % 1000 == 0; unit++) {
         step /= 1000;
     }
-    out = store_number(block->rows.data + block->rows.size - bound, key);
-    out = store_number(out, layout << TIME_UNIT_BITS | unit);
+    out = store_number(block->rows.data + block->rows.size - bound, memo->key);
+    out = store_number(out, memo->layout << TIME_UNIT_BITS | unit);
     out = store_fields(store_number(out, qres_zigzag(step)), row);
     block->rows.size = (size_t)(out - block->rows.data);
     block->row_count++;

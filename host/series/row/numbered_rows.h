@@ -29,6 +29,17 @@ struct row_numbering {
     uint64_t generation; /* counts the resets */
 };
 
+/* Saves the lookups for rows with the same key and layout. Zeroed is empty. */
+struct row_memo {
+    uint64_t generation; /* 1 + that of the numbering of the next two */
+    uint32_t key;
+    uint32_t layout;
+    /* These belong to recorder/stream. */
+    void *stream;
+    uint32_t sweep; /* 1 + the number of sweeps before `first_series` was set */
+    uint32_t first_series;
+};
+
 /* The rows of one record. Zeroed is empty. */
 struct numbered_block {
     struct qres_buffer definitions;
@@ -57,7 +68,7 @@ void row_numbering_reset(struct row_numbering *numbering);
  */
 int numbered_block_put(struct numbered_block *block,
                        struct row_numbering *numbering,
-                       const struct series_row *row);
+                       const struct series_row *row, struct row_memo *memo);
 void numbered_block_free(struct numbered_block *block);
 
 /* Fills an empty payload. Returns 0 or QRES_E_MEMORY. */

@@ -150,7 +150,8 @@ static int number_plain_row(void *context, const struct series_row *row,
     struct plain_rows *plain = context;
 
     (void)fault;
-    return numbered_block_put(&plain->block, &plain->numbering, row);
+    return numbered_block_put(&plain->block, &plain->numbering, row,
+                              &(struct row_memo){0});
 }
 
 static int add_plain(struct logged_stream *stream, uint64_t position,
