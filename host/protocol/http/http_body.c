@@ -12,9 +12,10 @@
 #include <strings.h>
 #include <zlib.h>
 
-#define MEMORY_MIN    ((size_t)1 << 20) /* for all bodies of a class */
-#define INFLATER_SIZE 40960             /* zlib's window and state */
-#define PIECE_SIZE    16384
+#define MEMORY_MIN     ((size_t)1 << 20) /* for all bodies of a class */
+#define INFLATER_SIZE  40960             /* zlib's window and state */
+#define SPARE_BODY_MAX ((size_t)2 << 20)
+#define PIECE_SIZE     16384
 
 static size_t size_max(const struct http_exchange *exchange) {
     size_t limit = exchange->server->config.body_max;
@@ -172,7 +173,13 @@ static bool begin_encoding(struct http_exchange *exchange) {
 
 bool http_body_begin(struct http_exchange *exchange) {
     size_t length = exchange->request.body_size;
+    struct qres_buffer *spare = &exchange->server->spare_body;
 
+    /* Fresh memory would cost a page fault for every few lines. */
+    if (exchange->flags.is_write && length > spare->capacity / 32) {
+        exchange->body.bytes = *spare;
+        *spare = (struct qres_buffer){0};
+    }
     if (!begin_encoding(exchange)) {
         return false;
     }
@@ -209,11 +216,23 @@ bool http_body_tick(struct http_exchange *exchange) {
                (exchange->flags.is_write ? WRITE_BODY_S : READ_BODY_S);
 }
 
-void *http_take_body(struct http_exchange *exchange) {
-    void *memory = exchange->body.bytes.data;
+struct qres_buffer http_take_body(struct http_exchange *exchange) {
+    const struct qres_buffer body = exchange->body.bytes;
 
     exchange->body.bytes = (struct qres_buffer){0};
-    return memory;
+    return body;
+}
+
+void http_return_body(struct http_exchange *exchange,
+                      struct qres_buffer *body) {
+    struct qres_buffer *spare = &exchange->server->spare_body;
+
+    if (body->capacity > spare->capacity && body->capacity <= SPARE_BODY_MAX) {
+        free(spare->data);
+        *spare = (struct qres_buffer){body->data, 0, body->capacity};
+        body->data = NULL;
+    }
+    qres_buffer_free(body);
 }
 
 void http_body_free(struct http_exchange *exchange) {

@@ -131,7 +131,8 @@ struct http_server {
     uint64_t read_ns; /* spent on reads since the last pass */
     unsigned deferred_count;
     char machine[256];
-    size_t body_memory[2];                            /* by `is_write` */
+    struct qres_buffer spare_body; /* kept until the next tick */
+    size_t body_memory[2];         /* by `is_write` */
     struct http_bucket admitted[HTTP_CLASS_COUNT][2]; /* by `is_read_only` */
     struct http_bucket rejected;
     struct event events[EVENTS_KEPT];

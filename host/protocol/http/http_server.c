@@ -81,6 +81,7 @@ static void on_tick(uv_timer_t *tick) {
             http_connection_close(each);
         }
     }
+    qres_buffer_free(&server->spare_body);
     if (server->is_paused) {
         server->is_paused = false;
         (void)uv_poll_start(&server->accepts, UV_READABLE, on_connection);
@@ -235,5 +236,6 @@ void http_free(struct http_server *server) {
     for (unsigned i = 0; i < EVENTS_KEPT; i++) {
         free(server->events[i].text);
     }
+    qres_buffer_free(&server->spare_body);
     free(server);
 }

@@ -127,8 +127,9 @@ void http_answer(struct http_exchange *exchange, unsigned status,
  */
 void http_refuse(struct http_exchange *exchange, unsigned status,
                  const char *code, const char *message);
-/* In the handler: takes over the memory of request->body, to free() it. */
-void *http_take_body(struct http_exchange *exchange);
+/* In the handler: keeps request->body valid until it is returned. */
+struct qres_buffer http_take_body(struct http_exchange *exchange);
+void http_return_body(struct http_exchange *exchange, struct qres_buffer *body);
 /* The answer comes later. */
 void http_wait(struct http_exchange *exchange,
                const struct http_worker *worker);

@@ -24,7 +24,7 @@ struct line_protocol {
     bool uses_arrival;    /* timestamps are ignored */
     /*
      * It remembers up to so many keys, and parses only the values of their
-     * lines. Unless this is 0, `key` must be empty, and `builder` lacks the row.
+     * lines. Unless this is 0, `key` must be empty and `builder` has no row.
      */
     size_t known_max;
     struct row_memo *memo; /* out: for the last row, until the next; or NULL */

@@ -11,7 +11,7 @@
 
 #define UNSTORED_COUNT_MAX 16
 
-/* Empty unless a checkpoint failed, and only for the series of these streams. */
+/* Empty unless a checkpoint failed only for the series of these streams. */
 struct unstored_streams {
     unsigned count;
     char names[UNSTORED_COUNT_MAX][STREAM_NAME_SIZE];

@@ -4,8 +4,8 @@
  * Module: recorder/serve. A body is parsed in slices, and each slice is durable
  * before the next one begins. This bounds both the rows in memory and the time
  * for which other requests wait. Writers drop a batch after a 4xx status, so
- * whatever a retry can fix is 503. Importers do not retry, so a large body waits
- * while the log is crowded.
+ * whatever a retry can fix is 503. Importers do not retry, so a large body
+ * waits while the log is crowded.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -39,7 +39,7 @@ struct influx_write {
     struct http_exchange *exchange;
     uv_timer_t timer; /* starts the next slice, or ends the wait for the disk */
     ARRAY(struct mark) marks; /* those not reached yet */
-    void *body;               /* NULL once it is parsed */
+    struct qres_buffer body;  /* empty once it is parsed */
     size_t body_size;
     uint64_t sliced_ms;    /* when the last slice was parsed */
     struct qres_cell rest; /* of the body */
@@ -58,9 +58,8 @@ static void on_closed(uv_handle_t *timer) {
 }
 
 static void release_body(struct influx_write *write) {
-    write->web->ingest.held_size -= write->body != NULL ? write->body_size : 0;
-    free(write->body);
-    write->body = NULL;
+    write->web->ingest.held_size -= write->body.size;
+    http_return_body(write->exchange, &write->body);
 }
 
 static void discard(void *context) {
