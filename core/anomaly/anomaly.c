@@ -89,8 +89,14 @@ static int64_t convert_sample(struct qres_anomaly *detector,
     if (size == 0) {
         return 0;
     }
-    vote_on_unit(detector, length + sample->exponent);
     shift = sample->exponent - detector->exponent;
+    if (detector->votes == 0 || length + shift < UNIT_BITS_MIN ||
+        length + shift > ANOMALY_VALUE_BITS) {
+        vote_on_unit(detector, length + sample->exponent);
+        shift = sample->exponent - detector->exponent;
+    } else if (detector->votes < VOTES_MAX) {
+        detector->votes++;
+    }
     if (length + shift > ANOMALY_VALUE_BITS) {
         size = ANOMALY_VALUE_MAX;
     } else if (shift >= 0) {
@@ -114,8 +120,8 @@ static int64_t track_interval(struct qres_anomaly *detector, int64_t time_ms) {
     if (detector->mode == ANOMALY_NEW || elapsed < 0) {
         return 0;
     }
-    if (elapsed == 0) {
-        return 1; /* the clock is coarser than the samples */
+    if (elapsed == usual || elapsed == 0) {
+        return 1; /* at 0, the clock is coarser than the samples */
     }
     detector->interval +=
         usual == 0 ? elapsed
@@ -126,11 +132,12 @@ static int64_t track_interval(struct qres_anomaly *detector, int64_t time_ms) {
 }
 
 static uint8_t hour_of_day(const struct qres_anomaly_sample *sample) {
-    int64_t ms = sample->time_ms % DAY_MS;
+    int64_t ms = sample->time_ms < 0 ? sample->time_ms % DAY_MS + DAY_MS
+                                     : sample->time_ms;
 
     return sample->is_sequence
                ? BASELINE_NO_HOUR
-               : (uint8_t)((ms < 0 ? ms + DAY_MS : ms) / HOUR_MS);
+               : (uint8_t)((uint64_t)ms / HOUR_MS % QRES_ANOMALY_HOUR_COUNT);
 }
 
 /* ---- counters ----------------------------------------------------------- */
@@ -260,7 +267,9 @@ static int track_episode(struct qres_anomaly *detector, uint32_t score,
     int is_event = score > (uint64_t)ESCALATION * detector->peak;
     uint64_t threshold = QRES_ANOMALY_ONE;
 
-    if (detector->backoff != 0 && --detector->backoff > BACKOFF_FREE) {
+    detector->backoff =
+        (uint16_t)(detector->backoff - (detector->backoff != 0));
+    if (detector->backoff > BACKOFF_FREE) {
         threshold = threshold * detector->backoff / BACKOFF_FREE;
     }
     if ((uint64_t)score * sensitivity <= threshold * QRES_ANOMALY_ONE) {

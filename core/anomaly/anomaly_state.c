@@ -72,7 +72,8 @@ static void copy_field(const struct state_field *field, const uint8_t *from,
     unsigned flip =
         qres_load16((const uint8_t *)&one) == 1 ? 0 : field->width - 1u;
 
-    for (unsigned i = 0; i < field->size; i++) {
+    memcpy(to, from, field->size);
+    for (unsigned i = 0; flip != 0 && i < field->size; i++) {
         to[i] = from[i ^ flip];
     }
 }

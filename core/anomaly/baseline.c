@@ -23,10 +23,9 @@
 #define GENERATION_MIN   4096
 #define GENERATION_HOURS 168 /* so that a fast series remembers a week */
 
-/* The tolerance is the span of earlier values divided by these. */
+/* The tolerance is the span of earlier values, divided or shifted by these. */
 #define VALUE_DIVISOR 128
-static const uint8_t signal_divisors[QRES_ANOMALY_SIGNAL_COUNT] = {4, 8, 4, 8,
-                                                                   4};
+static const uint8_t signal_shifts[QRES_ANOMALY_SIGNAL_COUNT] = {2, 3, 2, 3, 2};
 
 static const struct qres_anomaly_range empty_range = {1, 0};
 
@@ -34,13 +33,13 @@ static void count_up(uint8_t *count) {
     *count = (uint8_t)(*count + (*count != UINT8_MAX));
 }
 
-static void join_range(struct qres_anomaly_range *range,
-                       struct qres_anomaly_range other) {
+static inline void join_range(struct qres_anomaly_range *range,
+                              struct qres_anomaly_range other) {
     if (range->low > range->high) {
         *range = other;
     } else if (other.low <= other.high) {
         range->low = anomaly_min(range->low, other.low);
-        range->high = range->high > other.high ? range->high : other.high;
+        range->high = anomaly_max(range->high, other.high);
     }
 }
 
@@ -60,8 +59,8 @@ static uint32_t score_distance(uint64_t distance, uint64_t tolerance) {
 
 /* A distance that quantisation explains. */
 static int64_t dead_band(const struct qres_anomaly_baseline *baseline) {
-    return anomaly_min(baseline->resolution + baseline->resolution / 2,
-                       baseline->scale / 2) +
+    return qres_asr64(anomaly_min(3 * baseline->resolution, baseline->scale),
+                      1) +
            ANOMALY_ROUNDING;
 }
 
@@ -111,8 +110,8 @@ static int is_smooth_step(const struct qres_anomaly_baseline *baseline,
 }
 
 /* Returns 0 for an outlier that is not learned. */
-static int check_value(struct qres_anomaly_baseline *baseline, int64_t value,
-                       struct qres_anomaly_event *best) {
+static int check_new_value(struct qres_anomaly_baseline *baseline,
+                           int64_t value, struct qres_anomaly_event *best) {
     struct qres_anomaly_range *known = baseline->known;
     struct qres_anomaly_event test = {
         .observed = value,
@@ -135,38 +134,66 @@ static int check_value(struct qres_anomaly_baseline *baseline, int64_t value,
         baseline->outliers++;
         return 0;
     }
-    if (test.nearest != value || baseline->known_count == 0) {
-        qres_range_set_add(known, &baseline->known_count, value);
-        baseline->scale = qres_range_set_scale(known, baseline->known_count);
+    qres_range_set_add(known, &baseline->known_count, value);
+    baseline->scale = qres_range_set_scale(known, baseline->known_count);
+    return 1;
+}
+
+/* As check_new_value(), for any value. */
+static int check_value(struct qres_anomaly_baseline *baseline, int64_t value,
+                       struct qres_anomaly_event *best) {
+    unsigned at =
+        range_set_locate(baseline->known, baseline->known_count, value);
+
+    if ((at == baseline->known_count || value < baseline->known[at].low) &&
+        !check_new_value(baseline, value, best)) {
+        return 0;
     }
-    qres_range_set_add(baseline->next, &baseline->next_count, value);
+    /* The two sets are often alike. */
+    if (at >= baseline->next_count || value < baseline->next[at].low ||
+        value > baseline->next[at].high) {
+        qres_range_set_add(baseline->next, &baseline->next_count, value);
+    }
     return 1;
 }
 
 /* ---- derived signals ---------------------------------------------------- */
 
-/* Without `best`, the signal is only learned. */
-static void check_signal(struct qres_anomaly_baseline *baseline, uint8_t kind,
-                         int64_t signal, struct qres_anomaly_event *best) {
+/* For a signal outside its envelope. */
+static void score_signal(const struct qres_anomaly_baseline *baseline,
+                         uint8_t kind, int64_t signal,
+                         struct qres_anomaly_event *best) {
+    const struct qres_anomaly_range known = baseline->envelopes[kind].known;
+    const struct qres_anomaly_event test = {
+        .observed = signal,
+        .nearest = anomaly_min(anomaly_max(signal, known.low), known.high),
+        .kind = kind};
+    int64_t span = known.high - known.low;
+
+    /* A young envelope underestimates the span. */
+    run_test(baseline, test,
+             qres_asr64(span, signal_shifts[kind]) +
+                 anomaly_divide(span, baseline->samples / EARLY_MARGIN + 1),
+             best);
+}
+
+/* `band` is the dead band. Without `best`, the signal is only learned. */
+static inline void check_signal(struct qres_anomaly_baseline *baseline,
+                                uint8_t kind, int64_t signal, int64_t band,
+                                struct qres_anomaly_event *best) {
     struct qres_anomaly_envelope *envelope = &baseline->envelopes[kind];
     const struct qres_anomaly_range known = envelope->known;
-    const struct qres_anomaly_range point = {signal, signal};
 
-    if (best != NULL && known.low <= known.high &&
-        (signal < known.low || signal > known.high)) {
-        const struct qres_anomaly_event test = {
-            .observed = signal,
-            .nearest = signal < known.low ? known.low : known.high,
-            .kind = kind};
-        int64_t span = known.high - known.low;
-
-        /* A young envelope underestimates the span. */
-        run_test(baseline, test,
-                 span / signal_divisors[kind] +
-                     span / (baseline->samples / EARLY_MARGIN + 1),
-                 best);
+    if (anomaly_max(known.low - signal, signal - known.high) > band &&
+        known.low <= known.high && best != NULL) {
+        score_signal(baseline, kind, signal, best);
     }
-    join_range(&envelope->block, point);
+    join_range(&envelope->block, (struct qres_anomaly_range){signal, signal});
+}
+
+/* The window is nearly always full, and a constant divisor is much faster. */
+static int64_t divide_by_window(int64_t x, int64_t window) {
+    return window >= MEAN_WINDOW ? x / MEAN_WINDOW : x / window;
 }
 
 static void end_hour(struct qres_anomaly_baseline *baseline) {
@@ -183,7 +210,7 @@ static void end_hour(struct qres_anomaly_baseline *baseline) {
 }
 
 static void check_daily(struct qres_anomaly_baseline *baseline,
-                        const struct baseline_input *input,
+                        const struct baseline_input *input, int64_t band,
                         struct qres_anomaly_event *best) {
     int is_ready;
 
@@ -192,8 +219,8 @@ static void check_daily(struct qres_anomaly_baseline *baseline,
     }
     baseline->hour = input->hour;
     baseline->hour_samples += baseline->hour_samples != UINT32_MAX;
-    baseline->hour_mean +=
-        (input->value - baseline->hour_mean) / baseline->hour_samples;
+    baseline->hour_mean += anomaly_divide(input->value - baseline->hour_mean,
+                                          baseline->hour_samples);
     if (baseline->days[input->hour] == 0) {
         return;
     }
@@ -202,10 +229,11 @@ static void check_daily(struct qres_anomaly_baseline *baseline,
         DAILY_WINDOW;
     is_ready = baseline->daily_samples >= QRES_ANOMALY_WARM_UP &&
                baseline->daily_hours >= QRES_ANOMALY_HOUR_COUNT;
-    check_signal(baseline, QRES_ANOMALY_DAILY, baseline->daily,
+    check_signal(baseline, QRES_ANOMALY_DAILY, baseline->daily, band,
                  is_ready ? best : NULL);
     /* A deviation shifts the profile, and so returns inverted a day later. */
-    check_signal(baseline, QRES_ANOMALY_DAILY, -baseline->daily / 2, NULL);
+    check_signal(baseline, QRES_ANOMALY_DAILY, -baseline->daily / 2, band,
+                 NULL);
     count_up(&baseline->daily_samples);
 }
 
@@ -214,8 +242,8 @@ static void check_signals(struct qres_anomaly_baseline *baseline,
                           struct qres_anomaly_event *best) {
     int64_t step = input->value - baseline->last;
     int64_t size = anomaly_abs(step);
-    int64_t window = anomaly_min((int64_t)baseline->samples - SIGNALS_START + 1,
-                                 MEAN_WINDOW);
+    int64_t window = (int64_t)baseline->samples - SIGNALS_START + 1;
+    int64_t band = dead_band(baseline);
     int is_far = size > 2 * baseline->scale;
 
     /* An error code such as -9999 would dominate the means for a long time. */
@@ -230,20 +258,21 @@ static void check_signals(struct qres_anomaly_baseline *baseline,
         return;
     }
     if (!is_far && !input->follows_gap) {
-        baseline->noise += (size - baseline->noise) / window;
-        check_signal(baseline, QRES_ANOMALY_STEP, step, best);
+        baseline->noise += divide_by_window(size - baseline->noise, window);
+        check_signal(baseline, QRES_ANOMALY_STEP, step, band, best);
     }
-    baseline->level += (input->value - baseline->level) / window;
+    baseline->level += divide_by_window(input->value - baseline->level, window);
     if (baseline->samples >= ENVELOPES_START) {
-        check_signal(baseline, QRES_ANOMALY_LEVEL, baseline->level, best);
-        check_signal(baseline, QRES_ANOMALY_NOISE, baseline->noise, best);
-        check_signal(baseline, QRES_ANOMALY_DRIFT, baseline->level, best);
+        check_signal(baseline, QRES_ANOMALY_LEVEL, baseline->level, band, best);
+        check_signal(baseline, QRES_ANOMALY_NOISE, baseline->noise, band, best);
+        check_signal(baseline, QRES_ANOMALY_DRIFT, baseline->level, band, best);
     }
     if (input->hour != BASELINE_NO_HOUR) {
-        check_daily(baseline, input, best);
+        check_daily(baseline, input, band, best);
     }
-    if (size > ANOMALY_ROUNDING &&
-        (baseline->resolution == 0 || size < baseline->resolution)) {
+    /* Unsigned, so that a repeated value takes no branch of its own. */
+    if ((uint64_t)size - 1 < (uint64_t)baseline->resolution - 1 &&
+        size > ANOMALY_ROUNDING) {
         baseline->resolution = size;
     }
 }

@@ -9,24 +9,13 @@
 
 #define REMOTE_SPANS 32
 
-/* The first range that is not below the value, or `count`. */
-static unsigned locate_range(const struct qres_anomaly_range *ranges,
-                             unsigned count, int64_t value) {
-    unsigned at = 0;
-
-    while (at < count && ranges[at].high < value) {
-        at++;
-    }
-    return at;
-}
-
 static int64_t gap_after(const struct qres_anomaly_range *range) {
     return range[1].low - range[0].high;
 }
 
 int64_t qres_range_set_nearest(const struct qres_anomaly_range *ranges,
                                unsigned count, int64_t value) {
-    unsigned at = locate_range(ranges, count, value);
+    unsigned at = range_set_locate(ranges, count, value);
 
     if (at == count) {
         return count != 0 ? ranges[at - 1].high : value;
@@ -42,26 +31,29 @@ int64_t qres_range_set_nearest(const struct qres_anomaly_range *ranges,
 void qres_range_set_add(struct qres_anomaly_range *ranges, uint8_t *count,
                         int64_t value) {
     struct qres_anomaly_range all[QRES_ANOMALY_RANGE_COUNT + 1];
-    unsigned at = locate_range(ranges, *count, value);
+    unsigned at = range_set_locate(ranges, *count, value);
+    int64_t narrowest = INT64_MAX;
 
     QRES_ASSERT(*count <= QRES_ANOMALY_RANGE_COUNT);
     if (at < *count && ranges[at].low <= value) {
         return;
     }
-    memcpy(all, ranges, at * sizeof *all);
-    all[at] = (struct qres_anomaly_range){value, value};
-    memcpy(all + at + 1, ranges + at, (*count - at) * sizeof *all);
-    if (*count < QRES_ANOMALY_RANGE_COUNT) {
-        ++*count;
-    } else {
-        at = 0;
-        for (unsigned i = 1; i < QRES_ANOMALY_RANGE_COUNT; i++) {
-            at = gap_after(all + i) < gap_after(all + at) ? i : at;
-        }
-        all[at + 1].low = all[at].low;
-        memmove(all + at, all + at + 1, (*count - at) * sizeof *all);
+    for (unsigned i = 0; i < *count; i++) {
+        all[i + (i >= at)] = ranges[i];
     }
-    memcpy(ranges, all, *count * sizeof *all);
+    all[at] = (struct qres_anomaly_range){value, value};
+    if (*count < QRES_ANOMALY_RANGE_COUNT) {
+        memcpy(ranges, all, ++*count * sizeof *all);
+        return;
+    }
+    for (unsigned i = 0; i < QRES_ANOMALY_RANGE_COUNT; i++) {
+        at = gap_after(all + i) < narrowest ? i : at;
+        narrowest = anomaly_min(narrowest, gap_after(all + i));
+    }
+    for (unsigned i = 0; i < QRES_ANOMALY_RANGE_COUNT; i++) {
+        ranges[i] = all[i + (i > at)];
+    }
+    ranges[at].high = all[at + 1].high;
 }
 
 void qres_range_set_trim(struct qres_anomaly_range *ranges, uint8_t *count) {
@@ -86,17 +78,23 @@ int64_t qres_range_set_scale(const struct qres_anomaly_range *ranges,
                              unsigned count) {
     int64_t gaps[QRES_ANOMALY_RANGE_COUNT] = {0}; /* ascending */
     int64_t scale = 0;
+    int64_t widest = 0;
 
     QRES_ASSERT(count <= QRES_ANOMALY_RANGE_COUNT);
     for (unsigned i = 0; i < count; i++) {
-        int64_t gap = i + 1 < count ? gap_after(ranges + i) : 0;
+        gaps[i] = i + 1 < count ? gap_after(ranges + i) : 0;
+        widest = anomaly_max(widest, gaps[i]);
+        scale += ranges[i].high - ranges[i].low;
+    }
+    /* The order matters only if the limit below can apply. */
+    for (unsigned i = 1; widest > scale && i < count; i++) {
+        int64_t gap = gaps[i];
         unsigned at = i;
 
         for (; at != 0 && gaps[at - 1] > gap; at--) {
             gaps[at] = gaps[at - 1];
         }
         gaps[at] = gap;
-        scale += ranges[i].high - ranges[i].low;
     }
     if (count == 2 && scale == 0) {
         return 0; /* may be a constant and one wild value */

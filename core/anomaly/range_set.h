@@ -22,8 +22,35 @@ static inline int64_t anomaly_min(int64_t a, int64_t b) {
     return a < b ? a : b;
 }
 
+static inline int64_t anomaly_max(int64_t a, int64_t b) {
+    return a > b ? a : b;
+}
+
 static inline int64_t anomaly_clip(int64_t x, int64_t limit) {
-    return x < -limit ? -limit : anomaly_min(x, limit);
+    return anomaly_max(anomaly_min(x, limit), -limit);
+}
+
+/* x / count. Many processors divide signed 64-bit numbers much more slowly. */
+static inline int64_t anomaly_divide(int64_t x, uint32_t count) {
+    return (int64_t)((uint64_t)anomaly_abs(x) / count) *
+           (qres_asr64(x, 63) | 1);
+}
+
+/* The first range that is not below the value, or `count`. */
+static inline unsigned range_set_locate(const struct qres_anomaly_range *ranges,
+                                        unsigned count, int64_t value) {
+    size_t at = 0;
+
+    /* A binary search without branches, which would be unpredictable. */
+    if (count == 8 && ranges[7].high >= value) {
+        at += 4 * (size_t)(ranges[3].high < value);
+        at += 2 * (size_t)(ranges[at + 1].high < value);
+        return (unsigned)at + (ranges[at].high < value);
+    }
+    for (unsigned i = 0; i < count; i++) {
+        at += ranges[i].high < value;
+    }
+    return (unsigned)at;
 }
 
 /* `value` itself if a range contains it or the set is empty. */

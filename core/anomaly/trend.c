@@ -14,6 +14,11 @@
 #define TREND_START 9
 #define TREND_END   6
 
+/* Many processors divide 32 bits several times faster. */
+static int64_t divide_slope(int64_t x, int32_t count) {
+    return x >= INT32_MIN && x <= INT32_MAX ? (int32_t)x / count : x / count;
+}
+
 int qres_trend_step(struct qres_trend *trend, int64_t sample) {
     int64_t step = anomaly_clip(qres_sub64_wrap(sample, trend->last),
                                 trend->samples != 0 ? TREND_STEP_MAX : 0);
@@ -36,9 +41,9 @@ int qres_trend_step(struct qres_trend *trend, int64_t sample) {
         trend->mean_slope += (size - trend->mean_slope) / 4;
         return 0;
     }
-    trend->mean_slope += (size - trend->mean_slope) /
-                         (trend->samples - QRES_TREND_WARM_UP / 2 + 4);
-    trend->mean_gain += (gain - trend->mean_gain) / trend->samples;
+    trend->mean_slope += divide_slope(
+        size - trend->mean_slope, trend->samples - QRES_TREND_WARM_UP / 2 + 4);
+    trend->mean_gain += divide_slope(gain - trend->mean_gain, trend->samples);
     /* In noise or a random walk the slope predicts nothing: the gain is < 0. */
     if (trend->samples <= QRES_TREND_WARM_UP || trend->mean_gain <= 0 ||
         4 * size <= trend->mean_slope *

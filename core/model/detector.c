@@ -37,6 +37,12 @@
 #define ADAPT_MIN   128
 #define ADAPT_MAX   512
 
+#if defined(__GNUC__) && UINTPTR_MAX > UINT32_MAX
+#define UNROLL_GAUGES _Pragma("GCC unroll 6")
+#else
+#define UNROLL_GAUGES
+#endif
+
 /* Threshold = mean + factor / 8 of (largest - mean). */
 static const uint8_t factors[2][QRES_GAUGE_COUNT] = {
     {11, 11, 16, 16, 14, 14}, /* prestorm */
@@ -63,19 +69,24 @@ void qres_detector_init(struct qres_detector *detector, unsigned shift,
     detector->kinds = kinds != 0 ? kinds : QRES_GAUGES_ALL;
 }
 
+/* With one branch, because few values are outside. */
 static int64_t clamp(int64_t x, int64_t low, int64_t high) {
-    return x < low ? low : x > high ? high : x;
+    if ((uint64_t)x - (uint64_t)low <= (uint64_t)(high - low)) {
+        return x;
+    }
+    return x < low ? low : high;
 }
 
 /* ---- gauges ------------------------------------------------------------- */
 
 /* n / d, d > 0, towards zero, within -Z_MAX..Z_MAX. */
-static int64_t ratio(int64_t n, uint64_t d) {
-    uint64_t size = qres_abs64(n) / d;
-    int64_t limited = size < Z_MAX ? (int64_t)size : Z_MAX;
-
-    QRES_ASSERT(d != 0);
-    return n < 0 ? -limited : limited;
+static inline int32_t ratio(int64_t n, uint64_t d) {
+    QRES_ASSERT(d != 0 && d <= INT64_MAX);
+    /* Many processors divide 32 bits several times faster. */
+    return (int32_t)clamp(n >= INT32_MIN && n <= INT32_MAX && d <= INT32_MAX
+                              ? (int32_t)n / (int32_t)d
+                              : n / (int64_t)d,
+                          -Z_MAX, Z_MAX);
 }
 
 /* sixteenths of the mean |error|: 12 errors of the mean make a spread. */
@@ -91,7 +102,10 @@ static int64_t error_ratio(int64_t error, uint64_t spread) {
 }
 
 static uint32_t cumulate(uint32_t value, int64_t z) {
-    return (uint32_t)clamp((int64_t)value + z - ALLOWANCE, 0, VALUE_MAX);
+    int32_t sum = (int32_t)(value + z - ALLOWANCE);
+
+    sum = sum < VALUE_MAX ? sum : VALUE_MAX;
+    return (uint32_t)(sum > 0 ? sum : 0);
 }
 
 static void take_surprise(struct qres_detector *detector, uint32_t bits) {
@@ -101,14 +115,16 @@ static void take_surprise(struct qres_detector *detector, uint32_t bits) {
         recent[0] = recent[1] = recent[2] = bits;
         detector->surprise = bits << 4;
     }
-    memmove(recent + 1, recent, 3 * sizeof *recent);
+    recent[3] = recent[2];
+    recent[2] = recent[1];
+    recent[1] = recent[0];
     recent[0] = bits;
     detector->surprise += bits - (detector->surprise >> 4);
     detector->gauges[QRES_GAUGE_LEVEL].value =
         recent[0] + recent[1] + recent[2];
     /* The sums of three differ by their ends. */
     detector->gauges[QRES_GAUGE_RISE].value =
-        recent[0] > recent[3] ? recent[0] - recent[3] : 0;
+        bits - (bits < recent[3] ? bits : recent[3]);
 }
 
 static void take_deviations(struct qres_detector *detector, int64_t deviation,
@@ -156,13 +172,17 @@ static unsigned kinds_in_use(const struct qres_detector *detector) {
 }
 
 /* Whether one is over its threshold; notes which. */
-static int is_over(struct qres_detector *detector, enum qres_regime regime) {
+static inline int is_over(struct qres_detector *detector,
+                          enum qres_regime regime) {
     unsigned kinds = kinds_in_use(detector);
 
+    UNROLL_GAUGES
     for (unsigned i = 0; i < QRES_GAUGE_COUNT; i++) {
         const struct qres_gauge *gauge = &detector->gauges[i];
 
+        /* The threshold exceeds every maximum, so one decides most samples. */
         if ((kinds >> i & 1) != 0 &&
+            gauge->value > gauge->maxima[QRES_GAUGE_BLOCKS - 1] &&
             gauge->value >
                 qres_gauge_threshold(gauge, (enum qres_gauge_kind)i, regime)) {
             if (detector->regime == QRES_REGIME_CALM) {
@@ -196,13 +216,14 @@ uint32_t qres_detector_alarm(const struct qres_detector *detector) {
 
 /* The window of a mean over `count` samples so far, at most 2^max. */
 static unsigned window(uint32_t count, unsigned max) {
-    unsigned bits = count < 8 ? 3 : 31 - qres_clz32(count);
+    unsigned bits = 31 - qres_clz32(count | 8);
 
     return bits < max ? bits : max;
 }
 
 /* Moves a mean towards `size`, which is cut to 8 means. */
-static void approach(uint64_t *mean, uint64_t size, int is_cut, unsigned n) {
+static inline void approach(uint64_t *mean, uint64_t size, int is_cut,
+                            unsigned n) {
     if (is_cut && size > 8 * *mean) {
         size = 8 * *mean;
     }
@@ -232,6 +253,7 @@ static void learn_gauges(struct qres_detector *detector) {
 
     detector->calm = detector->calm != UINT32_MAX ? detector->calm + 1
                                                   : 0u - QRES_GAUGE_BLOCK;
+    UNROLL_GAUGES
     for (unsigned i = 0; i < QRES_GAUGE_COUNT; i++) {
         struct qres_gauge *gauge = &detector->gauges[i];
         uint32_t *now = &gauge->maxima[QRES_GAUGE_BLOCKS + 1];
@@ -239,9 +261,13 @@ static void learn_gauges(struct qres_detector *detector) {
 
         gauge->mean = (uint32_t)(gauge->mean + qres_asr64(away, n));
         *now = gauge->value > *now ? gauge->value : *now;
-        if (detector->calm % QRES_GAUGE_BLOCK != 0) {
-            continue;
-        }
+    }
+    if (detector->calm % QRES_GAUGE_BLOCK != 0) {
+        return;
+    }
+    for (unsigned i = 0; i < QRES_GAUGE_COUNT; i++) {
+        struct qres_gauge *gauge = &detector->gauges[i];
+
         /* The last block waits: a slow rise must not raise its threshold. */
         memmove(gauge->maxima, gauge->maxima + 1,
                 (QRES_GAUGE_BLOCKS + 1) * sizeof *gauge->maxima);
@@ -250,7 +276,7 @@ static void learn_gauges(struct qres_detector *detector) {
             detector->calm == QRES_GAUGE_BLOCK
                 ? 0
                 : gauge->maxima[QRES_GAUGE_BLOCKS];
-        *now = 0;
+        gauge->maxima[QRES_GAUGE_BLOCKS + 1] = 0;
     }
 }
 
@@ -265,8 +291,8 @@ static int is_as_calm(const struct qres_detector *detector) {
 }
 
 static enum qres_regime next_regime(struct qres_detector *detector) {
-    int storm = is_over(detector, QRES_REGIME_STORM);
-    int alarm = storm || is_over(detector, QRES_REGIME_PRESTORM);
+    int alarm = is_over(detector, QRES_REGIME_PRESTORM);
+    int storm = alarm && is_over(detector, QRES_REGIME_STORM);
     enum qres_regime regime = (enum qres_regime)detector->regime;
 
     detector->quiet = alarm ? 0 : detector->quiet + 1;

@@ -14,12 +14,17 @@
 #define FIGURE_SIZE 32
 
 struct qres_anomaly_sample anomaly_sample(double value, int64_t time_ms) {
+    uint64_t bits;
+    int64_t size;
     int exponent;
-    double fraction = frexp(value, &exponent);
 
-    QRES_ASSERT(isfinite(value));
-    return (struct qres_anomaly_sample){(int64_t)(fraction * 0x1p53), time_ms,
-                                        (int16_t)(exponent - 53), 0};
+    memcpy(&bits, &value, sizeof bits);
+    exponent = (int)(bits >> 52 & 0x7ff);
+    size = (int64_t)(bits << 12 >> 12 | (uint64_t)(exponent != 0) << 52);
+    QRES_ASSERT(exponent != 0x7ff);
+    return (struct qres_anomaly_sample){
+        size * (1 - 2 * (int)(bits >> 63)), time_ms,
+        (int16_t)(exponent + (exponent == 0) - 1075), 0};
 }
 
 uint32_t anomaly_sensitivity(double sensitivity) {

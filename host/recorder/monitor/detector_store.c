@@ -31,7 +31,7 @@ enum {
 #define SAVE_MIN_S    2
 #define SAVE_MAX_S    3600
 #define RELEASED_MAX  64 /* kept in case their columns return */
-#define SWEEP_S       10
+#define SWEEP_S       60
 #define IDLE_MAX_S    (30 * 86400)
 
 struct detector_save {

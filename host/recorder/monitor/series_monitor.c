@@ -172,10 +172,25 @@ static struct series_gauge *find_gauge(const struct arrival *arrival,
     return slot->gauge;
 }
 
+/*
+ * The detectors of a thousand series exceed the processor's nearer caches, and
+ * a sample touches most of their bytes. Series mostly arrive in the order of
+ * their numbers, so the next one's are loaded in advance.
+ */
+#define PREFETCH(object)                                                       \
+    _Pragma("GCC unroll 16") for (size_t at = 0; at < sizeof *(object);        \
+                                  at += 64) {                                  \
+        __builtin_prefetch((const char *)(object) + at);                       \
+    }
+
 /* A learner also learns approximate values, but they cannot count as stuck. */
 static void check_value(const struct arrival *arrival, uint32_t number,
                         const struct series_field *field, bool is_exact) {
     struct series_gauge *own = find_gauge(arrival, number, field);
+    const struct series_gauge *next =
+        number + 1 < count_slots(arrival->monitor)
+            ? slot_at(arrival->monitor, number + 1)->gauge
+            : NULL;
     struct gauge *gauge;
     uint32_t decimals;
     int64_t sample;
@@ -185,9 +200,15 @@ static void check_value(const struct arrival *arrival, uint32_t number,
         return;
     }
     gauge = &own->gauge;
+    if (next != NULL) {
+        PREFETCH(next)
+    }
     if (is_exact) {
         anomaly_monitor_field(arrival->monitor->anomalies, &gauge->anomaly,
                               arrival->row, field);
+    }
+    if (next != NULL && next->gauge.anomaly != NULL) {
+        PREFETCH(next->gauge.anomaly)
     }
     decimals = gauge->decimals;
     if (!reading_from_value(&field->value, &decimals, &sample)) {
@@ -304,9 +325,13 @@ static void update_alerts(const struct arrival *arrival, uint32_t number) {
                     : gauge_condition(&own->gauge, arrival->device->is_storm);
 
     if (own != NULL && condition != own->gauge.condition) {
-        char name[SERIES_LABEL_SIZE];
+        char name[SERIES_LABEL_SIZE] = "";
 
-        (void)series_monitor_label(monitor, number, name);
+        /* A new series mostly has no alert to raise or to end. */
+        if (arrival->hook->alerts.list.active_count != 0 ||
+            (condition & (GAUGE_STUCK | GAUGE_STORM)) != 0) {
+            (void)series_monitor_label(monitor, number, name);
+        }
         gauge_alerts_update(
             &own->gauge, condition, &arrival->hook->alerts,
             (struct alert_key){.stream = monitor->stream, .series = name},
