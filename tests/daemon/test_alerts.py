@@ -22,7 +22,7 @@ def active(swarm, kind):
 
 def write_journal(journal, *records):
     journal.parent.mkdir(parents=True)
-    journal.write_text("\n".join("\t".join(map(str, record)) for record in records))
+    journal.write_bytes("\n".join("\t".join(map(str, each)) for each in records).encode())
 
 
 def every_stuck_device_survives_a_crash(swarm):
@@ -39,8 +39,9 @@ def every_stuck_device_survives_a_crash(swarm):
     before = {alert["series"]: alert for alert in active(swarm, "still")}
     assert set(before) == {f"t{{id={device}}}" for device in range(25)}, before
     assert 600 <= before["t{id=0}"]["start_ms"] / 1000 - start_s < 900
-    wait_until(lambda: journal.exists() and journal.read_text().count("still\t") == 25,
+    wait_until(lambda: journal.exists() and journal.read_bytes().count(b"still\t") == 25,
                "the journal")
+    assert journal.read_bytes().count(b"the value is stuck") == 1
     swarm.kill(1)
     swarm.start(1, "--influx", "yes")
     write(range(25), 900, [20] * 30)
@@ -55,6 +56,8 @@ def parameters_select_and_damage_is_skipped(swarm):
     write_journal(journal, ("storm", 0, 10, 20, 0, "a", "t", "one"),
                   ("unknown", 0, 10, 20, 0, "a", "t", "skipped"),
                   ("storm", 0, 10**18, 20, 0, "a", "t", "skipped"),
+                  ("storm", 0, 10, 20, 0, "a", "t", "truncated reference \0"),
+                  ("storm", 0, 10, 20, 0, "a", "t", "distant reference \0\u20ac"),
                   ("silent", 0, 30, "-", 0, "K%C3%BCche", "", "two"), ("still", 0, 4))
     swarm.start(1)
     for query, texts in (("", ["two", "one"]), ("?stream=a", ["one"]),

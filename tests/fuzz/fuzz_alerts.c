@@ -4,7 +4,7 @@
  * Tests: fuzz of module recorder/alerts. An accepted record must keep its key
  * and its times when it is written and read again.
  */
-#include "alert_list.h"
+#include "alert_journal.h"
 #include "fuzz.h"
 
 static void check_record(struct alert_list *list, const struct alert *alert) {
@@ -23,18 +23,12 @@ static void check_record(struct alert_list *list, const struct alert *alert) {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct alert_list list = {0};
     char line[ALERT_RECORD_SIZE];
-    size_t length = 0;
+    struct alert alert;
 
-    for (size_t i = 0; i < size; i++) {
-        line[length++] = (char)data[i];
-        if (data[i] == '\n' || length + 1 == sizeof line || i + 1 == size) {
-            struct alert alert;
-
-            line[length] = '\0';
-            length = 0;
-            if (alert_parse(line, &alert)) {
-                check_record(&list, &alert);
-            }
+    for (size_t at = 0; at < size;) {
+        if (alert_journal_line((struct qres_cell){data, size}, &at, line) &&
+            alert_parse(line, &alert)) {
+            check_record(&list, &alert);
         }
     }
     alert_list_free(&list);

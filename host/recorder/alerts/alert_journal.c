@@ -7,9 +7,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "archive_paths.h"
@@ -17,33 +17,127 @@
 #include "writeback.h"
 
 #define JOURNAL_PATH    "alerts/journal"
-#define COMPACTION_SIZE (1L << 20)
+#define COMPACTION_SIZE 131072
+#define PHRASE_MIN      8 /* bytes */
+#define REFERENCE_SIZE  4
+#define OFFSET_END      (UINT32_C(1) << 21)
+
+/* The tags, digits or other text that start at `at`. */
+static struct qres_cell phrase_at(struct qres_cell text, size_t at) {
+    uint8_t first = qres_cell_byte(text, at);
+    size_t end = at;
+
+    for (uint8_t byte = first; byte != 0 && byte != '\n';
+         byte = qres_cell_byte(text, ++end)) {
+        if (first == '{' ? byte == '\t'
+                         : byte == '{' ||
+                               is_ascii_digit(byte) != is_ascii_digit(first)) {
+            break;
+        }
+    }
+    return (struct qres_cell){text.text + at, end - at};
+}
+
+bool alert_journal_line(struct qres_cell file, size_t *at,
+                        char line[ALERT_RECORD_SIZE]) {
+    size_t size = 0;
+    bool is_valid = true;
+
+    for (; *at < file.size && file.text[*at] != '\n'; ++*at) {
+        struct qres_cell part = {file.text + *at, 1};
+
+        if (part.text[0] == 0) {
+            size_t offset = 0;
+
+            for (unsigned i = 1; is_valid && i < REFERENCE_SIZE; i++) {
+                is_valid = qres_cell_byte(file, *at + 1) >= 128;
+                offset = is_valid ? offset << 7 | (file.text[++*at] & 127u) : 0;
+            }
+            part =
+                phrase_at(file, is_valid && offset < *at ? offset : file.size);
+        }
+        is_valid &= part.size != 0 && part.size < ALERT_RECORD_SIZE - size;
+        if (is_valid) {
+            memcpy(line + size, part.text, part.size);
+            size += part.size;
+        }
+    }
+    ++*at;
+    line[size] = '\0';
+    return is_valid;
+}
 
 bool alert_journal_read(const char *state, struct alert_list *list) {
     char *path = path_join(state, JOURNAL_PATH);
-    FILE *file = path == NULL ? NULL : fopen(path, "re");
-    char line[ALERT_RECORD_SIZE];
-    bool is_read;
+    struct fault fault = {0};
+    uint8_t *bytes = NULL;
+    size_t size = 0;
+    bool is_read =
+        path != NULL && input_read_all(path, &bytes, &size, &fault) == QRES_OK;
 
-    free(path);
-    if (file == NULL) {
-        return false;
-    }
-    while (fgets(line, sizeof line, file) != NULL) {
+    for (size_t at = 0; is_read && at < size;) {
+        char line[ALERT_RECORD_SIZE];
         struct alert alert;
 
-        if (alert_parse(line, &alert)) {
+        if (alert_journal_line((struct qres_cell){bytes, size}, &at, line) &&
+            alert_parse(line, &alert)) {
             (void)alert_list_put(list, &alert);
         }
     }
-    is_read = ferror(file) == 0;
-    (void)fclose(file);
+    free(bytes);
+    free(path);
     return is_read;
 }
 
+void alert_journal_free(struct alert_journal *journal) {
+    name_table_free(&journal->phrases);
+    ARRAY_FREE(&journal->offsets);
+}
+
+/* Offsets are valid only in the file as this writer left it. */
+static bool follow_file(struct alert_journal *journal, int file) {
+    struct stat status = {0};
+    bool is_open = file >= 0 && fstat(file, &status) == 0;
+
+    if (journal->inode != status.st_ino ||
+        journal->size != (uint64_t)status.st_size) {
+        alert_journal_free(journal);
+    }
+    journal->inode = status.st_ino;
+    journal->size = (uint64_t)status.st_size;
+    return is_open;
+}
+
+/* Adds records to `out`, which will follow `journal->size` bytes. */
+static int encode_records(struct alert_journal *journal,
+                          struct qres_cell records, struct qres_buffer *out) {
+    for (size_t at = 0; at < records.size;) {
+        struct qres_cell phrase = phrase_at(records, at);
+        uint32_t number = name_table_find(&journal->phrases, phrase);
+        uint64_t offset = journal->size + out->size;
+        uint8_t reference[REFERENCE_SIZE] = {0};
+
+        phrase.size += phrase.size == 0; /* a line feed */
+        at += phrase.size;
+        if (number != NAME_NONE) {
+            offset = journal->offsets.items[number];
+            for (unsigned i = REFERENCE_SIZE - 1; i != 0; i--, offset >>= 7) {
+                reference[i] = (uint8_t)(offset | 128);
+            }
+            phrase = (struct qres_cell){reference, sizeof reference};
+        } else if (phrase.size >= PHRASE_MIN && offset < OFFSET_END &&
+                   ARRAY_RESERVE(&journal->offsets, 1) == QRES_OK &&
+                   name_table_add(&journal->phrases, phrase) != NAME_NONE) {
+            journal->offsets.items[journal->offsets.count++] = (uint32_t)offset;
+        }
+        RETURN_IF_ERROR(qres_buffer_put(out, phrase.text, phrase.size));
+    }
+    return QRES_OK;
+}
+
 struct rewrite {
-    struct output output;
-    struct fault fault;
+    struct alert_journal *journal;
+    struct qres_buffer bytes;
     int result;
 };
 
@@ -52,56 +146,76 @@ static void write_record(void *context, struct alert *alert) {
     char line[ALERT_RECORD_SIZE];
 
     if (rewrite->result == QRES_OK) {
-        rewrite->result = output_write(
-            &rewrite->output, line, alert_format(alert, line), &rewrite->fault);
+        (void)alert_format(alert, line);
+        rewrite->result = encode_records(rewrite->journal, qres_cell_of(line),
+                                         &rewrite->bytes);
     }
 }
 
 /* Starts from the file, which may also have the records of other recorders. */
-static void compact(const char *state, const char *path) {
+static void compact(struct alert_journal *journal, const char *state,
+                    const char *path) {
     struct alert_list list = {0};
-    struct rewrite rewrite = {0};
+    struct rewrite rewrite = {.journal = journal};
+    struct output output = {0};
+    struct fault fault = {0};
 
+    journal->compacted_size = journal->size; /* delays a retry */
     if (alert_journal_read(state, &list)) {
-        rewrite.result =
-            output_open(&rewrite.output, path, true, &rewrite.fault);
+        rewrite.result = output_open(&output, path, true, &fault);
+        (void)follow_file(journal, output.fd);
         alert_list_visit_past(&list, write_record, &rewrite);
         alert_list_visit_active(&list, write_record, &rewrite);
-        (void)output_finish(&rewrite.output, rewrite.result, &rewrite.fault);
+        if (rewrite.result == QRES_OK && rewrite.bytes.size != 0) {
+            rewrite.result = output_write(&output, rewrite.bytes.data,
+                                          rewrite.bytes.size, &fault);
+        }
+        if (output_finish(&output, rewrite.result, &fault) == QRES_OK) {
+            journal->size = journal->compacted_size = rewrite.bytes.size;
+        }
     }
+    qres_buffer_free(&rewrite.bytes);
     alert_list_free(&list);
 }
 
-static bool append_locked(const char *state, int directory,
-                          const struct qres_buffer *records, bool needs_sync) {
+static bool append_locked(struct alert_journal *journal, const char *state,
+                          int directory, const struct qres_buffer *records,
+                          bool needs_sync) {
     char *path = path_join(state, JOURNAL_PATH);
     int file =
-        path == NULL ? -1 : open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
-    off_t size = file < 0 ? -1 : lseek(file, 0, SEEK_END);
+        path == NULL
+            ? -1
+            : open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
+    bool is_open = follow_file(journal, file);
+    struct qres_buffer bytes = {0};
     /* The line feed ends a record that a crash has truncated. */
     bool is_written =
-        size >= 0 && write(file, "\n", 1) == 1 &&
-        write(file, records->data, records->size) == (ssize_t)records->size &&
+        is_open && qres_buffer_put(&bytes, "\n", 1) == QRES_OK &&
+        encode_records(journal, qres_buffer_view(records), &bytes) == QRES_OK &&
+        write(file, bytes.data, bytes.size) == (ssize_t)bytes.size &&
         (!needs_sync ||
          (writeback_sync_data(file) == 0 && writeback_sync(directory) == 0));
 
     /* A retry must not repeat the records that were written. */
-    while (!is_written && size >= 0 && ftruncate(file, size) != 0 &&
-           errno == EINTR) {
+    while (!is_written && is_open &&
+           ftruncate(file, (off_t)journal->size) != 0 && errno == EINTR) {
     }
     if (file >= 0) {
         (void)close(file);
     }
-    if (is_written && size / COMPACTION_SIZE !=
-                          (size + 1 + (off_t)records->size) / COMPACTION_SIZE) {
-        compact(state, path);
+    journal->size += bytes.size;
+    qres_buffer_free(&bytes);
+    if (!is_written) {
+        alert_journal_free(journal);
+    } else if (journal->size > COMPACTION_SIZE + 2 * journal->compacted_size) {
+        compact(journal, state, path);
     }
     free(path);
     return is_written;
 }
 
-bool alert_journal_append(const char *state, const struct qres_buffer *records,
-                          bool needs_sync) {
+bool alert_journal_append(struct alert_journal *journal, const char *state,
+                          const struct qres_buffer *records, bool needs_sync) {
     char *path = path_join(state, "alerts");
     struct fault fault = {0};
     int directory = -1;
@@ -116,7 +230,7 @@ bool alert_journal_append(const char *state, const struct qres_buffer *records,
         return false;
     }
     (void)flock(directory, LOCK_EX); /* some file systems have no locks */
-    is_written = append_locked(state, directory, records, needs_sync);
+    is_written = append_locked(journal, state, directory, records, needs_sync);
     (void)close(directory);
     return is_written;
 }

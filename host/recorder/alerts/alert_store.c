@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#include "alert_journal.h"
 #include "wall_clock.h"
 
 #define DAY_S        INT64_C(86400)
@@ -108,8 +107,9 @@ static void end_expired(void *context, struct alert *alert) {
 static void on_work(uv_work_t *work) {
     struct alert_store *store = work->data;
 
-    store->is_written = alert_journal_append(store->state, &store->writing,
-                                             store->writing_needs_sync);
+    store->is_written =
+        alert_journal_append(&store->journal, store->state, &store->writing,
+                             store->writing_needs_sync);
 }
 
 static void on_done(uv_work_t *work, int status) {
@@ -142,15 +142,16 @@ void alert_store_tick(struct alert_store *store, uv_loop_t *loop) {
 
 void alert_store_close(struct alert_store *store) {
     if (store->writing.size != 0) {
-        (void)alert_journal_append(store->state, &store->writing,
-                                   store->writing_needs_sync);
+        (void)alert_journal_append(&store->journal, store->state,
+                                   &store->writing, store->writing_needs_sync);
     }
     if (store->pending.size != 0) {
-        (void)alert_journal_append(store->state, &store->pending,
-                                   store->pending_needs_sync);
+        (void)alert_journal_append(&store->journal, store->state,
+                                   &store->pending, store->pending_needs_sync);
     }
     qres_buffer_free(&store->writing);
     qres_buffer_free(&store->pending);
+    alert_journal_free(&store->journal);
     alert_list_free(&store->list);
     store->state = NULL;
 }

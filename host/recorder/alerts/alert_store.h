@@ -9,15 +9,16 @@
 
 #include <uv.h>
 
-#include "alert_list.h"
+#include "alert_journal.h"
 
 /* Zeroed, it is closed and ignores all alerts. */
 struct alert_store {
     const char *state; /* directory */
     struct alert_list list;
-    uint64_t dropped_count;     /* alerts that the list had no room for */
-    struct qres_buffer pending; /* records */
-    struct qres_buffer writing; /* the worker's while `is_busy` */
+    uint64_t dropped_count;       /* alerts that the list had no room for */
+    struct qres_buffer pending;   /* records */
+    struct qres_buffer writing;   /* the worker's while `is_busy` */
+    struct alert_journal journal; /* likewise */
     bool pending_needs_sync;
     bool writing_needs_sync;
     bool is_busy;
