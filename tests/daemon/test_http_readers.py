@@ -246,6 +246,20 @@ def wait_for_a_process_is_limited() -> None:
         assert (answer.status, answer.json()["code"]) == (503, "busy"), answer.body
 
 
+def query_processes_are_reused_and_exit() -> None:
+    with server() as it:
+        children = Path(f"/proc/{it.process.pid}/task/{it.process.pid}/children")
+
+        def run(text: str, status: int) -> set[str]:
+            assert it.ask(f"/query?q={text}", headers=FULL).status == status
+            return set(children.read_text().split())
+
+        wait_until(lambda: run("SHOW+DATABASES", 200) & run("SHOW", 400), "a reuse")
+        assert it.ask("/write", "POST", b'm s="new"', FULL).status == 204
+        assert b"new" in it.ask("/query?q=SELECT+s+FROM+m", headers=FULL).body
+        wait_until(lambda: not children.read_text(), "the exit of the idle process")
+
+
 def http_1_0_needs_no_host() -> None:
     token = f"Authorization: {READ['Authorization']}\r\n"
     with server() as it:
@@ -266,6 +280,7 @@ CASES = (
     stalled_downloads_yield_a_process,
     slow_downloads_finish_if_nobody_waits,
     wait_for_a_process_is_limited,
+    query_processes_are_reused_and_exit,
     refuses_before_the_body,
     posted_queries_have_their_own_memory,
     websockets_leave_room,

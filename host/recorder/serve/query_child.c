@@ -9,7 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
+#include <sys/time.h>
+#include <unistd.h>
 
 #include "archive_query.h"
 #include "forecast_report.h"
@@ -160,7 +161,7 @@ int forecast_print(char **words) {
     return fflush(stdout) != 0 || result != QRES_OK;
 }
 
-int influxql_print(char **words) {
+static bool answer_influxql(char **words) {
     struct answer answer = {0};
     const struct influxql_request request = {
         .state = words[0],
@@ -174,13 +175,12 @@ int influxql_print(char **words) {
         .write = send_rows,
         .context = &answer};
     /* The engine cannot check the time during one regular-expression match. */
-    const struct rlimit cpu_s = {request.timeout_s + 5, request.timeout_s + 5};
+    const struct itimerval cpu_time = {.it_value.tv_sec =
+                                           (time_t)request.timeout_s + 5};
     struct fault fault = {0};
     int result;
 
-    (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
-    heap_retain();
-    (void)setrlimit(RLIMIT_CPU, &cpu_s);
+    (void)setitimer(ITIMER_PROF, &cpu_time, NULL); /* SIGPROF is fatal */
     result = influxql_run(&request, &fault);
     if (!answer.is_begun) {
         refuse(result == QRES_E_ARG     ? "invalid"
@@ -188,5 +188,26 @@ int influxql_print(char **words) {
                                         : "memory",
                fault.reason);
     }
-    return fflush(stdout) != 0 || !answer.is_begun;
+    return putchar('\0') != EOF && fflush(stdout) == 0;
+}
+
+int influxql_print(char **words) {
+    static char piece[PIECE_SIZE];
+    char *next[1 + INFLUXQL_ARGUMENT_COUNT] = {NULL};
+    size_t sizes[1 + INFLUXQL_ARGUMENT_COUNT] = {0};
+    bool has_query = dup2(STDIN_FILENO, STDOUT_FILENO) >= 0;
+
+    (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
+    (void)setvbuf(stdout, piece, _IOFBF, sizeof piece);
+    heap_retain();
+    for (; has_query && answer_influxql(words); words = next + 1) {
+        for (size_t i = 0; has_query && i <= INFLUXQL_ARGUMENT_COUNT; i++) {
+            has_query =
+                getdelim(&next[i], &sizes[i], '\0', stdin) > 0 && !feof(stdin);
+        }
+    }
+    for (size_t i = 0; i <= INFLUXQL_ARGUMENT_COUNT; i++) {
+        free(next[i]);
+    }
+    return !feof(stdin);
 }

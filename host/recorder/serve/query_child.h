@@ -35,6 +35,9 @@ int forecast_print(char **words);
 
 /*
  * Like rows_print(), for InfluxQL. The error of a statement is in its result.
+ * Standard input is a socket, and gets the answer followed by a NUL byte, which
+ * JSON cannot contain. Further queries arrive there until it ends: the option
+ * and its arguments, each followed by a NUL byte.
  */
 int influxql_print(char **words);
 

@@ -1,43 +1,51 @@
 /*
  * web_child.c: streams the output of a query process to an HTTP client.
  *
- * Module: recorder/serve.
+ * Module: recorder/serve. Starting a process costs more than a small query, so
+ * one that has answered InfluxQL waits briefly for another query.
  */
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "own_program.h"
+#include "query_child.h"
 #include "web_parts.h"
 
 #define WAITING_MAX    128 /* a dashboard queries all of its panels at once */
 #define WORD_COUNT_MAX (HTTP_WORDS_MOST + 4)
 #define GRACE_S        60 /* that a connection stays open beyond a time limit */
-#define READERS_MOST   4  /* processes at a time */
+#define REUSE_MAX      1000 /* limits the fragmentation of its heap */
 #define PIECE_SIZE     16384
 #define REFUSAL_SIZE   400
 
 #define WAIT_MAX_S 60   /* for a process, unless max-query-seconds is less */
 #define CHECK_MS   100  /* between two looks at the queue */
+#define IDLE_MS    1000 /* until an idle process exits */
 #define SLOW_MS    2000 /* that a slow client has delayed its response in all */
 #define STALLED_MS 5000 /* since a stalled client last accepted bytes */
 
-/* A process that reads, and who waits for what it prints. */
+/* A request that waits for a process, or for its output. */
 struct reader {
     struct web *web;
     struct http_exchange *exchange; /* NULL: nobody any more */
     const char *type;
-    struct child *child;
+    struct query_process *process;
+    bool is_influxql;
     bool is_begun;
     bool is_read_only;
     unsigned timeout_s;
     uint64_t queued_ms;                        /* time of the loop */
     struct reader *next;                       /* in its list */
     const char *arguments[WORD_COUNT_MAX + 1]; /* point into `words` */
-    char words[];                              /* each ends with a NUL byte */
+    size_t words_size;
+    char words[]; /* each ends with a NUL byte */
 };
 
 static void start_waiting(struct web *web);
+static void on_check(uv_timer_t *timer);
 
 static void unlink_reader(struct reader **link, const struct reader *reader) {
     while (*link != reader) {
@@ -77,69 +85,104 @@ static void refuse(struct http_exchange *exchange, char *output, size_t size) {
     }
 }
 
-static void on_end(void *context, const struct child_result *result) {
-    struct reader *reader = context;
-    struct web *web = reader->web;
+/* An idle process exits at the end of its input. */
+static void retire_if_idle(struct query_process *process) {
+    if (process->child != NULL && process->reader == NULL) {
+        process->reuse_count = 0;
+        (void)shutdown(child_descriptor(process->child), SHUT_WR);
+    }
+}
+
+static void end_request(struct query_process *process, bool is_complete,
+                        char *output, size_t size) {
+    struct reader *reader = process->reader;
 
     if (reader->exchange != NULL && reader->is_begun) {
-        http_end(reader->exchange, !result->has_failed);
+        http_end(reader->exchange, is_complete);
     } else if (reader->exchange != NULL) {
-        refuse(reader->exchange, result->output, result->size);
+        refuse(reader->exchange, output, size);
     }
-    unlink_reader(&web->readers.running, reader);
-    web->readers.running_count--;
+    unlink_reader(&process->web->readers.running, reader);
     free(reader);
-    start_waiting(web);
+    process->reader = NULL;
+    process->idle_ms = uv_now(process->web->config.loop);
+}
+
+static void on_end(void *context, const struct child_result *result) {
+    struct query_process *process = context;
+
+    if (process->reader != NULL) {
+        end_request(process, !result->has_failed, result->output, result->size);
+    }
+    start_waiting(process->web);
 }
 
 static size_t on_output(void *context, void *output, size_t size) {
-    struct reader *reader = context;
-    const char *bytes = output;
-    size_t start = reader->is_begun ? 0 : 1;
+    struct query_process *process = context;
+    struct reader *reader = process->reader;
+    char *bytes = output;
+    size_t start = 0;
+    bool is_last;
 
-    if (reader->exchange == NULL) {
+    if (reader == NULL || reader->exchange == NULL) {
         return size;
     }
-    if (!reader->is_begun) {
-        if (bytes[0] != 'y') { /* a refusal stays in the buffer */
-            return 0;
-        }
+    is_last = reader->is_influxql && bytes[size - 1] == '\0';
+    if (!reader->is_begun && bytes[0] == 'y') {
         reader->is_begun = true;
         http_begin(reader->exchange, reader->type);
+        start = 1;
     }
-    /* The next piece is read when this one is on its way. */
-    child_pause(reader->child);
-    http_send(reader->exchange, bytes + start, size - start);
+    if (reader->is_begun) {
+        http_send(reader->exchange, bytes + start, size - start - is_last);
+    }
+    if (is_last) {
+        end_request(process, true, bytes, size);
+        start_waiting(process->web);
+    } else if (reader->is_begun) {
+        /* The next piece is read when this one is on its way. */
+        child_pause(process->child);
+    } else {
+        return 0; /* a refusal stays in the buffer */
+    }
     return size;
 }
 
 static void go_on(void *context) {
     const struct reader *reader = context;
 
-    child_resume(reader->child);
+    child_resume(reader->process->child);
 }
 
 static void stop(void *context) {
     struct reader *reader = context;
 
     reader->exchange = NULL;
-    child_kill(reader->child, SIGKILL);
-    child_resume(reader->child);
+    child_kill(reader->process->child, SIGKILL);
+    child_resume(reader->process->child);
 }
 
-static void launch(struct reader *reader) {
+static void launch(struct reader *reader, struct query_process *process) {
     struct web_readers *readers = &reader->web->readers;
     struct http_exchange *exchange = reader->exchange;
-    const struct child_config config = {.loop = reader->web->config.loop,
-                                        .arguments = reader->arguments,
-                                        .priority = UV_PRIORITY_BELOW_NORMAL,
-                                        .ends_with_parent = true,
-                                        .output_max = PIECE_SIZE,
-                                        .on_output = on_output,
-                                        .on_end = on_end,
-                                        .context = reader};
+    const struct child_config config = {
+        .loop = reader->web->config.loop,
+        .arguments = reader->arguments,
+        .channel = reader->is_influxql ? CHILD_SOCKET : CHILD_STDOUT,
+        .priority = UV_PRIORITY_BELOW_NORMAL,
+        .ends_with_parent = true,
+        .output_max = PIECE_SIZE,
+        .on_output = on_output,
+        .on_end = on_end,
+        .context = process};
 
-    if (own_program_start(&reader->child, config) != 0) {
+    if (process->child != NULL) {
+        process->reuse_count--;
+    } else if (own_program_start(&process->child, config) == 0) {
+        process->web = reader->web;
+        process->reuse_count = REUSE_MAX;
+        process->is_read_only = reader->is_read_only;
+    } else {
         free(reader);
         http_wait(exchange, &(struct http_worker){0});
         http_refuse(exchange, 503, "busy",
@@ -148,7 +191,8 @@ static void launch(struct reader *reader) {
     }
     reader->next = readers->running;
     readers->running = reader;
-    readers->running_count++;
+    reader->process = process;
+    process->reader = reader;
     http_wait(exchange,
               &(struct http_worker){.go_on = go_on,
                                     .stop = stop,
@@ -160,14 +204,43 @@ static void launch(struct reader *reader) {
 
 /* ---- the queue ---------------------------------------------------------- */
 
+/*
+ * Returns an idle process that has received the request, a free place, or NULL.
+ * Other idle processes make room. The two tokens never share a process.
+ */
+static struct query_process *assign_process(const struct reader *reader) {
+    struct query_process *place = NULL;
+
+    for (size_t i = 0; i < QUERY_PROCESS_MAX; i++) {
+        struct query_process *each = &reader->web->readers.processes[i];
+
+        if (each->child == NULL) {
+            place = each;
+        } else if (each->reader == NULL && each->reuse_count != 0 &&
+                   reader->is_influxql &&
+                   each->is_read_only == reader->is_read_only &&
+                   write(child_descriptor(each->child), reader->words,
+                         reader->words_size) == (ssize_t)reader->words_size) {
+            return each;
+        }
+        retire_if_idle(each);
+    }
+    return place;
+}
+
 static void start_waiting(struct web *web) {
     struct web_readers *readers = &web->readers;
+    struct query_process *process;
 
-    while (readers->waiting != NULL && readers->running_count < READERS_MOST) {
+    while (readers->waiting != NULL &&
+           (process = assign_process(readers->waiting)) != NULL) {
         struct reader *reader = readers->waiting;
 
         readers->waiting = reader->next;
-        launch(reader);
+        launch(reader, process);
+    }
+    if (!uv_is_active((uv_handle_t *)&readers->timer)) {
+        (void)uv_timer_start(&readers->timer, on_check, CHECK_MS, CHECK_MS);
     }
 }
 
@@ -227,7 +300,16 @@ static void on_check(uv_timer_t *timer) {
     uint64_t limit_ms = (uint64_t)wait_max_s(web) * 1000;
     struct reader *victim;
     struct reader *next;
+    bool has_idle = false;
 
+    for (size_t i = 0; i < QUERY_PROCESS_MAX; i++) {
+        struct query_process *each = &web->readers.processes[i];
+
+        has_idle |= each->child != NULL && each->reader == NULL;
+        if (uv_now(timer->loop) - each->idle_ms >= IDLE_MS) {
+            retire_if_idle(each);
+        }
+    }
     for (struct reader *each = web->readers.waiting; each != NULL;
          each = next) {
         next = each->next;
@@ -235,6 +317,9 @@ static void on_check(uv_timer_t *timer) {
             refuse_wait(each->exchange);
             leave_queue(each);
         }
+    }
+    if (has_idle) {
+        return;
     }
     if (web->readers.waiting == NULL) {
         (void)uv_timer_stop(timer);
@@ -249,6 +334,11 @@ void web_readers_open(struct web *web) {
 }
 
 void web_readers_close(struct web *web) {
+    for (size_t i = 0; i < QUERY_PROCESS_MAX; i++) {
+        /* A busy process also exits after its query. */
+        (void)shutdown(child_descriptor(web->readers.processes[i].child),
+                       SHUT_WR);
+    }
     uv_close((uv_handle_t *)&web->readers.timer, NULL);
 }
 
@@ -262,10 +352,11 @@ static struct reader *make_reader(const char *const *words) {
     }
     QRES_ASSERT(count <= WORD_COUNT_MAX);
     reader = calloc(1, sizeof *reader + size);
-    for (size_t i = 0, at = 0; reader != NULL && i < count; i++) {
+    for (size_t i = 0; reader != NULL && i < count; i++) {
         size = strlen(words[i]) + 1;
-        reader->arguments[i] = memcpy(reader->words + at, words[i], size);
-        at += size;
+        reader->arguments[i] =
+            memcpy(reader->words + reader->words_size, words[i], size);
+        reader->words_size += size;
     }
     return reader;
 }
@@ -294,6 +385,7 @@ void web_run_child(struct web *web, const struct http_request *request,
     }
     reader->web = web;
     reader->exchange = exchange;
+    reader->is_influxql = strcmp(reader->words, INFLUXQL_OPTION) == 0;
     reader->type = child->type;
     reader->is_read_only = request->is_read_only;
     reader->timeout_s = child->timeout_s;
@@ -306,8 +398,4 @@ void web_run_child(struct web *web, const struct http_request *request,
                                     .is_long_poll = child->timeout_s != 0});
     http_extend_timeout(exchange, wait_max_s(web));
     start_waiting(web);
-    if (readers->waiting != NULL &&
-        !uv_is_active((uv_handle_t *)&readers->timer)) {
-        (void)uv_timer_start(&readers->timer, on_check, CHECK_MS, CHECK_MS);
-    }
 }

@@ -23,12 +23,23 @@ struct web_ingest {
     int64_t logged_s;
 };
 
+#define QUERY_PROCESS_MAX 4
+
+struct query_process {
+    struct web *web;
+    struct child *child;   /* NULL: the place is free */
+    struct reader *reader; /* NULL: it is idle, or about to exit */
+    unsigned reuse_count;  /* further queries that it may run */
+    bool is_read_only;
+    uint64_t idle_ms; /* time of the loop at the end of its last query */
+};
+
 /* The state of web_child.c. */
 struct web_readers {
+    struct query_process processes[QUERY_PROCESS_MAX];
     struct reader *running; /* the newest first */
     struct reader *waiting; /* a queue */
-    unsigned running_count;
-    uv_timer_t timer; /* runs while a request waits */
+    uv_timer_t timer; /* runs while a request waits or a process is idle */
 };
 
 struct web {
