@@ -13,6 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "buffer.h"
+
 #define HTTP_WORDS_MOST 32 /* NAME=VALUE behind the path */
 
 /* Bytes of the body of a request that is not a write, after decompression. */
