@@ -73,13 +73,12 @@ struct rollup_file rollup_of_segment(const struct segment_list *list,
     struct qres_blake3 hash;
 
     qres_blake3_init(&hash);
-    for (size_t i = index; i < list->count; i++) {
+    add_number(&hash, segment->end_sequence);
+    add_number(&hash, segment->size);
+    for (size_t i = 0; i < list->count; i++) {
         const struct segment *other = &list->segments[i];
 
-        if (segment_month(other->first_day) != segment_month(file.first_day)) {
-            break;
-        }
-        if (i == index || rollup_is_successor(other, segment)) {
+        if (rollup_is_successor(other, segment)) {
             add_number(&hash, other->end_sequence);
             add_number(&hash, other->size);
         }

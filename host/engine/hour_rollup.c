@@ -14,6 +14,17 @@
 static const char *const prefixes[ROLLUP_PART_COUNT] = {
     "count:", "sum:", "rest:", "min:", "max:", "booleans:", "strings:"};
 
+static void widen_extremes(struct hour_rollup *rollup,
+                           const struct series_value *number) {
+    if (rollup->min.type == SERIES_NULL) {
+        rollup->min = rollup->max = *number;
+    } else if (value_compare(number, &rollup->min) < 0) {
+        rollup->min = *number;
+    } else if (value_compare(number, &rollup->max) > 0) {
+        rollup->max = *number;
+    }
+}
+
 void hour_rollup_add(struct hour_rollup *rollup,
                      const struct series_value *value) {
     if (!value_is_number(value)) {
@@ -21,14 +32,28 @@ void hour_rollup_add(struct hour_rollup *rollup,
         rollup->string_count += value->type == SERIES_STRING;
         return;
     }
-    if (rollup->count++ == 0) {
-        rollup->min = rollup->max = *value;
-    } else if (value_compare(value, &rollup->min) < 0) {
-        rollup->min = *value;
-    } else if (value_compare(value, &rollup->max) > 0) {
-        rollup->max = *value;
-    }
+    widen_extremes(rollup, value);
+    rollup->count++;
     wide_sum_add(&rollup->sum, value);
+}
+
+void hour_rollup_add_cells(struct hour_rollup *rollup,
+                           const struct run_column *column, size_t first,
+                           size_t end) {
+    uint64_t count = cells_total(column, first, end, &rollup->sum);
+
+    if (column->type >= SERIES_BOOLEAN) {
+        *(column->type == SERIES_BOOLEAN ? &rollup->boolean_count
+                                         : &rollup->string_count) += count;
+        return;
+    }
+    rollup->count += count;
+    for (unsigned i = 0; i < 2 && count != 0; i++) {
+        const struct series_value extreme =
+            run_value(column, cells_extreme(column, NULL, first, end, i == 1));
+
+        widen_extremes(rollup, &extreme);
+    }
 }
 
 /* The same total with a decimal first term, which compresses far better. */
@@ -177,7 +202,7 @@ static int name_parts(const struct row_request *request,
 int hour_rollup_scan(struct segment_reader *reader,
                      const struct time_ranges *hours,
                      const struct row_request *request) {
-    const struct segment_sources sources = {.readers = reader, .count = 1};
+    const struct series_sources sources = {.readers = reader, .count = 1};
     struct rollup_assembler assembler = {
         .sink = {.select_key = select_key, .put_row = put_row},
         .output = request,
@@ -191,7 +216,7 @@ int hour_rollup_scan(struct segment_reader *reader,
     stored.sink = &assembler.sink;
     stored.fields = &names;
     if (result == QRES_OK) {
-        result = segment_scan(&sources, hours, &stored);
+        result = segment_scan(&sources, hours, false, &stored);
     }
     name_table_free(&names);
     free(assembler.rollups);

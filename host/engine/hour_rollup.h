@@ -34,6 +34,14 @@ struct hour_rollup {
 
 void hour_rollup_add(struct hour_rollup *rollup,
                      const struct series_value *value);
+/* Adds the rows `first` to `end - 1` of a column. */
+void hour_rollup_add_cells(struct hour_rollup *rollup,
+                           const struct run_column *column, size_t first,
+                           size_t end);
+static inline bool hour_rollup_is_empty(const struct hour_rollup *rollup) {
+    return rollup->count + rollup->boolean_count + rollup->string_count == 0;
+}
+
 /* The values to store. */
 void hour_rollup_split(const struct hour_rollup *rollup,
                        struct series_value parts[ROLLUP_PART_COUNT]);

@@ -8,6 +8,7 @@
 #define QRES_ROW_SINK_H
 
 #include "name_table.h"
+#include "series_run.h"
 #include "time_ranges.h"
 
 struct hour_rollup;
@@ -20,12 +21,16 @@ struct row_sink {
     /* `values` has each requested field, and nulls for missing ones. */
     int (*put_row)(struct row_sink *sink, int64_t time_ns,
                    const struct series_value *values);
-    /* The same for consecutive rows whose only field is a float; or NULL. */
-    int (*put_floats)(struct row_sink *sink, const int64_t *times_ns,
-                      const double *values, size_t count);
+    /* The same for a run without strings, in any order; or NULL. */
+    int (*put_run)(struct row_sink *sink, const struct series_run *run);
     /* The same for some of the rows of an hour, if rollups were requested. */
     int (*put_hour)(struct row_sink *sink, int64_t hour_ns,
                     const struct hour_rollup *rollups);
+    /*
+     * The times that still matter for the key in an ordered read; or NULL. It
+     * is called only when all rows up to some time have been passed.
+     */
+    struct ns_range (*find_needed)(struct row_sink *sink);
     /* Set by the stage if later rows of an ordered read would not matter. */
     bool is_complete;
 };
@@ -65,6 +70,12 @@ struct row_request {
     const struct series_tag *tags;
     size_t tag_count;
     unsigned rollup_parts; /* bits 1 << enum rollup_part; 0: rows only */
+    uint64_t key_limit; /* the rows per key that a sorted read needs; 0: all */
 };
+
+/* Passes on the rows that have a value. `values` is scratch for one row. */
+int row_request_put_run(const struct row_request *request,
+                        const struct series_run *run,
+                        struct series_value *values);
 
 #endif

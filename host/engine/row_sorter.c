@@ -15,6 +15,7 @@ static int select_key(struct row_sink *sink, struct qres_cell key,
     struct row_sorter *sorter = (struct row_sorter *)sink;
     struct row_sink *next = sorter->output.sink;
 
+    sorter->key_row_count = 0;
     sorter->key = name_table_add(&sorter->keys, key);
     return sorter->key == NAME_NONE ? QRES_E_MEMORY
                                     : next->select_key(next, key, is_wanted);
@@ -38,6 +39,7 @@ static int put_row(struct row_sink *sink, int64_t time_ns,
     values_copy(values, count, (void *)sorter->record.data);
     memcpy(sorter->record.data + row.size - sizeof time_ns, &time_ns,
            sizeof time_ns);
+    sorter->key_row_count++;
     sorter->size += sizeof row + row.size;
     if (control->spill_max != 0 &&
         sorter->size > ROW_QUEUE_BUDGET + control->spill_max) {
@@ -51,13 +53,22 @@ static int put_row(struct row_sink *sink, int64_t time_ns,
                          &control->fault);
 }
 
+static struct ns_range find_needed(struct row_sink *sink) {
+    const struct row_sorter *sorter = (struct row_sorter *)sink;
+
+    return sorter->key_row_count < sorter->output.key_limit ? ALL_TIME
+                                                            : NO_TIME;
+}
+
 struct row_request row_sorter_open(struct row_sorter *sorter,
                                    const struct row_request *output,
                                    bool is_descending) {
     struct row_request input = *output;
 
     *sorter = (struct row_sorter){
-        .sink = {.select_key = select_key, .put_row = put_row},
+        .sink = {.select_key = select_key,
+                 .put_row = put_row,
+                 .find_needed = output->key_limit != 0 ? find_needed : NULL},
         .output = *output,
         .value_count = output->fields == NULL ? 0 : output->fields->count,
         .is_descending = is_descending};

@@ -19,6 +19,7 @@ struct row_sorter {
     struct row_queue queue;
     struct name_table keys;
     uint32_t key;
+    uint64_t key_row_count; /* since it was selected */
     struct qres_buffer record;
 };
 

@@ -35,19 +35,14 @@ static bool accepts_rollups(const struct row_request *request) {
 
 /* An hour needs rows if the log, or a segment without a rollup, overlaps it. */
 static int read_series(struct stream_snapshot *snapshot, struct ns_range range,
-                       struct ns_range hours,
+                       struct ns_range hours, bool is_descending,
                        const struct row_request *request) {
-    const struct segment_sources *series = &snapshot->series;
-    const struct ns_range *logged =
-        (const void *)series->logged_times.list.data;
+    const struct series_sources *series = &snapshot->series;
     struct time_ranges unsummarised = {0};
     struct read_plan plan = {0};
     int result;
 
-    for (size_t i = 0; i < series->logged_times.list.size / sizeof *logged;
-         i++) {
-        time_ranges_add(&unsummarised, ns_range_outer_hours(logged[i]));
-    }
+    time_ranges_add_parts(&unsummarised, hours, &snapshot->logged_hours, true);
     for (size_t i = 0; i < series->count; i++) {
         if (snapshot->rollups[i].path == NULL) {
             time_ranges_add(&unsummarised, ns_range_outer_hours(segment_times(
@@ -64,7 +59,7 @@ static int read_series(struct stream_snapshot *snapshot, struct ns_range range,
         }
     }
     if (result == QRES_OK) {
-        result = segment_scan(series, &plan.rows, request);
+        result = segment_scan(series, &plan.rows, is_descending, request);
     }
     time_ranges_free(&unsummarised);
     free_plan(&plan);
@@ -95,6 +90,7 @@ static int read_file(struct stream_snapshot *snapshot, const char *path,
 
 static int read_unordered(struct stream_snapshot *snapshot,
                           struct ns_range range, struct ns_range hours,
+                          bool is_descending,
                           const struct row_request *request) {
     int result = QRES_OK;
 
@@ -104,8 +100,9 @@ static int read_unordered(struct stream_snapshot *snapshot,
         result = read_file(snapshot, day->path, &day->rollup,
                            ns_range_clip(range, day->times), hours, request);
     }
-    return result == QRES_OK ? read_series(snapshot, range, hours, request)
-                             : result;
+    return result == QRES_OK
+               ? read_series(snapshot, range, hours, is_descending, request)
+               : result;
 }
 
 /* ---- in order ----------------------------------------------------------- */
@@ -136,30 +133,17 @@ static double estimate_period_ns(const struct stream_snapshot *snapshot,
 static struct ns_range take_period(const struct stream_snapshot *snapshot,
                                    struct ns_range *rest, double period_ns,
                                    bool is_descending) {
-    int64_t length = period_ns < 0x1p62 ? (int64_t)period_ns : INT64_MAX;
-    struct ns_range period = *rest;
     struct ns_range gap;
 
-    if (is_descending) {
-        if (!time_ranges_find(&snapshot->times, period.last, &gap)) {
-            period.last = gap.first - 1;
-        }
-        period.first = ns_add(period.last, -length);
-        period = ns_range_clip(period, *rest);
-        *rest = period.first == rest->first
-                    ? NO_TIME
-                    : (struct ns_range){rest->first, period.first - 1};
-    } else {
-        if (!time_ranges_find(&snapshot->times, period.first, &gap)) {
-            period.first = gap.last + 1;
-        }
-        period.last = ns_add(period.first, length);
-        period = ns_range_clip(period, *rest);
-        *rest = period.last == rest->last
-                    ? NO_TIME
-                    : (struct ns_range){period.last + 1, rest->last};
+    if (!time_ranges_find(&snapshot->times,
+                          is_descending ? rest->last : rest->first, &gap)) {
+        gap = ns_range_clip(gap, *rest);
+        (void)ns_range_take(rest, (uint64_t)gap.last - (uint64_t)gap.first,
+                            is_descending);
     }
-    return period;
+    return ns_range_take(rest,
+                         period_ns < 0x1p62 ? (uint64_t)period_ns : UINT64_MAX,
+                         is_descending);
 }
 
 static int read_periods(struct stream_snapshot *snapshot, struct ns_range range,
@@ -179,7 +163,7 @@ static int read_periods(struct stream_snapshot *snapshot, struct ns_range range,
 
         result = read_unordered(
             snapshot, take_period(snapshot, &range, period_ns, is_descending),
-            NO_TIME, is_sorted ? &sorted : request);
+            NO_TIME, is_descending, is_sorted ? &sorted : request);
         growth = PERIOD_SIZE / ((double)sorter.size + 1);
         period_ns *= growth < PERIOD_GROWTH_MAX ? growth : PERIOD_GROWTH_MAX;
         if (result == QRES_OK) {
@@ -204,7 +188,7 @@ int stream_snapshot_read(struct stream_snapshot *snapshot,
                      ? read_unordered(snapshot, range,
                                       uses_rollups ? ns_range_inner_hours(range)
                                                    : NO_TIME,
-                                      request)
+                                      false, request)
                      : read_periods(snapshot, range, order, request);
     bool needs_oldest = !request->sink->is_complete ||
                         order == ROWS_ASCENDING || order == ROWS_OLDEST_FIRST;

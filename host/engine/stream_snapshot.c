@@ -12,35 +12,27 @@
 #include "query_time.h"
 #include "rollup_list.h"
 
-#define PINNED_MAX 128 /* files that stay open */
-#define OPEN_TRIES 100 /* each fails only if a file has just been replaced */
+#define PINNED_MAX      128               /* files that stay open */
+#define LOADED_SIZE_MAX ((size_t)1 << 20) /* of at most 32 summaries */
+#define OPEN_TRIES      100 /* each fails only if a file has just been replaced */
 /* Reading a rollup takes about as long as reading so many rows per hour. */
 #define ROWS_PER_HOUR_MIN 4
 
 struct snapshot_opening {
     struct stream_snapshot *snapshot;
-    struct segment_list segments;
     struct rollup_list rollups;
     struct ns_range range;
     struct query_control *control;
     struct fault *fault;
 };
 
-static int64_t day_start_ns(uint32_t day) {
-    int64_t time_s = segment_day_start(day);
-
-    return time_s > INT64_MAX / SERIES_SECOND_NS   ? INT64_MAX
-           : time_s < INT64_MIN / SERIES_SECOND_NS ? INT64_MIN
-                                                   : time_s * SERIES_SECOND_NS;
-}
-
 /* A time zone can put a row into the file of the next or previous day. */
 static struct ns_range times_of(const struct rollup_file *name) {
     int64_t margin = name->end_sequence == 0 ? DAY_NS : 0;
 
     return (struct ns_range){
-        ns_add(day_start_ns(name->first_day), -margin),
-        ns_add(day_start_ns(name->last_day), DAY_NS - 1 + margin)};
+        ns_add(segment_day_start_ns(name->first_day), -margin),
+        ns_add(segment_day_start_ns(name->last_day), DAY_NS - 1 + margin)};
 }
 
 static bool is_in_range(const struct snapshot_opening *opening,
@@ -51,10 +43,15 @@ static bool is_in_range(const struct snapshot_opening *opening,
 static int open_file(struct snapshot_opening *opening,
                      struct segment_reader *reader, char *path,
                      struct fault *fault) {
-    int result = segment_reader_open_path(
-        reader, path, opening->snapshot->pinned_count++ < PINNED_MAX, fault);
+    struct stream_snapshot *snapshot = opening->snapshot;
+    enum segment_hold hold =
+        snapshot->pinned_count++ >= PINNED_MAX    ? SEGMENT_CLOSED
+        : snapshot->loaded_size > LOADED_SIZE_MAX ? SEGMENT_PINNED
+                                                  : SEGMENT_LOADED;
 
-    return result == QRES_OK ? query_control_check(opening->control) : result;
+    RETURN_IF_ERROR(segment_reader_open(reader, path, hold, fault));
+    snapshot->loaded_size += reader->summary_size + LOADED_SIZE_MAX / 32;
+    return query_control_check(opening->control);
 }
 
 /* A damaged rollup is ignored, because its source has the rows. */
@@ -76,7 +73,7 @@ static void open_rollup(struct snapshot_opening *opening,
 
 static int open_segments(struct snapshot_opening *opening) {
     struct stream_snapshot *snapshot = opening->snapshot;
-    const struct segment_list *list = &opening->segments;
+    const struct segment_list *list = &snapshot->contents.segments;
     uint32_t first_day = segment_day(series_seconds(opening->range.first));
     uint32_t last_day = segment_day(series_seconds(opening->range.last));
     size_t at;
@@ -164,37 +161,37 @@ static int open_retained(struct snapshot_opening *opening) {
     return result;
 }
 
-/* Times within an hour of each other form one range. */
 static int add_logged(struct stream_snapshot *snapshot) {
-    const struct row_set *set = &snapshot->logged.set;
-    const struct set_row *rows = row_set_rows(set);
-    struct time_ranges *times = &snapshot->series.logged_times;
+    const struct logged_rows *logged = &snapshot->contents.logged;
+    struct time_ranges *hours = &snapshot->logged_hours;
+    struct ns_range known = NO_TIME;
 
-    for (size_t i = 0; i < row_set_count(set);) {
-        struct ns_range run = {rows[i].time_ns, rows[i].time_ns};
+    for (size_t i = 0; i < logged->rows.count; i++) {
+        int64_t time_ns = logged->rows.items[i].time_ns;
 
-        for (; i < row_set_count(set) &&
-               rows[i].time_ns >= ns_add(run.first, -HOUR_NS) &&
-               rows[i].time_ns <= ns_add(run.last, HOUR_NS);
-             i++) {
-            run.first =
-                rows[i].time_ns < run.first ? rows[i].time_ns : run.first;
-            run.last = rows[i].time_ns > run.last ? rows[i].time_ns : run.last;
+        if (!ns_range_has(known, time_ns) &&
+            !time_ranges_find(hours, time_ns, &known)) {
+            known = ns_range_outer_hours((struct ns_range){time_ns, time_ns});
+            time_ranges_add(hours, known);
         }
-        time_ranges_add(times, run);
     }
-    time_ranges_add_parts(&snapshot->times, ALL_TIME, times, true);
-    snapshot->series.logged = &snapshot->logged;
+    time_ranges_add_parts(
+        &snapshot->times,
+        (struct ns_range){logged->summary.first_ns, logged->summary.last_ns},
+        hours, true);
+    snapshot->series.logged = logged;
     return snapshot->times.lacks_memory
                ? QRES_E_MEMORY
-               : summary_add_summary(&snapshot->schema,
-                                     &snapshot->logged.summary);
+               : summary_add_summary(&snapshot->schema, &logged->summary);
 }
 
 static int list_files(struct snapshot_opening *opening, const char *state,
                       const char *stream) {
     struct stream_snapshot *snapshot = opening->snapshot;
     struct fault *fault = opening->fault;
+    /* As with segments, the schema includes the rest of the range's days. */
+    const struct ns_range days = {ns_add(opening->range.first, -DAY_NS),
+                                  ns_add(opening->range.last, DAY_NS)};
     char first[ARCHIVE_DAY_SIZE];
     char last[ARCHIVE_DAY_SIZE];
 
@@ -206,21 +203,21 @@ static int list_files(struct snapshot_opening *opening, const char *state,
         return QRES_OK;
     }
     if (fault->result != QRES_OK ||
-        logged_rows_read(&snapshot->logged, &opening->segments, state, stream,
-                         fault) != QRES_OK ||
+        stream_contents_read(&snapshot->contents, state, stream, days, fault) !=
+            QRES_OK ||
         rollup_list_read(&opening->rollups, state, stream, fault) != QRES_OK) {
         return fault->result;
     }
-    if (snapshot->logged.damage.result != QRES_OK) {
+    if (snapshot->contents.log.damage.result != QRES_OK) {
         return fault_set(fault, QRES_E_DATA, "%s",
-                         snapshot->logged.damage.reason);
+                         snapshot->contents.log.damage.reason);
     }
     return query_time_zone(&snapshot->zone, state, stream, fault);
 }
 
 static int open_files(struct snapshot_opening *opening) {
     struct stream_snapshot *snapshot = opening->snapshot;
-    size_t count = opening->segments.count;
+    size_t count = snapshot->contents.segments.count;
     struct segment_reader *readers =
         calloc(2 * count + opening->rollups.count + 1, sizeof *readers);
     int result;
@@ -261,7 +258,6 @@ int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
         if (result == QRES_OK) {
             result = open_files(&opening);
         }
-        segment_list_free(&opening.segments);
         rollup_list_free(&opening.rollups);
     }
     return fault_code(&control->fault, result);
@@ -295,9 +291,9 @@ void stream_snapshot_close(struct stream_snapshot *snapshot) {
     free(snapshot->days);
     summary_free(&snapshot->schema);
     time_ranges_free(&snapshot->times);
-    time_ranges_free(&snapshot->series.logged_times);
+    time_ranges_free(&snapshot->logged_hours);
     time_zone_close(snapshot->zone);
-    logged_rows_free(&snapshot->logged);
+    stream_contents_free(&snapshot->contents);
     archive_list_free(&snapshot->paths);
     *snapshot = (struct stream_snapshot){0};
 }

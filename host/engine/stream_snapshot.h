@@ -20,16 +20,18 @@ struct snapshot_day {
 struct stream_snapshot {
     struct segment_summary schema; /* tags, and fields with their types */
     struct time_ranges times;      /* includes those of all rows */
-    struct segment_sources series;
-    struct segment_reader *rollups; /* [series.count], as in snapshot_day */
-    struct snapshot_day *days;      /* [day_count] */
+    struct series_sources series;
+    struct time_ranges logged_hours; /* that have rows in the log */
+    struct segment_reader *rollups;  /* [series.count], as in snapshot_day */
+    struct snapshot_day *days;       /* [day_count] */
     size_t day_count;
     struct segment_reader *retained; /* [retained_count] rollups without rows */
     size_t retained_count;
     struct time_zone *zone;
-    struct logged_rows logged;
+    struct stream_contents contents;
     struct archive_list paths;
     unsigned pinned_count;
+    size_t loaded_size; /* bytes of the summaries of those files */
     /*
      * Set by a read whose range has rollups of deleted rows that it cannot use.
      */

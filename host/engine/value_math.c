@@ -77,3 +77,73 @@ struct series_value wide_sum_integer(const struct wide_sum *sum) {
     }
     return value;
 }
+
+/* A run is short enough for a float to hold the sums of the halves exactly. */
+uint64_t cells_total(const struct run_column *column, size_t first, size_t end,
+                     struct wide_sum *sum) {
+    const uint8_t *marks = column->marks;
+    struct wide_sum total = *sum;
+    uint64_t count = 0;
+
+    QRES_ASSERT(end - first <= (size_t)1 << 21);
+    if (column->type == SERIES_FLOAT) {
+        for (size_t i = first; i < end; i++) {
+            if (marks[i] != 0) {
+                wide_sum_add_real(&total, ((const double *)column->values)[i]);
+                count++;
+            }
+        }
+    } else if (column->type <= SERIES_UNSIGNED) {
+        uint64_t bias = column->type == SERIES_INTEGER ? UINT64_C(1) << 63 : 0;
+        uint64_t high = 0;
+        uint64_t low = 0;
+
+        for (size_t i = first; i < end; i++) {
+            if (marks[i] != 0) {
+                uint64_t bits = ((const uint64_t *)column->values)[i] ^ bias;
+
+                high += bits >> 32;
+                low += (uint32_t)bits;
+                count++;
+            }
+        }
+        high -= count * (bias >> 32);
+        wide_sum_add_real(&total, (double)(int64_t)high * 0x1p32);
+        wide_sum_add_real(&total, (double)low);
+    } else {
+        for (size_t i = first; i < end; i++) {
+            count += marks[i] != 0;
+        }
+    }
+    *sum = total;
+    return count;
+}
+
+size_t cells_extreme(const struct run_column *column, const int64_t *times_ns,
+                     size_t first, size_t end, bool is_highest) {
+    const uint64_t sign = UINT64_C(1) << 63;
+    const uint64_t *values = column->values;
+    bool is_real = column->type == SERIES_FLOAT;
+    uint64_t flip = (column->type == SERIES_UNSIGNED ? 0 : sign) ^
+                    (is_highest ? 0 : UINT64_MAX);
+    uint64_t best_rank = 0;
+    size_t best = end;
+
+    for (size_t i = first; i < end; i++) {
+        uint64_t rank;
+
+        if (column->marks[i] == 0) {
+            continue;
+        }
+        /* In two's complement, floats sort like integers, and zeros tie. */
+        rank = (is_real && values[i] >= sign ? sign - values[i] : values[i]) ^
+               flip;
+        if (rank >= best_rank &&
+            (rank > best_rank || best == end ||
+             (times_ns != NULL && times_ns[i] < times_ns[best]))) {
+            best_rank = rank;
+            best = i;
+        }
+    }
+    return best;
+}

@@ -6,7 +6,7 @@
 #ifndef QRES_VALUE_MATH_H
 #define QRES_VALUE_MATH_H
 
-#include "series_row.h"
+#include "series_run.h"
 
 #define NUMERIC_TYPES                                                          \
     (1u << SERIES_FLOAT | 1u << SERIES_INTEGER | 1u << SERIES_UNSIGNED)
@@ -82,5 +82,15 @@ static inline double wide_sum_real(const struct wide_sum *sum) {
 
 /* A sum of integers: exact if 64 bits hold it, and otherwise a float. */
 struct series_value wide_sum_integer(const struct wide_sum *sum);
+
+/* Counts the values in some rows of a column, and adds up those of numbers. */
+uint64_t cells_total(const struct run_column *column, size_t first, size_t end,
+                     struct wide_sum *sum);
+/*
+ * The row with the lowest or highest number, of which there must be one. Among
+ * equal ones it is the earliest, or the first if `times_ns` is NULL.
+ */
+size_t cells_extreme(const struct run_column *column, const int64_t *times_ns,
+                     size_t first, size_t end, bool is_highest);
 
 #endif

@@ -342,6 +342,32 @@ void iql_aggregate_add(const struct iql_input *input, void *state,
     }
 }
 
+void iql_aggregate_add_cells(const struct iql_input *input, void *state,
+                             const struct series_run *run,
+                             const struct run_column *column) {
+    enum iql_function_id id = id_of(input->call);
+    size_t row = run->first;
+    size_t end = run->end;
+
+    if (id <= FN_MEAN) {
+        struct iql_total *total = state;
+
+        total->count += cells_total(column, row, end, &total->sum);
+        return;
+    }
+    if ((id == FN_MIN || id == FN_MAX) && column->type != SERIES_BOOLEAN) {
+        row = cells_extreme(column, run->times_ns, row, end, id == FN_MAX);
+        end = row + 1;
+    }
+    for (; row < end && iql_is_ok(input->plan->query); row++) {
+        if (column->marks[row] != 0) {
+            const struct series_value value = run_value(column, row);
+
+            iql_aggregate_add(input, state, run->times_ns[row], &value);
+        }
+    }
+}
+
 void iql_aggregate_merge(const struct iql_input *input, void *state,
                          const struct hour_rollup *rollup) {
     enum iql_function_id id = id_of(input->call);

@@ -49,6 +49,10 @@ size_t iql_state_size(const struct iql_call *call);
 /* The value has one of the accepted types. */
 void iql_aggregate_add(const struct iql_input *input, void *state,
                        int64_t time_ns, const struct series_value *value);
+/* The same for the rows of a run, where the column has at least one value. */
+void iql_aggregate_add_cells(const struct iql_input *input, void *state,
+                             const struct series_run *run,
+                             const struct run_column *column);
 void iql_aggregate_merge(const struct iql_input *input, void *state,
                          const struct hour_rollup *rollup);
 /*

@@ -26,6 +26,7 @@ struct iql_group {
     size_t sorted_count;        /* the first buckets, which are in time order */
     struct name_table unsorted; /* the times of the others */
     size_t current;
+    struct ns_range needed; /* set once the buckets suffice for LIMIT */
     struct iql_progress calls[];
 };
 

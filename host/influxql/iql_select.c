@@ -60,6 +60,20 @@ static unsigned find_rollup_parts(const struct iql_plan *plan) {
     return parts;
 }
 
+/*
+ * Whether LIMIT keeps only the latest buckets, each of which has one result.
+ * Buckets of whole hours are left to the rollups.
+ */
+static bool needs_latest_buckets(const struct iql_plan *plan) {
+    const struct iql_call *call = iql_calls(plan);
+    enum iql_function_id id = call->aggregate->function->id;
+
+    return plan->is_descending && plan->statement->rows.count != 0 &&
+           plan->buckets.interval_ns % HOUR_NS != 0 && !plan->has_subquery &&
+           iql_call_count(plan) == 1 && call->transform_count == 0 &&
+           (id <= FN_MEAN || id >= FN_MIN);
+}
+
 static enum read_order choose_input_order(struct iql_stage *stage,
                                           enum read_order demanded) {
     const struct iql_plan *plan = stage->plan;
@@ -73,11 +87,16 @@ static enum read_order choose_input_order(struct iql_stage *stage,
                    ? order_of(plan)
                    : demanded;
     }
-    stage->stops_at_first_row = stage->has_one_group && !plan->has_subquery &&
-                                plan->buckets.interval_ns == 0 &&
-                                (count_aggregates(plan, FN_FIRST) == count ||
-                                 count_aggregates(plan, FN_LAST) == count);
-    if (stage->stops_at_first_row) {
+    if (needs_latest_buckets(plan)) {
+        stage->sink.find_needed = iql_stage_latest_buckets;
+        return ROWS_NEWEST_FIRST;
+    }
+    if (!plan->has_subquery && plan->buckets.interval_ns == 0 &&
+        (count_aggregates(plan, FN_FIRST) == count ||
+         count_aggregates(plan, FN_LAST) == count)) {
+        stage->stops_at_first_row = stage->has_one_group;
+        stage->sink.find_needed = iql_stage_beyond_selected;
+        stage->sink.put_run = NULL;
         return count_aggregates(plan, FN_FIRST) != 0 ? ROWS_OLDEST_FIRST
                                                      : ROWS_NEWEST_FIRST;
     }
@@ -96,6 +115,12 @@ static void read_measurement(const struct iql_plan *plan,
     }
     demand.request.tags = plan->tag_hints;
     demand.request.tag_count = plan->tag_hint_count;
+    if (iql_call_count(plan) == 0 && plan->row_condition == NULL &&
+        !plan->has_subquery && plan->selected_count == plan->fields.count &&
+        plan->statement->rows.count != 0) {
+        demand.request.key_limit =
+            plan->statement->rows.offset + plan->statement->rows.count;
+    }
     if (demand.request.sink->put_hour != NULL &&
         iql_buckets_are_hourly(
             &plan->buckets,

@@ -235,28 +235,107 @@ static int aggregate_row(struct row_sink *sink, int64_t time_ns,
     return iql_result(plan->query);
 }
 
-/* The most common panel has one count, sum or mean, and conditions on tags. */
-static bool is_plain_total(const struct iql_plan *plan) {
-    const struct iql_call *call = iql_calls(plan);
+/* Most panels aggregate plain fields, and have conditions only on tags. */
+static bool accepts_runs(const struct iql_plan *plan) {
+    for (size_t i = 0; plan->has_aggregates && i < iql_call_count(plan); i++) {
+        const struct iql_call *call = &iql_calls(plan)[i];
 
-    return plan->has_aggregates && iql_call_count(plan) == 1 &&
-           plan->row_condition == NULL &&
-           call->aggregate->function->id <= FN_MEAN &&
-           call->argument->kind == IQL_FIELD && call->argument->cast == 0;
+        if (call->argument->kind != IQL_FIELD || call->argument->cast != 0 ||
+            call->aggregate->function->id == FN_INTEGRAL) {
+            return false;
+        }
+    }
+    return plan->has_aggregates && plan->row_condition == NULL &&
+           !plan->has_bare_names;
 }
 
-static int add_to_totals(struct row_sink *sink, const int64_t *times_ns,
-                         const double *values, size_t count) {
-    struct iql_stage *stage = (struct iql_stage *)sink;
-    size_t offset = iql_calls(stage->plan)->offset;
+/* A bucket is created only for a value. */
+static void aggregate_column(struct iql_stage *stage,
+                             const struct iql_call *call,
+                             const struct series_run *run,
+                             const struct run_column *column) {
+    const struct iql_input input = {stage->plan, call, &stage->scope};
+    struct series_run part = *run;
 
-    for (size_t i = 0; i < count && find_bucket(stage, times_ns[i]); i++) {
-        struct iql_total *total = (void *)(stage->bucket + offset);
+    for (; part.first < run->end; part.first = part.end) {
+        struct ns_range bucket;
+        size_t end = part.end = part.first + 1;
 
-        total->count++;
-        wide_sum_add_real(&total->sum, values[i]);
+        if (column->marks[part.first] == 0) {
+            continue;
+        }
+        if (!find_bucket(stage, run->times_ns[part.first])) {
+            return;
+        }
+        bucket = iql_bucket_range(stage->bucket);
+        while (end < run->end && ns_range_has(bucket, run->times_ns[end])) {
+            end++;
+        }
+        part.end = end;
+        iql_aggregate_add_cells(&input, stage->bucket + call->offset, &part,
+                                column);
     }
-    return iql_result(stage->plan->query);
+}
+
+static int aggregate_run(struct row_sink *sink, const struct series_run *run) {
+    struct iql_stage *stage = (struct iql_stage *)sink;
+    const struct iql_plan *plan = stage->plan;
+
+    for (size_t i = 0; i < iql_call_count(plan); i++) {
+        const struct iql_call *call = &iql_calls(plan)[i];
+
+        for (size_t k = 0;
+             k < run->column_count && call->lookback == stage->lookback; k++) {
+            const struct run_column *column = &run->columns[k];
+
+            if (column->field == call->argument->slot &&
+                (call->accepted_types >> column->type & 1) != 0) {
+                aggregate_column(stage, call, run, column);
+            }
+        }
+    }
+    return iql_result(plan->query);
+}
+
+struct ns_range iql_stage_beyond_selected(struct row_sink *sink) {
+    const struct iql_stage *stage = (struct iql_stage *)sink;
+    const struct iql_plan *plan = stage->plan;
+    struct ns_range needed = NO_TIME;
+
+    if (stage->group->bucket_count == 0) {
+        return ALL_TIME;
+    }
+    for (size_t i = 0; i < iql_call_count(plan); i++) {
+        const struct iql_call *call = &iql_calls(plan)[i];
+        const struct iql_point *point =
+            (void *)(iql_bucket_at(plan, stage->group, 0) + call->offset);
+
+        needed = ns_range_join(
+            needed, point->value.type == SERIES_NULL ? ALL_TIME
+                    : call->aggregate->function->id == FN_FIRST
+                        ? (struct ns_range){INT64_MIN, point->time_ns}
+                        : (struct ns_range){point->time_ns, INT64_MAX});
+    }
+    return needed;
+}
+
+struct ns_range iql_stage_latest_buckets(struct row_sink *sink) {
+    const struct iql_stage *stage = (struct iql_stage *)sink;
+    const struct iql_limit limit = stage->plan->statement->rows;
+    struct iql_group *group = stage->group;
+
+    if (group->bucket_count < limit.offset + limit.count) {
+        return ALL_TIME;
+    }
+    if (group->needed.last != INT64_MAX) {
+        group->needed = (struct ns_range){INT64_MAX, INT64_MAX};
+        for (size_t i = 0; i < group->bucket_count; i++) {
+            group->needed = ns_range_join(
+                group->needed,
+                iql_bucket_range(iql_bucket_at(stage->plan, group, i)));
+        }
+    }
+    return group->needed;
 }
 
 static int aggregate_hour(struct row_sink *sink, int64_t hour_ns,
@@ -287,7 +366,7 @@ bool iql_stage_open(struct iql_stage *stage, const struct iql_plan *plan,
     *stage = (struct iql_stage){
         .sink = {.select_key = select_key,
                  .put_row = plan->has_aggregates ? aggregate_row : pass_row,
-                 .put_floats = is_plain_total(plan) ? add_to_totals : NULL,
+                 .put_run = accepts_runs(plan) ? aggregate_run : NULL,
                  .put_hour = aggregate_hour},
         .plan = plan,
         .has_one_group = true,

@@ -36,6 +36,9 @@ struct iql_stage {
  */
 bool iql_stage_open(struct iql_stage *stage, const struct iql_plan *plan,
                     const struct row_request *output);
+/* Both serve as find_needed(): for first() or last(), and for LIMIT. */
+struct ns_range iql_stage_beyond_selected(struct row_sink *sink);
+struct ns_range iql_stage_latest_buckets(struct row_sink *sink);
 /* The number of fill() in a type; null for any other kind of fill. */
 struct series_value iql_fill_constant(const struct iql_plan *plan,
                                       enum series_type type);

@@ -61,21 +61,28 @@ static void try_rows(uint8_t kind, struct qres_cell input) {
     qres_buffer_free(&second.payload);
 }
 
+static bool reformat(const char *text, struct qres_buffer *note) {
+    struct segment_summary summary = {0};
+    struct key_table keys = {0};
+    bool is_valid = summary_parse(&summary, text) == QRES_OK &&
+                    summary.table_row_count <= UINT32_MAX &&
+                    summary_parse_keys(&summary, text, &keys) == QRES_OK;
+
+    FUZZ_REQUIRE(!is_valid || summary_format(&summary, &keys, note) == QRES_OK);
+    summary_free(&summary);
+    key_table_free(&keys);
+    return is_valid;
+}
+
 static void try_summary(const char *text) {
-    struct segment_summary summaries[2] = {{0}, {0}};
     struct qres_buffer notes[2] = {{0}, {0}};
 
-    if (summary_parse(&summaries[0], text) == QRES_OK) {
-        FUZZ_REQUIRE(summary_format(&summaries[0], &notes[0]) == QRES_OK);
-        FUZZ_REQUIRE(summary_parse(&summaries[1],
-                                   (const char *)notes[0].data) == QRES_OK);
-        FUZZ_REQUIRE(summary_format(&summaries[1], &notes[1]) == QRES_OK);
+    if (reformat(text, &notes[0])) {
+        FUZZ_REQUIRE(reformat((const char *)notes[0].data, &notes[1]));
         FUZZ_REQUIRE(are_equal(&notes[0], &notes[1]));
     }
-    for (unsigned i = 0; i < 2; i++) {
-        summary_free(&summaries[i]);
-        qres_buffer_free(&notes[i]);
-    }
+    qres_buffer_free(&notes[0]);
+    qres_buffer_free(&notes[1]);
 }
 
 static void try_name(struct qres_cell name) {

@@ -361,7 +361,7 @@ static void scans_match_the_model_at_every_stage(void **state) {
     }
     checkpoint(&bench, true);
     compact(&bench, 0);
-    assert_int_equal(count_segments(&bench), 2);
+    assert_int_equal(count_segments(&bench), 1); /* both months are sparse */
     expect_all_scans(&bench, 1); /* no window can hold one timestamp */
     close_bench(&bench);
 }
@@ -372,14 +372,14 @@ static void rows_cross_row_groups_and_windows(void **state) {
 
     (void)state;
     open_bench(&bench);
-    for (unsigned round = 0; round < 10; round++) {
-        put_random_rows(&bench, &seed, 12000 / THINNED, 86400);
+    for (unsigned round = 0; round < 20; round++) {
+        put_random_rows(&bench, &seed, 3000 / THINNED, 86400);
         checkpoint(&bench, true);
     }
     assert_true(count_segments(&bench) < 20); /* checkpoints merge piles */
     compact(&bench, 0);
-    assert_int_equal(count_segments(&bench), 2);
-    expect_all_scans(&bench, (3u << 20) / THINNED);
+    assert_int_equal(count_segments(&bench), 1);
+    expect_all_scans(&bench, (2u << 20) / THINNED);
     close_bench(&bench);
 }
 
@@ -401,6 +401,49 @@ static void scan_survives_checkpoint_and_compaction(void **state) {
     }
     filter.memory_max = 10000;
     expect_scan(&bench, filter, reorganise);
+    close_bench(&bench);
+}
+
+/* A crash leaves the first months of a checkpoint, and all of its log. */
+static void months_merge_around_interrupted_checkpoints(void **state) {
+    uint64_t seed = 62;
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned round = 0; round < 40; round++) {
+        struct segment_list list;
+        struct fault fault = {0};
+        unsigned written = 0;
+
+        for (unsigned i = 0; i < 4; i++) {
+            int64_t month = (int64_t)(random_u64(&seed) % 60);
+
+            put_row(&bench,
+                    (struct model_row){.time_s = START_S - month * 30 * DAY_S,
+                                       .device = i % 2,
+                                       .has_own_time = true,
+                                       .stamps = {(uint16_t)(1 + round)}});
+        }
+        checkpoint(&bench, round % 2 != 0);
+        expect_success(segment_list_read(&list, bench.state, STREAM, &fault),
+                       &fault);
+        for (size_t i = 0; i < list.count && round % 2 == 0; i++) {
+            char *path = segment_path(&list, &list.segments[i]);
+
+            if (list.segments[i].first_sequence >= 4 * (uint64_t)round &&
+                written++ != 0) {
+                assert_int_equal(unlink(path), 0);
+            }
+            free(path);
+        }
+        segment_list_free(&list);
+        if (round % 3 == 0) {
+            compact(&bench, 0);
+        }
+        expect_scan(&bench, everything, NULL);
+    }
+    assert_int_equal(count_segments(&bench), 1);
     close_bench(&bench);
 }
 
@@ -553,6 +596,7 @@ int main(void) {
     ROWS_TEST(&rows, scans_match_the_model_at_every_stage);
     ROWS_TEST(&rows, rows_cross_row_groups_and_windows);
     ROWS_TEST(&rows, scan_survives_checkpoint_and_compaction);
+    ROWS_TEST(&rows, months_merge_around_interrupted_checkpoints);
     ROWS_TEST(&rows, retry_does_not_change_the_revision);
     ROWS_TEST(&rows, sequence_outlives_its_segments);
     ROWS_TEST(&rows, damage_is_reported_and_never_merged);

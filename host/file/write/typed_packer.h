@@ -40,7 +40,7 @@ int typed_packer_open(struct typed_packer *packer, const struct pack_job *job,
 /* The rows must have passed batch_check_cells with TYPED_STRINGS_MAX. */
 int typed_packer_push(struct typed_packer *packer,
                       const struct qres_batch *batch, struct fault *fault);
-/* Ends the row group with the rows pushed so far. */
+/* Ends the row group with the rows pushed so far, or put into `pending`. */
 int typed_packer_flush(struct typed_packer *packer, struct fault *fault);
 int typed_packer_finish(struct typed_packer *packer, struct pack_counts *counts,
                         struct fault *fault);

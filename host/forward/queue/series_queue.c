@@ -11,10 +11,9 @@
 #include <stdlib.h>
 
 #include "queue_kinds.h"
-#include "segment_reader.h"
+#include "row_window.h"
 
-#define ORDER(a, b) (((a) > (b)) - ((a) < (b)))
-#define READ_TRIES  20 /* while compaction replaces segments */
+#define READ_TRIES 20 /* while compaction replaces segments */
 
 int series_queue_read_logs(struct forward_queues *queues, struct fault *fault) {
     struct series_log *log = &queues->log;
@@ -41,24 +40,11 @@ int series_queue_read_logs(struct forward_queues *queues, struct fault *fault) {
 
 struct window_read {
     struct forward_window *window;
+    struct row_window order;
     struct segment_list list;
     ARRAY(struct segment) damaged;
     uint64_t unread_count; /* at most so many rows are in their damaged parts */
 };
-
-static bool is_in_window(void *context, const struct series_row *head) {
-    const struct forward_window *window = context;
-
-    return head->revision >= window->first && head->revision < window->end;
-}
-
-static void shrink(struct forward_window *window) {
-    while (row_set_size(&window->rows.set) > window->size_max &&
-           window->end - window->first > 1) {
-        window->end -= (window->end - window->first + 2) / 4;
-        row_set_filter(&window->rows.set, is_in_window, window);
-    }
-}
 
 static uint64_t count_overlap(const struct forward_window *window,
                               const struct segment *segment) {
@@ -71,36 +57,34 @@ static uint64_t count_overlap(const struct forward_window *window,
     return first < end ? end - first : 0;
 }
 
-static int read_groups(struct window_read *read, struct segment_reader *reader,
-                       struct fault *fault) {
-    struct forward_window *window = read->window;
-    const struct segment_summary *summary = &reader->summary;
-    const struct group_summary *groups = (const void *)summary->groups.data;
-    const struct segment_selection selection = {.numbers = &window->rows.fields,
-                                                .keeps = is_in_window,
-                                                .context = window};
+/* The row groups after a damaged one are still sent. */
+static bool note_damage(void *context, struct segment_reader *reader,
+                        const struct fault *damage, uint64_t row_count) {
+    struct window_read *read = context;
 
-    for (uint32_t i = 0; i < summary->fields.count; i++) {
-        if (name_table_add(&window->rows.fields,
-                           name_table_at(&summary->fields, i)) == NAME_NONE) {
-            return fault_code(fault, QRES_E_MEMORY);
+    reader->is_damaged = queue_is_damage(damage->result);
+    if (reader->is_damaged) {
+        read->window->damage = *damage;
+        read->unread_count += row_count;
+    }
+    return reader->is_damaged;
+}
+
+static int read_rows(struct window_read *read, struct segment_reader *reader,
+                     struct fault *fault) {
+    struct name_table *fields = &read->window->rows.fields;
+    const struct series_selection selection = {.sources = {reader, 1, NULL},
+                                               .fields = fields,
+                                               .on_damage = note_damage,
+                                               .context = read};
+
+    for (uint32_t i = 0; i < reader->summary.fields.count; i++) {
+        if (name_table_add(fields, name_table_at(&reader->summary.fields, i)) ==
+            NAME_NONE) {
+            return fault_memory(fault);
         }
     }
-    /* The row groups after a damaged one are still sent. */
-    for (size_t i = 0; i < summary->groups.size / sizeof *groups; i++) {
-        struct fault own = {0};
-
-        if (segment_reader_group(reader, &groups[i], &selection,
-                                 &window->rows.set, &own) != QRES_OK) {
-            *fault = own;
-            if (!queue_is_damage(own.result)) {
-                break;
-            }
-            read->unread_count += groups[i].row_count;
-        }
-        shrink(window);
-    }
-    return fault->result;
+    return row_window_read(&read->order, selection, fault);
 }
 
 static int read_segment(struct window_read *read, const struct segment *segment,
@@ -108,36 +92,39 @@ static int read_segment(struct window_read *read, const struct segment *segment,
     struct segment_reader reader;
     struct fault own = {0};
 
-    if (segment_reader_open(&reader, &read->list, segment, &own) == QRES_OK) {
-        (void)read_groups(read, &reader, &own);
-    } else {
-        read->unread_count += segment->end_sequence - segment->first_sequence;
+    if (segment_reader_open(&reader, segment_path(&read->list, segment),
+                            SEGMENT_LOADED, &own) == QRES_OK) {
+        (void)read_rows(read, &reader, &own);
+    }
+    if (own.result != QRES_OK &&
+        !note_damage(read, &reader, &own,
+                     segment->end_sequence - segment->first_sequence)) {
+        *fault = own;
+    } else if (reader.is_damaged) {
+        (void)fault_code(fault, ARRAY_PUSH(&read->damaged, *segment));
     }
     segment_reader_free(&reader);
-    if (queue_is_damage(own.result)) {
-        read->window->damage = own;
-        return fault_code(fault, ARRAY_PUSH(&read->damaged, *segment));
-    }
-    *fault = own;
-    return own.result;
+    read->window->end = (uint64_t)read->order.positions.last + 1;
+    return fault->result;
 }
 
 static bool is_stored(const struct segment_list *list,
                       const struct series_row *row) {
     return row->sequence < list->end_sequence &&
            row->sequence <
-               segment_list_stored(list, segment_month(segment_day(
-                                             series_seconds(row->time_ns))));
+               segment_list_stored(list, segment_month_at(row->time_ns));
 }
 
 static int add_logged(void *context, const struct series_row *row,
                       struct fault *fault) {
     struct window_read *read = context;
 
-    if (is_in_window(read->window, row) && !is_stored(&read->list, row)) {
+    if (ns_range_has(read->order.positions, (int64_t)row->revision) &&
+        !is_stored(&read->list, row)) {
         RETURN_IF_ERROR(
             fault_code(fault, forward_rows_add(&read->window->rows, row)));
-        shrink(read->window);
+        row_window_shrink(&read->order);
+        read->window->end = (uint64_t)read->order.positions.last + 1;
     }
     return QRES_OK;
 }
@@ -146,7 +133,7 @@ static int compare_starts(const void *left, const void *right) {
     const struct segment *a = left;
     const struct segment *b = right;
 
-    return ORDER(a->first_sequence, b->first_sequence);
+    return compare_u64s(&a->first_sequence, &b->first_sequence);
 }
 
 static bool is_in_damage(const struct window_read *read, uint64_t position) {
@@ -204,7 +191,13 @@ static int count_lost(struct window_read *read) {
 
 static int read_once(const struct forward_queues *queues, uint32_t number,
                      struct forward_window *window, struct fault *fault) {
-    struct window_read read = {.window = window};
+    struct window_read read = {
+        .window = window,
+        .order = {
+            .set = &window->rows.set,
+            .is_by_revision = true,
+            .positions = {(int64_t)window->first, (int64_t)(window->end - 1)},
+            .size_max = window->size_max}};
     char stream[STREAM_NAME_SIZE];
     int result;
 
@@ -225,17 +218,10 @@ static int read_once(const struct forward_queues *queues, uint32_t number,
     if (result == QRES_OK) {
         result = fault_code(fault, count_lost(&read));
     }
+    row_window_sort(&read.order);
     ARRAY_FREE(&read.damaged);
     segment_list_free(&read.list);
     return result;
-}
-
-static int compare_positions(const void *left, const void *right) {
-    const struct set_row *a = left;
-    const struct set_row *b = right;
-
-    return a->revision != b->revision ? ORDER(a->revision, b->revision)
-                                      : ORDER(a->first_value, b->first_value);
 }
 
 int series_queue_read(const struct forward_queues *queues, uint32_t number,
@@ -247,10 +233,6 @@ int series_queue_read(const struct forward_queues *queues, uint32_t number,
         *fault = (struct fault){0};
         row_set_clear(set);
         result = read_once(queues, number, window, fault);
-    }
-    if (row_set_count(set) != 0) {
-        qsort(set->rows.data, row_set_count(set), sizeof(struct set_row),
-              compare_positions);
     }
     return result;
 }

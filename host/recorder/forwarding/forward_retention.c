@@ -46,20 +46,15 @@ static uint64_t count_in_day(struct queue_mark mark, const char *path) {
     return end < mark.position ? end : end - mark.position;
 }
 
-static void close_segment(struct forwarders *set) {
-    segment_reader_free(&set->segment);
-    set->segment = (struct segment_reader){0};
-}
-
 /* It is kept open, so that its rows can be counted once it is deleted. */
 static void open_segment(struct forwarders *set, const char *path,
                          const struct segment *segment) {
     struct fault ignored = {0};
 
     set->first_sequence = segment->first_sequence;
-    if (segment_reader_open_path(&set->segment, strdup(path), true, &ignored) !=
-        QRES_OK) {
-        close_segment(set);
+    if (segment_reader_open(&set->segment, strdup(path), SEGMENT_PINNED,
+                            &ignored) != QRES_OK) {
+        segment_reader_free(&set->segment);
     }
 }
 
@@ -70,7 +65,7 @@ static bool is_needed(void *context, const char *path,
     char stream[STREAM_NAME_SIZE];
     bool has_unsent = false;
 
-    close_segment(set);
+    segment_reader_free(&set->segment);
     (void)snprintf(stream, sizeof stream, "%.*s", (int)strcspn(name, "/"),
                    name);
     for (size_t i = 0; i < set->count && !stream_name_is_internal(stream);
@@ -92,50 +87,48 @@ static bool is_needed(void *context, const char *path,
     return has_unsent;
 }
 
-struct unsent_rows {
-    uint64_t position;
-    uint64_t last; /* the revision that was counted last; rows come in pieces */
-    uint64_t count;
-};
+static bool count_unreadable(void *context, struct segment_reader *reader,
+                             const struct fault *damage, uint64_t row_count) {
+    (void)reader;
+    (void)damage;
+    *(uint64_t *)context += row_count;
+    return true;
+}
 
-static bool count_row(void *context, const struct series_row *head) {
-    struct unsent_rows *unsent = context;
+static uint64_t count_from(struct segment_reader *segment, uint64_t position) {
+    uint64_t count = 0;
+    const struct series_selection all = {.sources = {segment, 1, NULL},
+                                         .range = ALL_TIME,
+                                         .fields = &(struct name_table){0},
+                                         .has_sequences = true,
+                                         .on_damage = count_unreadable,
+                                         .context = &count};
+    const struct series_run *run;
+    struct series_cursor *cursor;
+    struct fault fault = {0};
 
-    unsent->count +=
-        head->revision >= unsent->position && head->revision != unsent->last;
-    unsent->last = head->revision;
-    return false;
+    (void)series_cursor_open(&cursor, &all, &fault);
+    while ((run = series_cursor_next(cursor)) != NULL) {
+        for (size_t row = run->first; row < run->end; row++) {
+            count += run_head(run, row).revision >= position;
+        }
+    }
+    series_cursor_close(cursor);
+    return fault.result == QRES_OK ? count : segment->summary.row_count;
 }
 
 /* The range of a segment also has the positions of other months. */
 static uint64_t count_deleted(struct forwarders *set,
                               const struct forwarder *forwarder) {
-    const struct segment_summary *summary = &set->segment.summary;
-    const struct group_summary *groups = (const void *)summary->groups.data;
-    struct unsent_rows unsent = {forwarder->position, UINT64_MAX, 0};
-    const struct segment_selection selection = {
-        .numbers = &summary->fields, .keeps = count_row, .context = &unsent};
-    struct row_set none = {0};
+    uint64_t count = set->segment.summary.row_count;
 
     if (set->segment.path == NULL || forwarder->unsent_count == 0) {
         return forwarder->unsent_count;
     }
-    if (forwarder->position <= set->first_sequence) {
-        unsent.count = summary->row_count;
+    if (forwarder->position > set->first_sequence) {
+        count = count_from(&set->segment, forwarder->position);
     }
-    for (size_t i = 0; forwarder->position > set->first_sequence &&
-                       i < summary->groups.size / sizeof *groups;
-         i++) {
-        struct fault ignored = {0};
-
-        if (segment_reader_group(&set->segment, &groups[i], &selection, &none,
-                                 &ignored) != QRES_OK) {
-            unsent.count += groups[i].row_count;
-        }
-    }
-    row_set_free(&none);
-    return unsent.count < forwarder->unsent_count ? unsent.count
-                                                  : forwarder->unsent_count;
+    return count < forwarder->unsent_count ? count : forwarder->unsent_count;
 }
 
 static void on_deleted(void *context) {
@@ -144,13 +137,13 @@ static void on_deleted(void *context) {
     for (size_t i = 0; i < set->count; i++) {
         set->list[i].deleted_count += count_deleted(set, &set->list[i]);
     }
-    close_segment(set);
+    segment_reader_free(&set->segment);
 }
 
 static void on_end(void *context) {
     struct forwarders *set = context;
 
-    close_segment(set);
+    segment_reader_free(&set->segment);
     for (size_t i = 0; i < set->count; i++) {
         struct forwarder *forwarder = &set->list[i];
 

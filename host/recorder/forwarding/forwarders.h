@@ -11,7 +11,7 @@
 #include "forward_sender.h"
 #include "hook.h"
 #include "retention.h"
-#include "segment_reader.h"
+#include "series_cursor.h"
 #include "settings.h"
 
 struct forwarder {

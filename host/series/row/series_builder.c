@@ -161,19 +161,6 @@ void series_builder_field(struct series_builder *builder, struct qres_cell name,
     }
 }
 
-static uint8_t *put_escaped(uint8_t *out, struct qres_cell text, uint8_t end) {
-    for (size_t i = 0; i < text.size; i++) {
-        uint8_t byte = text.text[i];
-
-        if (byte == '\\' || byte == ',' || byte == '=') {
-            *out++ = '\\';
-        }
-        *out++ = byte;
-    }
-    *out = end;
-    return out + 1;
-}
-
 static int join_tags(struct series_builder *builder) {
     const struct series_tag *tags = builder->tags.items;
     size_t count = builder->tags.count;
@@ -182,15 +169,13 @@ static int join_tags(struct series_builder *builder) {
     key->size = 0;
     for (size_t i = 0; i < count; i++) {
         size_t start = key->size;
-        uint8_t *out;
 
         if (qres_buffer_put(key, NULL,
                             2 * (tags[i].name.size + tags[i].value.size + 1)) !=
             QRES_OK) {
             return fault_code(&builder->fault, QRES_E_MEMORY);
         }
-        out = put_escaped(key->data + start, tags[i].name, '=');
-        key->size = (size_t)(put_escaped(out, tags[i].value, ',') - key->data);
+        key->size = start + series_tag_print(&tags[i], key->data + start);
     }
     key->size -= count != 0; /* the last comma */
     return key->size <= SERIES_KEY_MAX

@@ -37,6 +37,25 @@ bool series_key_next(struct series_key_reader *reader, struct series_tag *tag) {
     return true;
 }
 
+static uint8_t *put_escaped(uint8_t *out, struct qres_cell text, uint8_t end) {
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t byte = text.text[i];
+
+        if (byte == '\\' || byte == ',' || byte == '=') {
+            *out++ = '\\';
+        }
+        *out++ = byte;
+    }
+    *out = end;
+    return out + 1;
+}
+
+size_t series_tag_print(const struct series_tag *tag, uint8_t *out) {
+    uint8_t *value = put_escaped(out, tag->name, '=');
+
+    return (size_t)(put_escaped(value, tag->value, ',') - out);
+}
+
 static bool has_tag(struct qres_cell key, const struct series_tag *wanted) {
     struct series_key_reader reader;
     struct series_tag tag;

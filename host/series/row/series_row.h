@@ -86,6 +86,8 @@ struct series_key_reader {
 
 /* The next tag, without escapes, valid until the next call; false: the end. */
 bool series_key_next(struct series_key_reader *reader, struct series_tag *tag);
+/* Writes `NAME=VALUE,` with escapes, which can double it. Returns the size. */
+size_t series_tag_print(const struct series_tag *tag, uint8_t *out);
 /* Whether the key has all `tags`. An empty value selects keys without it. */
 bool series_key_matches(struct qres_cell key, const struct series_tag *tags,
                         size_t tag_count);

@@ -7,6 +7,21 @@
 
 #include <string.h>
 
+struct ns_range ns_range_take(struct ns_range *rest, uint64_t width,
+                              bool is_descending) {
+    struct ns_range part = ns_range_mirror(*rest, is_descending);
+    struct ns_range after = NO_TIME;
+
+    if (!ns_range_is_empty(part) &&
+        width < (uint64_t)part.last - (uint64_t)part.first) {
+        after.last = part.last;
+        part.last = (int64_t)((uint64_t)part.first + width);
+        after.first = part.last + 1;
+    }
+    *rest = ns_range_mirror(after, is_descending);
+    return ns_range_mirror(part, is_descending);
+}
+
 struct ns_range ns_range_outer_hours(struct ns_range range) {
     return (struct ns_range){
         ns_add(range.first, -ns_modulo(range.first, HOUR_NS)),

@@ -45,6 +45,23 @@ static inline bool ns_range_is_empty(struct ns_range range) {
     return range.first > range.last;
 }
 
+/* The smallest range that includes both. Either may be NO_TIME. */
+static inline struct ns_range ns_range_join(struct ns_range a,
+                                            struct ns_range b) {
+    return (struct ns_range){a.first < b.first ? a.first : b.first,
+                             a.last > b.last ? a.last : b.last};
+}
+
+/* Reverses the direction of time if asked to. Twice restores the range. */
+static inline struct ns_range ns_range_mirror(struct ns_range range,
+                                              bool reverses) {
+    return reverses ? (struct ns_range){~range.last, ~range.first} : range;
+}
+
+/* Removes a range with last - first <= `width` from one end of `rest`. */
+struct ns_range ns_range_take(struct ns_range *rest, uint64_t width,
+                              bool is_descending);
+
 /* The hours that a range touches, and those that it contains completely. */
 struct ns_range ns_range_outer_hours(struct ns_range range);
 struct ns_range ns_range_inner_hours(struct ns_range range);

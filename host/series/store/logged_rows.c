@@ -1,152 +1,220 @@
 /*
- * logged_rows.c: the series rows in the write-ahead logs that no segment has.
+ * logged_rows.c: the logged rows that no segment has, sorted for the cursor.
  *
- * Module: series/store. Spec: spec/series.md 2.
+ * Module: series/store. Spec: spec/series.md 3.1. A counting sort by key leaves
+ * the rows of most keys in time order.
  */
 #include "logged_rows.h"
 
-#include <stdlib.h>
-#include <string.h>
-
-#define DAY_S 86400
-
-struct decoding {
-    struct logged_rows *rows;
+struct unstored_filter {
     const struct segment_list *stored;
-    int64_t day_start_s; /* of the last row; the next two belong to it */
-    uint32_t month;
-    uint64_t stored_end;
+    struct ns_range month; /* of the last row that might have been stored */
+    uint64_t stored_end;   /* of that month */
+    logged_row_put *put;
+    void *context;
 };
 
-static int add_fields(struct logged_rows *rows, const struct series_row *row) {
-    uint32_t field = NAME_NONE;
+static int put_if_unstored(void *context, const struct logged_row *row) {
+    struct unstored_filter *filter = context;
 
-    for (size_t i = 0; i < row->field_count; i++) {
-        const struct series_value *value = &row->fields[i].value;
-        struct qres_cell name = row->fields[i].name;
+    if (row->sequence < filter->stored->end_sequence &&
+        !ns_range_has(filter->month, row->time_ns)) {
+        uint32_t month = segment_month_at(row->time_ns);
 
-        field = name_table_guess(&rows->summary.fields, name, field + 1);
-        if (field == NAME_NONE) {
-            field = summary_add_field(&rows->summary, name);
+        filter->month = segment_month_times(month, month);
+        filter->stored_end = segment_list_stored(filter->stored, month);
+    }
+    return row->sequence < filter->stored_end
+               ? QRES_OK
+               : filter->put(filter->context, row);
+}
+
+int logged_rows_visit(const struct logged_stream *stream,
+                      struct logged_range range,
+                      const struct segment_list *stored, logged_row_put *put,
+                      void *context, struct fault *fault) {
+    struct unstored_filter filter = {stored, NO_TIME, 0, put, context};
+    int result = logged_stream_rows(stream, range, put_if_unstored, &filter);
+
+    return result == QRES_E_DATA ? fault_set(fault, result, LOGGED_MALFORMED)
+                                 : fault_code(fault, result);
+}
+
+/* ---- sorting ------------------------------------------------------------ */
+
+struct counting_sort {
+    struct logged_rows *out;
+    struct u32_array places;  /* by key: its rows, and later its next place */
+    struct u32_array counts;  /* of rows, by layout */
+    struct u32_array layouts; /* in order of arrival */
+    struct u32_array keys;    /* in the order of their texts */
+};
+
+static int count_logged_row(void *context, const struct logged_row *row) {
+    struct counting_sort *sort = context;
+
+    if (sort->out->summary.row_count == 0) {
+        sort->out->first_sequence = row->sequence;
+    }
+    summary_add_time(&sort->out->summary, row->time_ns);
+    sort->places.items[row->key]++;
+    return sort->counts.items[row->layout]++ == 0
+               ? ARRAY_PUSH(&sort->layouts, row->layout)
+               : QRES_OK;
+}
+
+static int place_logged_row(void *context, const struct logged_row *row) {
+    struct counting_sort *sort = context;
+
+    sort->out->rows.items[sort->places.items[row->key]++] = *row;
+    return QRES_OK;
+}
+
+static int summarise_layouts(const struct counting_sort *sort) {
+    const struct logged_stream *stream = sort->out->stream;
+    struct segment_summary *summary = &sort->out->summary;
+
+    for (size_t i = 0; i < sort->layouts.count; i++) {
+        uint32_t number = sort->layouts.items[i];
+        const struct logged_layout *layout = &stream->layouts.items[number];
+
+        for (uint32_t k = 0; k < layout->field_count; k++) {
+            uint32_t field = summary_add_field(
+                summary,
+                name_table_at(&stream->fields, layout->fields[k].field));
+
+            if (field == NAME_NONE) {
+                return QRES_E_MEMORY;
+            }
+            summary_field(summary, field)->counts[layout->fields[k].type] +=
+                sort->counts.items[number];
         }
-        if (field == NAME_NONE ||
-            (value->type != SERIES_NULL &&
-             row_set_add_value(&rows->set, field, value) != QRES_OK)) {
-            return QRES_E_MEMORY;
-        }
-        summary_field(&rows->summary, field)->counts[value->type]++;
     }
     return QRES_OK;
 }
 
-static int add_row(void *context, const struct series_row *row,
-                   struct fault *fault) {
-    struct decoding *decoding = context;
-    struct logged_rows *rows = decoding->rows;
-    int64_t time_s = series_seconds(row->time_ns);
-    uint32_t key_count = rows->set.keys.count;
+static int lay_out_spans(struct counting_sort *sort) {
+    struct logged_rows *out = sort->out;
+    const struct name_table *keys = &out->stream->keys;
+    struct key_span span = {0};
 
-    if (rows->limit != 0 && row->sequence >= rows->limit) {
-        return QRES_OK;
+    RETURN_IF_ERROR(ARRAY_RESIZE(&sort->keys, keys->count));
+    RETURN_IF_ERROR(name_table_order(keys, sort->keys.items));
+    for (uint32_t i = 0; i < keys->count; i++) {
+        span.key = sort->keys.items[i];
+        span.row_count = sort->places.items[span.key];
+        sort->places.items[span.key] = span.first_row;
+        if (span.row_count != 0) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&out->spans, span));
+            RETURN_IF_ERROR(
+                summary_add_tags(&out->summary, name_table_at(keys, span.key)));
+        }
+        span.first_row += span.row_count;
     }
-    if (decoding->month == 0 || time_s < decoding->day_start_s ||
-        time_s >= decoding->day_start_s + DAY_S) {
-        uint32_t day = segment_day(time_s);
-
-        decoding->day_start_s = segment_day_start(day);
-        decoding->month = segment_month(day);
-        decoding->stored_end =
-            segment_list_stored(decoding->stored, decoding->month);
-    }
-    if (row->sequence >= rows->end_sequence) {
-        rows->end_sequence = row->sequence + 1;
-    }
-    if (row->sequence < decoding->stored_end) {
-        return QRES_OK;
-    }
-    if (row_set_add(&rows->set, row) != QRES_OK ||
-        (rows->set.keys.count != key_count &&
-         summary_add_tags(&rows->summary, row->key) != QRES_OK)) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    row_set_rows(&rows->set)[row_set_count(&rows->set) - 1].month =
-        decoding->month;
-    summary_add_time(&rows->summary, row->time_ns);
-    return fault_code(fault, add_fields(rows, row));
+    return ARRAY_RESIZE(&out->rows, span.first_row);
 }
 
-int logged_rows_decode(struct logged_rows *rows, const struct series_log *log,
-                       const char *stream, const struct segment_list *stored,
-                       struct fault *fault) {
-    struct decoding decoding = {.rows = rows, .stored = stored};
+static int compare_logged_rows(const void *left, const void *right) {
+    const struct logged_row *a = left;
+    const struct logged_row *b = right;
 
-    return logged_stream_expand(series_log_find(log, stream), LOGGED_ALL,
-                                add_row, &decoding, fault);
+    return a->time_ns != b->time_ns ? compare_i64s(&a->time_ns, &b->time_ns)
+           : a->key != b->key       ? compare_u32s(&a->key, &b->key)
+                                    : compare_u64s(&a->sequence, &b->sequence);
 }
 
-int logged_rows_read(struct logged_rows *rows, struct segment_list *stored,
-                     const char *state, const char *stream,
-                     struct fault *fault) {
-    struct series_log log;
-    int result = series_log_read(&log, state, stream, fault);
+static void sort_span(const struct logged_rows *all, struct key_span *span) {
+    struct logged_row *rows = all->rows.items + span->first_row;
+    uint32_t sorted = 1;
 
-    *stored = (struct segment_list){0};
-    if (result == QRES_OK) {
-        result = segment_list_read(stored, state, stream, fault);
+    while (sorted < span->row_count &&
+           rows[sorted - 1].time_ns < rows[sorted].time_ns) {
+        sorted++;
     }
-    if (result == QRES_OK) {
-        result = logged_rows_decode(rows, &log, stream, stored, fault);
-    }
-    rows->damage = log.damage;
-    series_log_free(&log);
-    return result;
-}
-
-static int copy_row(const struct row_set *from, const struct set_row *row,
-                    const uint32_t *numbers, struct row_set *set) {
-    const struct series_row head = row_set_head(from, row);
-    int result = row_set_add(set, &head);
-
-    for (uint32_t i = 0; i < row->value_count && result == QRES_OK; i++) {
-        const struct set_value *stored =
-            &row_set_values(from)[row->first_value + i];
-        const struct series_value value = row_set_value(from, stored);
-
-        if (numbers[stored->field] != NAME_NONE) {
-            result = row_set_add_value(set, numbers[stored->field], &value);
+    if (sorted < span->row_count) {
+        /* qsort() has no context, so the key lends its place to this flag. */
+        for (uint32_t i = 0; i < span->row_count; i++) {
+            rows[i].key = logged_rows_layout(all, &rows[i])->has_own_time;
+        }
+        qsort(rows, span->row_count, sizeof *rows, compare_logged_rows);
+        for (uint32_t i = 0; i < span->row_count; i++) {
+            rows[i].key = span->key;
         }
     }
-    return result;
+    span->times =
+        (struct ns_range){rows[0].time_ns, rows[span->row_count - 1].time_ns};
 }
 
-int logged_rows_copy(const struct logged_rows *rows,
-                     const struct segment_selection *selection,
-                     struct row_set *set) {
-    const struct name_table *fields = &rows->summary.fields;
-    uint32_t *numbers = calloc((size_t)fields->count + 1, sizeof *numbers);
-    int result = numbers == NULL ? QRES_E_MEMORY : QRES_OK;
+static int run_counting_sort(struct counting_sort *sort,
+                             struct logged_range range,
+                             const struct segment_list *stored,
+                             struct fault *fault) {
+    struct logged_rows *out = sort->out;
 
-    for (uint32_t i = 0; i < fields->count && result == QRES_OK; i++) {
-        numbers[i] =
-            segment_selection_field(selection, name_table_at(fields, i));
+    RETURN_IF_ERROR(ARRAY_PAD(&sort->places, out->stream->keys.count));
+    RETURN_IF_ERROR(ARRAY_PAD(&sort->counts, out->stream->layouts.count));
+    RETURN_IF_ERROR(logged_rows_visit(out->stream, range, stored,
+                                      count_logged_row, sort, fault));
+    if (out->summary.row_count == 0) {
+        return QRES_OK;
     }
-    for (size_t i = 0; i < row_set_count(&rows->set) && result == QRES_OK;
-         i++) {
-        const struct set_row *row = &row_set_rows(&rows->set)[i];
-        const struct series_row head = row_set_head(&rows->set, row);
+    RETURN_IF_ERROR(summarise_layouts(sort));
+    RETURN_IF_ERROR(lay_out_spans(sort));
+    range.first_sequence = out->first_sequence;
+    RETURN_IF_ERROR(logged_rows_visit(out->stream, range, stored,
+                                      place_logged_row, sort, fault));
+    for (size_t i = 0; i < out->spans.count; i++) {
+        sort_span(out, &out->spans.items[i]);
+    }
+    return QRES_OK;
+}
 
-        if (selection->keeps(selection->context, &head) &&
-            series_key_matches(head.key, selection->tags,
-                               selection->tag_count)) {
-            result = copy_row(&rows->set, row, numbers, set);
-        }
-    }
-    free(numbers);
-    return result;
+int logged_rows_sort(struct logged_rows *rows,
+                     const struct logged_stream *stream,
+                     struct logged_range range,
+                     const struct segment_list *stored, struct fault *fault) {
+    struct counting_sort sort = {.out = rows};
+    int result;
+
+    rows->stream = stream;
+    result = run_counting_sort(&sort, range, stored, fault);
+    ARRAY_FREE(&sort.places);
+    ARRAY_FREE(&sort.counts);
+    ARRAY_FREE(&sort.layouts);
+    ARRAY_FREE(&sort.keys);
+    return fault_code(fault, result);
 }
 
 void logged_rows_free(struct logged_rows *rows) {
-    row_set_free(&rows->set);
+    ARRAY_FREE(&rows->rows);
+    ARRAY_FREE(&rows->spans);
     summary_free(&rows->summary);
-    rows->end_sequence = 0;
+}
+
+/* ---- one stream --------------------------------------------------------- */
+
+int stream_contents_read(struct stream_contents *contents, const char *state,
+                         const char *stream, struct ns_range range,
+                         struct fault *fault) {
+    const struct logged_stream *logged;
+
+    RETURN_IF_ERROR(series_log_read(&contents->log, state, stream, fault));
+    RETURN_IF_ERROR(
+        segment_list_read(&contents->segments, state, stream, fault));
+    contents->end_sequence = contents->segments.end_sequence;
+    logged = series_log_find(&contents->log, stream);
+    if (logged->end_sequence > contents->end_sequence) {
+        contents->end_sequence = logged->end_sequence;
+    }
+    return logged_rows_sort(
+        &contents->logged, logged,
+        (struct logged_range){range.first, range.last, 0, UINT64_MAX},
+        &contents->segments, fault);
+}
+
+void stream_contents_free(struct stream_contents *contents) {
+    logged_rows_free(&contents->logged);
+    segment_list_free(&contents->segments);
+    series_log_free(&contents->log);
+    *contents = (struct stream_contents){0};
 }

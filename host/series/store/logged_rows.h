@@ -1,37 +1,55 @@
 /*
- * logged_rows.h: the series rows in the write-ahead logs that no segment has.
+ * logged_rows.h: the logged rows that no segment has, sorted for the cursor.
  *
- * Module: series/store. Spec: spec/series.md 2. Read the logs before listing
- * the segments: a row then appears in at least one of them, whatever a
- * checkpoint does in between.
+ * Module: series/store. Spec: spec/series.md 3.1. Values stay encoded in the
+ * log, which must outlive the rows.
  */
 #ifndef QRES_LOGGED_ROWS_H
 #define QRES_LOGGED_ROWS_H
 
-#include "segment_reader.h"
+#include "segment_list.h"
+#include "segment_summary.h"
 #include "series_log.h"
 
 /* Zeroed is empty. */
 struct logged_rows {
-    uint64_t limit; /* in: rows from this sequence on are ignored; 0: none */
-    struct row_set set; /* in the order of the logs, with their months */
+    const struct logged_stream *stream;
+    ARRAY(struct logged_row) rows; /* in the order of a segment */
+    struct key_spans spans;        /* one per key, with the stream's numbers */
     struct segment_summary summary;
-    uint64_t end_sequence; /* of all records, stored rows included */
-    struct fault damage;   /* set by logged_rows_read() */
+    uint64_t first_sequence;
 };
 
-/* Decodes the records of one stream. */
-int logged_rows_decode(struct logged_rows *rows, const struct series_log *log,
-                       const char *stream, const struct segment_list *stored,
-                       struct fault *fault);
-/* Reads the logs and then the list. Free both in any case. */
-int logged_rows_read(struct logged_rows *rows, struct segment_list *stored,
-                     const char *state, const char *stream,
-                     struct fault *fault);
-/* Adds the selected rows to `set`. Returns 0 or QRES_E_MEMORY. */
-int logged_rows_copy(const struct logged_rows *rows,
-                     const struct segment_selection *selection,
-                     struct row_set *set);
+static inline const struct logged_layout *
+logged_rows_layout(const struct logged_rows *rows,
+                   const struct logged_row *row) {
+    return &rows->stream->layouts.items[row->layout];
+}
+
+/* As logged_stream_rows(), without the rows that the segments cover. */
+int logged_rows_visit(const struct logged_stream *stream,
+                      struct logged_range range,
+                      const struct segment_list *stored, logged_row_put *put,
+                      void *context, struct fault *fault);
+/* Sorts those rows into a zeroed struct. Free it in any case. */
+int logged_rows_sort(struct logged_rows *rows,
+                     const struct logged_stream *stream,
+                     struct logged_range range,
+                     const struct segment_list *stored, struct fault *fault);
 void logged_rows_free(struct logged_rows *rows);
+
+/* Where the rows of a stream are at one moment. Zeroed is empty. */
+struct stream_contents {
+    struct series_log log;
+    struct segment_list segments;
+    struct logged_rows logged; /* those in the requested time range */
+    uint64_t end_sequence;
+};
+
+/* Reads the logs and then lists the segments. Free it in any case. */
+int stream_contents_read(struct stream_contents *contents, const char *state,
+                         const char *stream, struct ns_range range,
+                         struct fault *fault);
+void stream_contents_free(struct stream_contents *contents);
 
 #endif

@@ -1,14 +1,12 @@
 /*
- * row_set.c: rows in memory, which are sorted and merged.
+ * row_set.c: rows in memory.
  *
- * Module: series/store. Spec: spec/series.md 4.
+ * Module: series/store.
  */
 #include "row_set.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#define ORDER(a, b) (((a) > (b)) - ((a) < (b)))
 
 static size_t count_values(const struct row_set *set) {
     return set->values.size / sizeof(struct set_value);
@@ -113,161 +111,6 @@ void row_set_filter(struct row_set *set,
     set->rows.size = row_count * sizeof *rows;
     set->values.size = value_count * sizeof *values;
     set->text.size = text_size;
-}
-
-/* ---- sorting ------------------------------------------------------------ */
-
-static int rank_keys(struct row_set *set) {
-    uint32_t count = set->keys.count;
-    uint32_t *sorted = calloc(count, sizeof *sorted);
-    uint32_t *ranks = calloc(count, sizeof *ranks);
-    int result = sorted != NULL && ranks != NULL
-                     ? name_table_order(&set->keys, sorted)
-                     : QRES_E_MEMORY;
-
-    if (result == QRES_OK) {
-        for (uint32_t i = 0; i < count; i++) {
-            ranks[sorted[i]] = i;
-        }
-        for (size_t i = 0; i < row_set_count(set); i++) {
-            row_set_rows(set)[i].rank = ranks[row_set_rows(set)[i].key];
-        }
-    }
-    free(sorted);
-    free(ranks);
-    return result;
-}
-
-/* Rows that can merge become adjacent, and so do the pieces of one row. */
-static int compare_by_key(const void *left, const void *right) {
-    const struct set_row *a = left;
-    const struct set_row *b = right;
-
-    return a->month != b->month       ? ORDER(a->month, b->month)
-           : a->rank != b->rank       ? ORDER(a->rank, b->rank)
-           : a->time_ns != b->time_ns ? ORDER(a->time_ns, b->time_ns)
-           : a->has_own_time != b->has_own_time
-               ? ORDER(a->has_own_time, b->has_own_time)
-           : a->sequence != b->sequence ? ORDER(a->sequence, b->sequence)
-                                        : ORDER(a->first_value, b->first_value);
-}
-
-static int compare_by_time(const void *left, const void *right) {
-    const struct set_row *a = left;
-    const struct set_row *b = right;
-
-    return a->time_ns != b->time_ns ? ORDER(a->time_ns, b->time_ns)
-                                    : ORDER(a->sequence, b->sequence);
-}
-
-/* The rows of a single segment or device are often in order already. */
-static void sort_rows(struct row_set *set,
-                      int (*compare)(const void *, const void *)) {
-    struct set_row *rows = row_set_rows(set);
-
-    for (size_t i = 1; i < row_set_count(set); i++) {
-        if (compare(&rows[i - 1], &rows[i]) > 0) {
-            qsort(rows, row_set_count(set), sizeof *rows, compare);
-            return;
-        }
-    }
-}
-
-void row_set_sort_by_time(struct row_set *set) {
-    sort_rows(set, compare_by_time);
-}
-
-/* ---- merging ------------------------------------------------------------ */
-
-static bool belong_together(const struct row_set *set, const struct set_row *a,
-                            const struct set_row *b) {
-    return a->sequence == b->sequence ||
-           (a->time_ns == b->time_ns && a->key == b->key && a->has_own_time &&
-            b->has_own_time && name_table_at(&set->keys, a->key).size != 0);
-}
-
-static bool are_equal(const struct row_set *set, const struct set_value *a,
-                      const struct set_value *b) {
-    if (a->type != b->type || a->type != SERIES_STRING) {
-        return a->type == b->type && a->bits == b->bits;
-    }
-    return qres_cell_compare(row_set_value(set, a).text,
-                             row_set_value(set, b).text) == 0;
-}
-
-/*
- * Applies a row's values to those from index `first` on. `places` has, for each
- * field, the index of a value or any number.
- */
-static int apply_row(struct row_set *set, const struct set_row *row,
-                     size_t first, uint32_t *places, bool *is_change) {
-    for (uint32_t k = 0; k < row->value_count; k++) {
-        struct set_value *values = row_set_values(set);
-        struct set_value value = values[row->first_value + k];
-        uint32_t at = places[value.field];
-
-        if (at >= first && values[at].field == value.field) {
-            *is_change |= !are_equal(set, &values[at], &value);
-            values[at] = value;
-            continue;
-        }
-        *is_change = true;
-        places[value.field] = (uint32_t)count_values(set);
-        if (qres_buffer_put(&set->values, &value, sizeof value) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-    }
-    return QRES_OK;
-}
-
-/* Gives the first of some rows the latest value of each field. */
-static int merge_rows(struct row_set *set, struct set_row *rows, size_t count,
-                      uint32_t *places) {
-    size_t first = count_values(set);
-
-    for (size_t i = 0; i < count; i++) {
-        /* A merged row may have had other values in between. */
-        bool is_change = rows[i].revision != rows[i].sequence;
-
-        if (apply_row(set, &rows[i], first, places, &is_change) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-        if (is_change && rows[i].revision > rows[0].revision) {
-            rows[0].revision = rows[i].revision;
-        }
-    }
-    rows[0].first_value = (uint32_t)first;
-    rows[0].value_count = (uint32_t)(count_values(set) - first);
-    return QRES_OK;
-}
-
-int row_set_merge(struct row_set *set, uint32_t field_count) {
-    struct set_row *rows = row_set_rows(set);
-    size_t count = row_set_count(set);
-    uint32_t *places;
-    size_t kept = 0;
-    int result;
-
-    if (count == 0) {
-        return QRES_OK;
-    }
-    places = calloc((size_t)field_count + 1, sizeof *places);
-    result = places == NULL ? QRES_E_MEMORY : rank_keys(set);
-    if (result == QRES_OK) {
-        sort_rows(set, compare_by_key);
-    }
-    for (size_t i = 0, end = 1; i < count && result == QRES_OK; i = end++) {
-        while (end < count && belong_together(set, &rows[i], &rows[end])) {
-            end++;
-        }
-        if (end - i > 1) {
-            result = merge_rows(set, rows + i, end - i, places);
-        }
-        rows[kept++] = rows[i];
-    }
-    set->rows.size = kept * sizeof *rows;
-    free(places);
-    return result;
 }
 
 void row_set_clear(struct row_set *set) {

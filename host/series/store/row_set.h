@@ -1,8 +1,7 @@
 /*
- * row_set.h: rows in memory, which are sorted and merged.
+ * row_set.h: rows in memory.
  *
- * Module: series/store. Spec: spec/series.md 4. Fields are numbers in a
- * segment_summary that the caller keeps.
+ * Module: series/store. Fields are numbers in a table that the caller keeps.
  */
 #ifndef QRES_ROW_SET_H
 #define QRES_ROW_SET_H
@@ -20,9 +19,7 @@ struct set_row {
     int64_t time_ns;
     uint64_t sequence;
     uint64_t revision;
-    uint32_t key;   /* in `keys` */
-    uint32_t rank;  /* of the key, after row_set_merge() */
-    uint32_t month; /* sorts before the key; may be 0 for all rows */
+    uint32_t key; /* in `keys` */
     uint32_t first_value;
     uint32_t value_count;
     bool has_own_time;
@@ -75,14 +72,10 @@ static inline struct series_value row_set_value(const struct row_set *set,
 struct series_row row_set_head(const struct row_set *set,
                                const struct set_row *row);
 
-/* Removes the rows for which `keeps` is false. Only before a merge. */
+/* Removes the rows for which `keeps` is false. */
 void row_set_filter(struct row_set *set,
                     bool (*keeps)(void *context, const struct series_row *head),
                     void *context);
-/* Sorts by month, key, time and arrival, and merges. */
-int row_set_merge(struct row_set *set, uint32_t field_count);
-/* Sorts by time and arrival. */
-void row_set_sort_by_time(struct row_set *set);
 /* Keeps most of its memory. */
 void row_set_clear(struct row_set *set);
 void row_set_free(struct row_set *set);

@@ -66,8 +66,9 @@ static bool parse_name(const char *name, struct segment *segment) {
     return strcmp(name, again) == 0 &&
            segment->first_sequence < segment->end_sequence &&
            segment->first_day <= segment->last_day &&
-           segment_month(segment->first_day) ==
-               segment_month(segment->last_day);
+           segment_month(segment->first_day) <=
+               segment_month(segment->last_day) &&
+           segment->first_day >= 10101;
 }
 
 char *segment_path(const struct segment_list *list,
@@ -91,6 +92,44 @@ int64_t segment_day_start(uint32_t day) {
                                        (int)(day % 100));
 }
 
+int64_t segment_day_start_ns(uint32_t day) {
+    int64_t time_s = segment_day_start(day);
+
+    return time_s > INT64_MAX / SERIES_SECOND_NS   ? INT64_MAX
+           : time_s < INT64_MIN / SERIES_SECOND_NS ? INT64_MIN
+                                                   : time_s * SERIES_SECOND_NS;
+}
+
+static int64_t month_start_ns(uint32_t month) {
+    return segment_day_start_ns(month / 12 * 10000 + month % 12 * 100 + 101);
+}
+
+struct ns_range segment_month_times(uint32_t first, uint32_t last) {
+    int64_t end_ns = month_start_ns(last + 1);
+
+    return (struct ns_range){month_start_ns(first),
+                             ns_add(end_ns, end_ns == INT64_MAX ? 0 : -1)};
+}
+
+bool segments_overlap(const struct segment *a, const struct segment *b) {
+    return a->first_sequence < b->end_sequence &&
+           b->first_sequence < a->end_sequence &&
+           segment_month(a->first_day) <= segment_month(b->last_day) &&
+           segment_month(b->first_day) <= segment_month(a->last_day);
+}
+
+struct segment segment_join(const struct segment *a, const struct segment *b) {
+    return (struct segment){
+        .first_day = (a->first_day < b->first_day ? a : b)->first_day,
+        .last_day = (a->last_day > b->last_day ? a : b)->last_day,
+        .arrival_day = (a->arrival_day > b->arrival_day ? a : b)->arrival_day,
+        .first_sequence =
+            (a->first_sequence < b->first_sequence ? a : b)->first_sequence,
+        .end_sequence =
+            (a->end_sequence > b->end_sequence ? a : b)->end_sequence,
+        .size = a->size + b->size};
+}
+
 /* ---- listing ------------------------------------------------------------ */
 
 /* A segment comes before those that it replaces. */
@@ -107,11 +146,23 @@ static int compare_segments(const void *left, const void *right) {
     if (a->end_sequence != b->end_sequence) {
         return a->end_sequence > b->end_sequence ? -1 : 1;
     }
+    if (segment_month(a->last_day) != segment_month(b->last_day)) {
+        return a->last_day > b->last_day ? -1 : 1;
+    }
     return (a->arrival_day < b->arrival_day) -
            (a->arrival_day > b->arrival_day);
 }
 
+/* `earlier` precedes `segment` in the list. */
+static bool is_replaced(const struct segment *segment,
+                        const struct segment *earlier) {
+    return earlier->first_sequence <= segment->first_sequence &&
+           earlier->end_sequence >= segment->end_sequence &&
+           segment_month(earlier->last_day) >= segment_month(segment->last_day);
+}
+
 static void drop_replaced(struct segment_list *list) {
+    size_t first = 0; /* those before it end before the current month */
     size_t kept = 0;
 
     if (list->count != 0) {
@@ -120,12 +171,16 @@ static void drop_replaced(struct segment_list *list) {
     }
     for (size_t i = 0; i < list->count; i++) {
         const struct segment *segment = &list->segments[i];
-        const struct segment *last = &list->segments[kept - (kept != 0)];
+        size_t at = kept;
 
-        if (kept != 0 &&
-            segment_month(last->first_day) ==
-                segment_month(segment->first_day) &&
-            segment->end_sequence <= last->end_sequence) {
+        while (first < kept && segment_month(list->segments[first].last_day) <
+                                   segment_month(segment->first_day)) {
+            first++;
+        }
+        while (at > first && !is_replaced(segment, &list->segments[at - 1])) {
+            at--;
+        }
+        if (at > first) {
             list->has_leftovers = true;
         } else {
             list->segments[kept++] = *segment;
@@ -222,21 +277,18 @@ int segment_list_read(struct segment_list *list, const char *state,
 }
 
 uint64_t segment_list_stored(const struct segment_list *list, uint32_t month) {
-    size_t low = 0;
-    size_t high = list->count;
+    uint64_t end = 0;
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
+    for (size_t i = list->count; i-- > 0;) {
+        const struct segment *segment = &list->segments[i];
 
-        if (segment_month(list->segments[middle].first_day) <= month) {
-            low = middle + 1;
-        } else {
-            high = middle;
+        if (segment->end_sequence > end &&
+            segment_month(segment->first_day) <= month &&
+            segment_month(segment->last_day) >= month) {
+            end = segment->end_sequence;
         }
     }
-    return low != 0 && segment_month(list->segments[low - 1].first_day) == month
-               ? list->segments[low - 1].end_sequence
-               : 0;
+    return end;
 }
 
 void segment_list_free(struct segment_list *list) {

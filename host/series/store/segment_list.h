@@ -7,17 +7,17 @@
 #ifndef QRES_SEGMENT_LIST_H
 #define QRES_SEGMENT_LIST_H
 
-#include "series_row.h"
+#include "time_ranges.h"
 
 #define SEGMENT_NAME_SIZE  96
 #define SEGMENT_CLAIM_LOCK "record.lock"
 
 /* Days are written as numbers such as 20261220, in UTC. */
 struct segment {
-    uint32_t first_day; /* of its timestamps, which are in one month */
+    uint32_t first_day; /* of its timestamps */
     uint32_t last_day;
     uint32_t arrival_day; /* of its latest row, or a later one */
-    /* It has all rows of its month with first_sequence <= s < end_sequence. */
+    /* It has all rows of its months with first_sequence <= s < end_sequence. */
     uint64_t first_sequence;
     uint64_t end_sequence;
     uint64_t size; /* bytes */
@@ -25,7 +25,7 @@ struct segment {
 
 struct segment_list {
     char *directory;
-    struct segment *segments; /* [count], by month and sequence */
+    struct segment *segments; /* [count], by first month and sequence */
     size_t count;
     uint64_t end_sequence; /* of all segments, deleted ones included */
     bool has_leftovers;    /* replaced segments or temporary files */
@@ -42,9 +42,36 @@ char *segment_path(const struct segment_list *list,
 uint32_t segment_day(int64_t time_s);
 /* The first second of a day. */
 int64_t segment_day_start(uint32_t day);
+/* Saturates. */
+int64_t segment_day_start_ns(uint32_t day);
+/* Months count from January of the year 0. */
 static inline uint32_t segment_month(uint32_t day) {
-    return day / 100;
+    return day / 10000 * 12 + day / 100 % 100 - 1;
 }
+
+static inline uint32_t segment_month_at(int64_t time_ns) {
+    return segment_month(segment_day(series_seconds(time_ns)));
+}
+
+static inline uint32_t segment_month_count(const struct segment *segment) {
+    return segment_month(segment->last_day) -
+           segment_month(segment->first_day) + 1;
+}
+
+struct ns_range segment_month_times(uint32_t first, uint32_t last);
+/*
+ * Whether a sparse month may share a segment with a later one. The current
+ * month still grows, and a gap of over a year suggests a wrong device clock.
+ */
+static inline bool segment_months_may_join(uint32_t month, uint32_t later,
+                                           uint32_t today) {
+    return later <= month + 12 && later < segment_month(today);
+}
+
+/* Whether both cover some sequence of some month. */
+bool segments_overlap(const struct segment *a, const struct segment *b);
+/* The smallest name that covers both, with the sum of their sizes. */
+struct segment segment_join(const struct segment *a, const struct segment *b);
 
 /* The day from which retention counts. */
 static inline uint32_t segment_expiry_day(const struct segment *segment) {

@@ -6,318 +6,307 @@
  */
 #include "segment_merge.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 
-#include "row_window.h"
 #include "segment_writer.h"
 #include "series_store.h"
 #include "typed_schema.h"
 #include "wall_clock.h"
 
-#define DAY_S       86400
-#define WINDOW_SIZE ((size_t)8 << 20)
+#define DAY_S 86400
 
-/* A query decodes a whole segment for each window of time. */
-#define CELL_COUNT_MAX ((uint64_t)4 << 20)
-#define RUN_SIZE_MAX   ((uint64_t)32 << 20) /* bytes; strings can be long */
-#define RUN_COUNT_MAX  64
-#define PILE_COUNT     8      /* of today's segments, before they are merged */
-#define GROWTH_DIVISOR 8      /* a segment is rewritten to grow by this part */
-#define GROWTH_MIN     100000 /* cells, for segments with rows of today */
+/* Checkpoints wait for a merge, and exports decode its result repeatedly. */
+#define MERGE_CELLS_MAX   ((uint64_t)32 << 20)
+#define MERGE_SIZE_MAX    ((uint64_t)32 << 20) /* bytes; strings can be long */
+#define MERGE_COUNT_MAX   64
+#define DECODED_CELLS_MAX ((uint64_t)1 << 20) /* a row group of each segment */
+
+#define PILE_COUNT      16
+#define QUICK_CELLS_MIN 100000 /* of today's checkpoints, to compress them */
+#define QUICK_SIZE_MIN  4096   /* bytes of an older one: a file system block */
+#define CHEAP_CELLS_MAX ((uint64_t)1 << 20) /* may be rewritten every day */
+#define SPARSE_SIZE_MAX 16384               /* bytes per month */
+
 /* Retention may keep rows for this part of its limits longer. */
-#define SLACK_DIVISOR 8
-/* Listing so many segments again costs about as much as a small merge. */
-#define SEGMENTS_PER_MERGE 256
+#define SLACK_DIVISOR  8
+#define SLACK_DAYS_MAX 366 /* for a limit that is set later */
 
-/* Adjacent segments of one month, with their summaries. */
-struct run {
+/* Segments that one segment could replace. */
+struct merge {
     const struct segment_list *list;
-    const struct segment *segments;
-    struct segment_reader readers[RUN_COUNT_MAX];
-    uint64_t cells[RUN_COUNT_MAX];
-    size_t count;
+    const struct series_compaction *limits;
+    bool is_piles_only;
+    struct merge_totals {
+        size_t count;
+        struct segment joined;
+        uint64_t cells;
+        uint64_t largest_cells;
+        uint64_t quick_cells;
+        uint64_t decoded_cells;
+        size_t summary_size;
+        uint32_t oldest_day;
+    } all, chosen; /* `chosen` describes the first of them */
+    size_t indexes[MERGE_COUNT_MAX];
+    struct segment_reader readers[MERGE_COUNT_MAX];
 };
 
-static void free_run(struct run *run) {
-    while (run->count != 0) {
-        segment_reader_free(&run->readers[--run->count]);
+static void clear_merge(struct merge *merge) {
+    for (size_t i = 0; i < MERGE_COUNT_MAX; i++) {
+        segment_reader_free(&merge->readers[i]);
     }
-}
-
-/* ---- merging ------------------------------------------------------------ */
-
-static struct segment join_names(const struct segment *segments, size_t count) {
-    struct segment joined = segments[0];
-
-    for (size_t i = 1; i < count; i++) {
-        const struct segment *next = &segments[i];
-
-        joined.first_day = next->first_day < joined.first_day
-                               ? next->first_day
-                               : joined.first_day;
-        joined.last_day =
-            next->last_day > joined.last_day ? next->last_day : joined.last_day;
-        joined.arrival_day = next->arrival_day > joined.arrival_day
-                                 ? next->arrival_day
-                                 : joined.arrival_day;
-        joined.end_sequence = next->end_sequence;
-        joined.size += next->size;
-    }
-    return joined;
-}
-
-static int copy_rows(struct run *run, size_t count, const char *path,
-                     uint64_t *size, struct fault *fault) {
-    struct segment_summary summary = {0};
-    struct segment_writer *writer = NULL;
-    struct row_window window = {
-        .is_by_key = true,
-        .size_max = WINDOW_SIZE,
-        .readers = run->readers,
-        .reader_count = count,
-        .summary = &summary,
-        .filter = {.from_ns = INT64_MIN, .to_ns = INT64_MAX},
-        .end_sequence = UINT64_MAX};
-    int result = QRES_OK;
-
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        result = summary_add_summary(&summary, &run->readers[i].summary);
-    }
-    if (result == QRES_OK) {
-        result = segment_writer_open(&writer, path, &summary, fault);
-    }
-    while (result == QRES_OK && !window.is_done) {
-        result = row_window_next(&window, fault);
-        if (result == QRES_OK) {
-            result = segment_writer_put(writer, &window.set, 0,
-                                        row_set_count(&window.set), fault);
-        }
-    }
-    if (result == QRES_OK) {
-        result = segment_writer_finish(writer, size, fault);
-    }
-    segment_writer_close(writer);
-    row_set_free(&window.set);
-    summary_free(&summary);
-    return fault_code(fault, result);
-}
-
-/* The new name replaces the old ones, so deleting them needs no sync. */
-static int merge_run(struct run *run, size_t count,
-                     struct series_compaction *totals, struct fault *fault) {
-    const struct segment joined = join_names(run->segments, count);
-    char *path = segment_path(run->list, &joined);
-    uint64_t size = 0;
-    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
-                              : copy_rows(run, count, path, &size, fault);
-
-    if (result == QRES_OK) {
-        totals->before += joined.size;
-        totals->after += size;
-        for (size_t i = 0; i < count; i++) {
-            (void)unlink(run->readers[i].path);
-        }
-    }
-    free(path);
-    return result;
+    merge->all = merge->chosen = (struct merge_totals){0};
 }
 
 /* ---- choosing ----------------------------------------------------------- */
 
 /* Retention deletes a segment only when its newest row has expired. */
-static bool fits_retention(const struct run *run, size_t count,
+static bool fits_retention(const struct merge_totals *all,
                            const struct series_compaction *limits) {
-    const struct segment joined = join_names(run->segments, count);
-    int64_t newest_s = segment_day_start(segment_expiry_day(&joined));
-    int64_t days = 0;
+    int64_t days = (segment_day_start(segment_expiry_day(&all->joined)) -
+                    segment_day_start(all->oldest_day)) /
+                   DAY_S;
 
-    for (size_t i = 0; i < count; i++) {
-        int64_t age =
-            (newest_s - segment_day_start(run->readers[i].summary.oldest_day)) /
-            DAY_S;
-
-        days = age > days ? age : days;
-    }
-    return (limits->keep_days == 0 ||
-            days <= limits->keep_days / SLACK_DIVISOR) &&
-           (limits->keep_size == 0 || days == 0 ||
-            joined.size <= limits->keep_size / SLACK_DIVISOR);
+    return (limits->keep_days != 0
+                ? days <= limits->keep_days / SLACK_DIVISOR
+                : days <= SLACK_DAYS_MAX ||
+                      segment_month_count(&all->joined) == 1) &&
+           (limits->keep_size == 0 ||
+            (days == 0 && segment_month_count(&all->joined) == 1) ||
+            all->joined.size <= limits->keep_size / SLACK_DIVISOR);
 }
 
-/* Opens as many segments from `first` on as one segment could replace. */
-static void open_run(struct run *run, size_t first,
-                     const struct series_compaction *limits,
-                     struct fault *fault) {
-    const struct segment *segments = run->list->segments + first;
-    uint64_t cells = 0;
-    uint64_t size = 0;
-    size_t summary_size = 0;
+/* Returns 0, QRES_E_SPACE beyond a size limit, or another reason to stop. */
+static int add_to_merge(struct merge *merge, size_t index,
+                        struct fault *fault) {
+    const struct segment *segment = &merge->list->segments[index];
+    struct merge_totals *all = &merge->all;
+    struct segment_reader *reader = merge->readers + all->count;
+    uint64_t cells;
 
-    run->segments = segments;
-    while (run->count < RUN_COUNT_MAX &&
-           first + run->count < run->list->count &&
-           segment_month(segments[run->count].first_day) ==
-               segment_month(segments[0].first_day)) {
-        struct segment_reader *reader = &run->readers[run->count];
-        bool fits =
-            segment_reader_open(reader, run->list, &segments[run->count],
-                                fault) == QRES_OK;
-
-        run->cells[run->count] = summary_cell_count(&reader->summary);
-        cells += run->cells[run->count];
-        size += segments[run->count].size;
-        summary_size += reader->summary_size;
-        if (!fits || summary_size > TYPED_EXTRAS_MAX ||
-            cells > CELL_COUNT_MAX || size > RUN_SIZE_MAX ||
-            !fits_retention(run, run->count + 1, limits)) {
-            segment_reader_free(reader);
-            return;
-        }
-        run->count++;
+    if (all->count == MERGE_COUNT_MAX) {
+        return QRES_E_SPACE;
     }
+    RETURN_IF_ERROR(segment_reader_open(
+        reader, segment_path(merge->list, segment), SEGMENT_CLOSED, fault));
+    if (all->count == 0 || reader->summary.oldest_day < all->oldest_day) {
+        all->oldest_day = reader->summary.oldest_day;
+    }
+    all->joined =
+        all->count == 0 ? *segment : segment_join(&all->joined, segment);
+    merge->indexes[all->count++] = index;
+    cells = summary_cell_count(&reader->summary);
+    all->cells += cells;
+    all->quick_cells += reader->summary.is_quick ? cells : 0;
+    all->largest_cells =
+        cells > all->largest_cells ? cells : all->largest_cells;
+    all->decoded_cells += reader->group_cells;
+    all->summary_size += reader->summary_size;
+    if (all->count == 1) {
+        return QRES_OK;
+    }
+    if (all->cells > MERGE_CELLS_MAX || all->joined.size > MERGE_SIZE_MAX ||
+        all->decoded_cells > DECODED_CELLS_MAX ||
+        all->summary_size > TYPED_EXTRAS_MAX) {
+        return QRES_E_SPACE;
+    }
+    return fits_retention(all, merge->limits) ? QRES_OK : QRES_E_RANGE;
 }
 
-/* The cells of the largest segment, and those of the others. */
-static void weigh(const struct run *run, size_t count, uint64_t *largest,
-                  uint64_t *rest) {
-    *largest = 0;
-    *rest = 0;
-    for (size_t i = 0; i < count; i++) {
-        *largest = run->cells[i] > *largest ? run->cells[i] : *largest;
-        *rest += run->cells[i];
-    }
-    *rest -= *largest;
-}
-
-/* Returns how many segments at the start of a run are worth merging, or 0. */
-typedef size_t run_choice(const struct run *run, uint32_t today);
-
-static size_t choose_pile(const struct run *run, uint32_t today) {
-    uint64_t largest;
-    uint64_t rest;
-
-    weigh(run, run->count, &largest, &rest);
-    return run->count >= PILE_COUNT && rest >= 3 * largest &&
-                   run->segments[0].arrival_day == today &&
-                   run->readers[0].summary.oldest_day == today
-               ? run->count
-               : 0;
-}
-
-static size_t choose_settled(const struct run *run, uint32_t today) {
-    uint64_t largest;
-    uint64_t rest;
-    size_t count = 0;
-
-    weigh(run, run->count, &largest, &rest);
-    if (rest >= GROWTH_MIN && rest >= largest / GROWTH_DIVISOR) {
-        return run->count;
-    }
-    while (count < run->count && run->segments[count].last_day < today) {
-        count++;
-    }
-    weigh(run, count, &largest, &rest);
-    if (count > 1 && rest >= largest / GROWTH_DIVISOR) {
-        return count;
-    }
-    /* Whatever its size, what arrived on earlier days is merged once. */
-    count = 0;
-    while (count < run->count && run->segments[count].arrival_day < today) {
-        count++;
-    }
-    return count;
-}
-
-/* The first segment after `done` in the list that has another in its month. */
-static size_t find_next(const struct segment_list *list,
-                        const struct segment *done) {
-    for (size_t i = 0; i + 1 < list->count; i++) {
-        const struct segment *segment = &list->segments[i];
-        uint32_t month = segment_month(segment->first_day);
-
-        if (month == segment_month(segment[1].first_day) &&
-            (month > segment_month(done->first_day) ||
-             (month == segment_month(done->first_day) &&
-              segment->first_sequence > done->first_sequence))) {
-            return i;
-        }
-    }
-    return list->count;
-}
-
-/*
- * Merges at most one run after `*done`, and advances it. False: none is left.
- */
-static bool merge_next(struct run *run, run_choice *choose,
-                       struct segment *done, struct series_compaction *limits,
-                       struct fault *fault) {
-    uint32_t today = segment_day(limits->now_s);
-
-    for (size_t first = find_next(run->list, done); first < run->list->count;
-         first = find_next(run->list, done)) {
-        size_t count;
-
-        *done = run->list->segments[first];
-        if (choose == choose_pile && done->arrival_day != today) {
-            continue;
-        }
-        open_run(run, first, limits, fault);
-        count = run->count > 1 ? choose(run, today) : 0;
-        if (count > 1) {
-            if (merge_run(run, count, limits, fault) == QRES_OK) {
-                *done = run->segments[count - 1];
-            }
-        }
-        free_run(run);
-        if (count > 1) {
+static bool is_in_merge(const struct merge *merge, size_t index) {
+    for (size_t i = 0; i < merge->all.count; i++) {
+        if (merge->indexes[i] == index) {
             return true;
         }
     }
     return false;
 }
 
-/* Locking syncs the directory, and most streams have nothing to merge. */
-static bool has_segments(const char *state, const char *stream, size_t count) {
-    struct fault ignored = {0};
-    struct segment_list list;
-    bool has_them =
-        segment_list_read(&list, state, stream, &ignored) != QRES_OK ||
-        list.count >= count || list.has_leftovers;
+/* Adds a segment, and all others that the joined name would then cover. */
+static int extend_merge(struct merge *merge, size_t index,
+                        struct fault *fault) {
+    const struct segment_list *list = merge->list;
 
-    segment_list_free(&list);
-    return has_them;
+    while (index < list->count) {
+        RETURN_IF_ERROR(add_to_merge(merge, index, fault));
+        index = 0;
+        while (index < list->count &&
+               (!segments_overlap(&list->segments[index], &merge->all.joined) ||
+                is_in_merge(merge, index))) {
+            index++;
+        }
+    }
+    return QRES_OK;
 }
 
-/* The lock is released between merges, because checkpoints wait for it. */
-static int merge_all(const char *state, const char *stream, run_choice *choose,
-                     struct series_compaction *limits, struct fault *fault) {
-    struct run *run = calloc(1, sizeof *run);
-    struct segment done = {0};
-    bool has_more =
-        has_segments(state, stream, choose == choose_pile ? PILE_COUNT : 2);
+static bool is_sparse(const struct segment *segment) {
+    return segment->size / segment_month_count(segment) <= SPARSE_SIZE_MAX;
+}
 
-    if (run == NULL) {
+static bool may_follow(const struct segment *joined, const struct segment *next,
+                       uint32_t today) {
+    uint32_t last_month = segment_month(joined->last_day);
+    uint32_t next_month = segment_month(next->first_day);
+
+    return next_month <= last_month ||
+           (is_sparse(joined) && is_sparse(next) &&
+            segment_months_may_join(last_month, next_month, today));
+}
+
+/* Many segments of similar size, or as many as one segment can hold. */
+static bool is_pile(const struct merge_totals *all, bool is_full) {
+    return (all->count >= PILE_COUNT || is_full) &&
+           all->cells >= 4 * all->largest_cells;
+}
+
+/* Whether maintenance merges segments that do not form a pile. */
+static bool is_worth_merging(const struct merge_totals *all, uint32_t today) {
+    bool is_idle = all->joined.arrival_day < today;
+
+    if (!is_idle && all->joined.last_day >= today) {
+        return all->quick_cells >= QUICK_CELLS_MIN &&
+               all->quick_cells >= all->cells / 4 * 3;
+    }
+    if (all->count == 1) {
+        return all->quick_cells != 0 && all->joined.size > QUICK_SIZE_MIN;
+    }
+    return all->cells - all->largest_cells + all->quick_cells >=
+               all->largest_cells / 2 ||
+           (is_idle && all->largest_cells <= CHEAP_CELLS_MAX);
+}
+
+/* Chooses the most segments from `first` on that are worth merging, if any. */
+static void choose_merge(struct merge *merge, size_t first,
+                         struct fault *fault) {
+    const struct segment_list *list = merge->list;
+    uint32_t today = segment_day(merge->limits->now_s);
+
+    clear_merge(merge);
+    for (size_t i = first; i < list->count; i++) {
+        const struct merge_totals before = merge->all;
+        int result;
+
+        if (is_in_merge(merge, i)) {
+            continue;
+        }
+        if ((merge->is_piles_only && list->segments[i].arrival_day != today) ||
+            (i != first &&
+             !may_follow(&before.joined, &list->segments[i], today))) {
+            return;
+        }
+        result = extend_merge(merge, i, fault);
+        if (result == QRES_E_SPACE && is_pile(&before, true)) {
+            merge->chosen = before;
+        }
+        if (result != QRES_OK) {
+            return;
+        }
+        if (is_pile(&merge->all, false) ||
+            (!merge->is_piles_only && is_worth_merging(&merge->all, today))) {
+            merge->chosen = merge->all;
+        }
+    }
+}
+
+/* ---- merging ------------------------------------------------------------ */
+
+/*
+ * An interrupted checkpoint has stored some of its months. A name that spans
+ * those and the others would hide the logged rows of the others.
+ */
+static bool hides_logged_rows(const struct segment *joined, const char *state,
+                              const char *stream, struct fault *fault) {
+    struct stream_contents contents = {0};
+    bool hides = segment_month_count(joined) > 1 &&
+                 (stream_contents_read(
+                      &contents, state, stream,
+                      segment_month_times(segment_month(joined->first_day),
+                                          segment_month(joined->last_day)),
+                      fault) != QRES_OK ||
+                  (contents.logged.rows.count != 0 &&
+                   contents.logged.first_sequence < joined->end_sequence));
+
+    stream_contents_free(&contents);
+    return hides;
+}
+
+/* The new name replaces the old ones, so deleting them needs no sync. */
+static int write_merged(struct merge *merge, struct series_compaction *totals,
+                        struct fault *fault) {
+    const struct series_sources sources = {merge->readers, merge->chosen.count,
+                                           NULL};
+    struct segment joined = merge->chosen.joined;
+    struct segment_summary outline = {0};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < sources.count && result == QRES_OK; i++) {
+        result = summary_add_summary(&outline, &sources.readers[i].summary);
+    }
+    if (result == QRES_OK) {
+        result = segment_write(merge->list, &joined, &sources, &outline, fault);
+    }
+    summary_free(&outline);
+    RETURN_IF_ERROR(fault_code(fault, result));
+    totals->before += merge->chosen.joined.size;
+    totals->after += joined.size;
+    /* A single segment has been replaced under its own name. */
+    for (size_t i = 0; i < sources.count && sources.count > 1; i++) {
+        (void)unlink(sources.readers[i].path);
+    }
+    return QRES_OK;
+}
+
+/* Checkpoints wait for the lock, so it is held for one merge at a time. */
+static bool merge_locked(struct merge *merge, size_t first, const char *state,
+                         const char *stream, struct series_compaction *totals,
+                         struct fault *fault) {
+    struct fault unreadable = {0}; /* reported when it comes first */
+    struct segment_list list;
+    bool is_merged =
+        segment_list_lock(&list, state, stream, true, fault) == QRES_OK;
+
+    merge->list = &list;
+    choose_merge(merge, first, &unreadable);
+    is_merged =
+        is_merged && merge->chosen.count != 0 &&
+        !hides_logged_rows(&merge->chosen.joined, state, stream, fault) &&
+        write_merged(merge, totals, fault) == QRES_OK;
+    segment_list_free(&list);
+    merge->list = NULL;
+    return is_merged;
+}
+
+/* Locking syncs the directory, so it first looks without the lock. */
+static int merge_all(const char *state, const char *stream, bool is_piles_only,
+                     struct series_compaction *limits, struct fault *fault) {
+    struct merge *merge = calloc(1, sizeof *merge);
+    size_t count_min = is_piles_only ? PILE_COUNT : 1;
+    struct segment_list list;
+
+    if (merge == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    while (has_more) {
-        struct segment_list list;
+    merge->limits = limits;
+    merge->is_piles_only = is_piles_only;
+    (void)segment_list_read(&list, state, stream, fault);
+    for (size_t first = 0; first + count_min <= list.count; first++) {
+        struct fault unreadable = {0};
         struct fault step = {0};
 
-        run->list = &list;
-        has_more =
-            segment_list_lock(&list, state, stream, true, &step) == QRES_OK;
-        for (size_t i = 0; has_more && step.result == QRES_OK &&
-                           i <= list.count / SEGMENTS_PER_MERGE;
-             i++) {
-            has_more = merge_next(run, choose, &done, limits, &step);
+        merge->list = &list;
+        choose_merge(merge, first, &unreadable);
+        if ((merge->chosen.count != 0 || (first == 0 && list.has_leftovers)) &&
+            merge_locked(merge, first, state, stream, limits, &step)) {
+            segment_list_free(&list);
+            (void)segment_list_read(&list, state, stream, &step);
         }
-        segment_list_free(&list);
-        if (step.result != QRES_OK) {
+        step = step.result != QRES_OK ? step : unreadable;
+        if (step.result != QRES_OK && step.result != QRES_E_FOUND) {
             (void)fault_set(fault, step.result, "%s", step.reason);
         }
     }
-    free(run);
+    segment_list_free(&list);
+    clear_merge(merge);
+    free(merge);
     return fault->result;
 }
 
@@ -325,7 +314,7 @@ int segment_merge_recent(const char *state, const char *stream,
                          struct fault *fault) {
     struct series_compaction limits = {.now_s = wall_clock_s(), .keep_days = 1};
 
-    return merge_all(state, stream, choose_pile, &limits, fault);
+    return merge_all(state, stream, true, &limits, fault);
 }
 
 int series_store_compact(const char *state, const char *stream,
@@ -333,11 +322,10 @@ int series_store_compact(const char *state, const char *stream,
                          struct fault *fault) {
     uint64_t before;
 
-    /* A run has a limited length, so merged segments may merge again. */
+    /* A merge has a limited length, so merged segments may merge again. */
     do {
         before = compaction->before;
-    } while (merge_all(state, stream, choose_settled, compaction, fault) ==
-                 QRES_OK &&
+    } while (merge_all(state, stream, false, compaction, fault) == QRES_OK &&
              compaction->before != before);
     return fault->result;
 }

@@ -1,391 +1,497 @@
 /*
- * segment_reader.c: reads the row groups of one segment.
+ * segment_reader.c: reads the summary, keys and row groups of one segment.
  *
  * Module: series/store. Spec: spec/series.md 3.
  */
 #include "segment_reader.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include <sys/stat.h>
 
-#include "batch_type.h"
-#include "segment_columns.h"
-#include "series_builder.h"
+#include "typed_table.h"
 
-/* One read of a row group. */
-struct group_read {
-    const struct segment_selection *selection;
-    struct row_set *set;
-    const char **names;          /* of the selected columns, then NULL */
-    struct read_column *columns; /* [count], set from `fixed_count` on */
-    uint32_t count;
-    uint32_t fixed_count;
-    bool has_one_key;
-    struct qres_cell key; /* of the last row, valid within one batch */
-    bool key_matches;
+#define DAMAGED_INDEX                                                          \
+    "its series index is missing or damaged; `qres cat` recovers the intact "  \
+    "rows"
+
+struct segment_file {
+    struct input in;
+    bool is_open;
+    struct stat facts;               /* when it was first opened */
+    struct segment_decoder *decoder; /* or NULL */
 };
 
-/* Messages name the file from its stream on: the rest is the same for all. */
-static int fail(const struct segment_reader *reader, int result,
-                const char *reason, struct fault *fault) {
+struct segment_decoder {
+    struct file_reader chunks;
+    struct typed_table table;
+    struct group_index index;
+    uint64_t schema_offset; /* of the last row group */
+    bool has_keys;
+};
+
+/* ---- the file ----------------------------------------------------------- */
+
+/* Compaction can replace a segment with another one of the same name. */
+static int open_segment_file(struct segment_reader *reader,
+                             struct fault *fault) {
+    struct segment_file *file = reader->file;
+    struct stat facts;
+
+    if (file->is_open) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(input_open(&file->in, reader->path, fault));
+    file->is_open = true;
+    if (!file->in.can_seek || fstat(file->in.fd, &facts) != 0) {
+        return fault_set(fault, QRES_E_IO, "it is not a regular file");
+    }
+    if (file->facts.st_size == 0) {
+        file->facts = facts;
+    }
+    return facts.st_ino == file->facts.st_ino &&
+                   facts.st_size == file->facts.st_size
+               ? QRES_OK
+               : fault_set(fault, QRES_E_FOUND, "it has been replaced");
+}
+
+static void release_descriptor(struct segment_reader *reader) {
+    if (reader->hold == SEGMENT_CLOSED && reader->file->is_open) {
+        input_close(&reader->file->in);
+        reader->file->is_open = false;
+    }
+}
+
+/*
+ * Ends an access to the file. Messages name it from its stream on: the rest is
+ * the same for all.
+ */
+static int end_access(struct segment_reader *reader, int result,
+                      struct fault *cause, struct fault *fault) {
     const char *name = reader->path + strlen(reader->path);
 
+    release_descriptor(reader);
+    if (result == QRES_OK) {
+        return QRES_OK;
+    }
     for (unsigned slashes = 0; name != reader->path && slashes < 3;) {
         slashes += *--name == '/';
     }
-    return fault_set(fault, result, "%s: %s", name + 1, reason);
+    (void)(result == QRES_E_DATA ? fault_set(cause, result, DAMAGED_INDEX)
+                                 : fault_code(cause, result));
+    return fault_set(fault, result, "%s: %s", name + 1, cause->reason);
 }
 
-static int fail_with(const struct segment_reader *reader,
-                     const struct qres_error *error, struct fault *fault) {
-    const char *extension = strrchr(reader->path, '.');
-    char end[16];
-    const char *reason;
+static int read_chunk_at(struct segment_decoder *decoder, uint64_t offset,
+                         unsigned type, struct fault *fault) {
+    struct file_chunk chunk;
 
-    (void)snprintf(end, sizeof end, "%.12s: ", extension);
-    reason = strstr(error->text, end);
-    return fail(reader, error->code,
-                reason != NULL ? reason + strlen(end) : error->text, fault);
+    file_reader_seek(&decoder->chunks, offset);
+    RETURN_IF_ERROR(file_reader_next(&decoder->chunks, &chunk, fault));
+    return chunk.view.type != type ? QRES_E_DATA
+           : type == QRES_CHUNK_SCHEMA
+               ? typed_table_schema(&decoder->table, &decoder->chunks, fault)
+               : typed_table_group(&decoder->table, &decoder->chunks, &chunk,
+                                   fault);
 }
 
-static int open_file(struct segment_reader *reader, struct fault *fault) {
-    const struct qres_options options = {.only_qres = 1};
-    struct qres_error error = {0};
-    struct qres_rows *rows = NULL;
+static int load_segment_index(struct segment_reader *reader,
+                              struct fault *fault) {
+    struct input *in = &reader->file->in;
+    struct segment_decoder *decoder;
 
+    RETURN_IF_ERROR(open_segment_file(reader, fault));
+    reader->file->decoder = decoder = calloc(1, sizeof *decoder);
+    if (decoder == NULL) {
+        return QRES_E_MEMORY;
+    }
+    input_seek(in, 0);
+    RETURN_IF_ERROR(file_reader_open(&decoder->chunks, in, NULL, fault));
+    RETURN_IF_ERROR(
+        group_index_read(&decoder->index, in, GROUP_INDEX_NO_COLUMN, fault));
+    if (decoder->index.places.count == 0 || decoder->chunks.has_prior) {
+        return QRES_E_DATA;
+    }
+    RETURN_IF_ERROR(read_chunk_at(
+        decoder, decoder->index.places.items[0].group.schema_offset,
+        QRES_CHUNK_SCHEMA, fault));
+    return typed_table_finalize(&decoder->table, in, &decoder->index, fault);
+}
+
+static void unload_segment(struct segment_reader *reader) {
+    struct segment_decoder *decoder = reader->file->decoder;
+
+    if (decoder != NULL) {
+        file_reader_close(&decoder->chunks);
+        typed_table_close(&decoder->table);
+        group_index_free(&decoder->index);
+    }
+    free(decoder);
+    reader->file->decoder = NULL;
+    key_table_free(&reader->keys);
+}
+
+static int read_segment_summary(struct segment_reader *reader,
+                                struct fault *fault) {
+    const struct segment_decoder *decoder = reader->file->decoder;
+    const struct batch_schema *schema = &decoder->table.schema;
+    int result = summary_parse(&reader->summary, schema->note);
+
+    if (result == QRES_E_VERSION) {
+        return fault_set(fault, result,
+                         "a newer release wrote these series; upgrade QRES");
+    }
+    RETURN_IF_ERROR(result);
+    reader->summary_size = strlen(schema->note);
+    for (size_t i = 0; i < decoder->index.places.count; i++) {
+        uint64_t cells = (uint64_t)schema->count *
+                         decoder->index.places.items[i].group.row_count;
+
+        if (cells > reader->group_cells) {
+            reader->group_cells = cells;
+        }
+    }
+    return reader->summary.table_row_count == decoder->index.rows ? QRES_OK
+                                                                  : QRES_E_DATA;
+}
+
+int segment_reader_open(struct segment_reader *reader, char *path,
+                        enum segment_hold hold, struct fault *fault) {
+    struct fault cause = {0};
+    int result;
+
+    *reader = (struct segment_reader){.hold = hold};
+    reader->path = path;
+    reader->file = calloc(1, sizeof *reader->file);
+    if (path == NULL || reader->file == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    result = load_segment_index(reader, &cause);
+    if (result == QRES_OK) {
+        result = read_segment_summary(reader, &cause);
+    }
+    segment_reader_rest(reader);
+    return end_access(reader, result, &cause, fault);
+}
+
+void segment_reader_rest(struct segment_reader *reader) {
+    release_descriptor(reader);
+    if (reader->hold != SEGMENT_LOADED) {
+        unload_segment(reader);
+    } else if (reader->file->decoder != NULL) {
+        struct file_reader *chunks = &reader->file->decoder->chunks;
+
+        free(chunks->work);
+        chunks->work = NULL;
+        chunks->work_rows = 0;
+    }
+}
+
+void segment_reader_free(struct segment_reader *reader) {
     if (reader->file != NULL) {
-        return QRES_OK;
+        reader->hold = SEGMENT_CLOSED;
+        segment_reader_rest(reader);
     }
-    if (qres_open(&reader->file, reader->path, &options, &error) != QRES_OK) {
-        return fail_with(reader, &error, fault);
+    summary_free(&reader->summary);
+    free(reader->file);
+    free(reader->path);
+    *reader = (struct segment_reader){0};
+}
+
+static int fetch_row_group(struct segment_reader *reader, uint32_t index,
+                           struct fault *fault) {
+    struct segment_decoder *decoder = reader->file->decoder;
+    const struct qres_index_group *group =
+        &decoder->index.places.items[index].group;
+
+    RETURN_IF_ERROR(open_segment_file(reader, fault));
+    if (group->schema_offset != decoder->schema_offset) {
+        decoder->schema_offset = 0;
+        RETURN_IF_ERROR(read_chunk_at(decoder, group->schema_offset,
+                                      QRES_CHUNK_SCHEMA, fault));
+        decoder->schema_offset = group->schema_offset;
     }
-    if (qres_file_info(reader->file)->field_count == 0 &&
-        qres_file_read(reader->file, NULL, &rows, &error) != QRES_OK) {
-        return fail_with(reader, &error, fault);
+    RETURN_IF_ERROR(
+        read_chunk_at(decoder, group->offset, QRES_CHUNK_GROUP, fault));
+    return decoder->table.rows == group->row_count ? QRES_OK : QRES_E_DATA;
+}
+
+static int decode_segment_column(struct segment_reader *reader, uint32_t column,
+                                 uint64_t kind, struct batch_column *out,
+                                 struct fault *fault) {
+    struct segment_decoder *decoder = reader->file->decoder;
+    const struct batch_schema *schema = &decoder->table.schema;
+
+    if (column >= schema->count || schema->fields[column].kind != kind) {
+        return QRES_E_DATA;
     }
-    qres_rows_close(rows);
+    RETURN_IF_ERROR(batch_column_reset(out, kind));
+    return typed_table_read(&decoder->table, &decoder->chunks, column, NULL,
+                            out, fault);
+}
+
+/* ---- keys --------------------------------------------------------------- */
+
+/* Version 1 has the text of the key in every row. `cells` is scratch. */
+static int derive_group_keys(struct segment_reader *reader, uint32_t group,
+                             struct batch_column cells[2],
+                             struct fault *fault) {
+    struct run_column keys;
+    const int64_t *times;
+    size_t count;
+
+    RETURN_IF_ERROR(fetch_row_group(reader, group, fault));
+    RETURN_IF_ERROR(decode_segment_column(reader, COLUMN_TIME, QRES_TIME,
+                                          &cells[0], fault));
+    RETURN_IF_ERROR(
+        decode_segment_column(reader, COLUMN_KEY, QRES_TEXT, &cells[1], fault));
+    times = (const void *)cells[0].values.data;
+    keys = run_column_of(0, SERIES_STRING, &cells[1]);
+    count = batch_column_rows(&cells[0]);
+    for (size_t first = 0, end = 1; first < count; first = end++) {
+        struct qres_cell key = run_value(&keys, first).text;
+
+        while (end < count &&
+               qres_cell_compare(run_value(&keys, end).text, key) == 0) {
+            end++;
+        }
+        if (key.size > SERIES_KEY_MAX || times[first] == INT64_MIN ||
+            times[first] > times[end - 1]) {
+            return QRES_E_DATA;
+        }
+        RETURN_IF_ERROR(key_table_add(&reader->keys, key));
+        RETURN_IF_ERROR(
+            key_table_add_rows(&reader->keys, group,
+                               (struct ns_range){times[first], times[end - 1]},
+                               (uint32_t)(end - first)));
+    }
     return QRES_OK;
 }
 
-static uint32_t count_fixed_columns(const struct segment_summary *summary) {
+/* The row groups after a damaged one stay readable. */
+static int derive_keys(struct segment_reader *reader, struct fault *fault) {
+    const struct group_index *index = &reader->file->decoder->index;
+    struct batch_column cells[2] = {{0}, {0}};
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < index->places.count; i++) {
+        struct fault cause = {0};
+        int step = derive_group_keys(reader, i, cells, &cause);
+
+        if (step != QRES_OK && result != QRES_E_MEMORY) {
+            *fault = cause;
+            result = step;
+        }
+    }
+    batch_column_free(&cells[0]);
+    batch_column_free(&cells[1]);
+    return result;
+}
+
+/* Finds the row group of each span. */
+static int place_spans(struct key_spans *spans,
+                       const struct group_index *index) {
+    uint32_t group = 0;
+    uint32_t row = 0;
+
+    for (size_t i = 0; i < spans->count; i++) {
+        struct key_span *span = &spans->items[i];
+
+        if (group == index->places.count ||
+            span->row_count >
+                index->places.items[group].group.row_count - row) {
+            return QRES_E_DATA;
+        }
+        span->group = group;
+        span->first_row = row;
+        row += span->row_count;
+        if (row == index->places.items[group].group.row_count) {
+            group++;
+            row = 0;
+        }
+    }
+    return group == index->places.count ? QRES_OK : QRES_E_DATA;
+}
+
+static int load_keys(struct segment_reader *reader, struct fault *fault) {
+    struct segment_decoder *decoder = reader->file->decoder;
+    int result;
+
+    key_table_free(&reader->keys);
+    if (!reader->summary.has_key_table) {
+        result = derive_keys(reader, fault);
+    } else {
+        result = summary_parse_keys(&reader->summary,
+                                    decoder->table.schema.note, &reader->keys);
+        if (result == QRES_OK) {
+            result = place_spans(&reader->keys.spans, &decoder->index);
+        }
+        reader->keys.spans.count *= result == QRES_OK;
+    }
+    decoder->has_keys = result == QRES_OK;
+    return result;
+}
+
+int segment_reader_keys(struct segment_reader *reader, uint64_t *lost_count,
+                        struct fault *fault) {
+    struct fault cause = {0};
+    int result = reader->file->decoder == NULL
+                     ? load_segment_index(reader, &cause)
+                     : QRES_OK;
+
+    if (result != QRES_OK) {
+        unload_segment(reader);
+    } else if (!reader->file->decoder->has_keys) {
+        result = load_keys(reader, &cause);
+    }
+    *lost_count = reader->summary.table_row_count;
+    for (size_t i = 0; i < reader->keys.spans.count; i++) {
+        *lost_count -= reader->keys.spans.items[i].row_count;
+    }
+    return end_access(reader, result, &cause, fault);
+}
+
+/* ---- row groups --------------------------------------------------------- */
+
+int segment_group_open(struct segment_group *group,
+                       struct segment_reader *reader,
+                       const struct name_table *fields) {
+    const struct segment_summary *summary = &reader->summary;
+
+    *group = (struct segment_group){
+        .reader = reader, .fields = fields, .index = UINT32_MAX};
     for (uint32_t i = 0; i < summary->fields.count; i++) {
-        const struct field_summary *field = summary_field(summary, i);
+        const struct field_summary *stored = summary_field(summary, i);
+        struct run_column column = {
+            .field =
+                name_table_find(fields, name_table_at(&summary->fields, i))};
 
         for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
-            if (field->counts[type] != 0 && field->columns[type] == 0) {
-                return COLUMN_SPARSE_END;
+            uint32_t place = stored->columns[type];
+
+            if (stored->counts[type] != 0 && place == 0) {
+                group->has_sparse = true;
+                group->reads_sparse |= column.field != NAME_NONE;
+            } else if (place != 0 && column.field != NAME_NONE) {
+                column.type = (enum series_type)type;
+                RETURN_IF_ERROR(ARRAY_PUSH(&group->columns, column));
+                RETURN_IF_ERROR(ARRAY_PUSH(&group->places, place));
             }
         }
     }
-    return COLUMN_FIELD;
+    group->run.columns = group->columns.items;
+    group->run.column_count = group->columns.count;
+    return ARRAY_PAD(&group->cells, COLUMN_SPARSE_END + group->columns.count);
 }
 
-static bool fits_summary(const struct qres_info *info,
-                         const struct segment_summary *summary) {
-    const struct group_summary *last =
-        (const void *)(summary->groups.data + summary->groups.size -
-                       sizeof *last);
-    uint32_t fixed_count = count_fixed_columns(summary);
-    bool fits = info->field_count >= fixed_count &&
-                info->row_count == last->first_row + last->row_count;
-
-    for (uint32_t i = 0; i < fixed_count && fits; i++) {
-        fits = info->fields[i].kind == segment_fixed_kind(i);
+static int decode_fixed_columns(struct segment_group *group, uint32_t first,
+                                uint32_t end, struct fault *fault) {
+    for (uint32_t i = first; i < end; i++) {
+        RETURN_IF_ERROR(decode_segment_column(group->reader, i,
+                                              segment_fixed_kind(i),
+                                              &group->cells.items[i], fault));
     }
-    for (uint32_t i = 0; i < summary->fields.count && fits; i++) {
-        for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
-            uint32_t column = summary_field(summary, i)->columns[type];
+    return QRES_OK;
+}
 
-            fits &= column == 0 ||
-                    (column >= fixed_count && column < info->field_count &&
-                     info->fields[column].kind == segment_kind_of(type));
+/* The cursor searches the times and trusts the bounds of the spans. */
+static bool fits_spans(const struct segment_group *group,
+                       const struct key_span *span) {
+    const struct key_spans *all = &group->reader->keys.spans;
+    bool fits = true;
+
+    while (span->first_row != 0) {
+        span--;
+    }
+    for (; span != all->items + all->count && span->group == group->index;
+         span++) {
+        const int64_t *times = group->run.times_ns + span->first_row;
+
+        fits &= times[0] == span->times.first &&
+                times[span->row_count - 1] == span->times.last;
+        for (uint32_t i = 1; i < span->row_count; i++) {
+            fits &= times[i - 1] <= times[i];
         }
     }
     return fits;
 }
 
-int segment_reader_open(struct segment_reader *reader,
-                        const struct segment_list *list,
-                        const struct segment *segment, struct fault *fault) {
-    return segment_reader_open_path(reader, segment_path(list, segment), false,
-                                    fault);
+static int decode_row_group(struct segment_group *group,
+                            const struct key_span *span, struct fault *fault) {
+    RETURN_IF_ERROR(fetch_row_group(group->reader, group->index, fault));
+    RETURN_IF_ERROR(
+        decode_fixed_columns(group, COLUMN_TIME, COLUMN_KEY, fault));
+    group->run.times_ns = (void *)group->cells.items[COLUMN_TIME].values.data;
+    if (!fits_spans(group, span)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "its rows contradict its series index");
+    }
+    for (size_t i = 0; i < group->columns.count; i++) {
+        struct batch_column *cells = &group->cells.items[COLUMN_SPARSE_END + i];
+        struct run_column *column = &group->columns.items[i];
+
+        RETURN_IF_ERROR(
+            decode_segment_column(group->reader, group->places.items[i],
+                                  run_kind_of(column->type), cells, fault));
+        *column = run_column_of(column->field, column->type, cells);
+    }
+    return group->reads_sparse ? decode_fixed_columns(group, COLUMN_FIELD,
+                                                      COLUMN_SPARSE_END, fault)
+                               : QRES_OK;
 }
 
-int segment_reader_open_path(struct segment_reader *reader, char *path,
-                             bool is_pinned, struct fault *fault) {
-    const struct qres_info *info;
+int segment_group_read(struct segment_group *group, const struct key_span *span,
+                       struct fault *fault) {
+    const struct group_index *index = &group->reader->file->decoder->index;
+    struct fault cause = {0};
     int result;
 
-    *reader = (struct segment_reader){.is_pinned = is_pinned};
-    reader->path = path;
-    result = reader->path == NULL ? fault_code(fault, QRES_E_MEMORY)
-                                  : open_file(reader, fault);
-    if (result != QRES_OK) {
-        return result;
-    }
-    info = qres_file_info(reader->file);
-    result = summary_parse(&reader->summary, info->note);
-    if (result == QRES_E_VERSION) {
-        return fail(reader, result,
-                    "a newer release wrote these series; upgrade QRES", fault);
-    }
-    if (result == QRES_E_DATA ||
-        (result == QRES_OK && !fits_summary(info, &reader->summary))) {
-        return fail(reader, QRES_E_DATA,
-                    "its series index is missing or damaged; `qres cat` "
-                    "recovers the intact rows",
-                    fault);
-    }
-    reader->summary_size = result == QRES_OK ? strlen(info->note) : 0;
-    segment_reader_rest(reader);
-    return fault_code(fault, result);
+    group->index = span->group;
+    group->run.end = index->places.items[span->group].group.row_count;
+    group->run.sequences = group->run.revisions = NULL;
+    result = decode_row_group(group, span, &cause);
+    group->is_damaged = result != QRES_OK;
+    return end_access(group->reader, result, &cause, fault);
 }
 
-/* ---- skipping row groups ------------------------------------------------ */
+int segment_group_sequences(struct segment_group *group, struct fault *fault) {
+    if (group->run.sequences == NULL) {
+        const struct batch_column *cells = group->cells.items;
+        struct fault cause = {0};
+        int result =
+            decode_fixed_columns(group, COLUMN_SEQUENCE, COLUMN_FIELD, &cause);
 
-/* Keys are sorted, and begin with the first tag name if they have it. */
-static bool excludes_by_range(const struct segment_summary *summary,
-                              const struct group_summary *group,
-                              const struct series_tag *tag) {
-    struct qres_cell first = name_table_at(&summary->keys, group->first_key);
-    struct qres_cell last = name_table_at(&summary->keys, group->last_key);
-    struct series_builder builder = {0};
-    struct fault ignored = {0};
-    struct series_row prefix;
-    bool excludes = false;
-
-    for (uint32_t i = 0; i < summary->tags.count; i++) {
-        if (qres_cell_compare(name_table_at(&summary->tags, i), tag->name) <
-            0) {
-            return false;
-        }
-    }
-    series_builder_tag(&builder, tag->name, tag->value);
-    series_builder_field(&builder, tag->name, (struct series_value){0});
-    if (series_builder_finish(&builder, &prefix, &ignored) == QRES_OK) {
-        first.size =
-            first.size < prefix.key.size ? first.size : prefix.key.size;
-        excludes = qres_cell_compare(last, prefix.key) < 0 ||
-                   qres_cell_compare(first, prefix.key) > 0;
-    }
-    series_builder_free(&builder);
-    return excludes;
-}
-
-static bool is_excluded(const struct segment_summary *summary,
-                        const struct group_summary *group,
-                        const struct segment_selection *selection) {
-    for (size_t i = 0; i < selection->tag_count; i++) {
-        const struct series_tag *tag = &selection->tags[i];
-
-        if (tag->value.size != 0 &&
-            (name_table_find(&summary->tags, tag->name) == NAME_NONE ||
-             excludes_by_range(summary, group, tag))) {
-            return true;
-        }
-    }
-    return group->first_key == group->last_key &&
-           !series_key_matches(name_table_at(&summary->keys, group->first_key),
-                               selection->tags, selection->tag_count);
-}
-
-/* ---- rows --------------------------------------------------------------- */
-
-uint32_t segment_selection_field(const struct segment_selection *selection,
-                                 struct qres_cell name) {
-    return selection->fields != NULL &&
-                   name_table_find(selection->fields, name) == NAME_NONE
-               ? NAME_NONE
-               : name_table_find(selection->numbers, name);
-}
-
-static int select_columns(struct group_read *read,
-                          const struct segment_reader *reader) {
-    const struct segment_summary *summary = &reader->summary;
-    const struct qres_info *info = qres_file_info(reader->file);
-    size_t room = (size_t)info->field_count;
-
-    read->names = calloc(room + 1, sizeof *read->names);
-    read->columns = calloc(room, sizeof *read->columns);
-    if (read->names == NULL || read->columns == NULL) {
-        return QRES_E_MEMORY;
-    }
-    if (!fits_summary(info, summary)) { /* replaced since it was first opened */
-        return QRES_E_DATA;
-    }
-    read->fixed_count = read->set != NULL   ? count_fixed_columns(summary)
-                        : read->has_one_key ? COLUMN_KEY
-                                            : COLUMN_SEQUENCE;
-    for (; read->count < read->fixed_count; read->count++) {
-        read->names[read->count] = info->fields[read->count].name;
-    }
-    for (uint32_t i = 0; i < summary->fields.count; i++) {
-        uint32_t field = segment_selection_field(
-            read->selection, name_table_at(&summary->fields, i));
-
-        for (unsigned type = SERIES_FLOAT;
-             type < SERIES_TYPE_COUNT && field != NAME_NONE; type++) {
-            uint32_t column = summary_field(summary, i)->columns[type];
-
-            if (column != 0 && read->count < room) {
-                read->names[read->count] = info->fields[column].name;
-                read->columns[read->count++] =
-                    (struct read_column){field, (enum series_type)type};
-            }
-        }
+        RETURN_IF_ERROR(end_access(group->reader, result, &cause, fault));
+        group->run.sequences = (void *)cells[COLUMN_SEQUENCE].values.data;
+        group->run.revisions = (void *)cells[COLUMN_REVISION].values.data;
     }
     return QRES_OK;
 }
 
-static int add_value(struct row_set *set, struct read_column column,
-                     const struct qres_cells *cells, uint64_t row) {
-    struct series_value value;
+bool segment_group_sparse(const struct segment_group *group, size_t row,
+                          uint32_t *field, struct series_value *value) {
+    const struct batch_column *cells = group->cells.items + COLUMN_FIELD;
 
-    return column.field != NAME_NONE &&
-                   segment_value_at(cells, column.type, row, &value)
-               ? row_set_add_value(set, column.field, &value)
-               : QRES_OK;
-}
+    for (unsigned type = SERIES_FLOAT;
+         group->reads_sparse && type < SERIES_TYPE_COUNT; type++) {
+        if (cells[type].marks.data[row] != 0) {
+            const struct run_column names =
+                run_column_of(0, SERIES_STRING, cells);
+            const struct run_column values =
+                run_column_of(0, (enum series_type)type, &cells[type]);
 
-static int add_values(struct group_read *read, const struct qres_cells *cells,
-                      uint64_t row) {
-    int result = QRES_OK;
-
-    if (read->fixed_count == COLUMN_FIELD ||
-        !batch_is_present(&cells[COLUMN_FIELD], row)) {
-        for (uint32_t i = read->fixed_count;
-             i < read->count && result == QRES_OK; i++) {
-            result = add_value(read->set, read->columns[i], &cells[i], row);
-        }
-        return result;
-    }
-    for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
-        if (batch_is_present(&cells[COLUMN_FIELD + type], row)) {
-            const struct read_column column = {
-                segment_selection_field(
-                    read->selection,
-                    segment_text_at(&cells[COLUMN_FIELD], row)),
-                (enum series_type)type};
-
-            return add_value(read->set, column, &cells[COLUMN_FIELD + type],
-                             row);
+            *field =
+                name_table_find(group->fields, run_value(&names, row).text);
+            *value = run_value(&values, row);
+            return true;
         }
     }
-    return QRES_E_DATA;
+    return false;
 }
 
-static int add_row(struct group_read *read, const struct qres_cells *cells,
-                   uint64_t row) {
-    const struct segment_selection *selection = read->selection;
-    int64_t revision = segment_integer_at(&cells[COLUMN_REVISION], row);
-    struct series_row head = {
-        .time_ns = segment_integer_at(&cells[COLUMN_TIME], row),
-        .sequence = (uint64_t)segment_integer_at(&cells[COLUMN_SEQUENCE], row),
-        .key = segment_text_at(&cells[COLUMN_KEY], row),
-        .has_own_time = revision >= 0};
-    int result;
-
-    head.revision = head.sequence + (revision > 0 ? (uint64_t)revision : 0);
-    if (head.time_ns == INT64_MIN || head.key.size > SERIES_KEY_MAX) {
-        return QRES_E_DATA;
+void segment_group_free(struct segment_group *group) {
+    for (size_t i = 0; i < group->cells.count; i++) {
+        batch_column_free(&group->cells.items[i]);
     }
-    if (row == 0 || (selection->tag_count != 0 &&
-                     qres_cell_compare(head.key, read->key) != 0)) {
-        read->key = head.key;
-        read->key_matches =
-            series_key_matches(head.key, selection->tags, selection->tag_count);
-    }
-    if (!read->key_matches || !selection->keeps(selection->context, &head)) {
-        return QRES_OK;
-    }
-    result = row_set_add(read->set, &head);
-    return result == QRES_OK ? add_values(read, cells, row) : result;
-}
-
-static int add_batch(struct group_read *read, const struct qres_batch *batch) {
-    const struct segment_selection *selection = read->selection;
-    const struct segment_batch decoded = {
-        .row_count = batch->row_count,
-        .times = &batch->cells[COLUMN_TIME],
-        .keys = read->has_one_key ? NULL : &batch->cells[COLUMN_KEY],
-        .cells = batch->cells + read->fixed_count,
-        .columns = read->columns + read->fixed_count,
-        .column_count = read->count - read->fixed_count};
-    int result = selection->on_batch == NULL
-                     ? QRES_OK
-                     : selection->on_batch(selection->context, &decoded);
-
-    for (uint64_t i = 0;
-         read->set != NULL && result == QRES_OK && i < batch->row_count; i++) {
-        result = add_row(read, batch->cells, i);
-    }
-    return result;
-}
-
-static int read_rows(struct group_read *read, struct segment_reader *reader,
-                     const struct group_summary *group, struct fault *fault) {
-    const struct qres_selection selection = {.names = read->names,
-                                             .first_row = group->first_row,
-                                             .end_row = group->first_row +
-                                                        group->row_count};
-    const struct qres_batch *batch = NULL;
-    struct qres_error error = {0};
-    struct qres_rows *rows = NULL;
-    uint64_t row_count = 0;
-    int result = qres_file_read(reader->file, &selection, &rows, &error);
-
-    while (result == QRES_OK && row_count < group->row_count) {
-        result = qres_rows_next(rows, &batch, &error);
-        if (result == QRES_OK) {
-            result =
-                batch->row_count == 0 ? QRES_E_DATA : add_batch(read, batch);
-            row_count += batch->row_count;
-        }
-    }
-    qres_rows_close(rows);
-    return error.code != QRES_OK ? fail_with(reader, &error, fault) : result;
-}
-
-int segment_reader_group(struct segment_reader *reader,
-                         const struct group_summary *group,
-                         const struct segment_selection *selection,
-                         struct row_set *set, struct fault *fault) {
-    struct group_read read = {.selection = selection,
-                              .set = set,
-                              .has_one_key =
-                                  group->first_key == group->last_key};
-    int result;
-
-    if (is_excluded(&reader->summary, group, selection)) {
-        return QRES_OK;
-    }
-    result = open_file(reader, fault);
-    if (result == QRES_OK) {
-        result = select_columns(&read, reader);
-    }
-    if (result == QRES_OK) {
-        result = read_rows(&read, reader, group, fault);
-    }
-    free((void *)read.names);
-    free(read.columns);
-    return result == QRES_E_DATA
-               ? fail(reader, result, "its rows contradict its series index",
-                      fault)
-               : fault_code(fault, result);
-}
-
-void segment_reader_rest(struct segment_reader *reader) {
-    if (!reader->is_pinned) {
-        qres_file_close(reader->file);
-        reader->file = NULL;
-    }
-}
-
-void segment_reader_free(struct segment_reader *reader) {
-    reader->is_pinned = false;
-    segment_reader_rest(reader);
-    summary_free(&reader->summary);
-    free(reader->path);
-    reader->path = NULL;
+    ARRAY_FREE(&group->cells);
+    ARRAY_FREE(&group->columns);
+    ARRAY_FREE(&group->places);
 }

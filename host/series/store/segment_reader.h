@@ -1,76 +1,78 @@
 /*
- * segment_reader.h: reads the row groups of one segment.
+ * segment_reader.h: reads the summary, keys and row groups of one segment.
  *
- * Module: series/store. Spec: spec/series.md 3.
+ * Module: series/store. Spec: spec/series.md 3. QRES_E_FOUND means that the
+ * file has been replaced or deleted.
  */
 #ifndef QRES_SEGMENT_READER_H
 #define QRES_SEGMENT_READER_H
 
-#include "qres-files.h"
-#include "row_set.h"
 #include "segment_list.h"
 #include "segment_summary.h"
+#include "series_run.h"
+
+/* What a reader keeps while no cursor uses it. */
+enum segment_hold {
+    SEGMENT_CLOSED, /* only its summary */
+    SEGMENT_PINNED, /* the open file, which stays readable after its deletion */
+    SEGMENT_LOADED  /* also its index and keys */
+};
 
 struct segment_reader {
     char *path;
-    struct qres_file *file; /* NULL while it is closed */
+    enum segment_hold hold;
+    struct segment_file *file;
     struct segment_summary summary;
-    size_t summary_size; /* bytes in the file */
-    bool is_damaged;     /* for the caller */
-    bool is_pinned; /* the file stays open, and readable after its deletion */
+    size_t summary_size;   /* bytes in the file, with the key table */
+    uint64_t group_cells;  /* of its largest row group */
+    struct key_table keys; /* after segment_reader_keys() */
+    bool is_damaged;       /* for the caller */
 };
 
-struct read_column {
-    uint32_t field;
-    enum series_type type;
-};
-
-/* Decoded table rows, with the dense columns of the selected fields. */
-struct segment_batch {
-    uint64_t row_count;
-    const struct qres_cells *times;
-    const struct qres_cells *keys;     /* NULL if the row group has only one */
-    const struct qres_cells *cells;    /* [column_count] */
-    const struct read_column *columns; /* [column_count] */
-    uint32_t column_count;
-};
-
-/* Which rows and fields of a row group go into a set. */
-struct segment_selection {
-    const struct name_table *numbers; /* of the fields; others are left out */
-    const struct name_table *fields;  /* a further restriction; or NULL */
-    const struct series_tag *tags;    /* [tag_count] */
-    size_t tag_count;
-    bool (*keeps)(void *context, const struct series_row *head);
-    void *context;
-    /* Also receives all rows of the row group; or NULL. */
-    int (*on_batch)(void *context, const struct segment_batch *batch);
-};
-
-/* The number of a field, or NAME_NONE if it is not selected. */
-uint32_t segment_selection_field(const struct segment_selection *selection,
-                                 struct qres_cell name);
+static inline struct ns_range
+segment_times(const struct segment_reader *reader) {
+    return (struct ns_range){reader->summary.first_ns, reader->summary.last_ns};
+}
 
 /*
- * Reads the summary. Returns 0, QRES_E_FOUND if the file is gone, or another
- * error. Free the reader in any case.
+ * Reads the summary. The reader takes over `path`, which is allocated or NULL.
+ * Free the reader in any case.
  */
-int segment_reader_open(struct segment_reader *reader,
-                        const struct segment_list *list,
-                        const struct segment *segment, struct fault *fault);
-/* The same for an allocated path, or NULL, which the reader takes over. */
-int segment_reader_open_path(struct segment_reader *reader, char *path,
-                             bool is_pinned, struct fault *fault);
-/*
- * Adds rows to `set`, some in pieces, unless it is NULL. Opens the file again
- * if necessary.
- */
-int segment_reader_group(struct segment_reader *reader,
-                         const struct group_summary *group,
-                         const struct segment_selection *selection,
-                         struct row_set *set, struct fault *fault);
-/* Closes the file, unless it is pinned, and keeps the summary. */
+int segment_reader_open(struct segment_reader *reader, char *path,
+                        enum segment_hold hold, struct fault *fault);
+/* After an error, the keys cover all but `*lost_count` rows. */
+int segment_reader_keys(struct segment_reader *reader, uint64_t *lost_count,
+                        struct fault *fault);
+/* Frees what the reader does not hold. */
 void segment_reader_rest(struct segment_reader *reader);
 void segment_reader_free(struct segment_reader *reader);
+
+/* The selected fields of one row group at a time. A reader has one at most. */
+struct segment_group {
+    struct segment_reader *reader;
+    const struct name_table *fields;
+    uint32_t index; /* of the row group that was read last */
+    bool is_damaged;
+    bool has_sparse;       /* the segment has rows in several pieces */
+    bool reads_sparse;     /* and some of those have selected fields */
+    struct series_run run; /* all table rows, with the dense fields */
+    ARRAY(struct run_column) columns;
+    struct u32_array places;          /* of those columns in the segment */
+    ARRAY(struct batch_column) cells; /* the fixed columns, then those */
+};
+
+/* Returns 0 or QRES_E_MEMORY. Free the group in any case. */
+int segment_group_open(struct segment_group *group,
+                       struct segment_reader *reader,
+                       const struct name_table *fields);
+/* Decodes the row group of one of the reader's spans, without sequences. */
+int segment_group_read(struct segment_group *group, const struct key_span *span,
+                       struct fault *fault);
+/* Decodes the sequences and revisions, unless that has been done. */
+int segment_group_sequences(struct segment_group *group, struct fault *fault);
+/* Whether a table row has a sparse value. `*field` may be NAME_NONE. */
+bool segment_group_sparse(const struct segment_group *group, size_t row,
+                          uint32_t *field, struct series_value *value);
+void segment_group_free(struct segment_group *group);
 
 #endif

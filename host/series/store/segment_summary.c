@@ -5,15 +5,13 @@
  */
 #include "segment_summary.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NOTE_NAME    "qres series "
-#define NOTE_VERSION "1\n"
-#define DIGITS_MAX   9
+#include "byte_view.h"
+
+#define NOTE_NAME  "qres series "
+#define DIGITS_MAX 9
 
 uint32_t summary_add_field(struct segment_summary *summary,
                            struct qres_cell name) {
@@ -41,12 +39,16 @@ static void widen_range(struct segment_summary *summary, int64_t first_ns,
 }
 
 void summary_add_time(struct segment_summary *summary, int64_t time_ns) {
-    static const int64_t units_ns[] = {SERIES_SECOND_NS, 1000000, 1000, 1};
+    int32_t fraction = (int32_t)(time_ns % SERIES_SECOND_NS);
+    unsigned digits = fraction == 0             ? 0
+                      : fraction % 1000000 == 0 ? 3
+                      : fraction % 1000 == 0    ? 6
+                                                : DIGITS_MAX;
 
     widen_range(summary, time_ns, time_ns);
     summary->row_count++;
-    while (time_ns % units_ns[summary->time_digits / 3] != 0) {
-        summary->time_digits += 3;
+    if (digits > summary->time_digits) {
+        summary->time_digits = digits;
     }
 }
 
@@ -110,78 +112,145 @@ uint64_t summary_cell_count(const struct segment_summary *summary) {
 void summary_free(struct segment_summary *summary) {
     name_table_free(&summary->tags);
     name_table_free(&summary->fields);
-    name_table_free(&summary->keys);
     qres_buffer_free(&summary->field_list);
-    qres_buffer_free(&summary->groups);
     *summary = (struct segment_summary){0};
 }
 
 /* ---- formatting --------------------------------------------------------- */
 
-static void print_word(FILE *out, struct qres_cell text) {
-    (void)fputc(' ', out);
+struct note_writer {
+    struct qres_buffer *text;
+    int result;
+};
+
+static void print_bytes(struct note_writer *out, const void *bytes,
+                        size_t size) {
+    if (qres_buffer_put(out->text, bytes, size) != QRES_OK) {
+        out->result = QRES_E_MEMORY;
+    }
+}
+
+static void print_magnitude(struct note_writer *out, uint64_t number,
+                            bool is_negative) {
+    char text[24];
+    size_t at = sizeof text;
+
+    do {
+        text[--at] = (char)('0' + number % 10);
+        number /= 10;
+    } while (number != 0);
+    if (is_negative) {
+        text[--at] = '-';
+    }
+    text[--at] = ' ';
+    print_bytes(out, text + at, sizeof text - at);
+}
+
+static void print_count(struct note_writer *out, uint64_t number) {
+    print_magnitude(out, number, false);
+}
+
+static void print_instant(struct note_writer *out, int64_t time_ns) {
+    print_magnitude(out, (uint64_t)(time_ns < 0 ? -time_ns : time_ns),
+                    time_ns < 0);
+}
+
+/* No word starts with a digit, which would make a pair look like a number. */
+static void print_word(struct note_writer *out, struct qres_cell text) {
+    static const char digits[] = "0123456789ABCDEF";
+
+    print_bytes(out, " ", 1);
     for (size_t i = 0; i < text.size; i++) {
         uint8_t byte = text.text[i];
 
-        if (byte <= ' ' || byte == '%' || byte >= 0x7f) {
-            (void)fprintf(out, "%%%02X", byte);
+        if (byte <= ' ' || byte == '%' || byte >= 0x7f ||
+            (i == 0 && is_ascii_digit(byte))) {
+            print_bytes(out,
+                        (char[]){'%', digits[byte / 16], digits[byte % 16]}, 3);
         } else {
-            (void)fputc(byte, out);
+            print_bytes(out, &byte, 1);
         }
     }
 }
 
-static void print_fields(FILE *out, const struct segment_summary *summary) {
+static void print_fields(struct note_writer *out,
+                         const struct segment_summary *summary) {
     for (uint32_t i = 0; i < summary->fields.count; i++) {
         const struct field_summary *field = summary_field(summary, i);
 
-        (void)fputc('f', out);
+        print_bytes(out, "\nf", 2);
         print_word(out, name_table_at(&summary->fields, i));
         for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
             if (field->counts[type] != 0) {
-                (void)fprintf(out, " %u %" PRIu64 " %" PRIu32, type,
-                              field->counts[type], field->columns[type]);
+                print_count(out, type);
+                print_count(out, field->counts[type]);
+                print_count(out, field->columns[type]);
             }
         }
-        (void)fputc('\n', out);
+    }
+}
+
+static uint64_t find_time_unit(const struct segment_summary *summary) {
+    uint64_t unit_ns = 1;
+
+    for (unsigned i = summary->time_digits; i < DIGITS_MAX; i++) {
+        unit_ns *= 10;
+    }
+    return unit_ns;
+}
+
+static void print_keys(struct note_writer *out,
+                       const struct segment_summary *summary,
+                       const struct key_table *keys) {
+    uint64_t unit_ns = find_time_unit(summary);
+    uint32_t pair_count = 0;
+    uint32_t at = 0;
+
+    for (size_t i = 0; i < keys->spans.count; i++) {
+        const struct key_span *span = &keys->spans.items[i];
+
+        if (i == 0 || span->key != span[-1].key) {
+            print_bytes(out, "\nk", 2);
+        }
+        for (; at < keys->ends.items[span->key]; at++) {
+            if (keys->members.items[at] < pair_count) {
+                print_count(out, keys->members.items[at]);
+            } else {
+                print_word(out, name_table_at(&keys->pairs, pair_count++));
+            }
+        }
+        print_bytes(out, "\ns", 2);
+        print_count(out, span->row_count);
+        print_count(
+            out, ((uint64_t)span->times.first - (uint64_t)summary->first_ns) /
+                     unit_ns);
+        print_count(out,
+                    ((uint64_t)summary->last_ns - (uint64_t)span->times.last) /
+                        unit_ns);
     }
 }
 
 int summary_format(const struct segment_summary *summary,
-                   struct qres_buffer *note) {
-    const struct group_summary *groups = (const void *)summary->groups.data;
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    int result;
+                   const struct key_table *keys, struct qres_buffer *note) {
+    struct note_writer out = {note, QRES_OK};
 
-    if (out == NULL) {
-        return QRES_E_MEMORY;
-    }
-    (void)fprintf(out, NOTE_NAME NOTE_VERSION "r %" PRIu64 " %u %" PRIu32 "\n",
-                  summary->row_count, summary->time_digits,
-                  summary->oldest_day);
+    print_bytes(&out, NOTE_NAME "2\nr", strlen(NOTE_NAME) + 3);
+    print_count(&out, summary->row_count);
+    print_count(&out, summary->time_digits);
+    print_count(&out, summary->oldest_day);
+    print_count(&out, summary->is_quick);
+    print_bytes(&out, "\ng", 2);
+    print_count(&out, summary->table_row_count);
+    print_instant(&out, summary->first_ns);
+    print_instant(&out, summary->last_ns);
     for (uint32_t i = 0; i < summary->tags.count; i++) {
-        (void)fputc('t', out);
-        print_word(out, name_table_at(&summary->tags, i));
-        (void)fputc('\n', out);
+        print_bytes(&out, "\nt", 2);
+        print_word(&out, name_table_at(&summary->tags, i));
     }
-    print_fields(out, summary);
-    for (size_t i = 0; i < summary->groups.size / sizeof *groups; i++) {
-        (void)fprintf(out, "g %" PRIu64 " %" PRId64 " %" PRId64,
-                      groups[i].row_count, groups[i].first_ns,
-                      groups[i].last_ns);
-        print_word(out, name_table_at(&summary->keys, groups[i].first_key));
-        print_word(out, name_table_at(&summary->keys, groups[i].last_key));
-        (void)fputc('\n', out);
-    }
-    result = ferror(out) ? QRES_E_MEMORY : QRES_OK;
-    if (fclose(out) != 0 || result != QRES_OK ||
-        qres_buffer_put(note, text, size + 1) != QRES_OK) {
-        result = QRES_E_MEMORY;
-    }
-    free(text);
-    return result;
+    print_fields(&out, summary);
+    print_keys(&out, summary, keys);
+    print_bytes(&out, "\n", 2);
+    return out.result;
 }
 
 /* ---- parsing ------------------------------------------------------------ */
@@ -189,33 +258,41 @@ int summary_format(const struct segment_summary *summary,
 struct note_reader {
     const char *at;
     int result;
-    uint64_t row_count; /* of the groups so far */
     uint8_t word[SERIES_KEY_MAX];
 };
 
-static bool take_byte(struct note_reader *in, char byte) {
-    if (in->result == QRES_OK && *in->at != byte) {
+static bool require_in_note(struct note_reader *in, bool holds) {
+    if (in->result == QRES_OK && !holds) {
         in->result = QRES_E_DATA;
     }
-    in->at += in->result == QRES_OK;
     return in->result == QRES_OK;
 }
 
-static int64_t take_number(struct note_reader *in, int64_t min, int64_t max) {
-    char *end;
-    long long number;
+static bool take_byte(struct note_reader *in, char byte) {
+    in->at += require_in_note(in, *in->at == byte);
+    return in->result == QRES_OK;
+}
 
-    if (!take_byte(in, ' ')) {
-        return min;
+static uint64_t take_magnitude(struct note_reader *in, uint64_t max) {
+    bool fits = is_ascii_digit((uint8_t)*in->at);
+    uint64_t number = 0;
+
+    for (; is_ascii_digit((uint8_t)*in->at); in->at++) {
+        unsigned digit = (unsigned)(*in->at - '0');
+
+        fits &= number <= (UINT64_MAX - digit) / 10;
+        number = number * 10 + digit;
     }
-    errno = 0;
-    number = strtoll(in->at, &end, 10);
-    if (errno != 0 || end == in->at || number < min || number > max) {
-        in->result = QRES_E_DATA;
-        return min;
-    }
-    in->at = end;
-    return number;
+    return require_in_note(in, fits && number <= max) ? number : 0;
+}
+
+static int64_t take_number(struct note_reader *in, int64_t min, int64_t max) {
+    bool is_negative = take_byte(in, ' ') && *in->at == '-';
+    int64_t number;
+
+    in->at += is_negative;
+    number = (int64_t)take_magnitude(in, INT64_MAX) * (is_negative ? -1 : 1);
+    return require_in_note(in, number >= min && number <= max) ? number : min;
 }
 
 static struct qres_cell take_word(struct note_reader *in, size_t size_min,
@@ -265,25 +342,16 @@ static void take_field(struct note_reader *in,
     }
 }
 
-static void take_group(struct note_reader *in,
-                       struct segment_summary *summary) {
-    struct group_summary group = {.first_row = in->row_count};
+static void take_rows(struct note_reader *in, struct segment_summary *summary) {
+    uint64_t count = (uint64_t)take_number(in, 1, UINT32_MAX);
+    int64_t first_ns = take_number(in, INT64_MIN + 1, INT64_MAX);
 
-    group.row_count = (uint64_t)take_number(in, 1, UINT32_MAX);
-    group.first_ns = take_number(in, INT64_MIN + 1, INT64_MAX);
-    group.last_ns = take_number(in, group.first_ns, INT64_MAX);
-    group.first_key = check_number(
-        in, name_table_add(&summary->keys, take_word(in, 0, SERIES_KEY_MAX)));
-    group.last_key = check_number(
-        in, name_table_add(&summary->keys, take_word(in, 0, SERIES_KEY_MAX)));
-    if (in->row_count == 0) {
-        summary->first_ns = summary->last_ns = group.first_ns;
+    if (summary->table_row_count == 0) {
+        summary->first_ns = summary->last_ns = first_ns;
     }
-    widen_range(summary, group.first_ns, group.last_ns);
-    in->row_count += group.row_count;
-    if (qres_buffer_put(&summary->groups, &group, sizeof group) != QRES_OK) {
-        in->result = QRES_E_MEMORY;
-    }
+    widen_range(summary, first_ns, take_number(in, first_ns, INT64_MAX));
+    summary->table_row_count += count;
+    in->at += summary->has_key_table ? 0 : strcspn(in->at, "\n");
 }
 
 int summary_parse(struct segment_summary *summary, const char *note) {
@@ -292,29 +360,89 @@ int summary_parse(struct segment_summary *summary, const char *note) {
     if (note == NULL || strncmp(note, NOTE_NAME, strlen(NOTE_NAME)) != 0) {
         return QRES_E_DATA;
     }
-    in.at += strlen(NOTE_NAME);
-    if (strncmp(in.at, NOTE_VERSION, strlen(NOTE_VERSION)) != 0) {
+    in.at += strlen(NOTE_NAME) - 1;
+    summary->has_key_table = take_number(&in, 1, 2) == 2;
+    if (!take_byte(&in, '\n')) {
         return QRES_E_VERSION;
     }
-    in.at += strlen(NOTE_VERSION);
     (void)take_byte(&in, 'r');
     summary->row_count = (uint64_t)take_number(&in, 1, INT64_MAX);
     summary->time_digits = (unsigned)take_number(&in, 0, DIGITS_MAX);
     summary->oldest_day = (uint32_t)take_number(&in, 10101, 99991231);
-    while (take_byte(&in, '\n') && *in.at != '\0') {
+    summary->is_quick = summary->has_key_table && take_number(&in, 0, 1) == 1;
+    while (take_byte(&in, '\n') &&
+           *in.at != (summary->has_key_table ? 'k' : '\0')) {
         char kind = *in.at++;
 
         if (kind == 't') {
             (void)check_number(
                 &in, name_table_add(&summary->tags,
-                                    take_word(&in, 1, SERIES_NAME_MAX)));
+                                    take_word(&in, 0, SERIES_KEY_MAX)));
         } else if (kind == 'f') {
             take_field(&in, summary);
         } else if (kind == 'g') {
-            take_group(&in, summary);
+            take_rows(&in, summary);
         } else {
-            in.result = QRES_E_DATA;
+            return QRES_E_DATA;
         }
     }
-    return in.result == QRES_OK && in.row_count == 0 ? QRES_E_DATA : in.result;
+    (void)require_in_note(&in, summary->table_row_count != 0);
+    return in.result;
+}
+
+static int take_key(struct note_reader *in, struct key_table *keys) {
+    size_t size = 0; /* with a comma after each pair */
+
+    while (in->result == QRES_OK && *in->at == ' ') {
+        uint32_t pair =
+            is_ascii_digit((uint8_t)in->at[1])
+                ? (uint32_t)take_number(in, 0, (int64_t)keys->pairs.count - 1)
+                : check_number(
+                      in, name_table_add(&keys->pairs,
+                                         take_word(in, 0, SERIES_KEY_MAX)));
+
+        RETURN_IF_ERROR(in->result);
+        RETURN_IF_ERROR(ARRAY_PUSH(&keys->members, pair));
+        size += name_table_at(&keys->pairs, pair).size + 1;
+    }
+    return require_in_note(in, size <= SERIES_KEY_MAX + 1) &&
+                   take_byte(in, '\n')
+               ? ARRAY_PUSH(&keys->ends, (uint32_t)keys->members.count)
+               : in->result;
+}
+
+int summary_parse_keys(const struct segment_summary *summary, const char *note,
+                       struct key_table *keys) {
+    struct note_reader in = {.at = note != NULL ? strstr(note, "\nk") : NULL};
+    uint64_t unit_ns = find_time_unit(summary);
+    uint64_t width =
+        ((uint64_t)summary->last_ns - (uint64_t)summary->first_ns) / unit_ns;
+    int64_t floor_ns = INT64_MIN; /* where the key's last span ended */
+
+    if (in.at == NULL) {
+        return QRES_E_DATA;
+    }
+    while (take_byte(&in, '\n') && *in.at != '\0') {
+        struct key_span span = {0};
+        uint64_t start;
+        uint64_t end;
+
+        if (*in.at == 'k') {
+            in.at++;
+            RETURN_IF_ERROR(take_key(&in, keys));
+            floor_ns = INT64_MIN;
+        }
+        (void)take_byte(&in, 's');
+        span.key = (uint32_t)keys->ends.count - 1;
+        span.row_count = (uint32_t)take_number(&in, 1, UINT32_MAX);
+        start = take_byte(&in, ' ') ? take_magnitude(&in, width) : 0;
+        end = take_byte(&in, ' ') ? take_magnitude(&in, width - start) : 0;
+        span.times.first =
+            (int64_t)((uint64_t)summary->first_ns + start * unit_ns);
+        span.times.last = (int64_t)((uint64_t)summary->last_ns - end * unit_ns);
+        (void)require_in_note(&in, span.times.first >= floor_ns);
+        floor_ns = span.times.last;
+        RETURN_IF_ERROR(ARRAY_PUSH(&keys->spans, span));
+    }
+    return in.result;
 }

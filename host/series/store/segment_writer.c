@@ -1,5 +1,5 @@
 /*
- * segment_writer.c: writes sorted rows to a new segment.
+ * segment_writer.c: writes sorted runs to a new segment.
  *
  * Module: series/store. Spec: spec/series.md 3.
  */
@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "segment_columns.h"
 #include "typed_packer.h"
 #include "utf8.h"
 
@@ -17,7 +16,10 @@
 #define DENSE_RATIO      32
 #define COLUMN_COUNT_MAX 1024
 
-#define GROUP_CELL_COUNT    (1u << 18) /* bounds the memory of a row group */
+/* A merge decodes one row group of each segment, and checkpoints are many. */
+#define GROUP_CELL_COUNT    (1u << 17)
+#define QUICK_CELL_COUNT    (1u << 15)
+#define GROUP_ROW_COUNT_MIN 256u
 #define GROUP_ROW_COUNT_MAX 32768u
 #define GROUP_TEXT_SIZE     ((size_t)4 << 20)
 
@@ -27,25 +29,18 @@
  */
 #define OWN_GROUP_ROW_COUNT 2048
 
-/* The values of a row group. Null cells are never touched. */
-struct group_column {
-    uint64_t
-        *values; /* [rows + 1]; of strings their offsets, of Booleans bytes */
-    uint8_t *present;
-    struct qres_buffer text;
-};
-
+/* Rows go straight to the pending columns of the packer. */
 struct segment_writer {
-    struct segment_summary *summary;
+    struct segment_summary summary;
+    struct key_table keys;
     struct batch_schema schema;
-    struct group_column *columns; /* [schema.count] */
-    struct qres_cells *cells;     /* [schema.count], views of them */
-    size_t text_size;             /* of their strings */
-    uint64_t key_row_count;       /* of the last key, in this row group */
+    bool has_sparse;
     struct typed_packer packer;
     struct output out;
-    struct group_summary group; /* that is being filled */
-    struct qres_buffer last_key;
+    uint32_t group;       /* that is being filled */
+    size_t row_count;     /* of that row group, as are the next two */
+    size_t key_row_count; /* of the last key */
+    size_t text_size;
     struct qres_buffer note;
 };
 
@@ -100,7 +95,7 @@ static void describe_column(struct batch_schema *schema, uint32_t column,
                          (unsigned)column);
     }
     schema->fields[column].name = batch_schema_keep(schema, name, (size_t)size);
-    schema->fields[column].kind = segment_kind_of(type);
+    schema->fields[column].kind = run_kind_of(type);
     if (type == SERIES_BOOLEAN) {
         schema->types[column].type = QRES_LOGICAL_BOOLEAN;
     }
@@ -110,7 +105,7 @@ static int make_schema(struct segment_writer *writer) {
     static const char *const names[COLUMN_SPARSE_END] = {
         "time",   "_key",     "_sequence", "_revision", "_field",
         "_float", "_integer", "_unsigned", "_boolean",  "_string"};
-    struct segment_summary *summary = writer->summary;
+    struct segment_summary *summary = &writer->summary;
     struct batch_schema *schema = &writer->schema;
     bool has_sparse;
     uint32_t count = place_fields(summary, COLUMN_FIELD, &has_sparse);
@@ -126,6 +121,7 @@ static int make_schema(struct segment_writer *writer) {
         schema->fields[i].name = names[i];
         schema->fields[i].kind = segment_fixed_kind(i);
     }
+    writer->has_sparse = has_sparse;
     schema->fields[COLUMN_TIME].zone = "UTC";
     for (uint32_t i = 0; i < summary->fields.count; i++) {
         const uint32_t *columns = summary_field(summary, i)->columns;
@@ -143,254 +139,254 @@ static int make_schema(struct segment_writer *writer) {
     return schema->lacks_memory ? QRES_E_MEMORY : QRES_OK;
 }
 
-static int make_columns(struct segment_writer *writer) {
-    size_t rows = writer->packer.group_rows;
-
-    writer->columns = calloc(writer->schema.count, sizeof *writer->columns);
-    writer->cells = calloc(writer->schema.count, sizeof *writer->cells);
-    if (writer->columns == NULL || writer->cells == NULL) {
-        return QRES_E_MEMORY;
-    }
-    for (uint32_t i = 0; i < writer->schema.count; i++) {
-        struct group_column *column = &writer->columns[i];
-
-        column->values = calloc(rows + 1, sizeof *column->values);
-        column->present = calloc(rows / 8 + 1, 1);
-        if (column->values == NULL || column->present == NULL) {
-            return QRES_E_MEMORY;
-        }
-    }
-    return QRES_OK;
-}
-
 int segment_writer_open(struct segment_writer **writer, const char *path,
-                        struct segment_summary *summary, struct fault *fault) {
+                        const struct segment_summary *outline,
+                        struct fault *fault) {
     struct segment_writer *made = calloc(1, sizeof *made);
-    struct pack_job job = {.level = QRES_LEVEL_ARCHIVE, .prefers_speed = true};
+    struct pack_job job = {.level = outline->is_quick ? QRES_LEVEL_QUICK
+                                                      : QRES_LEVEL_ARCHIVE,
+                           .prefers_speed = true};
 
     *writer = made;
     if (made == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    made->summary = summary;
     made->out.fd = -1;
-    if (fault_code(fault, make_schema(made)) != QRES_OK ||
-        output_open(&made->out, path, true, fault) != QRES_OK) {
-        return fault->result;
+    if (summary_add_summary(&made->summary, outline) != QRES_OK ||
+        make_schema(made) != QRES_OK) {
+        return fault_code(fault, QRES_E_MEMORY);
     }
+    /* From here on, the summary counts what is written. */
+    made->summary.is_quick = outline->is_quick;
+    made->summary.row_count = 0;
+    for (uint32_t i = 0; i < made->summary.fields.count; i++) {
+        struct field_summary *field = summary_field(&made->summary, i);
+
+        memset(field->counts, 0, sizeof field->counts);
+    }
+    RETURN_IF_ERROR(output_open(&made->out, path, true, fault));
     job.out = &made->out;
-    job.group = GROUP_CELL_COUNT / made->schema.count;
-    job.group =
-        job.group < GROUP_ROW_COUNT_MAX ? job.group : GROUP_ROW_COUNT_MAX;
-    return typed_packer_open(&made->packer, &job, &made->schema, fault) ==
-                   QRES_OK
-               ? fault_code(fault, make_columns(made))
-               : fault->result;
+    job.group = (outline->is_quick ? QUICK_CELL_COUNT : GROUP_CELL_COUNT) /
+                made->schema.count;
+    job.group = job.group < GROUP_ROW_COUNT_MIN   ? GROUP_ROW_COUNT_MIN
+                : job.group > GROUP_ROW_COUNT_MAX ? GROUP_ROW_COUNT_MAX
+                                                  : job.group;
+    return typed_packer_open(&made->packer, &job, &made->schema, fault);
+}
+
+/* ---- columns ------------------------------------------------------------ */
+
+/* Appends nulls until a column has so many rows. */
+static int pad_column(struct batch_column *column, size_t row_count) {
+    size_t first = batch_column_rows(column);
+    size_t count = row_count - first;
+
+    if (count == 0) {
+        return QRES_OK;
+    }
+    if (column->kind == QRES_TEXT) {
+        RETURN_IF_ERROR(batch_column_put(
+            column, &(struct batch_value){.form = BATCH_NULL}));
+        return count == 1 ? QRES_OK : batch_column_repeat(column, count - 1);
+    }
+    RETURN_IF_ERROR(qres_buffer_put(&column->marks, NULL, count));
+    RETURN_IF_ERROR(
+        qres_buffer_put(&column->values, NULL, count * column->width));
+    memset(column->marks.data + first, 0, count);
+    memset(column->values.data + first * column->width, 0,
+           count * column->width);
+    return QRES_OK;
+}
+
+static int end_group(struct segment_writer *writer, struct fault *fault) {
+    for (uint32_t i = 0; i < writer->schema.count; i++) {
+        RETURN_IF_ERROR(
+            pad_column(&writer->packer.pending.of[i], writer->row_count));
+    }
+    writer->summary.table_row_count += writer->row_count;
+    writer->group++;
+    writer->row_count = writer->key_row_count = writer->text_size = 0;
+    return typed_packer_flush(&writer->packer, fault);
+}
+
+/* Sets a string of the last table row. */
+static int put_string(struct segment_writer *writer, uint32_t index,
+                      struct qres_cell text) {
+    struct batch_column *column = &writer->packer.pending.of[index];
+
+    writer->text_size += text.size;
+    RETURN_IF_ERROR(pad_column(column, writer->row_count - 1));
+    return batch_column_put(
+        column, &(struct batch_value){.form = BATCH_TEXT, .text = text});
+}
+
+/* Sets a column of the last `count` table rows. Strings come one at a time. */
+static int put_cells(struct segment_writer *writer, uint32_t index,
+                     const struct run_column *from, size_t first,
+                     size_t count) {
+    struct batch_column *column = &writer->packer.pending.of[index];
+    size_t value_count = count;
+
+    if (memchr(from->marks + first, 0, count) != NULL) {
+        for (size_t i = 0; i < count; i++) {
+            value_count -= from->marks[first + i] == 0;
+        }
+    }
+    summary_field(&writer->summary, from->field)->counts[from->type] +=
+        value_count;
+    if (from->type == SERIES_STRING) {
+        return put_string(writer, index, run_value(from, first).text);
+    }
+    RETURN_IF_ERROR(pad_column(column, writer->row_count - count));
+    RETURN_IF_ERROR(
+        qres_buffer_put(&column->marks, from->marks + first, count));
+    return qres_buffer_put(
+        &column->values, (const uint8_t *)from->values + first * column->width,
+        count * column->width);
 }
 
 /* ---- rows --------------------------------------------------------------- */
 
-static struct qres_cells view_column(struct group_column *column, uint64_t kind,
-                                     size_t row_count) {
-    struct qres_cells cells = {column->values, column->present, NULL};
+/*
+ * Adds table rows with the fixed columns, to a new row group if one is due.
+ * Lowers `*count` to what the row group holds.
+ */
+static int begin_rows(struct segment_writer *writer,
+                      const struct series_run *run, size_t first, size_t *count,
+                      struct fault *fault) {
+    const int64_t *fixed[COLUMN_FIELD] = {run->times_ns + first, NULL,
+                                          run->sequences + first,
+                                          run->revisions + first};
+    struct batch_column *columns = writer->packer.pending.of;
+    int64_t *keys;
 
-    if (kind != QRES_TEXT) {
-        return cells;
+    if (writer->row_count == writer->packer.group_rows ||
+        writer->text_size > GROUP_TEXT_SIZE) {
+        RETURN_IF_ERROR(end_group(writer, fault));
     }
-    for (size_t row = 0; row < row_count; row++) {
-        if (!batch_is_present(&cells, row)) {
-            column->values[row + 1] = column->values[row];
+    if (*count > writer->packer.group_rows - writer->row_count) {
+        *count = writer->packer.group_rows - writer->row_count;
+    }
+    for (unsigned i = 0; i < COLUMN_FIELD; i++) {
+        RETURN_IF_ERROR(qres_buffer_put(&columns[i].marks, NULL, *count));
+        RETURN_IF_ERROR(qres_buffer_put(&columns[i].values, fixed[i],
+                                        *count * sizeof(int64_t)));
+        memset(columns[i].marks.data + writer->row_count, 1, *count);
+    }
+    keys = (void *)columns[COLUMN_KEY].values.data;
+    for (size_t i = 0; i < *count; i++) {
+        keys[writer->row_count + i] = (int64_t)writer->keys.ends.count - 1;
+    }
+    writer->row_count += *count;
+    writer->key_row_count += *count;
+    return key_table_add_rows(
+        &writer->keys, writer->group,
+        (struct ns_range){fixed[0][0], fixed[0][*count - 1]}, (uint32_t)*count);
+}
+
+static uint32_t column_of(const struct segment_writer *writer,
+                          const struct run_column *column) {
+    return summary_field(&writer->summary, column->field)
+        ->columns[column->type];
+}
+
+/* A row becomes one for its dense values and one for each sparse value. */
+static int put_pieces(struct segment_writer *writer,
+                      const struct series_run *run, size_t row,
+                      struct fault *fault) {
+    bool has_piece = false;
+    size_t one = 1;
+
+    for (size_t i = 0; i < run->column_count; i++) {
+        const struct run_column *from = &run->columns[i];
+
+        if (from->marks[row] == 0 || column_of(writer, from) == 0) {
+            continue;
         }
+        /* Merging can give a row more text than a row group holds. */
+        if (!has_piece || writer->text_size > GROUP_TEXT_SIZE) {
+            RETURN_IF_ERROR(begin_rows(writer, run, row, &one, fault));
+        }
+        RETURN_IF_ERROR(
+            put_cells(writer, column_of(writer, from), from, row, 1));
+        has_piece = true;
     }
-    cells.offsets = (const int64_t *)column->values;
-    cells.values =
-        column->text.size != 0 ? (const void *)column->text.data : "";
-    return cells;
+    for (size_t i = 0; i < run->column_count; i++) {
+        const struct run_column *from = &run->columns[i];
+
+        if (from->marks[row] == 0 || column_of(writer, from) != 0) {
+            continue;
+        }
+        if (!writer->has_sparse) {
+            return fault_set(fault, QRES_E_DATA,
+                             "a value contradicts the series index");
+        }
+        RETURN_IF_ERROR(begin_rows(writer, run, row, &one, fault));
+        RETURN_IF_ERROR(
+            put_string(writer, COLUMN_FIELD,
+                       name_table_at(&writer->summary.fields, from->field)));
+        RETURN_IF_ERROR(
+            put_cells(writer, COLUMN_FIELD + from->type, from, row, 1));
+        has_piece = true;
+    }
+    return has_piece ? QRES_OK : begin_rows(writer, run, row, &one, fault);
 }
 
-static int end_group(struct segment_writer *writer, struct fault *fault) {
-    struct segment_summary *summary = writer->summary;
-    struct group_summary *group = &writer->group;
-    const struct qres_batch batch = {writer->cells, group->row_count, 0};
-    size_t row_count = (size_t)group->row_count;
-    int result;
+static int put_run_rows(struct segment_writer *writer,
+                        const struct series_run *run, struct fault *fault) {
+    bool has_pieces = false;
 
-    group->last_key = name_table_add(
-        &summary->keys,
-        (struct qres_cell){writer->last_key.data, writer->last_key.size});
-    if (group->first_key == NAME_NONE || group->last_key == NAME_NONE ||
-        qres_buffer_put(&summary->groups, group, sizeof *group) != QRES_OK) {
-        return QRES_E_MEMORY;
+    for (size_t i = 0; i < run->column_count; i++) {
+        has_pieces |= run->columns[i].type == SERIES_STRING ||
+                      column_of(writer, &run->columns[i]) == 0;
     }
-    for (uint32_t i = 0; i < writer->schema.count; i++) {
-        writer->cells[i] = view_column(
-            &writer->columns[i], writer->schema.fields[i].kind, row_count);
-    }
-    result = typed_packer_push(&writer->packer, &batch, fault);
-    for (uint32_t i = 0; i < writer->schema.count; i++) {
-        memset(writer->columns[i].present, 0, row_count / 8 + 1);
-        writer->columns[i].text.size = 0;
-    }
-    *group = (struct group_summary){.first_row = group->first_row + row_count};
-    writer->text_size = 0;
-    writer->key_row_count = 0;
-    return result == QRES_OK ? typed_packer_flush(&writer->packer, fault)
-                             : result;
-}
+    for (size_t row = run->first, count = 1; row < run->end; row += count) {
+        if (has_pieces) {
+            RETURN_IF_ERROR(put_pieces(writer, run, row, fault));
+            continue;
+        }
+        count = run->end - row;
+        RETURN_IF_ERROR(begin_rows(writer, run, row, &count, fault));
+        for (size_t i = 0; i < run->column_count; i++) {
+            const struct run_column *from = &run->columns[i];
 
-/* Sets a cell of the last row. */
-static int put_cell(struct segment_writer *writer, uint32_t index,
-                    const struct series_value *value) {
-    struct group_column *column = &writer->columns[index];
-    size_t row = (size_t)writer->group.row_count - 1;
-
-    column->present[row / 8] |= (uint8_t)(1u << row % 8);
-    if (value->type == SERIES_STRING) {
-        writer->text_size += value->text.size;
-        column->values[row + 1] = column->text.size + value->text.size;
-        return qres_buffer_put(&column->text, value->text.text,
-                               value->text.size);
-    }
-    if (value->type == SERIES_BOOLEAN) {
-        ((uint8_t *)column->values)[row] = (uint8_t)value->integer;
-    } else {
-        column->values[row] = value->natural;
+            RETURN_IF_ERROR(
+                put_cells(writer, column_of(writer, from), from, row, count));
+        }
     }
     return QRES_OK;
 }
 
-static int put_integer(struct segment_writer *writer, uint32_t index,
-                       int64_t integer) {
-    const struct series_value value = {SERIES_INTEGER, {.integer = integer}};
+int segment_writer_put(struct segment_writer *writer,
+                       const struct series_run *run, struct fault *fault) {
+    size_t key_count = writer->keys.ends.count;
+    int result = key_table_add(&writer->keys, run->key);
 
-    return put_cell(writer, index, &value);
-}
-
-static int put_text(struct segment_writer *writer, uint32_t index,
-                    struct qres_cell text) {
-    const struct series_value value = {SERIES_STRING, {.text = text}};
-
-    return put_cell(writer, index, &value);
-}
-
-/* Adds a table row with the fixed columns, to a new row group if one is due. */
-static int begin_row(struct segment_writer *writer,
-                     const struct series_row *head, struct fault *fault) {
-    struct group_summary *group = &writer->group;
-    struct qres_buffer *key = &writer->last_key;
-    bool is_new_key =
-        qres_cell_compare((struct qres_cell){key->data, key->size},
-                          head->key) != 0;
-    int result = QRES_OK;
-
-    if (group->row_count == writer->packer.group_rows ||
-        writer->text_size > GROUP_TEXT_SIZE ||
-        (is_new_key && writer->key_row_count >= OWN_GROUP_ROW_COUNT)) {
-        result = end_group(writer, fault);
-    }
-    if (result == QRES_OK && is_new_key) {
+    if (writer->keys.ends.count != key_count) {
+        if (writer->key_row_count >= OWN_GROUP_ROW_COUNT) {
+            result = end_group(writer, fault);
+        }
         writer->key_row_count = 0;
-        key->size = 0;
-        result = qres_buffer_put(key, head->key.text, head->key.size);
     }
-    if (result != QRES_OK) {
-        return result;
+    for (size_t row = run->first; row < run->end; row++) {
+        summary_add_time(&writer->summary, run->times_ns[row]);
     }
-    writer->key_row_count++;
-    if (group->row_count++ == 0) {
-        group->first_key = name_table_add(&writer->summary->keys, head->key);
-        group->first_ns = group->last_ns = head->time_ns;
-    }
-    group->first_ns =
-        head->time_ns < group->first_ns ? head->time_ns : group->first_ns;
-    group->last_ns =
-        head->time_ns > group->last_ns ? head->time_ns : group->last_ns;
-    (void)put_integer(writer, COLUMN_TIME, head->time_ns);
-    (void)put_integer(writer, COLUMN_SEQUENCE, (int64_t)head->sequence);
-    (void)put_integer(
-        writer, COLUMN_REVISION,
-        head->has_own_time ? (int64_t)(head->revision - head->sequence) : -1);
-    return put_text(writer, COLUMN_KEY, head->key);
-}
-
-static uint32_t column_of(const struct segment_writer *writer,
-                          const struct set_value *value) {
-    return summary_field(writer->summary, value->field)->columns[value->type];
-}
-
-/* A row becomes one for its dense values and one for each sparse value. */
-static int put_row(struct segment_writer *writer, const struct row_set *set,
-                   const struct set_row *row, struct fault *fault) {
-    const struct series_row head = row_set_head(set, row);
-    uint32_t sparse_count = row->value_count;
-    int result = sparse_count == 0 ? begin_row(writer, &head, fault) : QRES_OK;
-
-    for (uint32_t i = 0; i < row->value_count && result == QRES_OK; i++) {
-        const struct set_value *stored =
-            &row_set_values(set)[row->first_value + i];
-        const struct series_value value = row_set_value(set, stored);
-        uint32_t column = column_of(writer, stored);
-
-        /* Merging can give a row more text than a row group holds. */
-        if (column != 0 && (sparse_count == row->value_count ||
-                            writer->text_size > GROUP_TEXT_SIZE)) {
-            result = begin_row(writer, &head, fault);
-        }
-        if (column != 0 && result == QRES_OK) {
-            result = put_cell(writer, column, &value);
-            sparse_count--;
-        }
-    }
-    for (uint32_t i = 0; sparse_count != 0 && result == QRES_OK; i++) {
-        const struct set_value *stored =
-            &row_set_values(set)[row->first_value + i];
-        const struct series_value value = row_set_value(set, stored);
-
-        if (column_of(writer, stored) != 0) {
-            continue;
-        }
-        sparse_count--;
-        result = begin_row(writer, &head, fault);
-        if (result == QRES_OK) {
-            result = put_text(
-                writer, COLUMN_FIELD,
-                name_table_at(&writer->summary->fields, stored->field));
-        }
-        if (result == QRES_OK) {
-            result = put_cell(writer, COLUMN_FIELD + stored->type, &value);
-        }
-    }
-    return result;
-}
-
-int segment_writer_put(struct segment_writer *writer, const struct row_set *set,
-                       size_t first, size_t count, struct fault *fault) {
-    int result = QRES_OK;
-
-    for (size_t i = first; i < first + count && result == QRES_OK; i++) {
-        result = put_row(writer, set, &row_set_rows(set)[i], fault);
-    }
-    return fault_code(fault, result);
+    return fault_code(
+        fault, result == QRES_OK ? put_run_rows(writer, run, fault) : result);
 }
 
 int segment_writer_finish(struct segment_writer *writer, uint64_t *size,
                           struct fault *fault) {
     struct pack_counts counts = {0};
-    int result =
-        writer->group.row_count != 0 ? end_group(writer, fault) : QRES_OK;
 
-    if (result == QRES_OK) {
-        result = summary_format(writer->summary, &writer->note);
-    }
-    if (result == QRES_OK) {
-        writer->schema.note = (const char *)writer->note.data;
-        result = typed_packer_finish(&writer->packer, &counts, fault);
-    }
-    if (result == QRES_OK) {
-        result = output_commit(&writer->out, fault);
-        *size = writer->out.size;
-    }
-    return fault_code(fault, result);
+    RETURN_IF_ERROR(fault_code(fault, end_group(writer, fault)));
+    RETURN_IF_ERROR(fault_code(
+        fault, summary_format(&writer->summary, &writer->keys, &writer->note)));
+    writer->schema.note = (const char *)writer->note.data;
+    RETURN_IF_ERROR(typed_packer_finish(&writer->packer, &counts, fault));
+    RETURN_IF_ERROR(output_commit(&writer->out, fault));
+    *size = writer->out.size;
+    return QRES_OK;
 }
 
 void segment_writer_close(struct segment_writer *writer) {
@@ -399,16 +395,39 @@ void segment_writer_close(struct segment_writer *writer) {
     }
     typed_packer_close(&writer->packer);
     output_close(&writer->out);
-    for (uint32_t i = 0; writer->columns != NULL && i < writer->schema.count;
-         i++) {
-        free(writer->columns[i].values);
-        free(writer->columns[i].present);
-        qres_buffer_free(&writer->columns[i].text);
-    }
-    free(writer->columns);
     batch_schema_free(&writer->schema);
-    qres_buffer_free(&writer->last_key);
+    summary_free(&writer->summary);
+    key_table_free(&writer->keys);
     qres_buffer_free(&writer->note);
-    free(writer->cells);
     free(writer);
+}
+
+int segment_write(const struct segment_list *list, struct segment *segment,
+                  const struct series_sources *sources,
+                  const struct segment_summary *outline, struct fault *fault) {
+    const struct series_selection all = {.sources = *sources,
+                                         .range = ALL_TIME,
+                                         .fields = &outline->fields,
+                                         .has_sequences = true};
+    char *path = segment_path(list, segment);
+    struct series_cursor *cursor = NULL;
+    struct segment_writer *writer;
+    const struct series_run *run;
+
+    if (path == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    if (segment_writer_open(&writer, path, outline, fault) == QRES_OK &&
+        series_cursor_open(&cursor, &all, fault) == QRES_OK) {
+        while ((run = series_cursor_next(cursor)) != NULL) {
+            (void)segment_writer_put(writer, run, fault);
+        }
+        if (fault->result == QRES_OK) {
+            (void)segment_writer_finish(writer, &segment->size, fault);
+        }
+    }
+    series_cursor_close(cursor);
+    segment_writer_close(writer);
+    free(path);
+    return fault->result;
 }

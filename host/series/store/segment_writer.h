@@ -1,29 +1,35 @@
 /*
- * segment_writer.h: writes sorted rows to a new segment.
+ * segment_writer.h: writes sorted runs to a new segment.
  *
  * Module: series/store. Spec: spec/series.md 3.
  */
 #ifndef QRES_SEGMENT_WRITER_H
 #define QRES_SEGMENT_WRITER_H
 
-#include "row_set.h"
-#include "segment_summary.h"
+#include "series_cursor.h"
 
 struct segment_writer;
 
 /*
- * `summary` describes all rows to come and numbers their fields. The writer
- * adds the columns and row groups to it. Close the writer also after an error.
+ * `outline` numbers the fields, has a count above 0 for each type that they
+ * will have, and estimates the number of rows. If it `is_quick`, the encoder
+ * does no search. Close the writer also after an error.
  */
 int segment_writer_open(struct segment_writer **writer, const char *path,
-                        struct segment_summary *summary, struct fault *fault);
-/* Adds `count` rows of a merged set, which follow all earlier rows. */
-int segment_writer_put(struct segment_writer *writer, const struct row_set *set,
-                       size_t first, size_t count, struct fault *fault);
+                        const struct segment_summary *outline,
+                        struct fault *fault);
+/* Adds merged rows with sequences, which follow all earlier rows. */
+int segment_writer_put(struct segment_writer *writer,
+                       const struct series_run *run, struct fault *fault);
 /* The file appears, durably, only if this succeeds. */
 int segment_writer_finish(struct segment_writer *writer, uint64_t *size,
                           struct fault *fault);
 /* Accepts NULL. */
 void segment_writer_close(struct segment_writer *writer);
+
+/* Writes all rows of some sources as `segment`, and sets its size. */
+int segment_write(const struct segment_list *list, struct segment *segment,
+                  const struct series_sources *sources,
+                  const struct segment_summary *outline, struct fault *fault);
 
 #endif

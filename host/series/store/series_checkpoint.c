@@ -1,170 +1,92 @@
 /*
- * series_checkpoint.c: sorts logged rows into segments, one for each month.
+ * series_checkpoint.c: sorts logged rows into segments.
  *
  * Module: series/store. Spec: spec/series.md 3.
  */
-#include <stdlib.h>
-#include <unistd.h>
-
 #include "logged_rows.h"
 #include "segment_merge.h"
 #include "segment_writer.h"
 #include "series_store.h"
 #include "wall_clock.h"
 
-/* Consecutive rows of a merged set. */
-struct month_rows {
-    struct logged_rows *logged;
-    size_t first;
-    size_t count;
-    struct segment_summary summary;
-    uint64_t first_sequence;
+#define SPARSE_CELLS_MAX 16384 /* of a month that shares a segment */
+
+struct month_cells {
+    uint32_t month;
+    uint64_t count;
 };
 
-static bool has_values(const struct field_summary *field) {
-    for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
-        if (field->counts[type] != 0) {
-            return true;
-        }
-    }
-    return false;
-}
+/* The rows of one stream that no segment has. */
+struct checkpoint {
+    const struct logged_stream *stream;
+    struct segment_list list;
+    ARRAY(struct month_cells) months; /* in order */
+    size_t current;                   /* the month of the last row */
+    struct ns_range times;            /* of that month */
+    uint64_t first_sequence;
+    uint32_t today;
+};
 
-/* Numbers the fields of the month, in their order of arrival. */
-static int number_fields(struct month_rows *month, uint32_t *numbers) {
-    const struct segment_summary *all = &month->logged->summary;
-    const struct row_set *set = &month->logged->set;
+static int count_in_month(void *context, const struct logged_row *row) {
+    struct checkpoint *work = context;
 
-    for (size_t i = month->first; i < month->first + month->count; i++) {
-        const struct set_row *row = &row_set_rows(set)[i];
+    if (work->months.count == 0) {
+        work->first_sequence = row->sequence;
+    }
+    if (!ns_range_has(work->times, row->time_ns)) {
+        uint32_t month = segment_month_at(row->time_ns);
+        size_t at = 0;
 
-        for (uint32_t k = 0; k < row->value_count; k++) {
-            numbers[row_set_values(set)[row->first_value + k].field] = 1;
+        while (at < work->months.count &&
+               work->months.items[at].month < month) {
+            at++;
         }
+        if (at == work->months.count || work->months.items[at].month != month) {
+            RETURN_IF_ERROR(ARRAY_INSERT(&work->months, at,
+                                         (struct month_cells){month, 0}));
+        }
+        work->current = at;
+        work->times = segment_month_times(month, month);
     }
-    for (uint32_t i = 0; i < all->fields.count; i++) {
-        if (numbers[i] != 0 || !has_values(summary_field(all, i))) {
-            numbers[i] = summary_add_field(&month->summary,
-                                           name_table_at(&all->fields, i));
-        }
-        if (numbers[i] == NAME_NONE) {
-            return QRES_E_MEMORY;
-        }
-    }
+    work->months.items[work->current].count +=
+        1 + (uint64_t)work->stream->layouts.items[row->layout].field_count;
     return QRES_OK;
 }
 
-/* Afterwards the month's values have the field numbers of its summary. */
-static int summarise(struct month_rows *month) {
-    const struct row_set *set = &month->logged->set;
-    const struct set_row *rows = row_set_rows(set) + month->first;
-    uint32_t *numbers = calloc((size_t)month->logged->summary.fields.count + 1,
-                               sizeof *numbers);
-    int result =
-        numbers == NULL ? QRES_E_MEMORY : number_fields(month, numbers);
-
-    month->first_sequence = UINT64_MAX;
-    for (size_t i = 0; i < month->count && result == QRES_OK; i++) {
-        for (uint32_t k = 0; k < rows[i].value_count; k++) {
-            struct set_value *value =
-                &row_set_values(set)[rows[i].first_value + k];
-
-            value->field = numbers[value->field];
-            summary_field(&month->summary, value->field)->counts[value->type]++;
-        }
-        summary_add_time(&month->summary, rows[i].time_ns);
-        if (rows[i].sequence < month->first_sequence) {
-            month->first_sequence = rows[i].sequence;
-        }
-        if (i == 0 || rows[i].key != rows[i - 1].key) {
-            result = summary_add_tags(&month->summary,
-                                      name_table_at(&set->keys, rows[i].key));
-        }
-    }
-    free(numbers);
-    return result;
+/*
+ * Whether a month shares a segment with the next one. After an interrupted
+ * checkpoint, such a name could cover the segments that it has written.
+ */
+static bool joins_next(const struct checkpoint *work,
+                       const struct month_cells *month) {
+    return month[0].count <= SPARSE_CELLS_MAX &&
+           month[1].count <= SPARSE_CELLS_MAX &&
+           segment_months_may_join(month[0].month, month[1].month,
+                                   work->today) &&
+           work->first_sequence >= work->list.end_sequence;
 }
 
-static int store_month(struct month_rows *month,
-                       const struct segment_list *list, struct fault *fault) {
-    struct segment_summary *summary = &month->summary;
-    struct segment_writer *writer = NULL;
-    int result = summarise(month);
+static int store_range(const struct checkpoint *work, struct logged_range range,
+                       struct fault *fault) {
+    struct logged_rows rows = {0};
+    struct segment_summary *summary = &rows.summary;
+    int result =
+        logged_rows_sort(&rows, work->stream, range, &work->list, fault);
     struct segment segment = {
         .first_day = segment_day(series_seconds(summary->first_ns)),
         .last_day = segment_day(series_seconds(summary->last_ns)),
-        .arrival_day = segment_day(wall_clock_s()),
-        .first_sequence = month->first_sequence,
-        .end_sequence = month->logged->end_sequence};
-    char *path = segment_path(list, &segment);
+        .arrival_day = work->today,
+        .first_sequence = rows.first_sequence,
+        .end_sequence = range.last_sequence + 1};
 
-    summary->oldest_day = segment.arrival_day;
-    if (result == QRES_OK) {
-        result = path == NULL
-                     ? QRES_E_MEMORY
-                     : segment_writer_open(&writer, path, summary, fault);
+    summary->oldest_day = work->today;
+    summary->is_quick = true;
+    if (result == QRES_OK && summary->row_count != 0) {
+        result = segment_write(&work->list, &segment,
+                               &(struct series_sources){.logged = &rows},
+                               summary, fault);
     }
-    if (result == QRES_OK) {
-        result = segment_writer_put(writer, &month->logged->set, month->first,
-                                    month->count, fault);
-    }
-    if (result == QRES_OK) {
-        result = segment_writer_finish(writer, &segment.size, fault);
-    }
-    segment_writer_close(writer);
-    summary_free(summary);
-    free(path);
-    return fault_code(fault, result);
-}
-
-static int store_months(struct logged_rows *logged,
-                        const struct segment_list *list, struct fault *fault) {
-    const struct row_set *set = &logged->set;
-    int result = fault_code(
-        fault, row_set_merge(&logged->set, logged->summary.fields.count));
-
-    for (size_t first = 0; first < row_set_count(set) && result == QRES_OK;) {
-        const struct set_row *rows = row_set_rows(set) + first;
-        struct month_rows month = {.logged = logged, .first = first};
-
-        while (first + month.count < row_set_count(set) &&
-               rows[month.count].month == rows[0].month) {
-            month.count++;
-        }
-        result = store_month(&month, list, fault);
-        first += month.count;
-    }
-    return result;
-}
-
-/* Sequences from `first` up to, but not including, `end`. */
-struct sequence_range {
-    uint64_t first;
-    uint64_t end;
-};
-
-/* Stores the rows below range->end (0: all), and sets `range` to theirs. */
-static int store_range(const struct series_log *log, const char *state,
-                       const char *stream, struct sequence_range *range,
-                       struct fault *fault) {
-    struct logged_rows logged = {.limit = range->end};
-    struct segment_list list;
-    int result = segment_list_lock(&list, state, stream, true, fault);
-
-    if (result == QRES_OK) {
-        result = logged_rows_decode(&logged, log, stream, &list, fault);
-    }
-    range->first = range->end = logged.end_sequence;
-    for (size_t i = 0; i < row_set_count(&logged.set); i++) {
-        uint64_t sequence = row_set_rows(&logged.set)[i].sequence;
-
-        range->first = sequence < range->first ? sequence : range->first;
-    }
-    if (result == QRES_OK) {
-        result = store_months(&logged, &list, fault);
-    }
-    logged_rows_free(&logged);
-    segment_list_free(&list);
+    logged_rows_free(&rows);
     return result;
 }
 
@@ -172,30 +94,53 @@ static int store_range(const struct series_log *log, const char *state,
  * Long keys and names can exceed the size limit of a summary. Such rows are
  * stored in parts, because they would otherwise block the log for good.
  */
-static int store_stream(const struct series_log *log, const char *state,
-                        const char *stream, struct fault *fault) {
-    uint64_t limit = 0;
-    uint64_t step = 0;
-    uint64_t end = 0; /* of all rows */
+static int store_months(const struct checkpoint *work, struct ns_range times,
+                        struct fault *fault) {
+    uint64_t end = work->stream->end_sequence;
+    struct logged_range range = {times.first, times.last, work->first_sequence,
+                                 end - 1};
 
-    for (;;) {
-        struct sequence_range range = {.end = limit};
+    while (range.first_sequence < end) {
+        uint64_t width = range.last_sequence - range.first_sequence;
         struct fault own = {0};
-        int result = store_range(log, state, stream, &range, &own);
+        int result = store_range(work, range, &own);
 
-        end = range.end > end ? range.end : end;
-        if (result == QRES_E_LIMIT && range.end - range.first > 1) {
-            step = (range.end - range.first) / 2;
-            limit = range.first + step;
-        } else if (result != QRES_OK) {
-            return fault_set(fault, result, "%s", own.reason);
-        } else if (limit == 0 || limit >= end) {
-            return QRES_OK;
+        if (result == QRES_OK) {
+            range.first_sequence = range.last_sequence + 1;
+            range.last_sequence = end - 1;
+        } else if (result == QRES_E_LIMIT && width != 0) {
+            range.last_sequence = range.first_sequence + width / 2;
         } else {
-            limit += step;
-            step *= 2; /* crosses a gap in the sequences quickly */
+            return fault_set(fault, result, "%s", own.reason);
         }
     }
+    return QRES_OK;
+}
+
+static int store_stream(const struct logged_stream *logged, const char *state,
+                        const char *stream, struct fault *fault) {
+    struct checkpoint work = {.stream = logged,
+                              .times = NO_TIME,
+                              .today = segment_day(wall_clock_s())};
+    int result = segment_list_lock(&work.list, state, stream, true, fault);
+
+    if (result == QRES_OK) {
+        result = logged_rows_visit(logged, LOGGED_ALL, &work.list,
+                                   count_in_month, &work, fault);
+    }
+    for (size_t i = 0; i < work.months.count && result == QRES_OK; i++) {
+        const struct month_cells *months = work.months.items;
+        uint32_t first = months[i].month;
+
+        while (i + 1 < work.months.count && joins_next(&work, &months[i])) {
+            i++;
+        }
+        result = store_months(
+            &work, segment_month_times(first, months[i].month), fault);
+    }
+    ARRAY_FREE(&work.months);
+    segment_list_free(&work.list);
+    return result;
 }
 
 int series_store_checkpoint_log(struct series_log *log, const char *state,
@@ -206,7 +151,8 @@ int series_store_checkpoint_log(struct series_log *log, const char *state,
         const char *stream = (const char *)name_table_at(&log->names, i).text;
         struct fault *own = &log->streams.items[i].failure;
 
-        if (fault_code(own, store_stream(log, state, stream, own)) != QRES_OK) {
+        if (fault_code(own, store_stream(&log->streams.items[i], state, stream,
+                                         own)) != QRES_OK) {
             result =
                 fault_set(fault, own->result, "%.60s: %s", stream, own->reason);
         }

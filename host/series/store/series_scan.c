@@ -11,17 +11,26 @@
 #include "row_window.h"
 
 #define WINDOW_SIZE ((size_t)24 << 20)
+#define PINNED_MAX  128 /* files that stay open */
 #define LOAD_TRIES  100 /* each fails only if a compaction has just ended */
 
 struct series_scan {
     char *state;
     char *stream;
-    struct segment_list list;
-    struct logged_rows logged;
-    struct segment_summary summary; /* of the first load */
+    struct series_filter filter;
+    struct stream_contents contents;
+    struct series_selection selection;
+    uint64_t end_sequence; /* of the first load, as are the next three */
+    struct segment_summary summary;
     struct series_schema schema;
     struct qres_buffer types;
-    struct row_window window;
+    struct name_table selected; /* the fields that are decoded */
+    struct qres_buffer selected_types;
+    struct ns_range rest;         /* the times after the window */
+    uint64_t width;               /* of the next window, at most */
+    struct series_cursor *cursor; /* of the period that is read as runs */
+    struct fault fault;           /* of the last step */
+    struct row_set set;
     size_t next; /* row of the window */
     struct series_row row;
     struct qres_buffer fields;
@@ -30,65 +39,74 @@ struct series_scan {
 /* ---- segments ----------------------------------------------------------- */
 
 static void unload(struct series_scan *scan) {
-    struct row_window *window = &scan->window;
+    struct series_sources *sources = &scan->selection.sources;
 
-    for (size_t i = 0; i < window->reader_count; i++) {
-        segment_reader_free(&window->readers[i]);
+    series_cursor_close(scan->cursor);
+    scan->cursor = NULL;
+    for (size_t i = 0; i < sources->count; i++) {
+        segment_reader_free(&sources->readers[i]);
     }
-    free(window->readers);
-    window->readers = NULL;
-    window->reader_count = 0;
-    logged_rows_free(&scan->logged);
-    segment_list_free(&scan->list);
+    free(sources->readers);
+    *sources = (struct series_sources){.logged = &scan->contents.logged};
+    stream_contents_free(&scan->contents);
+}
+
+/* Reports each segment once. */
+static bool skip_damaged(void *context, struct segment_reader *reader,
+                         const struct fault *damage, uint64_t row_count) {
+    const struct series_filter *filter = context;
+
+    (void)row_count;
+    reader->is_damaged = reader->is_damaged ||
+                         (filter->on_damage != NULL &&
+                          filter->on_damage(filter->context, damage->reason));
+    return reader->is_damaged;
 }
 
 static int open_reader(struct series_scan *scan, const struct segment *segment,
                        struct fault *fault) {
-    struct row_window *window = &scan->window;
-    const struct series_filter *filter = &window->filter;
-    struct segment_reader *reader = &window->readers[window->reader_count];
+    struct series_sources *sources = &scan->selection.sources;
+    struct segment_reader *reader = &sources->readers[sources->count];
     struct fault damage = {0};
-    int result = segment_reader_open(reader, &scan->list, segment, &damage);
+    int result = segment_reader_open(
+        reader, segment_path(&scan->contents.segments, segment), SEGMENT_CLOSED,
+        &damage);
 
     if (result == QRES_OK) {
-        window->reader_count++;
+        sources->count++;
         return QRES_OK;
     }
     segment_reader_free(reader);
     return result != QRES_E_FOUND && result != QRES_E_MEMORY &&
-                   filter->on_damage != NULL &&
-                   filter->on_damage(filter->context, damage.reason)
+                   skip_damaged(&scan->filter, reader, &damage, 0)
                ? QRES_OK
                : fault_set(fault, result, "%s", damage.reason);
 }
 
 static bool is_in_range(const struct series_scan *scan,
                         const struct segment *segment) {
-    const struct series_filter *filter = &scan->window.filter;
+    const struct series_filter *filter = &scan->filter;
 
     return segment->last_day >= segment_day(series_seconds(filter->from_ns)) &&
            segment->first_day <= segment_day(series_seconds(filter->to_ns));
 }
 
 static int load_once(struct series_scan *scan, struct fault *fault) {
-    const struct segment_list *list = &scan->list;
-    int result = logged_rows_read(&scan->logged, &scan->list, scan->state,
-                                  scan->stream, fault);
+    const struct segment_list *list = &scan->contents.segments;
+    struct series_sources *sources = &scan->selection.sources;
 
-    if (result != QRES_OK) {
-        return result;
-    }
-    scan->window.readers =
-        calloc(list->count + 1, sizeof(struct segment_reader));
-    if (scan->window.readers == NULL) {
+    RETURN_IF_ERROR(stream_contents_read(&scan->contents, scan->state,
+                                         scan->stream, ALL_TIME, fault));
+    sources->readers = calloc(list->count + 1, sizeof *sources->readers);
+    if (sources->readers == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    for (size_t i = 0; i < list->count && result == QRES_OK; i++) {
+    for (size_t i = 0; i < list->count; i++) {
         if (is_in_range(scan, &list->segments[i])) {
-            result = open_reader(scan, &list->segments[i], fault);
+            RETURN_IF_ERROR(open_reader(scan, &list->segments[i], fault));
         }
     }
-    return result;
+    return QRES_OK;
 }
 
 static int load(struct series_scan *scan, struct fault *fault) {
@@ -122,7 +140,7 @@ static void add_range(struct series_schema *schema,
 
 /* Only segments with the first or the last day can extend the time range. */
 static int add_outer_segments(struct series_scan *scan) {
-    const struct segment_list *list = &scan->list;
+    const struct segment_list *list = &scan->contents.segments;
     uint32_t first_day = UINT32_MAX;
     uint32_t last_day = 0;
     int result = QRES_OK;
@@ -142,9 +160,10 @@ static int add_outer_segments(struct series_scan *scan) {
         if (!is_in_range(scan, segment) &&
             (segment->first_day == first_day ||
              segment->last_day == last_day) &&
-            segment_reader_open(&reader, list, segment, &ignored) == QRES_OK) {
+            segment_reader_open(&reader, segment_path(list, segment),
+                                SEGMENT_CLOSED, &ignored) == QRES_OK) {
             add_range(&scan->schema, &reader.summary);
-            if (scan->window.reader_count == 0 &&
+            if (scan->selection.sources.count == 0 &&
                 segment->last_day == last_day) {
                 result = summary_add_summary(&scan->summary, &reader.summary);
             }
@@ -154,58 +173,58 @@ static int add_outer_segments(struct series_scan *scan) {
     return result;
 }
 
-static int compare_names(const void *a, const void *b) {
-    return qres_cell_compare(*(const struct qres_cell *)a,
-                             *(const struct qres_cell *)b);
-}
-
 static int sort_tags(struct series_scan *scan) {
     const struct name_table *tags = &scan->summary.tags;
-    struct qres_cell *names = calloc((size_t)tags->count + 1, sizeof *names);
-    int result = QRES_OK;
+    uint32_t *order = calloc((size_t)tags->count + 1, sizeof *order);
+    int result = order == NULL ? QRES_E_MEMORY : name_table_order(tags, order);
 
-    if (names == NULL) {
-        return QRES_E_MEMORY;
-    }
-    for (uint32_t i = 0; i < tags->count; i++) {
-        names[i] = name_table_at(tags, i);
-    }
-    qsort(names, tags->count, sizeof *names, compare_names);
-    for (uint32_t i = 0; i < tags->count; i++) {
-        if (name_table_add(&scan->schema.tags, names[i]) == NAME_NONE) {
+    for (uint32_t i = 0; i < tags->count && result == QRES_OK; i++) {
+        if (name_table_add(&scan->schema.tags, name_table_at(tags, order[i])) ==
+            NAME_NONE) {
             result = QRES_E_MEMORY;
         }
     }
-    free(names);
+    free(order);
     return result;
+}
+
+static int add_scan_field(struct series_scan *scan, uint32_t field) {
+    struct qres_cell name = name_table_at(&scan->summary.fields, field);
+    const struct name_table *wanted = scan->filter.fields;
+    uint8_t types = 0;
+
+    for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
+        if (summary_field(&scan->summary, field)->counts[type] != 0) {
+            types |= (uint8_t)(1u << type);
+        }
+    }
+    if (wanted == NULL || name_table_find(wanted, name) != NAME_NONE) {
+        RETURN_IF_ERROR(
+            name_table_add(&scan->selected, name) == NAME_NONE
+                ? QRES_E_MEMORY
+                : qres_buffer_put(&scan->selected_types, &types, 1));
+    }
+    return qres_buffer_put(&scan->types, &types, 1);
 }
 
 static int make_schema(struct series_scan *scan) {
     struct segment_summary *summary = &scan->summary;
-    int result = add_outer_segments(scan);
+    const struct series_sources *sources = &scan->selection.sources;
 
-    for (size_t i = 0; i < scan->window.reader_count && result == QRES_OK;
-         i++) {
-        result = summary_add_summary(summary, &scan->window.readers[i].summary);
+    RETURN_IF_ERROR(add_outer_segments(scan));
+    for (size_t i = 0; i < sources->count; i++) {
+        RETURN_IF_ERROR(
+            summary_add_summary(summary, &sources->readers[i].summary));
     }
-    if (result == QRES_OK) {
-        result = summary_add_summary(summary, &scan->logged.summary);
-    }
-    for (uint32_t i = 0; i < summary->fields.count && result == QRES_OK; i++) {
-        uint8_t types = 0;
-
-        for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
-            if (summary_field(summary, i)->counts[type] != 0) {
-                types |= (uint8_t)(1u << type);
-            }
-        }
-        result = qres_buffer_put(&scan->types, &types, 1);
+    RETURN_IF_ERROR(summary_add_summary(summary, &sources->logged->summary));
+    for (uint32_t i = 0; i < summary->fields.count; i++) {
+        RETURN_IF_ERROR(add_scan_field(scan, i));
     }
     add_range(&scan->schema, summary);
     scan->schema.fields = summary->fields;
     scan->schema.types = scan->types.data;
     scan->schema.time_digits = summary->time_digits;
-    return result == QRES_OK ? sort_tags(scan) : result;
+    return sort_tags(scan);
 }
 
 int series_scan_open(struct series_scan **scan, const char *state,
@@ -219,18 +238,23 @@ int series_scan_open(struct series_scan **scan, const char *state,
     }
     made->state = strdup(state);
     made->stream = strdup(stream);
-    made->window.size_max =
-        filter->memory_max != 0 ? filter->memory_max : WINDOW_SIZE;
-    made->window.filter = *filter;
-    made->window.logged = &made->logged;
-    made->window.summary = &made->summary;
+    made->filter = *filter;
+    made->selection = (struct series_selection){.fields = &made->selected,
+                                                .tags = filter->tags,
+                                                .tag_count = filter->tag_count,
+                                                .on_damage = skip_damaged,
+                                                .context = &made->filter};
+    made->rest = (struct ns_range){
+        filter->from_ns,
+        ns_add(filter->to_ns, filter->to_ns == INT64_MAX ? 0 : -1)};
+    made->width = UINT64_MAX;
     result = made->state == NULL || made->stream == NULL ? QRES_E_MEMORY
                                                          : load(made, fault);
-    if (result == QRES_OK && made->logged.damage.result != QRES_OK &&
+    if (result == QRES_OK && made->contents.log.damage.result != QRES_OK &&
         filter->on_damage != NULL &&
-        !filter->on_damage(filter->context, made->logged.damage.reason)) {
-        result =
-            fault_set(fault, QRES_E_DATA, "%s", made->logged.damage.reason);
+        !filter->on_damage(filter->context, made->contents.log.damage.reason)) {
+        result = fault_set(fault, QRES_E_DATA, "%s",
+                           made->contents.log.damage.reason);
     }
     if (result == QRES_OK) {
         result = make_schema(made);
@@ -239,10 +263,7 @@ int series_scan_open(struct series_scan **scan, const char *state,
         series_scan_close(made);
         return fault_code(fault, result);
     }
-    made->window.end_sequence =
-        made->list.end_sequence > made->logged.end_sequence
-            ? made->list.end_sequence
-            : made->logged.end_sequence;
+    made->end_sequence = made->contents.end_sequence;
     *scan = made;
     return QRES_OK;
 }
@@ -253,45 +274,107 @@ const struct series_schema *series_scan_schema(const struct series_scan *scan) {
 
 /* ---- rows --------------------------------------------------------------- */
 
-static int advance(struct series_scan *scan, struct fault *fault) {
-    scan->next = 0;
-    for (unsigned i = 0;; i++) {
-        struct fault step = {0};
-        int result = row_window_next(&scan->window, &step);
+static int read_window(struct series_scan *scan, struct fault *fault) {
+    size_t size_max =
+        scan->filter.memory_max != 0 ? scan->filter.memory_max : WINDOW_SIZE;
+    struct ns_range rest = scan->rest;
+    struct ns_range period =
+        series_take_period(&scan->selection.sources, &rest, false);
+    struct row_window window = {.set = &scan->set,
+                                .positions =
+                                    ns_range_take(&period, scan->width, false),
+                                .size_max = size_max};
 
-        if (result == QRES_OK) {
-            return QRES_OK;
-        }
-        if (result != QRES_E_FOUND || i == LOAD_TRIES) {
-            return fault_set(fault, result, "%s", step.reason);
-        }
-        result = load(scan, fault);
-        if (result != QRES_OK) {
-            return result;
-        }
+    row_set_clear(&scan->set);
+    if (row_window_read(&window, scan->selection, fault) != QRES_OK) {
+        row_set_clear(&scan->set);
+        return fault->result;
     }
+    row_window_sort(&window);
+    scan->width =
+        (uint64_t)window.positions.last - (uint64_t)window.positions.first;
+    (void)ns_range_take(&scan->rest, scan->width, false);
+    if (row_set_size(&scan->set) <= size_max / 2) {
+        scan->width = UINT64_MAX;
+    }
+    return QRES_OK;
+}
+
+/* A period cannot be repeated once it has begun, so its files stay open. */
+static int open_period(struct series_scan *scan, struct fault *fault) {
+    const struct series_sources *sources = &scan->selection.sources;
+    struct ns_range rest = scan->rest;
+    struct ns_range period = series_take_period(sources, &rest, false);
+    unsigned pinned_count = 0;
+
+    series_cursor_close(scan->cursor);
+    scan->selection.range = period =
+        ns_range_clip(ns_range_outer_hours(period), scan->rest);
+    for (size_t i = 0; i < sources->count; i++) {
+        struct segment_reader *reader = &sources->readers[i];
+        bool is_needed =
+            !ns_range_is_empty(ns_range_clip(segment_times(reader), period));
+
+        reader->hold = is_needed && pinned_count++ < PINNED_MAX
+                           ? SEGMENT_PINNED
+                           : SEGMENT_CLOSED;
+        segment_reader_rest(reader);
+    }
+    RETURN_IF_ERROR(series_cursor_open(&scan->cursor, &scan->selection, fault));
+    (void)ns_range_take(&scan->rest,
+                        (uint64_t)period.last - (uint64_t)period.first, false);
+    return QRES_OK;
+}
+
+/* Repeats a step with a new list of segments if one has been replaced. */
+static int advance(struct series_scan *scan,
+                   int (*step)(struct series_scan *, struct fault *),
+                   struct fault *fault) {
+    for (unsigned i = 0; step(scan, &scan->fault) != QRES_OK; i++) {
+        if (scan->fault.result != QRES_E_FOUND || i == LOAD_TRIES) {
+            return fault_set(fault, scan->fault.result, "%s",
+                             scan->fault.reason);
+        }
+        scan->fault = (struct fault){0};
+        RETURN_IF_ERROR(load(scan, fault));
+    }
+    return QRES_OK;
+}
+
+int series_scan_run(struct series_scan *scan, const struct series_run **run,
+                    struct fault *fault) {
+    while ((*run = series_cursor_next(scan->cursor)) == NULL &&
+           scan->fault.result == QRES_OK && !ns_range_is_empty(scan->rest)) {
+        RETURN_IF_ERROR(advance(scan, open_period, fault));
+    }
+    return scan->fault.result == QRES_OK
+               ? QRES_OK
+               : fault_set(fault, scan->fault.result, "%s", scan->fault.reason);
+}
+
+const struct name_table *series_scan_fields(const struct series_scan *scan) {
+    return &scan->selected;
 }
 
 int series_scan_next(struct series_scan *scan, const struct series_row **row,
                      struct fault *fault) {
-    const struct row_set *set = &scan->window.set;
+    const struct row_set *set = &scan->set;
     const struct set_row *stored;
     struct series_field *fields;
     size_t count = 0;
 
     *row = NULL;
-    while (scan->next >= row_set_count(set)) {
-        int result;
-
-        if (scan->window.is_done) {
-            return QRES_OK;
+    /* A reload brings rows that arrived after the scan began. */
+    do {
+        while (scan->next >= row_set_count(set)) {
+            if (ns_range_is_empty(scan->rest)) {
+                return QRES_OK;
+            }
+            scan->next = 0;
+            RETURN_IF_ERROR(advance(scan, read_window, fault));
         }
-        result = advance(scan, fault);
-        if (result != QRES_OK) {
-            return result;
-        }
-    }
-    stored = &row_set_rows(set)[scan->next++];
+        stored = &row_set_rows(set)[scan->next++];
+    } while (stored->sequence >= scan->end_sequence);
     scan->fields.size = 0;
     if (qres_buffer_put(&scan->fields, NULL,
                         stored->value_count * sizeof *fields) != QRES_OK) {
@@ -303,9 +386,9 @@ int series_scan_next(struct series_scan *scan, const struct series_row **row,
             &row_set_values(set)[stored->first_value + i];
 
         /* An update after the scan began may have another type. */
-        if ((scan->schema.types[value->field] >> value->type & 1) != 0) {
+        if ((scan->selected_types.data[value->field] >> value->type & 1) != 0) {
             fields[count++] = (struct series_field){
-                name_table_at(&scan->summary.fields, value->field),
+                name_table_at(&scan->selected, value->field),
                 row_set_value(set, value)};
         }
     }
@@ -321,10 +404,12 @@ void series_scan_close(struct series_scan *scan) {
         return;
     }
     unload(scan);
-    row_set_free(&scan->window.set);
+    row_set_free(&scan->set);
     summary_free(&scan->summary);
     name_table_free(&scan->schema.tags);
     qres_buffer_free(&scan->types);
+    name_table_free(&scan->selected);
+    qres_buffer_free(&scan->selected_types);
     qres_buffer_free(&scan->fields);
     free(scan->state);
     free(scan->stream);

@@ -61,21 +61,21 @@ int qres_text_series_get(struct qres_reader *reader, struct u64_array *values) {
 }
 
 /* The unread part of a series, as indices into the values of the page. */
-struct series_cursor {
+struct pattern_cursor {
     size_t next;
     size_t end;
 };
 
 struct expansion {
     struct u64_array values;
-    ARRAY(struct series_cursor) cursors;
+    ARRAY(struct pattern_cursor) cursors;
     size_t unread;
     struct qres_buffer *text;
 };
 
 static bool take_value(struct expansion *page, uint64_t source,
                        uint64_t *value) {
-    struct series_cursor *cursors = page->cursors.items;
+    struct pattern_cursor *cursors = page->cursors.items;
     const uint64_t *values = page->values.items;
 
     if (source >= page->cursors.count ||
@@ -161,7 +161,7 @@ int qres_pattern_expand(struct qres_reader *reader,
     int result = QRES_OK;
 
     while (result == QRES_OK && reader->position < reader->size) {
-        struct series_cursor cursor = {page.unread, 0};
+        struct pattern_cursor cursor = {page.unread, 0};
 
         result = qres_text_series_get(reader, &page.values);
         cursor.end = page.unread = page.values.count;
