@@ -32,8 +32,7 @@ static inline int64_t anomaly_clip(int64_t x, int64_t limit) {
 
 /* x / count. Many processors divide signed 64-bit numbers much more slowly. */
 static inline int64_t anomaly_divide(int64_t x, uint32_t count) {
-    return (int64_t)((uint64_t)anomaly_abs(x) / count) *
-           (qres_asr64(x, 63) | 1);
+    return (int64_t)((uint64_t)anomaly_abs(x) / count) * (1 - 2 * (x < 0));
 }
 
 /* The first range that is not below the value, or `count`. */
