@@ -97,10 +97,9 @@ static void put_row(struct sink *sink, const struct stream_row *row) {
 }
 
 static void put_series(struct sink *sink, const struct series_row *row,
-                       const uint32_t *numbers) {
+                       const uint32_t *numbers, int64_t now_s) {
     const struct stream *stream = sink->stream;
     struct series_monitor *monitor = series_of(sink);
-    int64_t now_s = wall_clock_s();
 
     monitor->anomalies = prepare_anomalies(sink, now_s);
     monitor->learners = learners_of(sink);

@@ -28,8 +28,9 @@ static void put_row(struct sink *sink, const struct stream_row *row) {
 }
 
 static void put_series(struct sink *sink, const struct series_row *row,
-                       const uint32_t *numbers) {
+                       const uint32_t *numbers, int64_t now_s) {
     (void)numbers;
+    (void)now_s;
     if (sink->context->membership != NULL) {
         membership_series(sink->context->membership, row);
     }

@@ -21,7 +21,7 @@ struct sink_type {
     void (*put)(struct sink *sink, const struct stream_row *row);
     /* The same for series; `numbers` has the series of each field. */
     void (*put_series)(struct sink *sink, const struct series_row *row,
-                       const uint32_t *numbers);
+                       const uint32_t *numbers, int64_t now_s);
     /* Numbers have changed: series i is now moved[i], or NAME_NONE if gone. */
     void (*renumber)(struct sink *sink, const uint32_t *moved, uint32_t count);
     /* Once a second, while more rows can follow. */

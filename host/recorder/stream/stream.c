@@ -155,7 +155,7 @@ static void observe_series(struct stream *stream, const struct series_row *row,
     }
     for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
         if (sink->type->put_series != NULL) {
-            sink->type->put_series(sink, row, numbers);
+            sink->type->put_series(sink, row, numbers, now_s);
         }
     }
 }
