@@ -44,6 +44,7 @@ target_compile_options(qres_flags INTERFACE
 if(QRES_SANITIZE)
   add_compile_options(-fsanitize=${QRES_SANITIZE} -fno-sanitize-recover=all
                       -fno-omit-frame-pointer)
+  add_compile_definitions(QRES_SANITIZED)
   add_link_options(-fsanitize=${QRES_SANITIZE})
 endif()
 if(QRES_FUZZ)

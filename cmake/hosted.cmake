@@ -105,6 +105,10 @@ if(NOT http_server)
                         "|^web_[a-z]+$")
 endif()
 
+# In the other modules, optimising sanitizer checks takes longer than it saves.
+set(hot_modules collections io number csv shape table batch typed row store
+    frames uplink crypto proof privacy)
+
 foreach(line ${host_layers})
   string(REGEX MATCH "^([a-z/]+): *(.*)$" line "${line}")
   set(path ${CMAKE_MATCH_1})
@@ -146,13 +150,12 @@ foreach(line ${host_layers})
   target_link_libraries(${target} PUBLIC libqres m Threads::Threads
     PRIVATE qres_flags)
 
+  if(QRES_SANITIZE AND NOT QRES_FUZZ AND NOT module IN_LIST hot_modules)
+    target_compile_options(${target} PRIVATE -O0)
+  endif()
   if(path MATCHES "^recorder")
     target_include_directories(${target} SYSTEM PUBLIC ${UV_INCLUDE_DIR})
     target_link_libraries(${target} PUBLIC ${UV_LIBRARY})
-    # Optimising sanitizer checks takes longer than the recorder's tests run.
-    if(QRES_SANITIZE AND NOT QRES_FUZZ)
-      target_compile_options(${target} PRIVATE -O0)
-    endif()
     list(PREPEND recorder_libraries ${target})
   else()
     list(PREPEND host_libraries ${target})

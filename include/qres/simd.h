@@ -43,7 +43,11 @@ typedef __f64x2 simd_f64;
 
 #define SIMD_LANES  (SIMD_SIZE / 4) /* of 32 bits */
 #define SIMD_INLINE QRES_SIMD static inline __attribute__((always_inline))
+#ifdef QRES_SANITIZED /* unrolled checks are slow to compile */
+#define SIMD_UNROLL
+#else
 #define SIMD_UNROLL _Pragma("GCC unroll 16")
+#endif
 
 typedef uint8_t simd_u8 __attribute__((vector_size(SIMD_SIZE)));
 typedef int8_t simd_i8 __attribute__((vector_size(SIMD_SIZE)));
