@@ -51,14 +51,28 @@ class Source:
                 self.declared |= declared
                 left += inner
 
-    def fits(self, other):
-        """Whether one can be read behind the other."""
-        return not (self.stands_alone or other.stands_alone
-                    or self.names & (other.names | other.macros | other.declared)
-                    or other.names & (self.macros | self.declared)
-                    or self.macros & other.declared
-                    or other.macros & self.declared
-                    or self.words & other.macros or other.words & self.macros)
+
+class Group:
+    """Sources that can be read as one, and the union of their names."""
+
+    def __init__(self):
+        self.paths, self.stands_alone = [], False
+        self.names, self.macros = set(), set()
+        self.words, self.declared = set(), set()
+
+    def accepts(self, source):
+        return not any(
+            a.stands_alone or a.names & b.names or a.names & b.macros
+            or a.names & b.declared or a.macros & b.declared or a.words & b.macros
+            for a, b in ((self, source), (source, self)))
+
+    def add(self, source):
+        self.paths.append(source.path)
+        self.stands_alone |= source.stands_alone
+        self.names |= source.names
+        self.macros |= source.macros
+        self.words |= source.words
+        self.declared |= source.declared
 
 
 def read_headers(root):
@@ -80,13 +94,11 @@ def join(paths, root):
         if part:
             source = Source(path, headers)
             groups = parts.setdefault(part[1].replace("/", "-"), [])
-            for group in groups:
-                if all(map(source.fits, group)):
-                    group.append(source)
-                    break
-            else:
-                groups.append([source])
-    return {f"{part}-{number}": [source.path for source in group]
+            group = next((each for each in groups if each.accepts(source)), None)
+            if group is None:
+                groups.append(group := Group())
+            group.add(source)
+    return {f"{part}-{number}": group.paths
             for part, groups in parts.items()
             for number, group in enumerate(groups)}
 

@@ -1,5 +1,6 @@
 """tree.py: what the checkers share: the files of the tree, C text, reports."""
 
+import functools
 import os
 import re
 import sys
@@ -92,6 +93,7 @@ def layers(path):
     return rooms
 
 
+@functools.lru_cache(maxsize=None)
 def host_modules(root):
     """Directory below host/ -> the directories that it uses, directly or not."""
     table = root / "tools" / "host_layers.txt"

@@ -5,29 +5,39 @@
  */
 #include "threes.h"
 
-/* Sums of products, as a choice between equal constants looks like a slip. */
-#define IF(is_so, value) (((is_so) ? 1 : 0) * (value))
-#define WHOLE(a, b, c)                                                         \
+/*
+ * Each entry consists of plain constants, because linters need half a minute
+ * for 8,000 expressions. `whole` is the layout for the number of digits.
+ */
+#define DIGITS_1(a, b, c) c, c, c, 1
+#define DIGITS_2(a, b, c) b, c, c, 2
+#define DIGITS_3(a, b, c) a, b, c, 3
+#define ONE(whole, a, b, c, places)                                            \
     {                                                                          \
-        '0' + (a) + IF((a) == 0, (b) + IF((b) == 0, c)),                       \
-            '0' + IF((a) != 0, b) + IF((a) == 0, c), '0' + (c),                \
-            1 + IF((a) + (b) != 0, 1) + IF((a) != 0, 1)                        \
+        {whole(a, b, c)}, {                                                    \
+            a, b, c, places                                                    \
+        }                                                                      \
     }
-#define PART(a, b, c)                                                          \
-    {                                                                          \
-        '0' + (a), '0' + (b), '0' + (c),                                       \
-            IF((a) + (b) + (c) != 0, 1) + IF((b) + (c) != 0, 1) +              \
-                IF((c) != 0, 1)                                                \
-    }
-#define ONE(a, b, c)                                                           \
-    { WHOLE(a, b, c), PART(a, b, c) }
-#define TEN(a, b)                                                              \
-    ONE(a, b, 0), ONE(a, b, 1), ONE(a, b, 2), ONE(a, b, 3), ONE(a, b, 4),      \
-        ONE(a, b, 5), ONE(a, b, 6), ONE(a, b, 7), ONE(a, b, 8), ONE(a, b, 9)
-#define HUNDRED(a)                                                             \
-    TEN(a, 0), TEN(a, 1), TEN(a, 2), TEN(a, 3), TEN(a, 4), TEN(a, 5),          \
-        TEN(a, 6), TEN(a, 7), TEN(a, 8), TEN(a, 9)
+#define TEN(whole, a, b, places)                                               \
+    ONE(whole, a, b, '0', places), ONE(whole, a, b, '1', 3),                   \
+        ONE(whole, a, b, '2', 3), ONE(whole, a, b, '3', 3),                    \
+        ONE(whole, a, b, '4', 3), ONE(whole, a, b, '5', 3),                    \
+        ONE(whole, a, b, '6', 3), ONE(whole, a, b, '7', 3),                    \
+        ONE(whole, a, b, '8', 3), ONE(whole, a, b, '9', 3)
+#define NINETY(whole, a)                                                       \
+    TEN(whole, a, '1', 2), TEN(whole, a, '2', 2), TEN(whole, a, '3', 2),       \
+        TEN(whole, a, '4', 2), TEN(whole, a, '5', 2), TEN(whole, a, '6', 2),   \
+        TEN(whole, a, '7', 2), TEN(whole, a, '8', 2), TEN(whole, a, '9', 2)
+#define HUNDRED(a) TEN(DIGITS_3, a, '0', 1), NINETY(DIGITS_3, a)
 
-const struct qres_three qres_threes[1000] = {
-    HUNDRED(0), HUNDRED(1), HUNDRED(2), HUNDRED(3), HUNDRED(4),
-    HUNDRED(5), HUNDRED(6), HUNDRED(7), HUNDRED(8), HUNDRED(9)};
+const struct qres_three qres_threes[1000] = {TEN(DIGITS_1, '0', '0', 0),
+                                             NINETY(DIGITS_2, '0'),
+                                             HUNDRED('1'),
+                                             HUNDRED('2'),
+                                             HUNDRED('3'),
+                                             HUNDRED('4'),
+                                             HUNDRED('5'),
+                                             HUNDRED('6'),
+                                             HUNDRED('7'),
+                                             HUNDRED('8'),
+                                             HUNDRED('9')};
