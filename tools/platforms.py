@@ -146,6 +146,7 @@ def targets():
             ("ppc32", "powerpc", "qemu-ppc-static")):
         for level in ("-O1", "-O2"):
             rows.append(cross(name + level, prefix, [level], emulator))
+    rows.append(cross("armhf-Os", "arm", SMALL, "qemu-arm-static"))
     rows.append(cross("s390x-O0", "s390x", CHECKED, "qemu-s390x-static"))
     for level in ("-Os", "-O3"):
         rows.append(cortex("cortex-m0" + level, "cortex-m0", "microbit",

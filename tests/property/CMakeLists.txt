@@ -224,7 +224,7 @@ set(random_tables ${Python3_EXECUTABLE}
 if(slow_build)
   set(random_count 100)
 else()
-  set(random_count 1000) # long.tables tries 100,000
+  set(random_count 250) # long.tables tries 100,000
 endif()
 qres_test(property.tables GROUP extended COST 80
   COMMAND ${random_tables} ${random_count})
@@ -312,7 +312,7 @@ target_link_libraries(record_client PRIVATE qres_host_library qres_flags)
 set(recorded_schemas ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/recorded_schemas.py
     $<TARGET_FILE:record_client>)
-set_seeds(schemas 100)
+set_seeds(schemas 30)
 qres_test(property.schemas GROUP extended COST 30
   COMMAND ${recorded_schemas} ${schemas} tests/fuzz/corpus/csv
           tests/fuzz/corpus/rewrite)

@@ -37,7 +37,7 @@ check() {
     wanted=$2
     shift 2
     case $size-$name in
-    small-agree-* | small-calm-* | small-liars* | small-sybils | small-insiders | small-framing | small-flood | small-mended | small-inliers | small-eclipse | small-neighbours | small-byzantine* | small-storm-* | small-season* | small-old-names-* | small-masked-proofs | small-masked-audits | small-private | small-won) return ;;
+    small-agree-* | small-calm-* | small-liars* | small-sybils-* | small-insiders | small-framing | small-flood | small-mended | small-inliers | small-eclipse | small-neighbours | small-byzantine* | small-storm-* | small-season* | small-old-names-* | small-masked-proofs | small-masked-audits | small-private | small-won) return ;;
     esac
     count=$((count + 1))
     code=0
@@ -66,7 +66,7 @@ control() {
 
 check agree 0 run agree --nodes 40 --only loss-0
 check agree-loss-50 0 run agree --nodes 40 --only loss-50
-check agree-loss-90 0 run agree --only loss-90 --seed 3
+check agree-loss-90 0 run agree --nodes 40 --only loss-90 --seed 3
 check partition 0 run partition-heal --nodes $nodes
 if [ "$size" = small ]; then
     check join 0 run join-90-loss --nodes 20 --time '80 rounds' \
@@ -119,7 +119,9 @@ if [ "$size" != small ] &&
     echo "# it did not say what newcomers kept"
     failed=1
 fi
-check sybils 0 run sybil-50 --nodes 40 --seed 2
+for run in surrounded at-once open; do # long.seeds also varies the shift
+    check "sybils-$run" 0 run sybil-50 --nodes 40 --seed 2 --only $run
+done
 check insiders 0 run turning-insiders --nodes 40
 check mended 0 run mended --nodes 20
 check framing 0 run framing --nodes 40

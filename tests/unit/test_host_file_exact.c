@@ -100,7 +100,7 @@ static void test_row_limit(void **state) {
 
     (void)state;
     assert_int_equal(push_text(appender, text), QRES_E_LIMIT);
-    text[TYPED_STRINGS_MAX / 2] = '\0';
+    text[TYPED_STRINGS_MAX / 2 / THINNED] = '\0';
     assert_int_equal(push_text(appender, text), QRES_OK);
     finish(appender);
     qres_file_close(open_file(2, 1));
