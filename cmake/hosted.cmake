@@ -107,7 +107,7 @@ endif()
 
 # In the other modules, optimising sanitizer checks takes longer than it saves.
 set(hot_modules collections io number csv shape table batch typed row store
-    frames uplink crypto proof privacy)
+    query engine influxql frames uplink crypto proof privacy)
 
 foreach(line ${host_layers})
   string(REGEX MATCH "^([a-z/]+): *(.*)$" line "${line}")
