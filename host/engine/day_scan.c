@@ -20,6 +20,7 @@ struct scanned_day {
     struct u32_array selected; /* columns of the file */
     struct u32_array fields;   /* the number of each in the request */
     struct row_queue queue;
+    ARRAY(struct run_column) run_columns;
     ARRAY(struct series_value) values; /* of the requested fields */
 };
 
@@ -47,6 +48,7 @@ static void close_day(struct scanned_day *day) {
     ARRAY_FREE(&day->selected);
     ARRAY_FREE(&day->fields);
     ARRAY_FREE(&day->values);
+    ARRAY_FREE(&day->run_columns);
     row_queue_free(&day->queue);
     query_columns_free(&day->columns);
     day_file_free(&day->file);
@@ -98,6 +100,37 @@ static int pass_day_row(struct scanned_day *day, const struct queued_row *row,
     return sink->put_row(sink, row->time_ns, day->values.items);
 }
 
+static int pass_day_runs(struct scanned_day *day, const int64_t *times_ns,
+                         const struct time_ranges *times,
+                         struct row_sink *sink) {
+    size_t count = day->reader.numeric_rows;
+    struct series_run run = {.key = qres_cell_of(""),
+                             .times_ns = times_ns,
+                             .column_count = day->fields.count - 1};
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&day->run_columns, run.column_count));
+    run.columns = day->run_columns.items;
+    for (size_t i = 1; i < day->fields.count; i++) {
+        const struct day_cells *cells = &day->reader.cells.items[i];
+
+        day->run_columns.items[i - 1] =
+            (struct run_column){.field = day->fields.items[i],
+                                .type = SERIES_FLOAT,
+                                .marks = cells->marks.items,
+                                .values = cells->reals.items};
+    }
+    for (; run.first < count; run.first = run.end) {
+        struct ns_range same;
+        bool is_wanted = time_ranges_find(times, times_ns[run.first], &same);
+
+        while (run.end < count && times_ns[run.end] <= same.last) {
+            run.end++;
+        }
+        RETURN_IF_ERROR(is_wanted ? sink->put_run(sink, &run) : QRES_OK);
+    }
+    return QRES_OK;
+}
+
 /* In time order, on which the rounding of sums depends. */
 static int pass_group(struct scanned_day *day, const struct time_ranges *times,
                       const struct row_request *request) {
@@ -145,7 +178,13 @@ static int pass_day(struct scanned_day *day, const struct time_ranges *times,
                                                  .is_typed = true,
                                                  .range = &range});
     while (day_reader_group(&day->reader)) {
-        RETURN_IF_ERROR(pass_group(day, times, request));
+        const int64_t *times_ns = request->sink->put_run != NULL
+                                      ? day_reader_times(&day->reader)
+                                      : NULL;
+
+        RETURN_IF_ERROR(times_ns != NULL
+                            ? pass_day_runs(day, times_ns, times, request->sink)
+                            : pass_group(day, times, request));
     }
     day_reader_close(&day->reader);
     return day_file_report(&day->file, &request->control->fault);

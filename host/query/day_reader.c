@@ -145,7 +145,7 @@ static bool take_day_times(struct day_reader *reader) {
     }
     kernel_mark_present(column->cells, rows, INT64_MIN, marks);
     kernel_find_range(column->cells, rows, &ticks);
-    if (kernel_count_marks(marks, rows) != rows ||
+    if (rows == 0 || memchr(marks, 0, rows) != NULL ||
         !qres_shape_time(&column->shape, (uint64_t)ticks.low, &low_ns) ||
         !qres_shape_time(&column->shape, (uint64_t)ticks.high, &high_ns) ||
         series_seconds(high_ns) - series_seconds(low_ns) > 2 * QUERY_DAY_S ||
@@ -414,6 +414,14 @@ bool day_reader_bounds(struct day_reader *reader, struct day_bounds *bounds) {
 
 /* ---- rows --------------------------------------------------------------- */
 
+static void follow_tick(struct day_reader *reader, uint32_t row) {
+    struct qres_moment moment = reader->ends[0];
+
+    moment.clock_ns +=
+        (reader->ticks[row] - reader->low_tick) * reader->tick_ns;
+    query_clock_follow(&reader->clock, &moment);
+}
+
 bool day_reader_row(struct day_reader *reader) {
     bool has_numbers = reader->numeric_rows != 0;
 
@@ -425,11 +433,7 @@ bool day_reader_row(struct day_reader *reader) {
         return false;
     }
     if (day_reader_is_numeric(reader, 0)) {
-        struct qres_moment moment = reader->ends[0];
-
-        moment.clock_ns +=
-            (reader->ticks[reader->next] - reader->low_tick) * reader->tick_ns;
-        query_clock_follow(&reader->clock, &moment);
+        follow_tick(reader, reader->next);
         reader->has_time = true;
     } else {
         reader->has_time =
@@ -446,6 +450,27 @@ bool day_reader_next(struct day_reader *reader) {
         }
     }
     return true;
+}
+
+const int64_t *day_reader_times(struct day_reader *reader) {
+    const struct query_instant before = reader->clock.previous;
+    int64_t *times_ns = reader->cells.items[0].reals.items;
+    bool is_ascending = true;
+
+    if (reader->numeric_rows == 0 || reader->text.size != 0) {
+        return NULL;
+    }
+    for (uint32_t row = 0; row < reader->numeric_rows && is_ascending; row++) {
+        follow_tick(reader, row);
+        times_ns[row] = reader->clock.previous.utc_ns;
+        is_ascending = row == 0 || times_ns[row] >= times_ns[row - 1];
+    }
+    if (!is_ascending) {
+        reader->clock.previous = before;
+        return NULL;
+    }
+    reader->next = reader->numeric_rows;
+    return times_ns;
 }
 
 int day_reader_value(struct day_reader *reader, uint32_t row, uint32_t index,

@@ -114,6 +114,11 @@ bool day_reader_row(struct day_reader *reader);
 bool day_reader_next(struct day_reader *reader);
 /* Passes over a row group. Decodes it only if the index lacks its times. */
 bool day_reader_bounds(struct day_reader *reader, struct day_bounds *bounds);
+/*
+ * Consumes a new row group at once and returns its `numeric_rows` times in UTC,
+ * if they ascend and all selected columns are numeric. Otherwise returns NULL.
+ */
+const int64_t *day_reader_times(struct day_reader *reader);
 /* Whether a selected column has numbers, not text, in the current group. */
 static inline bool day_reader_is_numeric(const struct day_reader *reader,
                                          uint32_t index) {

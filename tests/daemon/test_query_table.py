@@ -211,6 +211,9 @@ def stored_numbers_equal_their_text(node):
         assert result["series"][0]["values"] == [
             [iso(t), a, b] for t, a, b in sorted(rows)[first:]
         ]
+        query = query.replace("a, b", "sum(a), count(b)")
+        total = sum(a or 0 for _, a, _ in rows[first:])
+        assert node.query("--influxql", query)[1].endswith(f",{total},{500 - first}")
 
 
 def late_rows_are_sorted_beyond_the_memory_budget(node):
