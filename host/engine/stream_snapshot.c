@@ -12,9 +12,10 @@
 #include "query_time.h"
 #include "rollup_list.h"
 
-#define PINNED_MAX      128               /* files that stay open */
+#define PINNED_MAX 128 /* files that stay open */
+#define OPEN_TRIES 100 /* each fails only if a file has just been replaced */
+
 #define LOADED_SIZE_MAX ((size_t)1 << 20) /* of at most 32 summaries */
-#define OPEN_TRIES      100 /* each fails only if a file has just been replaced */
 /* Reading a rollup takes about as long as reading so many rows per hour. */
 #define ROWS_PER_HOUR_MIN 4
 

@@ -29,12 +29,17 @@
  */
 #define OWN_GROUP_ROW_COUNT 2048
 
+#define SAMPLE_ROW_COUNT 2048
+#define SAMPLE_RATIO_MIN 16 /* smaller segments always get the level archive */
+#define SAVING_DIVISOR   10
+
 /* Rows go straight to the pending columns of the packer. */
 struct segment_writer {
     struct segment_summary summary;
     struct key_table keys;
     struct batch_schema schema;
     bool has_sparse;
+    bool tries_levels;
     struct typed_packer packer;
     struct output out;
     uint32_t group;       /* that is being filled */
@@ -158,6 +163,9 @@ int segment_writer_open(struct segment_writer **writer, const char *path,
     }
     /* From here on, the summary counts what is written. */
     made->summary.is_quick = outline->is_quick;
+    made->tries_levels =
+        !outline->is_quick &&
+        outline->row_count / SAMPLE_ROW_COUNT >= SAMPLE_RATIO_MIN;
     made->summary.row_count = 0;
     for (uint32_t i = 0; i < made->summary.fields.count; i++) {
         struct field_summary *field = summary_field(&made->summary, i);
@@ -198,10 +206,50 @@ static int pad_column(struct batch_column *column, size_t row_count) {
     return QRES_OK;
 }
 
+/* The bytes of the first pending rows at a level; 0 after an error. */
+static uint64_t measure_level(struct segment_writer *writer, uint8_t level) {
+    struct batch_columns *pending = &writer->packer.pending;
+    const struct qres_batch sample = {pending->cells, SAMPLE_ROW_COUNT, 0};
+    struct pack_job job = writer->packer.job;
+    struct typed_packer packer = {0};
+    struct fault ignored = {0};
+    struct output out;
+    uint64_t size = 0;
+
+    output_memory(&out);
+    job.out = &out;
+    job.level = level;
+    job.group = SAMPLE_ROW_COUNT;
+    if (batch_columns_lend(pending, SAMPLE_ROW_COUNT) == QRES_OK &&
+        typed_packer_open(&packer, &job, &writer->schema, &ignored) ==
+            QRES_OK &&
+        typed_packer_push(&packer, &sample, &ignored) == QRES_OK &&
+        packer_flush(&packer.packer, &ignored) == QRES_OK) {
+        size = out.size;
+    }
+    typed_packer_close(&packer);
+    output_close(&out);
+    return size;
+}
+
+/* Level archive takes 5 to 15 times as long, so a sample must justify it. */
+static void choose_level(struct segment_writer *writer) {
+    uint64_t quick = measure_level(writer, QRES_LEVEL_QUICK);
+
+    if (measure_level(writer, QRES_LEVEL_ARCHIVE) >
+        quick - quick / SAVING_DIVISOR) {
+        writer->packer.job.level = QRES_LEVEL_QUICK;
+    }
+}
+
 static int end_group(struct segment_writer *writer, struct fault *fault) {
     for (uint32_t i = 0; i < writer->schema.count; i++) {
         RETURN_IF_ERROR(
             pad_column(&writer->packer.pending.of[i], writer->row_count));
+    }
+    if (writer->group == 0 && writer->tries_levels &&
+        writer->row_count >= SAMPLE_ROW_COUNT) {
+        choose_level(writer);
     }
     writer->summary.table_row_count += writer->row_count;
     writer->group++;
