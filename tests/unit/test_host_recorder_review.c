@@ -1,20 +1,19 @@
 /*
  * test_host_recorder_review.c: the hourly sensor check of stored series.
  *
- * Tests: host/recorder/monitor and host/series/hours.
+ * Tests: host/recorder/monitor, series/hours and engine/hour_scan.c.
  */
-#include <dirent.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "hour_cache.h"
+#include "rollup_update.h"
 #include "rows.h"
 #include "segment_list.h"
 #include "series_record.h"
-#include "series_review.h"
+#include "sensor_review.h"
 #include "series_store.h"
 #include "shared_log_writer.h"
 
@@ -110,7 +109,11 @@ static void put_fleet(void) {
 
             value += i == 3 && left < 120 ? (double)(120 - left) / 20 : 0;
             if (i != 9 || left > 30) {
-                put(i, "temp", time_s, i == 20 && left < 50 ? 11.1 : value);
+                bool is_stuck = i == 20 && left < 50;
+
+                put(i, "temp", time_s, is_stuck ? 11.1 : value);
+                put(i, "temp", time_s + (left == 31 ? 1900 : 1800),
+                    is_stuck ? 11.1 : value + 0.1);
             }
         }
     }
@@ -118,141 +121,88 @@ static void put_fleet(void) {
     checkpoint();
 }
 
-static void describe_findings(size_t memory_size, char *out, size_t size) {
-    struct series_review review = {.state = own.state,
-                                   .stream = "x",
-                                   .now_s = START_S + HOUR_COUNT * 3600,
-                                   .memory_size = memory_size,
-                                   .budget.max = 100,
-                                   .findings.clock = {START_S, 3600}};
+#define END_S       (START_S + HOUR_COUNT * 3600)
+#define FAULTS      "suspect temp{d=03};missing temp{d=09};frozen temp{d=20};"
+#define LATE_FAULTS "suspect temp{d=03};frozen temp{d=20};"
 
-    out[0] = '\0';
-    assert_int_equal(series_review_run(&review, &own.fault), 0);
-    for (size_t i = 0; i < findings_count(&review.findings); i++) {
-        static const char *const kinds[] = {"missing", "frozen", "suspect"};
-        const struct finding *finding = findings_at(&review.findings, i);
-        uint32_t key;
-        uint32_t field;
+/* Returns the start of the second finding. */
+static int64_t assert_findings(struct review_request request,
+                               const char *expected) {
+    static const char *const kinds[] = {"missing", "frozen", "suspect"};
+    static const struct series_log log;
+    struct findings findings = {.clock = {START_S, 3600}};
+    char found[1000] = "";
+    int64_t from_s = 0;
 
-        series_index_at(&review.index, finding->sensor, &key, &field);
-        (void)snprintf(
-            out + strlen(out), size - strlen(out), "%s %s;",
-            kinds[finding->kind],
-            (const char *)name_table_at(&review.index.keys, key).text);
+    request.state = own.state;
+    request.now_s = END_S;
+    request.log = &log;
+    request.series_max = 100;
+    assert_int_equal(sensor_review_series(&request, "x", &findings, &own.fault),
+                     0);
+    for (size_t i = 0; i < findings.list.count; i++) {
+        const struct finding *finding = &findings.list.items[i];
+
+        (void)snprintf(found + strlen(found), sizeof found - strlen(found),
+                       "%s %s;", kinds[finding->kind], finding->name);
+        from_s = i == 1 ? finding->from_s : from_s;
     }
-    series_review_free(&review);
+    findings_free(&findings);
+    assert_string_equal(found, expected);
+    return from_s;
 }
 
-static void finds_the_same_faults_in_one_pass_and_in_several(void **state) {
-    static const size_t sizes[] = {REVIEW_MEMORY_SIZE, 1};
-    char found[1000];
-
+static void finds_the_same_faults_in_passes_and_in_rollups(void **state) {
     (void)state;
     begin();
     put_fleet();
-    for (size_t i = 0; i < 2; i++) {
-        describe_findings(sizes[i], found, sizeof found);
-        assert_string_equal(found, "suspect d=03;missing d=09;frozen d=20;");
+    assert_int_equal(rollup_update(own.state, "x", END_S, 1, &own.fault), 0);
+    for (unsigned i = 0; i < 4; i++) {
+        const struct review_request request = {
+            .memory_size = i % 2 == 0 ? REVIEW_MEMORY_SIZE : 1,
+            .exact_max = i < 2 ? REVIEW_EXACT_MAX : 0};
+
+        /* Only the rows tell that the last reading was 100 s late. */
+        assert_int_equal(assert_findings(request, FAULTS),
+                         END_S - 30 * 3600 + (i < 2 ? 100 : 0));
     }
     end();
 }
 
-/* ---- the cache ---------------------------------------------------------- */
-
-static int add_readings(void *context, const struct day_track *track) {
-    struct hour_track_reader reader = {0};
-    struct hour_summary summary;
-    unsigned hour;
-
-    qres_reader_init(&reader.bytes, track->track.text, track->track.size);
-    while (hour_track_next(&reader, &hour, &summary)) {
-        *(uint64_t *)context += summary.hour.count;
-    }
-    return reader.bytes.error;
-}
-
-static void ignore_damage(void *context, const char *reason) {
-    (void)context;
-    (void)reason;
-}
-
-/* Of three days; the last is not over. */
-static uint64_t count_readings(void) {
-    uint64_t count = 0;
-    const struct hour_request request = {.state = own.state,
-                                         .stream = "x",
-                                         .first_day = FIRST_DAY,
-                                         .now_s = START_S + 2 * 86400 + 10,
-                                         .put = add_readings,
-                                         .on_damage = ignore_damage,
-                                         .context = &count};
-
-    assert_int_equal(hour_cache_read(&request, &own.fault), 0);
-    hour_cache_prune(own.state, "x", FIRST_DAY);
-    return count;
-}
-
-/* Counts the files of a directory of the stream, and may truncate them. */
-static unsigned visit_files(const char *name, bool truncates) {
-    const struct dirent *entry;
-    unsigned count = 0;
-    char path[1024];
-    DIR *entries;
-
-    (void)snprintf(path, sizeof path, "%s/archive/x/%s", own.state, name);
-    entries = opendir(path);
-    while (entries != NULL && (entry = readdir(entries)) != NULL) {
-        (void)snprintf(path, sizeof path, "%s/archive/x/%s/%s", own.state, name,
-                       entry->d_name);
-        if (entry->d_name[0] == '2') {
-            count++;
-            assert_true(!truncates || truncate(path, 9) == 0);
-        }
-    }
-    if (entries != NULL) {
-        (void)closedir(entries);
-    }
-    return count;
-}
-
-static void caches_dense_days_until_they_change(void **state) {
+static void keeps_findings_until_the_rows_change(void **state) {
+    char path[300];
+    const struct review_request request = {.saved_path = path};
     struct segment_list list;
+    char *damaged;
+    int64_t from_s;
 
     (void)state;
     begin();
-    for (int64_t day = 0; day < 3; day++) {
-        for (int64_t i = 0; i < (day == 1 ? 5 : 200); i++) {
-            put(1, "temp", START_S + day * 86400 + i, (double)(i % 7));
-        }
-        checkpoint();
-    }
-    assert_int_equal(count_readings(), 405);
-    assert_int_equal(visit_files("hours-cache", true), 1);
-    assert_int_equal(count_readings(), 405); /* from the rows again */
+    (void)snprintf(path, sizeof path, "%s/saved", own.state);
+    put_fleet();
+    from_s = assert_findings(request, FAULTS);
+    assert_int_equal(rollup_update(own.state, "x", END_S, 1, &own.fault), 0);
+    assert_int_equal(assert_findings(request, FAULTS), from_s);
+    assert_int_equal(truncate(path, 9), 0);
+    assert_int_not_equal(assert_findings(request, FAULTS), from_s);
 
-    put(1, "temp", START_S + 5, 5); /* a retry */
-    put(1, "temp", START_S + 1000, 1);
+    put(9, "temp", END_S - 7200, 10); /* a late row */
     checkpoint();
-    assert_int_equal(count_readings(), 406);
-    assert_int_equal(visit_files("hours-cache", false), 1);
+    (void)assert_findings(request, LATE_FAULTS);
 
-    assert_int_equal(visit_files("series", true), 4);
-    assert_int_equal(count_readings(), 201); /* only the cache is readable */
     assert_int_equal(segment_list_read(&list, own.state, "x", &own.fault), 0);
-    for (size_t i = 0; i < list.count; i++) {
-        assert_int_equal(
-            segment_list_delete(&list, &list.segments[i], &own.fault), 0);
-    }
+    damaged = segment_path(&list, &list.segments[list.count - 1]);
+    assert_int_equal(truncate(damaged, 9), 0);
+    (void)assert_findings(request, FAULTS);
+    free(damaged);
     segment_list_free(&list);
-    assert_int_equal(count_readings(), 0);
-    assert_int_equal(visit_files("hours-cache", false), 0);
     end();
 }
 
 int main(void) {
     static struct rows rows;
 
-    ROWS_TEST(&rows, finds_the_same_faults_in_one_pass_and_in_several);
-    ROWS_TEST(&rows, caches_dense_days_until_they_change);
+    ROWS_TEST(&rows, finds_the_same_faults_in_passes_and_in_rollups);
+    ROWS_TEST(&rows, keeps_findings_until_the_rows_change);
     return rows_run("recorder_review", &rows);
 }

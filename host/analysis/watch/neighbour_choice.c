@@ -332,7 +332,9 @@ static void choose_on_scale(struct watcher *watcher, size_t first,
             shortlist_measure(list, i, HOURS);
             keep_nearest(list->distances, choice);
         }
-        choose(watcher, i, choice);
+        if (choice->count != 0) {
+            choose(watcher, i, choice);
+        }
     }
 }
 

@@ -36,7 +36,7 @@ static inline int32_t watch_level(const struct watcher *watcher, size_t sensor,
                             post->means[hour]);
 }
 
-/* outliers.c: sets `is_outlier` in the sensor's hours, from its sorted means. */
+/* outliers.c: sets `is_outlier` in its hours, from its sorted means. */
 void watch_mark_outliers(struct watcher *watcher, size_t sensor,
                          const int64_t *sorted, size_t count);
 /*

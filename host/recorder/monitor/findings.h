@@ -9,6 +9,12 @@
 #include "buffer.h"
 #include "watcher.h"
 
+enum finding_scope {
+    FINDING_SENSOR,
+    FINDING_DEVICE, /* all sensors of its device are offline */
+    FINDING_COVERED /* the same, and an earlier finding reports that */
+};
+
 struct finding {
     uint32_t sensor; /* the caller's number */
     enum watch_kind kind;
@@ -19,6 +25,11 @@ struct finding {
     int decimals;
     bool has_changed;        /* before, in the period of the check */
     unsigned changing_count; /* neighbours that have changed since */
+    /* The caller sets these. The names are allocated. */
+    uint32_t device;
+    enum finding_scope scope;
+    char *name;
+    char *device_name;
 };
 
 /* Limits a check to the group of one sensor, and receives its results. */
@@ -38,34 +49,20 @@ struct findings {
     struct sensor_focus *focus;
 };
 
-static inline size_t findings_count(const struct findings *findings) {
-    return findings->list.count;
-}
-
-static inline const struct finding *findings_at(const struct findings *findings,
-                                                size_t index) {
-    return findings->list.items + index;
-}
-
-/* The size of the next of the fewest equal groups that cover `left` sensors. */
-static inline size_t findings_group_size(size_t left, size_t size_max) {
-    return left / ((left + size_max - 1) / size_max);
-}
-
 /*
  * Compares sensors with each other, which takes time quadratic in `count`.
  * `numbers` has the caller's number of each. Returns 0 or QRES_E_MEMORY.
  */
 int findings_compare(struct findings *findings, struct sensor *sensors,
                      const uint32_t *numbers, size_t count);
-/* After the last group: sorts by sensor and time. */
-void findings_sort(struct findings *findings);
-/*
- * Whether to report it. A sensor is offline only if others have reported for
- * hours since: after a pause of the recorder, some resume sooner than others.
- */
-bool findings_is_certain(const struct findings *findings,
-                         const struct finding *finding);
+/* After the last group: drops uncertain ones, and sorts by sensor and time. */
+void findings_settle(struct findings *findings);
+/* Caches them for the input that `version` describes. Errors are ignored. */
+void findings_save(const struct findings *findings, const char *path,
+                   const char *version);
+/* False if the file is missing, damaged or of another version. */
+bool findings_load(struct findings *findings, const char *path,
+                   const char *version);
 void findings_free(struct findings *findings);
 
 #endif

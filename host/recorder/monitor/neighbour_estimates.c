@@ -12,10 +12,10 @@
 #include "archive.h"
 #include "archive_paths.h"
 #include "dir_list.h"
-#include "hour_track.h"
-#include "series_review.h"
+#include "hour_summary.h"
+#include "sensor_review.h"
 #include "series_store.h"
-#include "table_review.h"
+#include "verdicts.h"
 
 #define DAY_S        86400
 #define HISTORY_DAYS 56 /* before the period, to learn the relationships */
@@ -40,13 +40,12 @@ static void add_tables(struct settings *settings,
 
 /* As in the hourly check, a neighbour can be a column of another table. */
 static int check_tables(const struct estimate_request *request,
-                        const struct findings *findings) {
+                        const struct review_request *review,
+                        struct findings *findings) {
     struct dir_list streams;
     struct settings *settings = calloc(1, sizeof *settings);
     char *stream = strdup(request->stream);
     char *qualified = review_join(request->stream, request->column);
-    struct table_review review = {
-        .settings = settings, .now_s = request->to_s, .findings = *findings};
     int result = QRES_E_MEMORY;
 
     (void)archive_list_streams(&streams, request->state);
@@ -55,9 +54,8 @@ static int check_tables(const struct estimate_request *request,
         add_tables(settings, &streams.names);
         findings->focus->name =
             settings->count > 1 ? qualified : request->column;
-        result = table_review_run(&review, request->state);
+        result = sensor_review_tables(review, settings, findings);
     }
-    table_review_free(&review);
     dir_list_close(&streams);
     free(qualified);
     free(stream);
@@ -71,8 +69,15 @@ int neighbour_estimates_run(const struct estimate_request *request,
     struct sensor_focus focus = {.name = request->column,
                                  .put = request->put,
                                  .context = request->context};
-    const struct findings findings = {
-        .clock = {first_day * DAY_S, HOUR_SECONDS}, .focus = &focus};
+    struct series_log log = {0};
+    const struct review_request review = {.state = request->state,
+                                          .now_s = request->to_s,
+                                          .log = &log,
+                                          .memory_size = REVIEW_MEMORY_SIZE,
+                                          .exact_max = REVIEW_EXACT_MAX,
+                                          .series_max = SERIES_MAX};
+    struct findings findings = {.clock = {first_day * DAY_S, HOUR_SECONDS},
+                                .focus = &focus};
     char *path = archive_path(request->state, request->stream, NULL);
     int result = path == NULL              ? QRES_E_MEMORY
                  : access(path, F_OK) != 0 ? QRES_E_FOUND
@@ -81,18 +86,15 @@ int neighbour_estimates_run(const struct estimate_request *request,
     free(path);
     if (result == QRES_OK &&
         series_store_exists(request->state, request->stream)) {
-        struct series_review review = {.state = request->state,
-                                       .stream = request->stream,
-                                       .now_s = request->to_s,
-                                       .memory_size = REVIEW_MEMORY_SIZE,
-                                       .budget.max = SERIES_MAX,
-                                       .findings = findings};
-
-        result = series_review_run(&review, fault);
-        series_review_free(&review);
+        result = series_log_read(&log, request->state, request->stream, fault);
+        if (result == QRES_OK) {
+            result = sensor_review_series(&review, request->stream, &findings,
+                                          fault);
+        }
+        series_log_free(&log);
     }
     if (result == QRES_OK && !focus.is_found) {
-        result = check_tables(request, &findings);
+        result = check_tables(request, &review, &findings);
     }
     return fault_code(fault, result);
 }

@@ -8,62 +8,78 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "archive.h"
 #include "archive_paths.h"
 #include "dir_list.h"
 #include "hook.h"
-#include "hour_cache.h"
-#include "series_review.h"
+#include "hour_summary.h"
+#include "sensor_review.h"
 #include "series_store.h"
-#include "table_review.h"
+#include "verdicts.h"
 #include "wall_clock.h"
 
 #define DAY_S 86400
 
 struct check {
     const struct settings *settings;
-    const char *state;
+    struct review_request request;
+    struct fault log_fault;
     char *directory; /* STATE/watched */
-    struct table_review tables;
+    struct findings tables;
     struct verdict_lines lines;
     size_t alerts_left;
 };
+
+static int check_series(const struct check *check, const char *stream,
+                        struct findings *findings) {
+    struct review_request request = check->request;
+    char *path = path_join(check->directory, stream);
+    char *saved_path = path != NULL ? review_join(path, "last") : NULL;
+    struct fault fault = check->log_fault;
+
+    request.saved_path = saved_path;
+    if (fault.result != QRES_OK ||
+        sensor_review_series(&request, stream, findings, &fault) != QRES_OK) {
+        news("%s: cannot check for faulty sensors: %s; will retry in an hour",
+             stream, fault.reason);
+    }
+    free(saved_path);
+    free(path);
+    return fault.result;
+}
 
 /* `index` is that of the stream's setting, or their count if it has none. */
 static void check_stream(struct check *check, const char *stream,
                          size_t index) {
     const struct settings *settings = check->settings;
-    const struct sensor_clock *clock = &check->tables.findings.clock;
-    /* The period can also have series that the recorder has forgotten. */
-    uint64_t series_max = 2 * (uint64_t)settings->max_series;
-    struct series_review series = {
-        .state = check->state,
-        .stream = stream,
-        .now_s = check->tables.now_s,
-        .memory_size = REVIEW_MEMORY_SIZE,
-        .budget.max = series_max < NAME_NONE ? (uint32_t)series_max : NAME_NONE,
-        .is_predictive =
-            index < settings->count && settings->streams[index].link != NULL,
-        .findings.clock = *clock};
-    bool has_series = series_store_exists(check->state, stream);
+    /* Predicted values repeat, so none counts as stuck. */
+    bool is_predictive =
+        index < settings->count && settings->streams[index].link != NULL;
+    bool has_series = series_store_exists(check->request.state, stream);
+    struct findings series = {.clock = check->tables.clock};
     struct verdicts verdicts = {.stream = stream,
                                 .all_lines = has_series ? &check->lines : NULL};
-    struct fault fault = {0};
 
-    if (has_series && series_review_run(&series, &fault) != QRES_OK) {
-        news("%s: cannot check for faulty sensors: %s; will retry in an hour",
-             stream, fault.reason);
-    } else {
+    if (!has_series || check_series(check, stream, &series) == QRES_OK) {
         if (getenv(VERDICT_ALERTS_VARIABLE) != NULL) {
             verdicts.alerts_left = &check->alerts_left;
         }
         verdicts_open(&verdicts, check->directory);
-        table_review_report(&check->tables, index, &verdicts);
-        series_review_report(&series, &verdicts);
+        for (size_t i = 0; i < check->tables.list.count; i++) {
+            if (check->tables.list.items[i].device == index) {
+                verdicts_add(&verdicts, &check->tables.list.items[i]);
+            }
+        }
+        for (size_t i = 0; i < series.list.count; i++) {
+            if (!is_predictive || series.list.items[i].kind != WATCH_STILL) {
+                verdicts_add(&verdicts, &series.list.items[i]);
+            }
+        }
         verdicts_close(&verdicts);
     }
-    series_review_free(&series);
+    findings_free(&series);
 }
 
 static bool is_configured(const struct settings *settings, const char *stream) {
@@ -75,9 +91,23 @@ static bool is_configured(const struct settings *settings, const char *stream) {
     return false;
 }
 
-/* Without `check`, only the caches are pruned. */
-static void visit_series_streams(struct check *check, const char *state,
-                                 int64_t first_day) {
+/* Release 0.4 cached summaries of rows that were still stored. */
+static void remove_hour_cache(const char *state, const char *stream) {
+    char *path = archive_path(state, stream, "hours-cache");
+    struct dir_list files;
+
+    if (path != NULL && dir_list_open(&files, path)) {
+        for (size_t i = 0; i < files.names.count; i++) {
+            dir_list_remove(&files, files.names.items[i]);
+        }
+        dir_list_close(&files);
+        (void)rmdir(path);
+    }
+    free(path);
+}
+
+/* Without `check`, only the old caches are removed. */
+static void visit_series_streams(struct check *check, const char *state) {
     struct dir_list streams;
     const char *stream;
 
@@ -87,7 +117,7 @@ static void visit_series_streams(struct check *check, const char *state,
             if (check != NULL && !is_configured(check->settings, stream)) {
                 check_stream(check, stream, check->settings->count);
             }
-            hour_cache_prune(state, stream, first_day);
+            remove_hour_cache(state, stream);
         }
     }
     dir_list_close(&streams);
@@ -96,32 +126,40 @@ static void visit_series_streams(struct check *check, const char *state,
 int review(const struct settings *settings, const char *state) {
     int64_t now_s = wall_clock_s();
     int64_t first_day = now_s / DAY_S - (int64_t)settings->watch_days;
+    struct series_log log = {0};
     struct check check = {
         .settings = settings,
-        .state = state,
+        .request = {.state = state,
+                    .now_s = now_s,
+                    .log = &log,
+                    .memory_size = REVIEW_MEMORY_SIZE,
+                    .exact_max = REVIEW_EXACT_MAX,
+                    /* The period can also have series that were swept. */
+                    .series_max = 2 * (uint64_t)settings->max_series},
         .alerts_left = ALERT_ACTIVE_MAX,
-        .tables = {.settings = settings,
-                   .now_s = now_s,
-                   .findings.clock = {first_day * DAY_S, HOUR_SECONDS}}};
+        .tables.clock = {first_day * DAY_S, HOUR_SECONDS}};
     int result;
 
     if (settings->watch_days == 0) {
-        visit_series_streams(NULL, state, first_day);
+        visit_series_streams(NULL, state);
         return QRES_OK;
     }
     check.directory = path_join(state, "watched");
-    result = check.directory != NULL ? table_review_run(&check.tables, state)
-                                     : QRES_E_MEMORY;
+    result = check.directory != NULL
+                 ? sensor_review_tables(&check.request, settings, &check.tables)
+                 : QRES_E_MEMORY;
     if (result == QRES_OK) {
+        (void)series_log_read(&log, state, NULL, &check.log_fault);
         (void)mkdir(check.directory, 0777);
         for (size_t i = 0; i < settings->count; i++) {
             check_stream(&check, settings->streams[i].name, i);
         }
-        visit_series_streams(&check, state, first_day);
+        visit_series_streams(&check, state);
     } else {
         news("cannot check for faulty sensors: out of memory");
     }
-    table_review_free(&check.tables);
+    series_log_free(&log);
+    findings_free(&check.tables);
     free(check.directory);
     return result;
 }

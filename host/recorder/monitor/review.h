@@ -17,8 +17,7 @@
  *     old missing hut: ...
  *     end healthy oven: temp_c is as its neighbours again
  *
- * It covers the configured streams and all streams with series in `state`. With
- * watch-days 0, it only deletes the caches of hour_cache.h.
+ * It covers the configured streams and all streams with series in `state`.
  */
 int review(const struct settings *settings, const char *state);
 

@@ -88,13 +88,6 @@ static bool mark_known(struct verdicts *verdicts, enum watch_kind kind,
            mark_line(verdicts, kinds[kind], "\"", name);
 }
 
-void verdicts_absorb(struct verdicts *verdicts, enum watch_kind kind,
-                     const char *name) {
-    if (verdicts->next != NULL) {
-        (void)mark_known(verdicts, kind, name);
-    }
-}
-
 /* ---- lines -------------------------------------------------------------- */
 
 static const char *noun_of(const char *name) {
@@ -171,13 +164,19 @@ static void print_alert(struct verdicts *verdicts,
     (void)printf("alert %s", line);
 }
 
-void verdicts_add(struct verdicts *verdicts, const struct finding *finding,
-                  const char *name, const char *details) {
+void verdicts_add(struct verdicts *verdicts, const struct finding *finding) {
+    bool is_device = finding->scope != FINDING_SENSOR;
+    const char *name = is_device ? finding->device_name : finding->name;
+    const char *details = is_device ? "" : finding->details;
     enum watch_kind kind = finding->kind;
     enum verdict_age age;
     char time[32];
 
-    if (verdicts->next == NULL) {
+    /* A known fault has become part of a larger one, and has not ended. */
+    if (verdicts->next != NULL && is_device) {
+        (void)mark_known(verdicts, kind, finding->name);
+    }
+    if (verdicts->next == NULL || finding->scope == FINDING_COVERED) {
         return;
     }
     /*

@@ -50,12 +50,7 @@ char *review_join(const char *first, const char *second);
 
 /* `directory` is STATE/watched. verdicts_close() logs any error. */
 void verdicts_open(struct verdicts *verdicts, const char *directory);
-/* `name` is a column, FIELD{KEY}, {KEY} for a device, or WHOLE_STREAM. */
-void verdicts_add(struct verdicts *verdicts, const struct finding *finding,
-                  const char *name, const char *details);
-/* A known fault has become part of a larger one, and has not ended. */
-void verdicts_absorb(struct verdicts *verdicts, enum watch_kind kind,
-                     const char *name);
+void verdicts_add(struct verdicts *verdicts, const struct finding *finding);
 /* Prints the known faults that have ended, and saves the current ones. */
 void verdicts_close(struct verdicts *verdicts);
 

@@ -25,19 +25,4 @@ int series_hours_read(const char *state, const char *stream,
                       const struct series_filter *filter, series_row_put *put,
                       void *context, struct fault *fault);
 
-struct series_hour {
-    int64_t hour;    /* since 1970 */
-    uint32_t number; /* of the series: from 0, and again from 0 each UTC day */
-    struct qres_cell field;
-    struct qres_cell key;
-    struct hour_summary summary;
-};
-
-typedef int series_hour_put(void *context, const struct series_hour *hour,
-                            struct fault *fault);
-
-/* The same for the rows of an open scan, which should cover whole hours. */
-int series_hours_summarise(struct series_scan *scan, series_hour_put *put,
-                           void *context, struct fault *fault);
-
 #endif
