@@ -276,6 +276,8 @@ static int summarise_segment(struct rollup_builder *builder, const char *path,
         }
     }
     builder->source = &readers->summary;
+    /* A search pays only for a rollup that will outlive its rows. */
+    builder->outline.is_quick = !is_required;
     RETURN_IF_ERROR(open_builder(builder, path));
     return add_segment(builder, sources);
 }
