@@ -16,28 +16,21 @@
 size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
                         char out[BATCH_TEXT_SIZE]) {
     const struct series_value *value = &cell->value;
-    struct batch_type type = {.kind = QRES_I64};
-    struct batch_value typed = {.form = BATCH_INTEGER,
-                                .integer = value->integer};
 
     QRES_ASSERT(value->type != SERIES_NULL && value->type != SERIES_STRING);
     if (cell->is_time) {
-        type = (struct batch_type){.kind = QRES_TIME, .has_zone = true};
-    } else if (value->type == SERIES_BOOLEAN) {
-        return (size_t)snprintf(out, BATCH_TEXT_SIZE, "%s",
-                                value->integer != 0 ? "true" : "false");
-    } else if (value->type == SERIES_UNSIGNED) {
-        typed.form = BATCH_LARGE;
-    } else if (value->type == SERIES_FLOAT) {
-        /* Counters and Unix times that arrive as floats get no exponent. */
-        if (fabs(value->real) >= 1e15 && fabs(value->real) < 1e19 &&
-            value->real == floor(value->real)) {
-            return (size_t)snprintf(out, BATCH_TEXT_SIZE, "%.0f", value->real);
-        }
-        type.kind = QRES_F64;
-        typed = (struct batch_value){.form = BATCH_REAL, .real = value->real};
+        const struct batch_type type = {.kind = QRES_TIME, .has_zone = true};
+        const struct batch_value time = {.form = BATCH_INTEGER,
+                                         .integer = value->integer};
+
+        return batch_text_write(&type, &time, time_digits, out);
     }
-    return batch_text_write(&type, &typed, time_digits, out);
+    /* Counters and Unix times that arrive as floats get no exponent. */
+    if (value->type == SERIES_FLOAT && fabs(value->real) >= 1e15 &&
+        fabs(value->real) < 1e19 && value->real == floor(value->real)) {
+        return (size_t)snprintf(out, BATCH_TEXT_SIZE, "%.0f", value->real);
+    }
+    return value_format(value, out);
 }
 
 static bool is_quoted(struct qres_cell text) {

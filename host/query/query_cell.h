@@ -8,7 +8,7 @@
 
 #include "batch_text.h"
 #include "meaning.h"
-#include "series_row.h"
+#include "series_run.h"
 
 /* How a column of one day file is written. */
 struct stored_format {

@@ -11,14 +11,11 @@
 
 #include "batch_text.h"
 #include "forward_message.h"
+#include "series_run.h"
 
 #define INFLUXDB_SEPARATOR "#!~#" /* between a series and a field on its disk */
 
 /* ---- what a target can read --------------------------------------------- */
-
-static bool is_named(struct qres_cell name, const char *text) {
-    return qres_cell_same(name, qres_cell_of(text));
-}
 
 static bool is_line_break(enum forward_kind kind, uint8_t byte) {
     return byte == '\n' || (byte == '\r' && kind == FORWARD_TO_GENERIC);
@@ -43,8 +40,8 @@ static const char *find_name_obstacle(enum forward_kind kind,
                "leading tab, or a backslash before a delimiter";
     }
     if (kind == FORWARD_TO_INFLUXDB) {
-        return is_named(name, "time") ? "InfluxDB has no field named time"
-                                      : NULL;
+        return qres_cell_is(name, "time") ? "InfluxDB has no field named time"
+                                          : NULL;
     }
     /* VictoriaMetrics would store the value 0 at the current time. */
     return kind != FORWARD_TO_QRESD && qres_cell_has(name, '"')
@@ -104,7 +101,7 @@ int forward_line_check(enum forward_kind kind, struct qres_cell measurement,
         RETURN_IF_ERROR(check_name(kind, tag.name, fault));
         RETURN_IF_ERROR(check_name(kind, tag.value, fault));
         if (kind != FORWARD_TO_INFLUXDB && kind != FORWARD_TO_QRESD &&
-            is_named(tag.name, "__name__")) {
+            qres_cell_is(tag.name, "__name__")) {
             return refuse(fault, "the tag __name__, which names a metric");
         }
     }
@@ -143,18 +140,9 @@ static void put_escaped(struct line *line, struct qres_cell text,
 }
 
 static void put_number(struct line *line, const struct series_value *value) {
-    struct batch_type type = {.kind = QRES_I64};
-    struct batch_value typed = {.form = BATCH_INTEGER,
-                                .integer = value->integer};
     char text[BATCH_TEXT_SIZE];
 
-    if (value->type == SERIES_FLOAT) {
-        type.kind = QRES_F64;
-        typed = (struct batch_value){.form = BATCH_REAL, .real = value->real};
-    } else if (value->type == SERIES_UNSIGNED) {
-        typed.form = BATCH_LARGE;
-    }
-    put(line, text, batch_text_write(&type, &typed, 0, text));
+    put(line, text, value_format(value, text));
 }
 
 static void put_value(struct line *line, const struct series_value *value) {
@@ -196,8 +184,7 @@ static void put_fields(struct line *line, const struct series_row *row) {
 int forward_line_put_for(enum forward_kind kind, struct qres_cell measurement,
                          const struct series_row *row, struct qres_buffer *out,
                          struct fault *fault) {
-    const struct series_value time = {.type = SERIES_INTEGER,
-                                      .integer = row->time_ns};
+    const struct series_value time = value_of_integer(row->time_ns);
     struct line line = {kind, out, fault};
     struct series_key_reader reader;
     struct series_tag tag;

@@ -5,6 +5,8 @@
  */
 #include "series_run.h"
 
+#include "batch_text.h"
+
 #define RUN_ROWS_MAX  1024
 #define RUN_CELLS_MAX 65536 /* were every field to occur */
 #define RUN_TEXT_MAX  ((size_t)1 << 20)
@@ -149,4 +151,19 @@ void run_builder_free(struct run_builder *builder) {
     ARRAY_FREE(&builder->columns);
     free(builder->heads);
     free(builder->slots);
+}
+
+size_t value_format(const struct series_value *value, char *out) {
+    const struct batch_type type = {.kind = run_kind_of(value->type),
+                                    .logical = value->type == SERIES_BOOLEAN
+                                                   ? QRES_LOGICAL_BOOLEAN
+                                                   : QRES_LOGICAL_PLAIN};
+    const struct batch_value cell = {
+        .form = value->type == SERIES_FLOAT      ? BATCH_REAL
+                : value->type == SERIES_UNSIGNED ? BATCH_LARGE
+                                                 : BATCH_INTEGER,
+        .integer = value->integer,
+        .real = value->real};
+
+    return batch_text_write(&type, &cell, 0, out);
 }

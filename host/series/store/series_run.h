@@ -12,6 +12,35 @@
 /* In place of a revision: the time of the row is that of its arrival. */
 #define RUN_ARRIVAL_TIME (-1)
 
+#define NUMERIC_TYPES                                                          \
+    (1u << SERIES_FLOAT | 1u << SERIES_INTEGER | 1u << SERIES_UNSIGNED)
+#define NULL_VALUE ((struct series_value){.type = SERIES_NULL})
+
+static inline bool value_is_number(const struct series_value *value) {
+    return (NUMERIC_TYPES >> value->type & 1) != 0;
+}
+
+static inline double value_to_real(const struct series_value *value) {
+    return value->type == SERIES_FLOAT      ? value->real
+           : value->type == SERIES_UNSIGNED ? (double)value->natural
+                                            : (double)value->integer;
+}
+
+static inline struct series_value value_of_integer(int64_t integer) {
+    return (struct series_value){SERIES_INTEGER, {.integer = integer}};
+}
+
+static inline struct series_value value_of_boolean(bool is_true) {
+    return (struct series_value){SERIES_BOOLEAN, {.integer = is_true}};
+}
+
+static inline struct series_value value_of_text(struct qres_cell text) {
+    return (struct series_value){SERIES_STRING, {.text = text}};
+}
+
+/* Formats a number or Boolean in BATCH_TEXT_SIZE bytes. Returns the size. */
+size_t value_format(const struct series_value *value, char *out);
+
 /* The values of one field that have one type. */
 struct run_column {
     uint32_t field;
@@ -35,7 +64,7 @@ struct series_run {
 };
 
 /* The kind of a table column with values of this enum series_type. */
-static inline uint64_t run_kind_of(unsigned type) {
+static inline uint8_t run_kind_of(unsigned type) {
     static const uint8_t kinds[SERIES_TYPE_COUNT] = {
         QRES_TEXT, QRES_F64, QRES_I64, QRES_U64, QRES_U8, QRES_TEXT};
 

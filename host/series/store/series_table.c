@@ -14,15 +14,12 @@
 
 #define PARTITION_SIZE ((uint64_t)1 << 20) /* compressed bytes */
 
-static const uint8_t kinds_of_types[SERIES_TYPE_COUNT] = {
-    QRES_F64, QRES_F64, QRES_I64, QRES_U64, QRES_U8, QRES_TEXT};
-
 /* ---- planning ----------------------------------------------------------- */
 
 static uint32_t choose_field_kind(unsigned types) {
     for (unsigned type = SERIES_FLOAT; type < SERIES_STRING; type++) {
         if ((types & ~1u) == 1u << type) {
-            return kinds_of_types[type];
+            return run_kind_of(type);
         }
     }
     return (types >> SERIES_STRING & 1) != 0 ? QRES_TEXT : QRES_F64;
@@ -79,19 +76,14 @@ static int open_series_table(struct series_table **table,
                              const struct series_request *request,
                              const struct name_table *fields,
                              struct fault *fault) {
-    struct series_scan *scan;
-    int result;
-
     *table = calloc(1, sizeof **table);
     if (*table == NULL) {
         return QRES_E_MEMORY;
     }
     (*table)->filter = (struct series_filter){
         .from_ns = request->from_ns, .to_ns = request->to_ns, .fields = fields};
-    result = series_scan_open(&scan, request->state, request->stream,
-                              &(*table)->filter, fault);
-    (*table)->scan = result == QRES_OK ? scan : NULL;
-    return result;
+    return series_scan_open(&(*table)->scan, request->state, request->stream,
+                            &(*table)->filter, fault);
 }
 
 int series_table_plan(struct series_table **table,
@@ -121,34 +113,26 @@ int series_table_plan(struct series_table **table,
 /* The requested columns of one role. */
 struct named_columns {
     struct name_table names;
-    struct qres_buffer places; /* uint32_t, by the number of the name */
+    struct u32_array places; /* by the number of the name */
 };
 
 static int put_series_value(struct batch_column *column,
                             const struct series_value *value) {
-    const struct batch_type type = {.kind = kinds_of_types[value->type],
-                                    .logical = value->type == SERIES_BOOLEAN
-                                                   ? QRES_LOGICAL_BOOLEAN
-                                                   : QRES_LOGICAL_PLAIN};
-    struct batch_value cell = {.form = BATCH_INTEGER};
+    bool is_string = value->type == SERIES_STRING;
+    struct batch_value cell = {.form = BATCH_TEXT};
     char text[BATCH_TEXT_SIZE];
 
-    if (value->type == SERIES_STRING) {
-        cell = (struct batch_value){.form = BATCH_TEXT, .text = value->text};
-    } else if (value->type == SERIES_FLOAT) {
-        cell = (struct batch_value){.form = BATCH_REAL, .real = value->real};
+    if (column->kind == QRES_TEXT) {
+        cell.text = is_string ? value->text
+                              : (struct qres_cell){(const uint8_t *)text,
+                                                   value_format(value, text)};
+    } else if (column->kind == QRES_F64 && !is_string) {
+        cell = (struct batch_value){.form = BATCH_REAL,
+                                    .real = value_to_real(value)};
+    } else if (column->kind == run_kind_of(value->type)) {
+        cell = (struct batch_value){.form = BATCH_INTEGER,
+                                    .integer = value->integer};
     } else {
-        bool is_large = value->type == SERIES_UNSIGNED && value->integer < 0;
-
-        cell.form = is_large ? BATCH_LARGE : BATCH_INTEGER;
-        cell.integer = value->integer;
-        cell.real = is_large ? (double)value->natural : (double)value->integer;
-    }
-    if (column->kind == QRES_TEXT && type.kind != QRES_TEXT) {
-        cell.text.size = batch_text_write(&type, &cell, 0, text);
-        cell.text.text = (const uint8_t *)text;
-    } else if (column->kind != type.kind &&
-               (column->kind != QRES_F64 || type.kind == QRES_TEXT)) {
         return QRES_E_DATA;
     }
     return batch_column_put(column, &cell);
@@ -158,7 +142,7 @@ static int put_named_value(struct series_table *table,
                            const struct named_columns *columns,
                            const struct series_field *field,
                            struct fault *fault) {
-    const uint32_t *places = (const void *)columns->places.data;
+    const uint32_t *places = columns->places.items;
     uint32_t number = name_table_find(&columns->names, field->name);
     int result = QRES_OK;
 
@@ -186,8 +170,7 @@ static int put_series_row(struct series_table *table,
 
     key.rest = row->key;
     while (result == QRES_OK && series_key_next(&key, &tag)) {
-        const struct series_field field = {
-            tag.name, {.type = SERIES_STRING, .text = tag.value}};
+        const struct series_field field = {tag.name, value_of_text(tag.value)};
 
         result = put_named_value(table, &roles[SERIES_ROLE_TAG], &field, fault);
     }
@@ -213,20 +196,14 @@ static int gather_series_rows(struct series_table *table,
                               const struct named_columns *roles,
                               struct fault *fault) {
     const struct series_row *row;
-    int result;
 
-    while ((result = series_scan_next(table->scan, &row, fault)) == QRES_OK &&
+    while (series_scan_next(table->scan, &row, fault) == QRES_OK &&
            row != NULL) {
-        result = put_series_row(table, roles, row, fault);
-        if (result != QRES_OK) {
-            return result;
-        }
+        RETURN_IF_ERROR(put_series_row(table, roles, row, fault));
     }
+    RETURN_IF_ERROR(fault->result);
     table->batch.cells = table->values.cells;
-    return result == QRES_OK
-               ? batch_columns_lend(&table->values,
-                                    (size_t)table->batch.row_count)
-               : result;
+    return batch_columns_lend(&table->values, (size_t)table->batch.row_count);
 }
 
 int series_table_read(struct series_table **table,
@@ -241,12 +218,11 @@ int series_table_read(struct series_table **table,
 
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
         struct named_columns *role = &roles[columns[i].role];
-        const struct qres_cell name = {(const uint8_t *)columns[i].name,
-                                       strlen(columns[i].name)};
+        struct qres_cell name = qres_cell_of(columns[i].name);
 
         fields[i].kind = columns[i].kind;
         result = name_table_add(&role->names, name) != NAME_NONE
-                     ? qres_buffer_put(&role->places, &i, sizeof i)
+                     ? ARRAY_PUSH(&role->places, i)
                      : QRES_E_MEMORY;
     }
     files_enter(&locale);
@@ -264,7 +240,7 @@ int series_table_read(struct series_table **table,
     files_leave(&locale);
     for (unsigned i = 0; i <= SERIES_ROLE_FIELD; i++) {
         name_table_free(&roles[i].names);
-        qres_buffer_free(&roles[i].places);
+        ARRAY_FREE(&roles[i].places);
     }
     free(fields);
     (void)fault_code(&fault, result);
