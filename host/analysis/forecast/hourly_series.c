@@ -14,7 +14,9 @@
 #include "files_dates.h"
 #include "files_types.h"
 #include "row_times.h"
-#include "series_values.h"
+#include "series_name.h"
+#include "series_scan.h"
+#include "series_store.h"
 #include "stream_name.h"
 
 #define HOUR_S    3600
@@ -31,9 +33,10 @@ struct bin {
 struct hourly_reader {
     const struct hourly_request *request;
     struct hourly_series *series;
-    struct fault failure;       /* of the current file */
-    int64_t last_hour;          /* -1: no value yet */
-    struct bin bins[BIN_COUNT]; /* a ring; rows may come in any order */
+    struct fault failure;           /* of the current file */
+    int64_t last_hour;              /* -1: no value yet */
+    struct bin bins[BIN_COUNT];     /* a ring; rows may come in any order */
+    char example[HOURLY_NAME_SIZE]; /* the first series with a number */
 };
 
 static void add_value(struct hourly_reader *reader, double time_s,
@@ -329,18 +332,13 @@ static int add_days(struct hourly_reader *reader, const char *stream,
     const struct hourly_request *request = reader->request;
     char first[ARCHIVE_DAY_SIZE] = "0000-00-00";
     char tomorrow[ARCHIVE_DAY_SIZE];
-    struct archive_list files = {0};
+    struct archive_list files;
     struct fault damage = {0};
     int result;
 
     archive_day_of(request->now_s + DAY_S, tomorrow);
-    result =
-        archive_list(&files, request->state, stream, first, tomorrow, &damage);
-    if (result != QRES_OK) {
-        return fault_set(fault, result, "%s",
-                         result == QRES_E_FOUND ? "no such stream"
-                                                : damage.reason);
-    }
+    RETURN_IF_ERROR(
+        archive_list(&files, request->state, stream, first, tomorrow, fault));
     for (size_t i = files.count; i-- > 0;) {
         if (strcmp(strrchr(files.paths[i], '/') + 1, first) < 0) {
             break;
@@ -364,8 +362,65 @@ static int add_days(struct hourly_reader *reader, const char *stream,
     return QRES_OK;
 }
 
-static void put_series_value(void *context, double time_s, double value) {
-    add_value(context, time_s, value);
+static bool count_damaged_file(void *context, const char *reason) {
+    (void)reason;
+    ((struct hourly_series *)context)->damaged_files++;
+    return true;
+}
+
+/* An empty name becomes that of the first series with a number. */
+static void add_series_row(struct hourly_reader *reader,
+                           const struct series_row *row) {
+    char *wanted = reader->series->column;
+
+    for (size_t i = 0; i < row->field_count; i++) {
+        const struct series_value *value = &row->fields[i].value;
+        uint8_t text[SERIES_FULL_NAME_SIZE];
+        struct qres_cell name =
+            series_name_join(row->fields[i].name, row->key, text);
+
+        if (name.size >= HOURLY_NAME_SIZE || !value_is_number(value)) {
+            continue;
+        }
+        if (reader->example[0] == '\0') {
+            memcpy(reader->example, name.text, name.size);
+        }
+        if (wanted[0] == '\0') {
+            memcpy(wanted, reader->example, HOURLY_NAME_SIZE);
+        }
+        if (qres_cell_is(name, wanted)) {
+            add_value(reader, (double)series_seconds(row->time_ns),
+                      value_to_real(value));
+        }
+    }
+}
+
+/* The first scan has an empty range, and only finds the last row. */
+static int scan_recent_rows(struct hourly_reader *reader, const char *stream,
+                            struct fault *fault) {
+    const char *state = reader->request->state;
+    struct series_filter filter = {.on_damage = count_damaged_file,
+                                   .context = reader->series};
+    int64_t end_s = reader->request->now_s + DAY_S;
+    const struct series_row *row;
+    struct series_scan *scan;
+    int64_t from_s;
+    int result;
+
+    RETURN_IF_ERROR(series_scan_open(&scan, state, stream, &filter, fault));
+    from_s = series_seconds(series_scan_schema(scan)->last_ns);
+    from_s =
+        (from_s < end_s ? from_s : end_s) - (int64_t)(BIN_COUNT + 25) * HOUR_S;
+    series_scan_close(scan);
+    filter.from_ns = from_s > 0 ? from_s * SERIES_SECOND_NS : 0;
+    filter.to_ns = INT64_MAX;
+    RETURN_IF_ERROR(series_scan_open(&scan, state, stream, &filter, fault));
+    while ((result = series_scan_next(scan, &row, fault)) == QRES_OK &&
+           row != NULL) {
+        add_series_row(reader, row);
+    }
+    series_scan_close(scan);
+    return result;
 }
 
 /* A column of the day files continues in the untagged series of its name. */
@@ -373,31 +428,27 @@ static int add_series(struct hourly_reader *reader, const char *stream,
                       struct fault *fault) {
     const struct hourly_request *request = reader->request;
     struct hourly_series *series = reader->series;
-    bool is_chosen = series->column[0] != '\0';
-    const char *name = is_chosen ? series->column : request->column;
-    struct series_values values = {.state = request->state,
-                                   .stream = stream,
-                                   .end_s = request->now_s + DAY_S,
-                                   .span_s = (int64_t)(BIN_COUNT + 25) * HOUR_S,
-                                   .put = put_series_value,
-                                   .context = reader};
-    int result;
 
-    (void)snprintf(values.name, sizeof values.name, "%s",
-                   name != NULL ? name : "");
-    result = series_values_read(&values, fault);
-    series->damaged_files += values.damaged_files;
-    if (result != QRES_OK || is_chosen || values.example[0] == '\0') {
-        return result;
+    if (!series_store_exists(request->state, stream)) {
+        return QRES_OK;
+    }
+    if (series->column[0] != '\0') {
+        return scan_recent_rows(reader, stream, fault);
+    }
+    (void)snprintf(series->column, sizeof series->column, "%s",
+                   request->column != NULL ? request->column : "");
+    RETURN_IF_ERROR(scan_recent_rows(reader, stream, fault));
+    if (reader->example[0] == '\0') {
+        series->column[0] = '\0';
+        return QRES_OK;
     }
     if (series->rows == 0) {
         return fault_set(fault, QRES_E_ARG,
                          "no series '%.60s' with recent numbers; specify a "
                          "field with all of its tags, such as '%.60s'",
-                         values.name, values.example);
+                         series->column, reader->example);
     }
-    memcpy(series->column, values.name, sizeof series->column);
-    series->is_first_column = strcmp(values.name, values.example) == 0;
+    series->is_first_column = strcmp(series->column, reader->example) == 0;
     series->has_zone = true;
     return QRES_OK;
 }
