@@ -50,7 +50,7 @@ static void check_batch(const struct forward_request *request) {
         FUZZ_REQUIRE(forward_batch_encode(&rows, &bytes) == QRES_OK);
         FUZZ_REQUIRE(forward_batch_decode(qres_buffer_view(&bytes), &again) ==
                      QRES_OK);
-        FUZZ_REQUIRE(row_set_count(&again.set) == row_set_count(&rows.set));
+        FUZZ_REQUIRE(again.set.rows.count == rows.set.rows.count);
     }
     line_protocol_free(&parser);
     qres_buffer_free(&record.payload);

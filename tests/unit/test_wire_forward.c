@@ -139,7 +139,7 @@ static void golden_request_has_its_rows(void **state) {
     (void)state;
     assert_true(forward_request_read(&request, qres_buffer_view(&bytes)));
     assert_int_equal(forward_batch_decode(request.rows, &rows), QRES_OK);
-    for (size_t i = 0; i < row_set_count(&rows.set); i++) {
+    for (size_t i = 0; i < rows.set.rows.count; i++) {
         assert_false(forward_rows_tagged(&rows, i, request.site, &builder, &row,
                                          &fault));
         assert_false(forward_line_put(request.measurement, &row, &out, &fault));

@@ -160,7 +160,7 @@ static int count_lost(struct window_read *read) {
     if (read->damaged.count == 0) {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(ARRAY_RESIZE(&found, 2 * row_set_count(set)));
+    RETURN_IF_ERROR(ARRAY_RESIZE(&found, 2 * set->rows.count));
     ARRAY_SORT(&read->damaged, compare_starts);
     for (size_t i = 0; i < read->damaged.count; i++) {
         struct segment rest = read->damaged.items[i];
@@ -172,7 +172,7 @@ static int count_lost(struct window_read *read) {
         window->lost_count += count_overlap(window, &rest);
     }
     for (size_t i = 0; i < found.count; i++) {
-        const struct set_row *row = &row_set_rows(set)[i / 2];
+        const struct set_row *row = &set->rows.items[i / 2];
 
         found.items[i] = i % 2 == 0 ? row->revision : row->sequence;
     }

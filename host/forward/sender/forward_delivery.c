@@ -237,8 +237,8 @@ static enum value_verdict screen_value(struct batch *batch,
 /* Removes the values that a database does not get from the last row. */
 static void screen_last_row(struct batch *batch, struct series_row row) {
     const struct row_set *set = &batch->rows.set;
-    struct set_row *last = &row_set_rows(set)[row_set_count(set) - 1];
-    struct set_value *values = &row_set_values(set)[last->first_value];
+    struct set_row *last = &set->rows.items[set->rows.count - 1];
+    struct set_value *values = &set->values.items[last->first_value];
     uint32_t counts[VERDICT_COUNT] = {0};
 
     for (uint32_t i = 0; i < last->value_count; i++) {
@@ -262,14 +262,14 @@ static void screen_last_row(struct batch *batch, struct series_row row) {
 /* Removes the last row again if it is empty or cannot be sent. */
 static void check_last_row(struct batch *batch) {
     struct row_set *set = &batch->rows.set;
-    size_t index = row_set_count(set) - 1;
-    const struct set_row *last = &row_set_rows(set)[index];
+    size_t index = set->rows.count - 1;
+    const struct set_row *last = &set->rows.items[index];
     struct qres_cell measurement = batch->source->measurement;
     struct fault fault = {0};
     struct series_row row;
 
     if (last->value_count == 0) {
-        set->rows.size -= sizeof *last;
+        set->rows.count--;
         return;
     }
     if (build_row(batch, index, &row, &fault) == QRES_OK) {
@@ -290,26 +290,26 @@ static void check_last_row(struct batch *batch) {
     } else if (fault.result != QRES_OK) {
         forward_rejects_add(&batch->rejects, &row, fault.reason);
         batch->rejects.count++;
-        set->rows.size -= sizeof *last;
+        set->rows.count--;
     } else if (last->value_count == 0) {
-        set->rows.size -= sizeof *last;
+        set->rows.count--;
     }
 }
 
 /* Joins the pieces of a row of the window. Returns the index of the next. */
 static size_t copy_row(struct batch *batch, size_t index) {
     const struct forward_rows *from = &batch->source->window->rows;
-    const struct set_row *rows = row_set_rows(&from->set);
+    const struct set_row *rows = from->set.rows.items;
     const struct series_row head = row_set_head(&from->set, &rows[index]);
     int result = row_set_add(&batch->rows.set, &head);
 
-    for (; index < row_set_count(&from->set) &&
-           rows[index].revision == head.revision;
+    for (;
+         index < from->set.rows.count && rows[index].revision == head.revision;
          index++) {
         for (uint32_t i = 0; i < rows[index].value_count && result == QRES_OK;
              i++) {
             const struct set_value *stored =
-                &row_set_values(&from->set)[rows[index].first_value + i];
+                &from->set.values.items[rows[index].first_value + i];
             const struct series_value value = row_set_value(&from->set, stored);
 
             result = forward_rows_add_value(
@@ -337,8 +337,8 @@ static int compare_keys(const void *left, const void *right) {
  */
 static void take_rows(struct batch *batch, size_t count_max) {
     struct forward_source *source = batch->source;
-    const struct set_row *rows = row_set_rows(&source->window->rows.set);
-    size_t count = row_set_count(&source->window->rows.set);
+    const struct set_row *rows = source->window->rows.set.rows.items;
+    size_t count = source->window->rows.set.rows.count;
     size_t at;
 
     while (source->next < count &&
@@ -352,10 +352,7 @@ static void take_rows(struct batch *batch, size_t count_max) {
         at = copy_row(batch, at);
     }
     batch->end = at < count ? rows[at].revision : source->window->end;
-    if (row_set_count(&batch->rows.set) != 0) {
-        qsort(batch->rows.set.rows.data, row_set_count(&batch->rows.set),
-              sizeof *rows, compare_keys);
-    }
+    ARRAY_SORT(&batch->rows.set.rows, compare_keys);
 }
 
 /* ---- sending to a database ---------------------------------------------- */
@@ -367,12 +364,12 @@ static void take_rows(struct batch *batch, size_t count_max) {
 static void select_values(struct batch *batch, const struct batch_part *part,
                           size_t index, enum value_fate fate,
                           struct batch_part *found) {
-    const struct set_row *row = &row_set_rows(&batch->rows.set)[index];
+    const struct set_row *row = &batch->rows.set.rows.items[index];
 
     batch->fields.count = 0;
     for (size_t i = row->first_value; i < row->first_value + row->value_count;
          i++) {
-        const struct set_value *value = &row_set_values(&batch->rows.set)[i];
+        const struct set_value *value = &batch->rows.set.values.items[i];
         uint32_t column = value->field * SERIES_TYPE_COUNT + value->type;
 
         if (batch->fates.items[i] != VALUE_PENDING ||
@@ -448,7 +445,7 @@ static enum forward_outcome send_part(struct batch *batch,
  */
 static bool send_samples(struct batch *batch) {
     struct forward_delivery *delivery = batch->delivery;
-    size_t count = row_set_count(&batch->rows.set);
+    size_t count = batch->rows.set.rows.count;
     size_t sample_count = count < SAMPLE_COUNT ? count : SAMPLE_COUNT;
 
     for (size_t i = 0;
@@ -492,8 +489,8 @@ static bool split_part(const struct batch *batch, struct batch_part *part,
 }
 
 static void count_fates(struct batch *batch) {
-    for (size_t i = 0; i < row_set_count(&batch->rows.set); i++) {
-        const struct set_row *row = &row_set_rows(&batch->rows.set)[i];
+    for (size_t i = 0; i < batch->rows.set.rows.count; i++) {
+        const struct set_row *row = &batch->rows.set.rows.items[i];
         uint32_t refused = 0;
 
         for (uint32_t k = 0; k < row->value_count; k++) {
@@ -513,9 +510,9 @@ static void count_fates(struct batch *batch) {
 static enum forward_outcome send_to_database(struct batch *batch) {
     struct forward_delivery *delivery = batch->delivery;
     const struct row_set *set = &batch->rows.set;
-    size_t value_count = set->values.size / sizeof(struct set_value);
+    size_t value_count = set->values.count;
     struct batch_part parts[SPLIT_DEPTH_MAX + 1] = {
-        {0, row_set_count(set), 0, UINT32_MAX, 0}};
+        {0, set->rows.count, 0, UINT32_MAX, 0}};
 
     if (ARRAY_PAD(&batch->fates, value_count) != QRES_OK ||
         ARRAY_RESERVE(&batch->fields, value_count) != QRES_OK) {
@@ -598,10 +595,10 @@ static enum forward_outcome send_to_recorder(struct batch *batch) {
         delivery->answer.position != batch->end) {
         skip_to(batch, delivery->answer.position);
     }
-    for (size_t i = 0; i < row_set_count(&batch->rows.set); i++) {
+    for (size_t i = 0; i < batch->rows.set.rows.count; i++) {
         batch->sent_count +=
             outcome == OUTCOME_ACCEPTED &&
-            row_set_rows(&batch->rows.set)[i].revision < batch->end;
+            batch->rows.set.rows.items[i].revision < batch->end;
     }
     return outcome;
 }
@@ -609,7 +606,7 @@ static enum forward_outcome send_to_recorder(struct batch *batch) {
 /* ---- a batch ------------------------------------------------------------ */
 
 static void reject_rows(struct batch *batch) {
-    for (size_t i = 0; i < row_set_count(&batch->rows.set); i++) {
+    for (size_t i = 0; i < batch->rows.set.rows.count; i++) {
         struct series_row row;
 
         if (build_row(batch, i, &row, &batch->fault) == QRES_OK) {
@@ -640,7 +637,7 @@ static void adapt_size(struct forward_delivery *delivery,
 }
 
 static enum forward_outcome send_batch(struct batch *batch) {
-    size_t count = row_set_count(&batch->rows.set);
+    size_t count = batch->rows.set.rows.count;
     enum forward_outcome outcome;
 
     if (count == 0 || batch->fault.result != QRES_OK) {
@@ -682,7 +679,7 @@ static void free_batch(struct batch *batch) {
 static bool send_later_sample(const struct batch *refused) {
     const struct row_set *set = &refused->source->window->rows.set;
     struct queue_mark mark = {
-        .position = row_set_rows(set)[row_set_count(set) - 1].revision};
+        .position = set->rows.items[set->rows.count - 1].revision};
     struct forward_source source = *refused->source;
     struct batch batch = make_batch(refused->delivery, &source);
     bool is_accepted;
@@ -692,7 +689,7 @@ static bool send_later_sample(const struct batch *refused) {
     }
     source.mark = &mark;
     take_rows(&batch, 1);
-    is_accepted = row_set_count(&batch.rows.set) != 0 &&
+    is_accepted = batch.rows.set.rows.count != 0 &&
                   send_to_database(&batch) == OUTCOME_ACCEPTED &&
                   batch.sent_count != 0;
     free_batch(&batch);

@@ -136,12 +136,12 @@ static void count_rows(const struct forward_rows *rows, enum forward_kind kind,
                        uint64_t first, struct tally *tallies) {
     const struct row_set *set = &rows->set;
 
-    for (size_t i = 0; i < row_set_count(set); i++) {
-        const struct set_row *row = &row_set_rows(set)[i];
+    for (size_t i = 0; i < set->rows.count; i++) {
+        const struct set_row *row = &set->rows.items[i];
 
         for (uint32_t k = 0; k < row->value_count; k++) {
             const struct set_value *value =
-                &row_set_values(set)[row->first_value + k];
+                &set->values.items[row->first_value + k];
             const struct series_field field = forward_rows_field(rows, value);
 
             tallies[value->field].is_present = true;

@@ -81,7 +81,7 @@ static bool starts_key(const struct set_row *rows, size_t index) {
 
 static int plan_columns(struct encoder *encoder) {
     const struct row_set *set = &encoder->source->set;
-    const struct set_row *rows = row_set_rows(set);
+    const struct set_row *rows = set->rows.items;
     struct layout *layout = &encoder->layout;
 
     encoder->numbers = calloc((size_t)encoder->source->fields.count + 1,
@@ -89,12 +89,12 @@ static int plan_columns(struct encoder *encoder) {
     if (encoder->numbers == NULL) {
         return QRES_E_MEMORY;
     }
-    layout->row_count = row_set_count(set);
+    layout->row_count = set->rows.count;
     for (size_t i = 0; i < layout->row_count; i++) {
         layout->key_count += starts_key(rows, i);
         for (uint32_t k = 0; k < rows[i].value_count; k++) {
             const struct set_value *value =
-                &row_set_values(set)[rows[i].first_value + k];
+                &set->values.items[rows[i].first_value + k];
 
             encoder->numbers[value->field][value->type] = 1;
         }
@@ -131,12 +131,12 @@ static void fill_times(struct layout *layout, const struct set_row *rows) {
 
 static int fill_row(struct encoder *encoder, size_t index) {
     const struct row_set *set = &encoder->source->set;
-    const struct set_row *row = &row_set_rows(set)[index];
+    const struct set_row *row = &set->rows.items[index];
     struct layout *layout = &encoder->layout;
 
     for (uint32_t i = 0; i < row->value_count; i++) {
         const struct set_value *value =
-            &row_set_values(set)[row->first_value + i];
+            &set->values.items[row->first_value + i];
         uint32_t column = encoder->numbers[value->field][value->type] - 1;
         int64_t cell = qres_int64(value->bits);
 
@@ -185,7 +185,7 @@ static int fill_groups(struct encoder *encoder) {
     if (encoder->is_present == NULL) {
         return QRES_E_MEMORY;
     }
-    fill_times(layout, row_set_rows(&encoder->source->set));
+    fill_times(layout, encoder->source->set.rows.items);
     for (size_t i = 0; i < layout->row_count; i++) {
         if (fill_row(encoder, i) != QRES_OK) {
             return QRES_E_MEMORY;
@@ -212,9 +212,8 @@ static int write_texts(const struct encoder *encoder, struct qres_buffer *out) {
         return QRES_E_MEMORY;
     }
     for (size_t i = 0; i < layout->row_count; i++) {
-        if (starts_key(row_set_rows(set), i)) {
-            texts[count++] =
-                name_table_at(&set->keys, row_set_rows(set)[i].key);
+        if (starts_key(set->rows.items, i)) {
+            texts[count++] = name_table_at(&set->keys, set->rows.items[i].key);
         }
     }
     for (size_t i = 0; i < layout->column_count; i++) {
@@ -226,7 +225,7 @@ static int write_texts(const struct encoder *encoder, struct qres_buffer *out) {
     }
     result = qres_text_pack(texts, count, &page);
     if (result == QRES_OK) {
-        result = forward_put_text(out, qres_buffer_view(&page));
+        result = qres_buffer_put_sized(out, page.data, page.size);
     }
     qres_buffer_free(&page);
     free(texts);
@@ -322,7 +321,6 @@ static int read_columns(struct decoder *decoder, struct qres_reader *in) {
 
 static int read_batch(struct decoder *decoder, struct qres_reader *in) {
     struct layout *layout = &decoder->layout;
-    int result;
 
     layout->row_count = qres_reader_size(in, FORWARD_BATCH_ROWS_MAX);
     layout->key_count = qres_reader_size(in, layout->row_count);
@@ -332,14 +330,10 @@ static int read_batch(struct decoder *decoder, struct qres_reader *in) {
     if (in->error != QRES_OK) {
         return QRES_E_DATA;
     }
-    result = allocate_layout(layout);
-    if (result == QRES_OK) {
-        result = read_columns(decoder, in);
-    }
-    if (result == QRES_OK) {
-        result = forward_group_read(&layout->keys, in);
-    }
-    return result == QRES_OK ? forward_group_read(&layout->rows, in) : result;
+    RETURN_IF_ERROR(allocate_layout(layout));
+    RETURN_IF_ERROR(read_columns(decoder, in));
+    RETURN_IF_ERROR(forward_group_read(&layout->keys, in));
+    return forward_group_read(&layout->rows, in);
 }
 
 static int add_value(struct decoder *decoder, const struct value_column *column,
@@ -369,7 +363,7 @@ static int add_value(struct decoder *decoder, const struct value_column *column,
 static int add_rows_of_key(struct decoder *decoder, size_t key) {
     const struct layout *layout = &decoder->layout;
     const struct forward_group *rows = &layout->rows;
-    size_t first = row_set_count(&decoder->target->set);
+    size_t first = decoder->target->set.rows.count;
     uint64_t count =
         (uint64_t)forward_group_cells(&layout->keys, KEY_ROW_COUNT)[key];
     struct series_row head = {
@@ -403,7 +397,7 @@ int forward_batch_decode(struct qres_cell bytes, struct forward_rows *rows) {
     struct qres_reader in;
     int result;
 
-    QRES_ASSERT(row_set_count(&rows->set) == 0);
+    QRES_ASSERT(rows->set.rows.count == 0);
     qres_reader_init(&in, bytes.text, bytes.size);
     result = read_batch(&decoder, &in);
     for (size_t i = 0; i < decoder.layout.key_count && result == QRES_OK; i++) {
@@ -412,7 +406,7 @@ int forward_batch_decode(struct qres_cell bytes, struct forward_rows *rows) {
     if (result != QRES_E_MEMORY &&
         (result != QRES_OK || in.error != QRES_OK ||
          in.position != bytes.size ||
-         row_set_count(&rows->set) != decoder.layout.row_count)) {
+         rows->set.rows.count != decoder.layout.row_count)) {
         result = QRES_E_DATA;
     }
     free_layout(&decoder.layout);

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fault.h"
+
 /* A receiver decodes on its event loop, so slower levels are excluded. */
 #define LEVEL           QRES_LEVEL_EDGE
 #define LINKED_ROWS_MIN 64 /* fewer rows do not pay for references */
@@ -17,13 +19,6 @@
 _Static_assert(QRES_PAGE_WORK_SIZE_AT(1, LEVEL) >= QRES_DETECT_WORK_SIZE &&
                    QRES_PAGE_WORK_SIZE_AT(1, LEVEL) >= QRES_LINK_WORK_SIZE,
                "all steps share the working memory");
-
-int forward_put_text(struct qres_buffer *out, struct qres_cell text) {
-    int result = qres_buffer_varint(out, text.size);
-
-    return result == QRES_OK ? qres_buffer_put(out, text.text, text.size)
-                             : result;
-}
 
 struct qres_cell forward_take_text(struct qres_reader *in) {
     size_t size = qres_reader_size(in, in->size);
@@ -155,21 +150,18 @@ static int write_pages(const struct forward_group *group,
                        const struct qres_schema *schema,
                        const struct qres_buffer *scratch,
                        struct qres_buffer *out) {
-    int result = QRES_OK;
-
     for (unsigned depth = 0; depth <= QRES_DEPTH_MAX; depth++) {
-        for (uint32_t i = 0; result == QRES_OK && i < schema->column_count;
-             i++) {
+        for (uint32_t i = 0; i < schema->column_count; i++) {
             if (qres_schema_depth(schema, i) == depth) {
-                const struct qres_cell page = {scratch->data,
-                                               encode_page(group, i, scratch)};
+                size_t size = encode_page(group, i, scratch);
 
-                result =
-                    page.size == 0 ? QRES_E_ARG : forward_put_text(out, page);
+                RETURN_IF_ERROR(size == 0 ? QRES_E_ARG
+                                          : qres_buffer_put_sized(
+                                                out, scratch->data, size));
             }
         }
     }
-    return result;
+    return QRES_OK;
 }
 
 int forward_group_write(struct forward_group *group, struct qres_buffer *out) {
@@ -194,7 +186,7 @@ int forward_group_write(struct forward_group *group, struct qres_buffer *out) {
         result = qres_schema_pack(&schema, scratch.data, scratch.size, &size);
     }
     if (result == QRES_OK) {
-        result = forward_put_text(out, (struct qres_cell){scratch.data, size});
+        result = qres_buffer_put_sized(out, scratch.data, size);
     }
     if (result == QRES_OK) {
         result = write_pages(group, &schema, &scratch, out);

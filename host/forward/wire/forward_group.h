@@ -33,9 +33,7 @@ int forward_group_write(struct forward_group *group, struct qres_buffer *out);
 int forward_group_read(struct forward_group *group, struct qres_reader *in);
 void forward_group_free(struct forward_group *group);
 
-/* A text is a varint size and the bytes. Returns 0 or QRES_E_MEMORY. */
-int forward_put_text(struct qres_buffer *out, struct qres_cell text);
-/* Empty, with in->error set, if it is truncated. */
+/* A varint size and the bytes. Empty, with in->error set, if truncated. */
 struct qres_cell forward_take_text(struct qres_reader *in);
 
 #endif

@@ -94,21 +94,19 @@ int forward_rows_tagged(const struct forward_rows *rows, size_t index,
                         const char *site, struct series_builder *builder,
                         struct series_row *row, struct fault *fault) {
     const struct row_set *set = &rows->set;
-    const struct set_row *stored = &row_set_rows(set)[index];
+    const struct set_row *stored = &set->rows.items[index];
 
-    QRES_ASSERT(index < row_set_count(set));
+    QRES_ASSERT(index < set->rows.count);
     *row = row_set_head(set, stored);
     row->has_own_time = series_row_can_merge(row);
     series_builder_reset(builder);
     series_builder_key(builder, row->key);
     add_site_tag(builder, row->key, qres_cell_of(site));
     for (uint32_t i = 0; i < stored->value_count; i++) {
-        const struct set_value *value =
-            &row_set_values(set)[stored->first_value + i];
+        struct series_field field = forward_rows_field(
+            rows, &set->values.items[stored->first_value + i]);
 
-        series_builder_field(builder,
-                             name_table_at(&rows->fields, value->field),
-                             row_set_value(set, value));
+        series_builder_field(builder, field.name, field.value);
     }
     return series_builder_finish(builder, row, fault);
 }
@@ -119,8 +117,7 @@ int forward_rows_record(const struct forward_rows *rows, const char *site,
     struct series_builder builder = {0};
     int result = series_record_put_note(&record->payload, note);
 
-    for (size_t i = 0; i < row_set_count(&rows->set) && result == QRES_OK;
-         i++) {
+    for (size_t i = 0; i < rows->set.rows.count && result == QRES_OK; i++) {
         struct series_row row;
 
         result = forward_rows_tagged(rows, i, site, &builder, &row, fault);

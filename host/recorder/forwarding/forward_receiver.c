@@ -181,10 +181,10 @@ static int store_rows(struct forward_receiver *receiver,
     }
     if (result == QRES_OK) {
         result = stream_put_record(stream, qres_buffer_view(&record.payload),
-                                   row_set_count(&rows.set));
+                                   rows.set.rows.count);
     }
     if (result == QRES_OK) {
-        count_rows(receiver, request, row_set_count(&rows.set));
+        count_rows(receiver, request, rows.set.rows.count);
         result = add_receipt(receiver, *receipt);
     }
     forward_rows_free(&rows);

@@ -8,44 +8,28 @@
 #include <stdlib.h>
 #include <string.h>
 
-static size_t count_values(const struct row_set *set) {
-    return set->values.size / sizeof(struct set_value);
-}
-
-/* Room for an element; inline, because every value passes through here. */
-static inline void *append_room(struct qres_buffer *buffer, size_t size) {
-    if (size <= buffer->capacity - buffer->size) {
-        buffer->size += size;
-    } else if (qres_buffer_put(buffer, NULL, size) != QRES_OK) {
-        return NULL;
-    }
-    return buffer->data + buffer->size - size;
-}
-
 size_t row_set_size(const struct row_set *set) {
-    return set->rows.size + set->values.size + set->text.size;
+    return set->rows.count * sizeof(struct set_row) +
+           set->values.count * sizeof(struct set_value) + set->text.size;
 }
 
 int row_set_add(struct row_set *set, const struct series_row *row) {
-    size_t count = row_set_count(set);
+    size_t count = set->rows.count;
     struct set_row added = {.time_ns = row->time_ns,
                             .sequence = row->sequence,
                             .revision = row->revision,
-                            .first_value = (uint32_t)count_values(set),
+                            .first_value = (uint32_t)set->values.count,
                             .has_own_time = row->has_own_time};
 
-    added.key = count == 0 ? NAME_NONE : row_set_rows(set)[count - 1].key;
+    added.key = count == 0 ? NAME_NONE : set->rows.items[count - 1].key;
     if (added.key == NAME_NONE ||
         qres_cell_compare(name_table_at(&set->keys, added.key), row->key) !=
             0) {
         added.key = name_table_add(&set->keys, row->key);
     }
-    if (added.key == NAME_NONE || count_values(set) > INT32_MAX ||
-        append_room(&set->rows, sizeof added) == NULL) {
-        return QRES_E_MEMORY;
-    }
-    row_set_rows(set)[count] = added;
-    return QRES_OK;
+    return added.key == NAME_NONE || set->values.count > INT32_MAX
+               ? QRES_E_MEMORY
+               : ARRAY_PUSH(&set->rows, added);
 }
 
 int row_set_add_value(struct row_set *set, uint32_t field,
@@ -60,11 +44,8 @@ int row_set_add_value(struct row_set *set, uint32_t field,
             return QRES_E_MEMORY;
         }
     }
-    if (append_room(&set->values, sizeof added) == NULL) {
-        return QRES_E_MEMORY;
-    }
-    row_set_values(set)[count_values(set) - 1] = added;
-    row_set_rows(set)[row_set_count(set) - 1].value_count++;
+    RETURN_IF_ERROR(ARRAY_PUSH(&set->values, added));
+    set->rows.items[set->rows.count - 1].value_count++;
     return QRES_OK;
 }
 
@@ -80,13 +61,13 @@ struct series_row row_set_head(const struct row_set *set,
 void row_set_filter(struct row_set *set,
                     bool (*keeps)(void *context, const struct series_row *head),
                     void *context) {
-    struct set_row *rows = row_set_rows(set);
-    struct set_value *values = row_set_values(set);
+    struct set_row *rows = set->rows.items;
+    struct set_value *values = set->values.items;
     size_t row_count = 0;
     size_t value_count = 0;
     size_t text_size = 0;
 
-    for (size_t i = 0; i < row_set_count(set); i++) {
+    for (size_t i = 0; i < set->rows.count; i++) {
         struct set_row row = rows[i];
         struct series_row head = row_set_head(set, &row);
 
@@ -108,21 +89,21 @@ void row_set_filter(struct row_set *set,
             values[value_count++] = value;
         }
     }
-    set->rows.size = row_count * sizeof *rows;
-    set->values.size = value_count * sizeof *values;
+    set->rows.count = row_count;
+    set->values.count = value_count;
     set->text.size = text_size;
 }
 
 void row_set_clear(struct row_set *set) {
-    set->rows.size = 0;
-    set->values.size = 0;
+    set->rows.count = 0;
+    set->values.count = 0;
     set->text.size = 0;
     name_table_free(&set->keys);
 }
 
 void row_set_free(struct row_set *set) {
-    qres_buffer_free(&set->rows);
-    qres_buffer_free(&set->values);
+    ARRAY_FREE(&set->rows);
+    ARRAY_FREE(&set->values);
     qres_buffer_free(&set->text);
     name_table_free(&set->keys);
 }

@@ -27,23 +27,11 @@ struct set_row {
 
 /* Zeroed is empty. Functions that return int return 0 or QRES_E_MEMORY. */
 struct row_set {
-    struct qres_buffer rows;   /* struct set_row */
-    struct qres_buffer values; /* struct set_value */
+    ARRAY(struct set_row) rows;
+    ARRAY(struct set_value) values;
     struct qres_buffer text;
     struct name_table keys;
 };
-
-static inline size_t row_set_count(const struct row_set *set) {
-    return set->rows.size / sizeof(struct set_row);
-}
-
-static inline struct set_row *row_set_rows(const struct row_set *set) {
-    return (void *)set->rows.data;
-}
-
-static inline struct set_value *row_set_values(const struct row_set *set) {
-    return (void *)set->values.data;
-}
 
 /* Bytes that its contents take. */
 size_t row_set_size(const struct row_set *set);

@@ -24,12 +24,12 @@ void row_window_shrink(struct row_window *window) {
 
     while (row_set_size(set) > window->size_max) {
         int64_t sample[WINDOW_SAMPLE_COUNT] = {0};
-        size_t step = row_set_count(set) / WINDOW_SAMPLE_COUNT + 1;
+        size_t step = set->rows.count / WINDOW_SAMPLE_COUNT + 1;
         size_t count = 0;
         int64_t last;
 
-        for (size_t i = 0; i < row_set_count(set); i += step) {
-            struct series_row head = row_set_head(set, &row_set_rows(set)[i]);
+        for (size_t i = 0; i < set->rows.count; i += step) {
+            struct series_row head = row_set_head(set, &set->rows.items[i]);
 
             sample[count++] = window_position(window, &head);
         }
@@ -104,11 +104,11 @@ static int compare_by_revision(const void *left, const void *right) {
 void row_window_sort(const struct row_window *window) {
     int (*compare)(const void *, const void *) =
         window->is_by_revision ? compare_by_revision : compare_by_time;
-    struct set_row *rows = row_set_rows(window->set);
+    struct set_row *rows = window->set->rows.items;
 
-    for (size_t i = 1; i < row_set_count(window->set); i++) {
+    for (size_t i = 1; i < window->set->rows.count; i++) {
         if (compare(&rows[i - 1], &rows[i]) > 0) {
-            qsort(rows, row_set_count(window->set), sizeof *rows, compare);
+            qsort(rows, window->set->rows.count, sizeof *rows, compare);
             return;
         }
     }

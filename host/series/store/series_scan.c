@@ -366,14 +366,14 @@ int series_scan_next(struct series_scan *scan, const struct series_row **row,
     *row = NULL;
     /* A reload brings rows that arrived after the scan began. */
     do {
-        while (scan->next >= row_set_count(set)) {
+        while (scan->next >= set->rows.count) {
             if (ns_range_is_empty(scan->rest)) {
                 return QRES_OK;
             }
             scan->next = 0;
             RETURN_IF_ERROR(advance(scan, read_window, fault));
         }
-        stored = &row_set_rows(set)[scan->next++];
+        stored = &set->rows.items[scan->next++];
     } while (stored->sequence >= scan->end_sequence);
     scan->fields.size = 0;
     if (qres_buffer_put(&scan->fields, NULL,
@@ -383,7 +383,7 @@ int series_scan_next(struct series_scan *scan, const struct series_row **row,
     fields = (void *)scan->fields.data;
     for (uint32_t i = 0; i < stored->value_count; i++) {
         const struct set_value *value =
-            &row_set_values(set)[stored->first_value + i];
+            &set->values.items[stored->first_value + i];
 
         /* An update after the scan began may have another type. */
         if ((scan->selected_types.data[value->field] >> value->type & 1) != 0) {
