@@ -36,6 +36,21 @@ char *archive_path(const char *state, const char *stream, const char *name) {
     return path;
 }
 
+int archive_read_text(const char *state, const char *stream, const char *name,
+                      struct qres_buffer *text, struct fault *fault) {
+    char *path = archive_path(state, stream, name);
+    struct fault cause = {0};
+    int result = path == NULL
+                     ? fault_memory(&cause)
+                     : input_read_all(path, &text->data, &text->size, &cause);
+
+    free(path);
+    text->capacity = text->size;
+    return result == QRES_OK || result == QRES_E_FOUND
+               ? fault_code(fault, qres_buffer_put(text, "", 1))
+               : fault_set(fault, result, "%s: %s", name, cause.reason);
+}
+
 bool archive_list_streams(struct dir_list *streams, const char *state) {
     char *root = archive_path(state, NULL, NULL);
     bool is_open = dir_list_open(streams, root);
@@ -100,17 +115,6 @@ static int compare_paths(const void *a, const void *b) {
     return recorded_name_compare(*(char *const *)a, *(char *const *)b);
 }
 
-static int add_path(struct string_array *paths, const char *folder,
-                    const char *name) {
-    char *path = path_join(folder, name);
-
-    if (path == NULL || ARRAY_PUSH(paths, path) != QRES_OK) {
-        free(path);
-        return QRES_E_MEMORY;
-    }
-    return QRES_OK;
-}
-
 /* A file may still be a tail alone: its first rows wait beside it. */
 static bool take_name(const char *entry, char name[64]) {
     size_t size = recorded_name_size(entry);
@@ -121,21 +125,6 @@ static bool take_name(const char *entry, char name[64]) {
     memcpy(name, entry, size);
     name[size] = '\0';
     return file_number(name) != 0;
-}
-
-/* A file and its tail are listed under the same name. */
-static void sort_and_merge(struct archive_list *list) {
-    size_t count = 1;
-
-    qsort(list->paths, list->count, sizeof *list->paths, compare_paths);
-    for (size_t i = 1; i < list->count; i++) {
-        if (strcmp(list->paths[i], list->paths[count - 1]) == 0) {
-            free(list->paths[i]);
-        } else {
-            list->paths[count++] = list->paths[i];
-        }
-    }
-    list->count = count;
 }
 
 uint32_t archive_day_number(const char *day) {
@@ -150,6 +139,7 @@ int archive_list(struct archive_list *list, const char *state,
     char *folder = archive_path(state, stream, NULL);
     struct string_array paths = {0};
     struct dir_list files;
+    char previous[64] = "";
     const char *entry;
     int result = QRES_OK;
 
@@ -161,10 +151,15 @@ int archive_list(struct archive_list *list, const char *state,
     while (result == QRES_OK && (entry = dir_list_next(&files)) != NULL) {
         char name[64];
 
-        if (take_name(entry, name) &&
+        /* A file and its tail are adjacent, and have the same name. */
+        if (take_name(entry, name) && strcmp(name, previous) != 0 &&
             memcmp(name, first_day, DAY_LENGTH) >= 0 &&
             memcmp(name, last_day, DAY_LENGTH) <= 0) {
-            result = fault_code(fault, add_path(&paths, folder, name));
+            memcpy(previous, name, strlen(name) + 1);
+            if (ARRAY_PUSH(&paths, path_join(folder, name)) != QRES_OK ||
+                paths.items[paths.count - 1] == NULL) {
+                result = fault_memory(fault);
+            }
         }
     }
     dir_list_close(&files);
@@ -172,18 +167,13 @@ int archive_list(struct archive_list *list, const char *state,
     if (result != QRES_OK) {
         string_array_free(&paths);
     }
+    ARRAY_SORT(&paths, compare_paths);
     *list = (struct archive_list){paths.items, paths.count};
-    if (list->count != 0) {
-        sort_and_merge(list);
-    }
     return result;
 }
 
 void archive_list_free(struct archive_list *list) {
-    for (size_t i = 0; i < list->count; i++) {
-        free(list->paths[i]);
-    }
-    free(list->paths);
+    string_array_free(&(struct string_array){list->paths, list->count, 0});
     memset(list, 0, sizeof *list);
 }
 

@@ -6,11 +6,15 @@
 #ifndef QRES_ARCHIVE_PATHS_H
 #define QRES_ARCHIVE_PATHS_H
 
+#include "buffer.h"
 #include "dir_list.h"
 #include "fault.h"
 
 /* STATE/archive, STATE/archive/STREAM or STATE/archive/STREAM/NAME. */
 char *archive_path(const char *state, const char *stream, const char *name);
+/* Fills an empty buffer with such a file, if it exists, and a NUL byte. */
+int archive_read_text(const char *state, const char *stream, const char *name,
+                      struct qres_buffer *text, struct fault *fault);
 /* Creates a directory and its parents, durably. `path` is restored. */
 int archive_make_folder(char *path, struct fault *fault);
 

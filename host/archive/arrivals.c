@@ -121,7 +121,3 @@ const char *arrivals_last(const struct arrivals *arrivals, const char *day) {
                ? arrivals->items[low - 1].arrived
                : day;
 }
-
-void arrivals_free(struct arrivals *arrivals) {
-    ARRAY_FREE(arrivals);
-}

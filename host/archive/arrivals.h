@@ -33,6 +33,5 @@ int arrivals_read(struct arrivals *arrivals, const char *directory,
                   struct fault *fault);
 /* When rows of `day` last arrived: `day` itself if none was late. */
 const char *arrivals_last(const struct arrivals *arrivals, const char *day);
-void arrivals_free(struct arrivals *arrivals);
 
 #endif

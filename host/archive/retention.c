@@ -45,8 +45,7 @@ struct day_file {
 struct pass {
     const char *state;
     int64_t now_s;
-    struct day_file *files; /* [count] */
-    size_t count;
+    ARRAY(struct day_file) files;
     char today[ARCHIVE_DAY_SIZE];
     char recent[ARCHIVE_DAY_SIZE];    /* no file from this day on is deleted */
     char oldest[ARCHIVE_DAY_SIZE];    /* that `days` keeps; or "" */
@@ -76,20 +75,15 @@ static bool is_misdated(const struct pass *pass, const char *arrived) {
 
 /* NULL without memory. */
 static struct day_file *new_file(struct pass *pass) {
-    struct day_file *files =
-        realloc(pass->files, (pass->count + 1) * sizeof *files);
+    const char *rollups = pass->rollups.directory;
+    struct day_file file = {.order = pass->files.count};
 
-    if (files == NULL) {
+    if ((rollups != NULL && (file.rollups = strdup(rollups)) == NULL) ||
+        ARRAY_PUSH(&pass->files, file) != QRES_OK) {
+        free(file.rollups);
         return NULL;
     }
-    pass->files = files;
-    files[pass->count] = (struct day_file){.order = pass->count};
-    if (pass->rollups.directory != NULL &&
-        (files[pass->count].rollups = strdup(pass->rollups.directory)) ==
-            NULL) {
-        return NULL;
-    }
-    return &files[pass->count++];
+    return &pass->files.items[file.order];
 }
 
 static void find_rollup(struct pass *pass, struct day_file *file,
@@ -169,7 +163,7 @@ static int add_days(struct pass *pass, const char *stream,
     if (result == QRES_OK) {
         prune_arrivals(pass, directory, &arrivals, days);
     }
-    arrivals_free(&arrivals);
+    ARRAY_FREE(&arrivals);
     free(directory);
     return result;
 }
@@ -318,9 +312,7 @@ static int list_files(struct pass *pass, struct retention_result *outcome,
         }
     }
     dir_list_close(&streams);
-    if (pass->count != 0) {
-        qsort(pass->files, pass->count, sizeof *pass->files, compare_files);
-    }
+    ARRAY_SORT(&pass->files, compare_files);
     return result;
 }
 
@@ -468,8 +460,8 @@ static bool is_needed(const struct retention_guard *guard,
 /* Returns false if the rest has to wait for maintenance. */
 static bool delete_due(struct pass *pass, const struct retention *limits,
                        struct retention_result *result) {
-    for (size_t i = 0; i < pass->count; i++) {
-        struct day_file *file = &pass->files[i];
+    for (size_t i = 0; i < pass->files.count; i++) {
+        struct day_file *file = &pass->files.items[i];
         bool is_urgent = is_over_size(limits, result);
 
         if ((strcmp(file->arrived, pass->oldest) >= 0 && !is_urgent) ||
@@ -497,8 +489,8 @@ static void delete_spared(struct pass *pass, const struct retention *limits,
     if (guard->is_needed == NULL) {
         return;
     }
-    for (size_t i = 0; i < pass->count; i++) {
-        const struct day_file *file = &pass->files[i];
+    for (size_t i = 0; i < pass->files.count; i++) {
+        const struct day_file *file = &pass->files.items[i];
 
         if (file->is_spared &&
             (is_over_size(limits, result) ||
@@ -520,8 +512,8 @@ int retention_apply(const char *state, const struct retention *limits,
     *result = (struct retention_result){0};
     begin_pass(&pass, limits);
     error = list_files(&pass, result, fault);
-    for (size_t i = 0; i < pass.count; i++) {
-        result->bytes += pass.files[i].size;
+    for (size_t i = 0; i < pass.files.count; i++) {
+        result->bytes += pass.files.items[i].size;
     }
     if (error == QRES_OK && delete_due(&pass, limits, result)) {
         delete_spared(&pass, limits, result);
@@ -529,8 +521,8 @@ int retention_apply(const char *state, const struct retention *limits,
     if (limits->guard.on_end != NULL) {
         limits->guard.on_end(limits->guard.context);
     }
-    for (size_t i = 0; i < pass.count; i++) {
-        const struct day_file *file = &pass.files[i];
+    for (size_t i = 0; i < pass.files.count; i++) {
+        const struct day_file *file = &pass.files.items[i];
 
         free(file->path);
         free(file->arrivals);
@@ -538,6 +530,6 @@ int retention_apply(const char *state, const struct retention *limits,
         free(file->rollups);
     }
     unlock_stream(&pass);
-    free(pass.files);
+    ARRAY_FREE(&pass.files);
     return error;
 }

@@ -210,7 +210,7 @@ static void add_days(struct retention_clock *clock, const char *state,
         add_file(clock, day, day, day);
     }
     archive_list_free(&days);
-    arrivals_free(&arrivals);
+    ARRAY_FREE(&arrivals);
     free(directory);
 }
 

@@ -20,7 +20,7 @@
 #include "archive_paths.h"
 #include "chunks.h"
 #include "dir_list.h"
-#include "folder.h"
+#include "qres/bits.h"
 #include "qres/hash.h"
 
 #define NAME_SIZE     112
@@ -33,9 +33,7 @@
 static void add_number(struct qres_blake3 *hash, uint64_t number) {
     uint8_t bytes[sizeof number];
 
-    for (unsigned i = 0; i < sizeof bytes; i++) {
-        bytes[i] = (uint8_t)(number >> 8 * i);
-    }
+    qres_store64(bytes, number);
     qres_blake3_push(hash, bytes, sizeof bytes);
 }
 
@@ -297,18 +295,9 @@ int rollup_lock(const char *directory, bool waits) {
 int rollup_rename(const char *directory, struct rollup_file *file,
                   uint32_t retained_day, struct fault *fault) {
     char *from = rollup_path(directory, file);
-    char *to;
-    int result;
 
     file->retained_day = retained_day;
-    to = rollup_path(directory, file);
-    result = from == NULL || to == NULL ? fault_code(fault, QRES_E_MEMORY)
-             : rename(from, to) != 0
-                 ? fault_system(fault, "cannot rename a rollup")
-                 : folder_keep(to, fault);
-    free(from);
-    free(to);
-    return result;
+    return segment_rename(from, rollup_path(directory, file), fault);
 }
 
 void rollup_delete(const char *directory, const struct rollup_file *file) {

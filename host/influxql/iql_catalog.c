@@ -6,7 +6,6 @@
  */
 #include "iql_catalog.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #include "archive_paths.h"
@@ -28,10 +27,8 @@ void iql_catalog_find(struct iql_query *query, const struct iql_node *pattern,
         (void)iql_add_name(query, names, pattern->name);
         return;
     }
-    if (!archive_list_streams(&streams, query->request->state) &&
-        errno != ENOENT) {
-        (void)fault_system(&query->control.fault, "cannot list the streams");
-    }
+    (void)archive_open_streams(&streams, query->request->state,
+                               &query->control.fault);
     while ((stream = dir_list_next(&streams)) != NULL) {
         char text[STREAM_NAME_SIZE];
         const struct qres_cell name = {(const uint8_t *)text,

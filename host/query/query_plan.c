@@ -17,33 +17,6 @@
 
 /* ---- parts -------------------------------------------------------------- */
 
-/* The text of a file in a stream's directory, with NUL bytes for line ends. */
-static int read_lines(const struct archive_query *query, const char *stream,
-                      const char *name, struct qres_buffer *text) {
-    char *path = archive_path(query->request.state, stream, name);
-    struct fault fault = {0};
-    uint8_t *bytes = NULL;
-    size_t size = 0;
-    int result = path == NULL ? QRES_E_MEMORY
-                              : input_read_all(path, &bytes, &size, &fault);
-
-    if (result == QRES_OK) {
-        result = qres_buffer_put(text, bytes, size);
-    }
-    if (result == QRES_OK) {
-        result = qres_buffer_put(text, "", 1);
-    }
-    for (size_t i = 0; i < text->size; i++) {
-        text->data[i] = text->data[i] == '\n' ? 0 : text->data[i];
-    }
-    free(bytes);
-    free(path);
-    (void)fault_code(&fault, result);
-    return result == QRES_OK || result == QRES_E_FOUND
-               ? QRES_OK
-               : fault_set(query->fault, result, "%s: %s", name, fault.reason);
-}
-
 static bool has_part(const struct archive_query *query, const char *stream) {
     for (size_t i = 0; i < query->part_count; i++) {
         if (strcmp(query->parts[i].stream, stream) == 0) {
@@ -74,11 +47,13 @@ static int add_part(struct archive_query *query, const char *stream) {
 
 static int add_measurements(struct archive_query *query, const char *stream) {
     struct qres_buffer text = {0};
-    int result = read_lines(query, stream, "measurements", &text);
+    int result = archive_read_text(query->request.state, stream, "measurements",
+                                   &text, query->fault);
 
     for (size_t at = 0; at < text.size && result == QRES_OK;) {
-        const char *name = (const char *)text.data + at;
+        char *name = (char *)text.data + at;
 
+        name[strcspn(name, "\n")] = '\0';
         if (stream_name_is_stored(name) && !has_part(query, name)) {
             result = add_part(query, name);
         }

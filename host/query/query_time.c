@@ -11,7 +11,6 @@
 
 #include "archive.h"
 #include "archive_paths.h"
-#include "input.h"
 #include "series_row.h"
 #include "wall_clock.h"
 
@@ -60,8 +59,7 @@ void query_time_latest(struct query_latest *latest, const char *state,
 
         query_clock_start(&clock, NULL, query_time_day(list.paths[i - 1]));
         if (archive_last_time(list.paths[i - 1], text) &&
-            query_clock_parse(&clock,
-                              (struct qres_cell){text->data, text->size},
+            query_clock_parse(&clock, qres_buffer_view(text),
                               &latest->moment)) {
             memcpy(latest->format, clock.format, sizeof latest->format);
         }
@@ -71,7 +69,6 @@ void query_time_latest(struct query_latest *latest, const char *state,
 
 /* The unit follows from the magnitude, which is unambiguous from 1973 on. */
 static bool read_epoch(const char *text, struct qres_moment *moment) {
-    const struct qres_cell cell = {(const uint8_t *)text, strlen(text)};
     size_t digits = strspn(text, "0123456789");
     const char *format = digits <= 11   ? "%s"
                          : digits <= 14 ? "%3s"
@@ -79,12 +76,11 @@ static bool read_epoch(const char *text, struct qres_moment *moment) {
                                         : "%9s";
 
     return (digits >= EPOCH_DIGITS_MIN || strcmp(text, "0") == 0) &&
-           qres_moment_read(format, cell, moment);
+           qres_moment_read(format, qres_cell_of(text), moment);
 }
 
 static bool read_like_stream(const char *text, const char *state,
                              const char *stream, struct qres_moment *moment) {
-    const struct qres_cell cell = {(const uint8_t *)text, strlen(text)};
     struct query_latest latest;
     bool is_epoch;
 
@@ -93,15 +89,14 @@ static bool read_like_stream(const char *text, const char *state,
     is_epoch = (qres_moment_parts(latest.format) & QRES_MOMENT_EPOCH) != 0;
     return (is_epoch && read_epoch(text, moment)) ||
            (latest.format[0] != '\0' &&
-            qres_moment_read(latest.format, cell, moment));
+            qres_moment_read(latest.format, qres_cell_of(text), moment));
 }
 
 bool query_time_bound(struct query_bound *bound, const char *text,
                       const char *state, const char *stream) {
-    const struct qres_cell cell = {(const uint8_t *)text, strlen(text)};
     struct qres_moment moment;
 
-    if (!qres_moment_read_iso(cell, &moment) &&
+    if (!qres_moment_read_iso(qres_cell_of(text), &moment) &&
         !read_like_stream(text, state, stream, &moment) &&
         !read_epoch(text, &moment)) {
         return false;
@@ -132,25 +127,21 @@ struct query_bound query_time_since(const char *state, const char *stream,
 
 int query_time_zone(struct time_zone **zone, const char *state,
                     const char *stream, struct fault *fault) {
-    char *path = archive_path(state, stream, "time-zone");
+    struct qres_buffer text = {0};
     struct fault problem = {0};
-    char name[256] = "";
-    uint8_t *bytes = NULL;
-    size_t size = 0;
-    int result = path == NULL ? fault_code(&problem, QRES_E_MEMORY)
-                              : input_read_all(path, &bytes, &size, &problem);
+    int result = archive_read_text(state, stream, "time-zone", &text, &problem);
+    char *name = (char *)text.data;
 
-    if (result == QRES_OK && size != 0) {
-        memcpy(name, bytes, size < sizeof name ? size : sizeof name - 1);
-        name[strcspn(name, "\n")] = '\0';
-    }
-    free(bytes);
-    free(path);
     *zone = NULL;
-    if (name[0] != '\0' && time_zone_open(zone, name, &problem) != QRES_OK) {
-        result = QRES_E_DATA;
+    if (result == QRES_OK) {
+        name[strcspn(name, "\n")] = '\0';
+        if (name[0] != '\0' &&
+            time_zone_open(zone, name, &problem) != QRES_OK) {
+            result = QRES_E_DATA;
+        }
     }
-    return result == QRES_OK || result == QRES_E_FOUND
+    qres_buffer_free(&text);
+    return result == QRES_OK
                ? QRES_OK
                : fault_set(fault, result,
                            "cannot use the stream's time-zone file: %s",

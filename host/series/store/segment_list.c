@@ -422,21 +422,23 @@ int segment_list_delete(struct segment_list *list,
     return result;
 }
 
+int segment_rename(char *from, char *to, struct fault *fault) {
+    int result = from == NULL || to == NULL ? fault_memory(fault)
+                 : rename(from, to) != 0
+                     ? fault_system(fault, "cannot rename a series file")
+                     : folder_keep(to, fault);
+
+    free(from);
+    free(to);
+    return result;
+}
+
 int segment_list_redate(const struct segment_list *list,
                         const struct segment *segment, uint32_t arrival_day,
                         struct fault *fault) {
     struct segment redated = *segment;
-    char *from = segment_path(list, segment);
-    char *to;
-    int result;
 
     redated.arrival_day = arrival_day;
-    to = segment_path(list, &redated);
-    result = from == NULL || to == NULL ? fault_code(fault, QRES_E_MEMORY)
-             : rename(from, to) != 0
-                 ? fault_system(fault, "cannot rename a series file")
-                 : folder_keep(to, fault);
-    free(from);
-    free(to);
-    return result;
+    return segment_rename(segment_path(list, segment),
+                          segment_path(list, &redated), fault);
 }

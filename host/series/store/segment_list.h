@@ -105,6 +105,8 @@ int segment_list_delete(struct segment_list *list,
 int segment_list_redate(const struct segment_list *list,
                         const struct segment *segment, uint32_t arrival_day,
                         struct fault *fault);
+/* Durably renames a file, and frees both paths. NULL: there was no memory. */
+int segment_rename(char *from, char *to, struct fault *fault);
 void segment_list_free(struct segment_list *list);
 
 #endif
