@@ -40,18 +40,16 @@ static int begin_cells(struct archive_query *query,
                        const struct query_part *part) {
     const struct query_cell cell = {
         .column = query->measurement_column,
-        .value = {.type = SERIES_STRING,
-                  .text = qres_cell_of(part->measurement)}};
+        .value = value_of_text(qres_cell_of(part->measurement))};
 
-    query->cells.size = 0;
-    return part->measurement[0] != '\0'
-               ? qres_buffer_put(&query->cells, &cell, sizeof cell)
-               : QRES_OK;
+    query->cells.count = 0;
+    return part->measurement[0] != '\0' ? ARRAY_PUSH(&query->cells, cell)
+                                        : QRES_OK;
 }
 
 static int write_cells(struct archive_query *query, int64_t time_ns) {
-    const struct query_cell *cells = (const void *)query->cells.data;
-    size_t count = query->cells.size / sizeof *cells;
+    const struct query_cell *cells = query->cells.items;
+    size_t count = query->cells.count;
     bool is_wanted = !query_columns_need_value(&query->columns);
     int result = QRES_OK;
 
@@ -81,13 +79,13 @@ static int write_table_row(struct archive_query *query,
         return query_writer_line(&query->writer, line,
                                  (uint32_t)selected->count);
     }
-    RETURN_IF_ERROR(begin_cells(query, &query->parts[day->part]));
+    RETURN_IF_ERROR(begin_cells(query, &query->parts.items[day->part]));
     for (size_t i = 0; i < selected->count &&
                        qres_row_next_cell(&line, ',', &cell.value.text);
          i++) {
         cell.column = day->file.columns.items[selected->items[i]].column;
         cell.format = &day->file.columns.items[selected->items[i]].format;
-        RETURN_IF_ERROR(qres_buffer_put(&query->cells, &cell, sizeof cell));
+        RETURN_IF_ERROR(ARRAY_PUSH(&query->cells, cell));
     }
     return write_cells(query, (row->origin & DAY_ROW_TIMELESS) != 0
                                   ? INT64_MIN
@@ -98,7 +96,7 @@ static int write_series_row(void *context, const struct series_row *row,
                             struct fault *fault) {
     const struct part_rows *rows = context;
     struct archive_query *query = rows->query;
-    const struct query_part *part = &query->parts[rows->part];
+    const struct query_part *part = &query->parts.items[rows->part];
     int result = begin_cells(query, part);
 
     if (result == QRES_OK) {
@@ -228,18 +226,18 @@ static int queue_series_row(void *context, const struct series_row *row,
 }
 
 static int merge(struct archive_query *query) {
-    size_t end = query->part_count;
+    size_t end = query->parts.count;
     int result = QRES_OK;
 
-    while (end != 0 && !query->parts[end - 1].is_in_range) {
+    while (end != 0 && !query->parts.items[end - 1].is_in_range) {
         end--;
     }
     for (size_t i = 0; i < end && result == QRES_OK; i++) {
         struct part_rows rows = {query, (uint32_t)i};
 
-        if (query->parts[i].is_in_range) {
+        if (query->parts.items[i].is_in_range) {
             result = query_series_read(
-                query, &query->parts[i],
+                query, &query->parts.items[i],
                 i + 1 < end ? queue_series_row : merge_series_row, &rows);
         }
     }
@@ -294,13 +292,13 @@ int archive_query_run(struct archive_query *query, struct query_counts *counts,
 bool archive_query_latest(const struct archive_query *query, char *out,
                           size_t size) {
     const struct query_cell cell = {
-        .is_time = true,
-        .value = {.type = SERIES_INTEGER, .integer = query->last_series_ns}};
+        .is_time = true, .value = value_of_integer(query->last_series_ns)};
     char printed[BATCH_TEXT_SIZE];
     struct query_latest latest;
     struct qres_cell text;
 
-    query_time_latest(&latest, query->request.state, query->parts[0].stream);
+    query_time_latest(&latest, query->request.state,
+                      query->parts.items[0].stream);
     text = (struct qres_cell){latest.text.data, latest.text.size};
     if (query->last_series_ns != INT64_MIN &&
         (latest.format[0] == '\0' ||
@@ -319,11 +317,10 @@ bool archive_query_latest(const struct archive_query *query, char *out,
 static void free_part(struct query_part *part) {
     time_zone_close(part->zone);
     archive_list_free(&part->files);
-    name_table_free(&part->tags);
-    name_table_free(&part->fields);
-    qres_buffer_free(&part->types);
-    free(part->tag_columns);
-    free(part->field_columns);
+    name_table_free(&part->tags.names);
+    name_table_free(&part->fields.names);
+    ARRAY_FREE(&part->tags.of);
+    ARRAY_FREE(&part->fields.of);
 }
 
 void archive_query_close(struct archive_query *query) {
@@ -342,12 +339,12 @@ void archive_query_close(struct archive_query *query) {
     ARRAY_FREE(&query->days);
     ARRAY_FREE(&query->steps);
     query_columns_free(&query->columns);
-    for (size_t i = 0; i < query->part_count; i++) {
-        free_part(&query->parts[i]);
+    for (size_t i = 0; i < query->parts.count; i++) {
+        free_part(&query->parts.items[i]);
     }
-    qres_buffer_free(&query->cells);
-    qres_buffer_free(&query->texts);
+    ARRAY_FREE(&query->cells);
+    ARRAY_FREE(&query->texts);
     qres_buffer_free(&query->room);
-    free(query->parts);
+    ARRAY_FREE(&query->parts);
     free(query);
 }

@@ -5,20 +5,14 @@
  */
 #include "formula_escape.h"
 
-#include <string.h>
-
 #include "fault.h"
 
 #define DIGITS     "0123456789"
 #define DELIMITERS ";\t\r\n"
 
-static bool is_one_of(uint8_t byte, const char *set) {
-    return byte != '\0' && strchr(set, byte) != NULL;
-}
-
 /* Removes the first byte of `text` if it is in `set`. */
 static bool take(struct qres_cell *text, const char *set) {
-    bool is_found = text->size != 0 && is_one_of(text->text[0], set);
+    bool is_found = text->size != 0 && is_byte_in(text->text[0], set);
 
     *text = (struct qres_cell){text->text + is_found, text->size - is_found};
     return is_found;
@@ -64,7 +58,7 @@ static bool is_formula(struct qres_cell text) {
 
 int formula_escape(struct qres_cell text, struct qres_buffer *out) {
     for (size_t start = 0, end = 0; start < text.size; start = ++end) {
-        while (end < text.size && !is_one_of(text.text[end], DELIMITERS)) {
+        while (end < text.size && !is_byte_in(text.text[end], DELIMITERS)) {
             end++;
         }
         if (is_formula((struct qres_cell){text.text + start, end - start})) {

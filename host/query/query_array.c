@@ -16,21 +16,16 @@
 
 #define BATCH_CELL_COUNT ((size_t)1 << 17)
 
-/* A value in the temporary file. */
-struct array_cell {
-    uint32_t row; /* in its batch */
-    uint32_t position;
-    int64_t bits; /* of a value of the column's kind */
-};
+/* In the temporary file: the bits of a value, then whether it is present. */
+#define SAVED_CELL_SIZE (sizeof(int64_t) + 1)
 
 struct query_array {
     const struct query_columns *columns;
     struct fault *fault;
     struct qres_field *fields;  /* [output_count] */
     struct qres_logical *types; /* [output_count] */
-    struct output file;         /* each batch: its size, then its cells */
-    struct qres_buffer cells;   /* struct array_cell, of the current batch */
-    uint32_t batch_rows;        /* of each but the last */
+    struct output file;         /* all cells of all rows */
+    struct qres_buffer cells;   /* of a row, or of a batch that is read back */
     uint64_t row_count;
     struct query_clock clock; /* for timestamps in other columns than 0 */
     struct batch_columns batch;
@@ -77,10 +72,12 @@ int query_array_open(struct query_array **array,
     made->columns = columns;
     made->fault = fault;
     made->file.fd = -1;
-    made->batch_rows = (uint32_t)(BATCH_CELL_COUNT / count + 1);
     made->fields = calloc(count, sizeof *made->fields);
     made->types = calloc(count, sizeof *made->types);
-    if (made->fields == NULL || made->types == NULL) {
+    if (made->fields == NULL || made->types == NULL ||
+        qres_buffer_put(&made->cells, NULL,
+                        (BATCH_CELL_COUNT + count) * SAVED_CELL_SIZE) !=
+            QRES_OK) {
         return fault_code(fault, QRES_E_MEMORY);
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -204,134 +201,81 @@ static bool convert_typed(const struct series_value *value, uint64_t kind,
         *bits = value->integer;
         return value->type != SERIES_FLOAT;
     }
-    *bits = bits_of(value->type == SERIES_FLOAT      ? value->real
-                    : value->type == SERIES_UNSIGNED ? (double)value->natural
-                                                     : (double)value->integer);
+    *bits = bits_of(value_to_real(value));
     return true;
-}
-
-static int save_batch(struct query_array *array) {
-    size_t size = array->cells.size;
-    int result = output_write(&array->file, &size, sizeof size, array->fault);
-
-    array->cells.size = 0;
-    return result == QRES_OK ? output_write(&array->file, array->cells.data,
-                                            size, array->fault)
-                             : result;
 }
 
 int query_array_add(struct query_array *array, int64_t time_ns,
                     const struct query_cell *cells, size_t count) {
-    struct array_cell saved = {
-        .row = (uint32_t)(array->row_count % array->batch_rows)};
+    size_t size = array->columns->output_count * SAVED_CELL_SIZE;
 
+    memset(array->cells.data, 0, size);
     array->clock.day_s = series_seconds(time_ns);
     for (size_t i = 0; i < count; i++) {
         const struct query_cell *cell = &cells[i];
-        uint64_t kind;
-        bool is_present;
+        uint32_t position = array->columns->of[cell->column].position;
+        uint64_t kind = position == QUERY_NO_COLUMN
+                            ? QRES_TEXT
+                            : array->fields[position].kind;
+        int64_t bits = time_ns;
+        bool is_present =
+            kind != QRES_TEXT &&
+            (cell->column == 0 ||
+             (cell->format != NULL ? convert_stored(array, cell, kind, &bits)
+                                   : convert_typed(&cell->value, kind, &bits)));
 
-        saved.position = array->columns->of[cell->column].position;
-        if (saved.position == QUERY_NO_COLUMN ||
-            array->fields[saved.position].kind == QRES_TEXT) {
-            continue;
-        }
-        kind = array->fields[saved.position].kind;
-        saved.bits = time_ns;
-        is_present = cell->column == 0 ||
-                     (cell->format != NULL
-                          ? convert_stored(array, cell, kind, &saved.bits)
-                          : convert_typed(&cell->value, kind, &saved.bits));
         /* Nanoseconds cannot represent the years before 1678 or after 2261. */
         if (is_present &&
-            (kind != QRES_TIME || qres_abs64(saved.bits) < INT64_MAX - 1) &&
-            qres_buffer_put(&array->cells, &saved, sizeof saved) != QRES_OK) {
-            return fault_code(array->fault, QRES_E_MEMORY);
+            (kind != QRES_TIME || qres_abs64(bits) < INT64_MAX - 1)) {
+            uint8_t *saved = array->cells.data + position * SAVED_CELL_SIZE;
+
+            memcpy(saved, &bits, sizeof bits);
+            saved[sizeof bits] = 1;
         }
     }
     array->row_count++;
-    return saved.row + 1 == array->batch_rows ? save_batch(array) : QRES_OK;
+    return output_write(&array->file, array->cells.data, size, array->fault);
 }
 
 /* ---- writing the array -------------------------------------------------- */
 
-static int pad_column(struct batch_column *column, size_t row_count) {
-    static const struct batch_value null = {.form = BATCH_NULL};
-    int result = QRES_OK;
-
-    while (result == QRES_OK && batch_column_rows(column) < row_count) {
-        result = batch_column_put(column, &null);
-    }
-    return result;
-}
-
 static int fill_batch(struct query_array *array, size_t row_count) {
-    const struct array_cell *cells = (const void *)array->cells.data;
-    struct batch_columns *batch = &array->batch;
-    int result =
-        batch_columns_reset(batch, array->fields, array->columns->output_count);
+    uint32_t count = array->columns->output_count;
 
-    for (size_t i = 0;
-         result == QRES_OK && i < array->cells.size / sizeof *cells; i++) {
-        struct batch_column *column = &batch->of[cells[i].position];
-        struct batch_value value = {.form = BATCH_INTEGER,
-                                    .integer = cells[i].bits};
+    RETURN_IF_ERROR(batch_columns_reset(&array->batch, array->fields, count));
+    for (size_t i = 0; i < row_count * count; i++) {
+        const uint8_t *saved = array->cells.data + i * SAVED_CELL_SIZE;
+        struct batch_value value = {
+            .form = saved[sizeof(int64_t)] != 0 ? BATCH_INTEGER : BATCH_NULL};
 
-        if (column->kind == QRES_F64) {
-            value.form = BATCH_REAL;
-            memcpy(&value.real, &cells[i].bits, sizeof value.real);
-        } else if (column->kind == QRES_U64 && value.integer < 0) {
-            value.form = BATCH_LARGE;
-        }
-        result = pad_column(column, cells[i].row);
-        result = result == QRES_OK ? batch_column_put(column, &value) : result;
+        /* The kind of the column decides which of the two it takes. */
+        memcpy(&value.integer, saved, sizeof value.integer);
+        memcpy(&value.real, saved, sizeof value.real);
+        RETURN_IF_ERROR(batch_column_put(&array->batch.of[i % count], &value));
     }
-    for (uint32_t i = 0; result == QRES_OK && i < batch->count; i++) {
-        result = pad_column(&batch->of[i], row_count);
-    }
-    return result == QRES_OK ? batch_columns_lend(batch, row_count) : result;
-}
-
-static int read_saved(struct query_array *array, uint64_t *offset, void *out,
-                      size_t size) {
-    struct input file;
-    size_t got = 0;
-    int result = output_reread(&array->file, &file, array->fault);
-
-    if (result == QRES_OK && size != 0) {
-        result = input_read_at(&file, *offset, out, size, &got, array->fault);
-    }
-    *offset += got;
-    return result == QRES_OK && got != size ? QRES_E_IO : result;
+    return batch_columns_lend(&array->batch, row_count);
 }
 
 static int pass_batches(struct query_array *array, struct format_writer *writer,
                         int (*take)(struct format_writer *writer,
                                     const struct qres_batch *batch)) {
-    uint64_t offset = 0;
-    int result = QRES_OK;
+    size_t row_size = writer->count * SAVED_CELL_SIZE;
+    struct qres_batch batch = {0};
+    struct input file;
 
-    for (uint64_t left = array->row_count; left != 0 && result == QRES_OK;) {
-        struct qres_batch batch = {
-            .row_count = left < array->batch_rows ? left : array->batch_rows};
+    RETURN_IF_ERROR(output_reread(&array->file, &file, array->fault));
+    for (uint64_t row = 0; row < array->row_count; row += batch.row_count) {
         size_t size = 0;
 
-        array->cells.size = 0;
-        result = read_saved(array, &offset, &size, sizeof size);
-        if (result == QRES_OK) {
-            result = qres_buffer_put(&array->cells, NULL, size);
-        }
-        if (result == QRES_OK) {
-            result = read_saved(array, &offset, array->cells.data, size);
-        }
-        if (result == QRES_OK) {
-            result = fill_batch(array, (size_t)batch.row_count);
-        }
+        RETURN_IF_ERROR(input_read_at(&file, row * row_size, array->cells.data,
+                                      array->cells.size, &size, array->fault));
+        RETURN_IF_ERROR(size < row_size ? QRES_E_IO
+                                        : fill_batch(array, size / row_size));
+        batch.row_count = size / row_size;
         batch.cells = array->batch.cells;
-        result = result == QRES_OK ? take(writer, &batch) : result;
-        left -= batch.row_count;
+        RETURN_IF_ERROR(take(writer, &batch));
     }
-    return result;
+    return QRES_OK;
 }
 
 int query_array_write(struct query_array *array, output_sink *write,
@@ -351,9 +295,6 @@ int query_array_write(struct query_array *array, output_sink *write,
         if (array->types[i].type == QRES_LOGICAL_CLOCK) {
             array->fields[i].kind = QRES_I64;
         }
-    }
-    if (result == QRES_OK) {
-        result = save_batch(array);
     }
     if (result == QRES_OK) {
         result = pass_batches(array, &writer, npy_format.survey);

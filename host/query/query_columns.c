@@ -12,18 +12,13 @@
 #include "near_word.h"
 #include "utf8.h"
 
-static uint32_t *firsts_of(const struct query_columns *columns) {
-    return (uint32_t *)(void *)columns->firsts.data;
-}
-
 static uint32_t number_name(struct query_columns *columns,
                             struct qres_cell name) {
-    const uint32_t none = QUERY_NO_COLUMN;
     uint32_t number = name_table_add(&columns->names, name);
 
     if (number == NAME_NONE ||
-        (number >= columns->firsts.size / sizeof none &&
-         qres_buffer_put(&columns->firsts, &none, sizeof none) != QRES_OK)) {
+        (number >= columns->firsts.count &&
+         ARRAY_PUSH(&columns->firsts, QUERY_NO_COLUMN) != QRES_OK)) {
         columns->lacks_memory = true;
     }
     return number;
@@ -66,7 +61,7 @@ uint32_t query_columns_add(struct query_columns *columns, struct qres_cell name,
     if (columns->lacks_memory) {
         return 0;
     }
-    at = firsts_of(columns)[number];
+    at = columns->firsts.items[number];
     while (
         at != QUERY_NO_COLUMN &&
         (columns->of[at].source == columns->source ||
@@ -79,7 +74,7 @@ uint32_t query_columns_add(struct query_columns *columns, struct qres_cell name,
         if (!append(columns, number, heading)) {
             return 0;
         }
-        *(last == QUERY_NO_COLUMN ? &firsts_of(columns)[number]
+        *(last == QUERY_NO_COLUMN ? &columns->firsts.items[number]
                                   : &columns->of[last].next_same) = at;
     }
     columns->of[at].source = columns->source;
@@ -123,7 +118,8 @@ uint32_t query_columns_find(const struct query_columns *columns,
                             struct qres_cell name) {
     uint32_t number = name_table_find(&columns->names, name);
 
-    return number == NAME_NONE ? QUERY_NO_COLUMN : firsts_of(columns)[number];
+    return number == NAME_NONE ? QUERY_NO_COLUMN
+                               : columns->firsts.items[number];
 }
 
 /* ---- titles ------------------------------------------------------------- */
@@ -164,8 +160,7 @@ static int claim_title(struct query_columns *columns, uint32_t index,
         return QRES_E_MEMORY;
     }
     title->size--;
-    found = name_table_add(&columns->titles,
-                           (struct qres_cell){title->data, title->size});
+    found = name_table_add(&columns->titles, qres_buffer_view(title));
     if (found == count) {
         columns->titled[found] = index;
         columns->of[index].has_title = true;
@@ -199,16 +194,12 @@ static int make_titles(struct query_columns *columns) {
 
 static uint32_t find_title(const struct query_columns *columns,
                            const char *text, size_t size) {
-    uint32_t column;
+    struct qres_cell title =
+        query_cell_trim((struct qres_cell){(const uint8_t *)text, size});
+    uint32_t column = name_table_find(&columns->titles, title);
 
-    for (; size != 0 && text[0] == ' '; size--) {
-        text++;
-    }
-    while (size != 0 && text[size - 1] == ' ') {
-        size--;
-    }
-    column = name_table_find(&columns->titles,
-                             (struct qres_cell){(const uint8_t *)text, size});
+    text = (const char *)title.text;
+    size = title.size;
     if (column != NAME_NONE) {
         return columns->titled[column];
     }
@@ -295,7 +286,7 @@ void query_columns_free(struct query_columns *columns) {
         qres_buffer_free(&columns->of[i].title);
     }
     qres_buffer_free(&columns->memory);
-    qres_buffer_free(&columns->firsts);
+    ARRAY_FREE(&columns->firsts);
     name_table_free(&columns->names);
     name_table_free(&columns->titles);
     free(columns->titled);

@@ -42,7 +42,7 @@ struct query_columns {
     uint32_t count;
     struct qres_buffer memory;
     struct name_table names;
-    struct qres_buffer firsts; /* uint32_t per name: a column, or none */
+    struct u32_array firsts; /* per name: a column, or none */
     uint32_t source;
     struct name_table titles;
     uint32_t *titled; /* [count] the column of each title */

@@ -33,7 +33,7 @@ int query_conditions_parse(struct archive_query *query) {
 static int refuse_tag(const struct archive_query *query, struct qres_cell name,
                       bool is_field) {
     const struct query_columns *columns = &query->columns;
-    const struct name_table *tags = &query->parts[0].tags;
+    const struct name_table *tags = &query->parts.items[0].tags.names;
     struct near_word meant = {.typed = (const char *)name.text,
                               .size = name.size};
     int size = name.size < 60 ? (int)name.size : 60;
@@ -71,8 +71,8 @@ int query_conditions_resolve(struct archive_query *query) {
         uint32_t column;
 
         condition->is_in_name =
-            is_hours &&
-            name_table_find(&query->parts[0].tags, name) != NAME_NONE;
+            is_hours && name_table_find(&query->parts.items[0].tags.names,
+                                        name) != NAME_NONE;
         column = query_columns_find(
             columns, condition->is_in_name ? qres_cell_of("column") : name);
         if (column == QUERY_NO_COLUMN ||
@@ -112,8 +112,8 @@ static struct qres_cell key_of(struct qres_cell name) {
 
 static int match_one(struct archive_query *query,
                      const struct query_condition *condition, bool *is_match) {
-    const struct query_cell *cell = (const void *)query->cells.data;
-    size_t left = query->cells.size / sizeof *cell;
+    const struct query_cell *cell = query->cells.items;
+    size_t left = query->cells.count;
     struct qres_cell text = qres_cell_of("");
     char printed[BATCH_TEXT_SIZE];
     int result = QRES_OK;
@@ -137,13 +137,9 @@ static int match_one(struct archive_query *query,
 }
 
 int query_conditions_match(struct archive_query *query, bool *is_match) {
-    int result = QRES_OK;
-
     *is_match = true;
-    for (size_t i = 0;
-         i < query->request.where_count && *is_match && result == QRES_OK;
-         i++) {
-        result = match_one(query, &query->conditions[i], is_match);
+    for (size_t i = 0; i < query->request.where_count && *is_match; i++) {
+        RETURN_IF_ERROR(match_one(query, &query->conditions[i], is_match));
     }
-    return result;
+    return QRES_OK;
 }

@@ -18,8 +18,8 @@
 /* ---- parts -------------------------------------------------------------- */
 
 static bool has_part(const struct archive_query *query, const char *stream) {
-    for (size_t i = 0; i < query->part_count; i++) {
-        if (strcmp(query->parts[i].stream, stream) == 0) {
+    for (size_t i = 0; i < query->parts.count; i++) {
+        if (strcmp(query->parts.items[i].stream, stream) == 0) {
             return true;
         }
     }
@@ -27,18 +27,12 @@ static bool has_part(const struct archive_query *query, const char *stream) {
 }
 
 static int add_part(struct archive_query *query, const char *stream) {
-    struct query_part *parts =
-        realloc(query->parts, (query->part_count + 1) * sizeof *parts);
     struct query_part *part;
 
-    if (parts == NULL) {
-        return fault_code(query->fault, QRES_E_MEMORY);
-    }
-    query->parts = parts;
-    part = &parts[query->part_count++];
-    *part = (struct query_part){0};
+    RETURN_IF_ERROR(ARRAY_PUSH(&query->parts, (struct query_part){0}));
+    part = &query->parts.items[query->parts.count - 1];
     memcpy(part->stream, stream, strlen(stream) + 1);
-    if (query->part_count > 1) {
+    if (query->parts.count > 1) {
         (void)stream_name_unescape(stream, part->measurement);
     }
     return query_time_zone(&part->zone, query->request.state, stream,
@@ -89,7 +83,7 @@ static int read_bound(struct archive_query *query, const char *name,
     const struct query_request *request = &query->request;
 
     return text == NULL || query_time_bound(bound, text, request->state,
-                                            query->parts[0].stream)
+                                            query->parts.items[0].stream)
                ? QRES_OK
                : fault_set(query->fault, QRES_E_ARG,
                            "invalid %s%s value '%.60s': expected a time such "
@@ -100,12 +94,12 @@ static int read_bound(struct archive_query *query, const char *name,
 
 static int find_range(struct archive_query *query, const char **parameter) {
     const struct query_request *request = &query->request;
-    const struct query_part *own = &query->parts[0];
+    const struct query_part *own = &query->parts.items[0];
     int result;
 
     query->range = (struct query_range){{INT64_MIN, true}, {INT64_MAX, true}};
     if (request->last_s != 0) {
-        bool knows_zone = own->zone != NULL || query->part_count > 1 ||
+        bool knows_zone = own->zone != NULL || query->parts.count > 1 ||
                           query->summarised[0] != '\0' ||
                           series_store_exists(request->state, own->stream);
 
@@ -171,8 +165,8 @@ static int add_file(struct archive_query *query, size_t part, size_t index) {
     RETURN_IF_ERROR(ARRAY_PAD(&query->days, count + 1));
     day = &query->days.items[count];
     day->part = (uint32_t)part;
-    day->file.path = query->parts[part].files.paths[index];
-    day->file.zone = query->parts[part].zone;
+    day->file.path = query->parts.items[part].files.paths[index];
+    day->file.zone = query->parts.items[part].zone;
     if (day_file_describe(&day->file, query->request.form != QRES_CSV)) {
         add_steps(query, day);
     }
@@ -182,14 +176,14 @@ static int add_file(struct archive_query *query, size_t part, size_t index) {
 /* Without a day in the range, the latest one may have to name the columns. */
 static int survey_files(struct archive_query *query, size_t index) {
     const struct query_range *range = &query->range;
-    struct archive_list *files = &query->parts[index].files;
+    struct archive_list *files = &query->parts.items[index].files;
     size_t before = query->days.count;
     char first[ARCHIVE_DAY_SIZE];
     char last[ARCHIVE_DAY_SIZE];
     struct fault fault = {0};
-    int result =
-        archive_list(files, query->request.state, query->parts[index].stream,
-                     FIRST_DAY, LAST_DAY, &fault);
+    int result = archive_list(files, query->request.state,
+                              query->parts.items[index].stream, FIRST_DAY,
+                              LAST_DAY, &fault);
 
     if (result != QRES_OK) {
         return result == QRES_E_FOUND &&
@@ -216,8 +210,8 @@ static int survey_files(struct archive_query *query, size_t index) {
 }
 
 static int survey_parts(struct archive_query *query) {
-    for (size_t i = 0; i < query->part_count; i++) {
-        struct query_part *part = &query->parts[i];
+    for (size_t i = 0; i < query->parts.count; i++) {
+        struct query_part *part = &query->parts.items[i];
 
         if (i == 0 || query_conditions_allow(query, part->measurement)) {
             RETURN_IF_ERROR(survey_files(query, i));
@@ -232,8 +226,8 @@ static int survey_parts(struct archive_query *query) {
 static bool has_rows_in_range(const struct archive_query *query) {
     bool has_rows = false;
 
-    for (size_t i = 0; i < query->part_count; i++) {
-        has_rows = has_rows || query->parts[i].is_in_range;
+    for (size_t i = 0; i < query->parts.count; i++) {
+        has_rows = has_rows || query->parts.items[i].is_in_range;
     }
     for (size_t i = 0; i < query->days.count; i++) {
         has_rows = has_rows || query->days.items[i].selection.end_row != 0;
@@ -251,6 +245,30 @@ static void begin_source(struct archive_query *query,
     }
 }
 
+static void add_series_columns(struct archive_query *query,
+                               enum query_role role, bool takes_all) {
+    for (size_t i = 0; i < query->parts.count; i++) {
+        struct query_part *part = &query->parts.items[i];
+        struct part_names *own =
+            role == QUERY_TAG ? &part->tags : &part->fields;
+
+        if (!part->has_series || !(takes_all || part->is_in_range)) {
+            continue;
+        }
+        begin_source(query, part);
+        query_columns_name_time(&query->columns, qres_cell_of("time"),
+                                qres_cell_of(""));
+        if (role == QUERY_TAG && query->summarised[0] != '\0') {
+            continue;
+        }
+        for (uint32_t k = 0; k < own->of.count; k++) {
+            own->of.items[k].column = query_columns_add(
+                &query->columns, name_table_at(&own->names, k),
+                qres_cell_of(""), role, own->of.items[k].types);
+        }
+    }
+}
+
 /*
  * Sources without rows in the range add columns only if no other has any, or
  * if the request may name them.
@@ -260,36 +278,24 @@ static int add_columns(struct archive_query *query) {
     bool takes_all = query->request.columns != NULL ||
                      query->request.where_count != 0 ||
                      !has_rows_in_range(query);
-    int result = query_columns_open(columns);
 
-    if (result == QRES_OK && query->part_count > 1) {
+    RETURN_IF_ERROR(query_columns_open(columns));
+    if (query->parts.count > 1) {
         query->measurement_column =
             query_columns_add(columns, qres_cell_of("measurement"),
                               qres_cell_of(""), QUERY_TAG, 1u << SERIES_STRING);
     }
-    for (size_t i = 0; i < query->part_count && result == QRES_OK; i++) {
-        struct query_part *part = &query->parts[i];
-
-        if (part->has_series && (takes_all || part->is_in_range)) {
-            begin_source(query, part);
-            result = query_series_add_tags(query, part);
-        }
-    }
-    for (size_t i = 0; i < query->days.count && result == QRES_OK; i++) {
+    add_series_columns(query, QUERY_TAG, takes_all);
+    for (size_t i = 0; i < query->days.count; i++) {
         struct query_day *day = &query->days.items[i];
 
         if (takes_all || day->selection.end_row != 0) {
-            begin_source(query, &query->parts[day->part]);
+            begin_source(query, &query->parts.items[day->part]);
             query_columns_add_day(columns, &day->file);
         }
     }
-    for (size_t i = 0; i < query->part_count && result == QRES_OK; i++) {
-        if (query->parts[i].tag_columns != NULL) {
-            begin_source(query, &query->parts[i]);
-            result = query_series_add_fields(query, &query->parts[i]);
-        }
-    }
-    return fault_code(query->fault, result);
+    add_series_columns(query, QUERY_FIELD, takes_all);
+    return QRES_OK;
 }
 
 /* Skips a file that has none of the selected values. */

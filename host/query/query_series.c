@@ -10,19 +10,14 @@
 #include "series_hours.h"
 #include "series_store.h"
 
-static bool report_damage(void *context, const char *reason) {
-    struct qres_error error = {.code = QRES_E_DATA};
-
-    (void)snprintf(error.text, sizeof error.text, "%s", reason);
-    return query_report_damage(context, &error);
-}
-
 /* A scan for the schema keeps quiet, and the one for the rows reports it. */
 static bool note_damage(void *context, const char *reason) {
     struct archive_query *query = context;
+    struct qres_error error = {.code = QRES_E_DATA};
 
+    (void)snprintf(error.text, sizeof error.text, "%s", reason);
     query->has_unreported_damage = true;
-    return !query->is_running || report_damage(context, reason);
+    return !query->is_running || query_report_damage(query, &error);
 }
 
 /*
@@ -52,13 +47,11 @@ static struct series_filter make_filter(struct archive_query *query,
 
 /* ---- columns ------------------------------------------------------------ */
 
-static int copy_names(struct name_table *to, const struct name_table *from) {
-    for (uint32_t i = 0; i < from->count; i++) {
-        if (name_table_add(to, name_table_at(from, i)) == NAME_NONE) {
-            return QRES_E_MEMORY;
-        }
-    }
-    return QRES_OK;
+static int add_part_name(struct part_names *to, struct qres_cell name,
+                         uint8_t types) {
+    return name_table_add(&to->names, name) == NAME_NONE
+               ? QRES_E_MEMORY
+               : ARRAY_PUSH(&to->of, (struct part_name){0, types});
 }
 
 static int name_hour_fields(struct query_part *part) {
@@ -69,11 +62,8 @@ static int name_hour_fields(struct query_part *part) {
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         uint8_t types = i == 0 ? 1u << SERIES_STRING : 1u << SERIES_INTEGER;
 
-        if (name_table_add(&part->fields, qres_cell_of(names[i])) ==
-                NAME_NONE ||
-            qres_buffer_put(&part->types, &types, 1) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
+        RETURN_IF_ERROR(
+            add_part_name(&part->fields, qres_cell_of(names[i]), types));
     }
     return QRES_OK;
 }
@@ -85,7 +75,6 @@ static int take_schema(struct archive_query *query, struct query_part *part,
     struct query_instant first = {schema->first_ns, schema->first_ns};
     const struct query_instant last = {schema->last_ns, schema->last_ns};
     unsigned digits = (schema->time_digits + 2) / 3 * 3;
-    int result = copy_names(&part->tags, &schema->tags);
 
     if (is_hours && first.utc_ns > INT64_MIN + hour_ns) {
         first.utc_ns = first.clock_ns = first.utc_ns - hour_ns;
@@ -97,16 +86,22 @@ static int take_schema(struct archive_query *query, struct query_part *part,
     if (schema->has_rows && schema->last_ns > query->last_series_ns) {
         query->last_series_ns = schema->last_ns;
     }
-    if (result != QRES_OK || is_hours) {
-        return result == QRES_OK ? name_hour_fields(part) : result;
+    for (uint32_t i = 0; i < schema->tags.count; i++) {
+        RETURN_IF_ERROR(add_part_name(
+            &part->tags, name_table_at(&schema->tags, i), 1u << SERIES_STRING));
+    }
+    if (is_hours) {
+        return name_hour_fields(part);
     }
     if (part->is_in_range && digits > query->time_digits) {
         query->time_digits = digits;
     }
-    result = copy_names(&part->fields, &schema->fields);
-    return result == QRES_OK ? qres_buffer_put(&part->types, schema->types,
-                                               schema->fields.count)
-                             : result;
+    for (uint32_t i = 0; i < schema->fields.count; i++) {
+        RETURN_IF_ERROR(add_part_name(&part->fields,
+                                      name_table_at(&schema->fields, i),
+                                      schema->types[i]));
+    }
+    return QRES_OK;
 }
 
 int query_series_survey(struct archive_query *query, struct query_part *part) {
@@ -120,52 +115,16 @@ int query_series_survey(struct archive_query *query, struct query_part *part) {
         return QRES_OK;
     }
     query->has_unreported_damage = false;
-    result = series_scan_open(&scan, query->request.state, stream, &filter,
-                              query->fault);
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(series_scan_open(&scan, query->request.state, stream,
+                                     &filter, query->fault));
     result = take_schema(query, part, series_scan_schema(scan));
-    if (query->part_count == 1 && !is_hours && query->request.columns == NULL &&
-        !query->has_unreported_damage) {
+    if (query->parts.count == 1 && !is_hours &&
+        query->request.columns == NULL && !query->has_unreported_damage) {
         query->scan = scan;
     } else {
         series_scan_close(scan);
     }
     return fault_code(query->fault, result);
-}
-
-int query_series_add_tags(struct archive_query *query,
-                          struct query_part *part) {
-    part->tag_columns =
-        calloc((size_t)part->tags.count + 1, sizeof *part->tag_columns);
-    if (part->tag_columns == NULL) {
-        return QRES_E_MEMORY;
-    }
-    query_columns_name_time(&query->columns, qres_cell_of("time"),
-                            qres_cell_of(""));
-    for (uint32_t i = 0; i < part->tags.count && query->summarised[0] == '\0';
-         i++) {
-        part->tag_columns[i] =
-            query_columns_add(&query->columns, name_table_at(&part->tags, i),
-                              qres_cell_of(""), QUERY_TAG, 1u << SERIES_STRING);
-    }
-    return QRES_OK;
-}
-
-int query_series_add_fields(struct archive_query *query,
-                            struct query_part *part) {
-    part->field_columns =
-        calloc((size_t)part->fields.count + 1, sizeof *part->field_columns);
-    if (part->field_columns == NULL) {
-        return QRES_E_MEMORY;
-    }
-    for (uint32_t i = 0; i < part->fields.count; i++) {
-        part->field_columns[i] = query_columns_add(
-            &query->columns, name_table_at(&part->fields, i), qres_cell_of(""),
-            QUERY_FIELD, part->types.data[i]);
-    }
-    return QRES_OK;
 }
 
 /* ---- rows --------------------------------------------------------------- */
@@ -180,10 +139,11 @@ static int open_scan(struct archive_query *query,
     series_scan_close(query->scan);
     query->scan = NULL;
     name_table_free(&query->scan_fields);
-    for (uint32_t i = 0; i < part->fields.count; i++) {
-        if (query->columns.of[part->field_columns[i]].is_needed &&
+    for (uint32_t i = 0; i < part->fields.of.count; i++) {
+        if (query->columns.of[part->fields.of.items[i].column].is_needed &&
             name_table_add(&query->scan_fields,
-                           name_table_at(&part->fields, i)) == NAME_NONE) {
+                           name_table_at(&part->fields.names, i)) ==
+                NAME_NONE) {
             return fault_code(query->fault, QRES_E_MEMORY);
         }
     }
@@ -217,53 +177,40 @@ int query_series_read(struct archive_query *query,
     return result;
 }
 
-static int add_tags(struct archive_query *query, const struct query_part *part,
-                    struct qres_cell key) {
-    struct query_cell cell = {.value.type = SERIES_STRING};
-    struct series_key_reader reader;
-    struct series_tag tag;
-    uint8_t *text;
-    int result;
+/* A tag or field that first appeared after the query began has no column. */
+static int add_named_cell(struct archive_query *query,
+                          const struct part_names *names,
+                          struct series_field field) {
+    uint32_t number = name_table_find(&names->names, field.name);
+    struct query_cell cell = {.value = field.value};
 
-    query->texts.size = 0;
-    result = qres_buffer_put(&query->texts, NULL, key.size);
-    text = query->texts.data;
-    reader.rest = key;
-    while (result == QRES_OK && series_key_next(&reader, &tag)) {
-        uint32_t number = name_table_find(&part->tags, tag.name);
-
-        if (number != NAME_NONE) {
-            memcpy(text, tag.value.text, tag.value.size);
-            cell.column = part->tag_columns[number];
-            cell.value.text = (struct qres_cell){text, tag.value.size};
-            text += tag.value.size;
-            result = qres_buffer_put(&query->cells, &cell, sizeof cell);
-        }
+    if (number == NAME_NONE || field.value.type == SERIES_NULL) {
+        return QRES_OK;
     }
-    return result;
+    cell.column = names->of.items[number].column;
+    return ARRAY_PUSH(&query->cells, cell);
 }
 
-/* A tag or field that first appeared after the query began has no column. */
 int query_series_cells(struct archive_query *query,
                        const struct query_part *part,
                        const struct series_row *row) {
-    struct query_cell cell = {
-        .is_time = true,
-        .value = {.type = SERIES_INTEGER, .integer = row->time_ns}};
-    int result = qres_buffer_put(&query->cells, &cell, sizeof cell);
+    const struct query_cell time = {.is_time = true,
+                                    .value = value_of_integer(row->time_ns)};
+    struct series_key_reader reader;
+    struct series_tag tag;
 
-    if (result == QRES_OK) {
-        result = add_tags(query, part, row->key);
+    RETURN_IF_ERROR(ARRAY_PUSH(&query->cells, time));
+    RETURN_IF_ERROR(ARRAY_RESIZE(&query->texts, row->key.size));
+    reader.rest = row->key;
+    for (size_t at = 0; series_key_next(&reader, &tag); at += tag.value.size) {
+        tag.value.text =
+            memcpy(query->texts.items + at, tag.value.text, tag.value.size);
+        RETURN_IF_ERROR(add_named_cell(
+            query, &part->tags,
+            (struct series_field){tag.name, value_of_text(tag.value)}));
     }
-    for (size_t i = 0; i < row->field_count && result == QRES_OK; i++) {
-        const struct series_field *field = &row->fields[i];
-        uint32_t number = name_table_find(&part->fields, field->name);
-
-        if (number != NAME_NONE && field->value.type != SERIES_NULL) {
-            cell = (struct query_cell){.column = part->field_columns[number],
-                                       .value = field->value};
-            result = qres_buffer_put(&query->cells, &cell, sizeof cell);
-        }
+    for (size_t i = 0; i < row->field_count; i++) {
+        RETURN_IF_ERROR(add_named_cell(query, &part->fields, row->fields[i]));
     }
-    return result;
+    return QRES_OK;
 }

@@ -13,6 +13,17 @@
 #include "series_scan.h"
 #include "stream_name.h"
 
+struct part_name {
+    uint32_t column;
+    uint8_t types; /* as in struct query_column */
+};
+
+/* The tags or the fields of a part. */
+struct part_names {
+    struct name_table names;
+    ARRAY(struct part_name) of;
+};
+
 /* The queried stream, or the stream of a measurement that its source fed. */
 struct query_part {
     char stream[STREAM_NAME_SIZE];
@@ -22,11 +33,8 @@ struct query_part {
 
     bool has_series;        /* which may be outside the range */
     bool is_in_range;       /* some of them may be inside */
-    struct name_table tags; /* as in struct series_schema */
-    struct name_table fields;
-    struct qres_buffer types;
-    uint32_t *tag_columns;   /* [tags.count]; NULL: it contributes no series */
-    uint32_t *field_columns; /* [fields.count] */
+    struct part_names tags; /* as in struct series_schema */
+    struct part_names fields;
 };
 
 /* TAG=VALUE; an empty value selects the rows that lack the tag. */
@@ -59,8 +67,7 @@ struct archive_query {
     struct query_request request;
     struct query_range range;
     struct query_condition conditions[QUERY_WHERE_MAX];
-    struct query_part *parts; /* [part_count], the queried stream first */
-    size_t part_count;
+    ARRAY(struct query_part) parts; /* the queried stream first */
     /* The stream whose series STREAM.hours summarises, or "". */
     char summarised[STREAM_NAME_SIZE];
     struct query_columns columns;
@@ -85,8 +92,8 @@ struct archive_query {
 
     struct row_queue queue;
     struct query_writer writer;
-    struct qres_buffer cells; /* struct query_cell, of one row */
-    struct qres_buffer texts; /* its tag values */
+    ARRAY(struct query_cell) cells; /* of one row */
+    ARRAY(uint8_t) texts;           /* its tag values */
     struct qres_buffer room;
     struct fault *fault;
 };
@@ -97,10 +104,6 @@ int query_plan(struct archive_query *query, const char **parameter);
 /* query_series.c */
 /* Reads the schema of a part's series. */
 int query_series_survey(struct archive_query *query, struct query_part *part);
-/* Adds the columns for the tags or the fields of a part. */
-int query_series_add_tags(struct archive_query *query, struct query_part *part);
-int query_series_add_fields(struct archive_query *query,
-                            struct query_part *part);
 /* Passes the series rows of a part to `put`, in time order. */
 int query_series_read(struct archive_query *query,
                       const struct query_part *part, series_row_put *put,

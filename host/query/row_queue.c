@@ -18,18 +18,6 @@ struct queue_run {
     size_t at; /* of the bytes of its first row */
 };
 
-static struct queued_row *rows_of(const struct qres_buffer *buffer) {
-    return (struct queued_row *)(void *)buffer->data;
-}
-
-static size_t count_of(const struct qres_buffer *buffer) {
-    return buffer->size / sizeof(struct queued_row);
-}
-
-static struct queue_run *run_at(const struct row_queue *queue, size_t index) {
-    return (struct queue_run *)(void *)queue->runs.data + index;
-}
-
 static bool is_before(const struct queued_row *a, const struct queued_row *b) {
     if (a->time_ns != b->time_ns) {
         return a->time_ns < b->time_ns;
@@ -39,14 +27,12 @@ static bool is_before(const struct queued_row *a, const struct queued_row *b) {
 
 /* ---- binary heaps ------------------------------------------------------- */
 
-static int heap_add(struct qres_buffer *heap, struct queued_row row) {
-    size_t at = count_of(heap);
+static int heap_add(struct queued_rows *heap, struct queued_row row) {
+    size_t at = heap->count;
     struct queued_row *rows;
 
-    if (qres_buffer_put(heap, NULL, sizeof row) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    rows = rows_of(heap);
+    RETURN_IF_ERROR(ARRAY_EXTEND(heap, 1));
+    rows = heap->items;
     for (; at != 0 && is_before(&row, &rows[(at - 1) / 2]); at = (at - 1) / 2) {
         rows[at] = rows[(at - 1) / 2];
     }
@@ -54,13 +40,12 @@ static int heap_add(struct qres_buffer *heap, struct queued_row row) {
     return QRES_OK;
 }
 
-static void heap_pop(struct qres_buffer *heap) {
-    struct queued_row *rows = rows_of(heap);
-    size_t count = count_of(heap) - 1;
+static void heap_pop(struct queued_rows *heap) {
+    struct queued_row *rows = heap->items;
+    size_t count = --heap->count;
     const struct queued_row row = rows[count];
     size_t at = 0;
 
-    heap->size -= sizeof row;
     for (size_t child = 1; child < count; child = 2 * at + 1) {
         child += child + 1 < count && is_before(&rows[child + 1], &rows[child]);
         if (!is_before(&rows[child], &row)) {
@@ -75,19 +60,19 @@ static void heap_pop(struct qres_buffer *heap) {
 /* ---- rows in memory ----------------------------------------------------- */
 
 static const struct queued_row *first_in_memory(const struct row_queue *queue) {
-    return queue->rows.size != 0 ? &rows_of(&queue->rows)[queue->first] : NULL;
+    return queue->rows.count != 0 ? &queue->rows.items[queue->first] : NULL;
 }
 
 static void pop_from_memory(struct row_queue *queue) {
     queue->live_size -=
-        sizeof(struct queued_row) + rows_of(&queue->rows)[queue->first].size;
+        sizeof(struct queued_row) + queue->rows.items[queue->first].size;
     if (queue->is_heap) {
         heap_pop(&queue->rows);
     } else {
         queue->first++;
     }
     if (queue->live_size == 0) {
-        queue->rows.size = 0;
+        queue->rows.count = 0;
         queue->bytes.size = 0;
         queue->first = 0;
         queue->is_heap = false;
@@ -96,23 +81,18 @@ static void pop_from_memory(struct row_queue *queue) {
 
 /* What remains is sorted, and therefore also a heap. */
 static void drop_departed(struct row_queue *queue) {
-    size_t size = queue->first * sizeof(struct queued_row);
-
-    queue->rows.size -= size;
-    memmove(queue->rows.data, queue->rows.data + size, queue->rows.size);
+    ARRAY_REMOVE(&queue->rows, 0, queue->first);
     queue->first = 0;
 }
 
 static int compact(struct row_queue *queue) {
-    struct queued_row *rows = rows_of(&queue->rows);
+    struct queued_row *rows = queue->rows.items;
     struct qres_buffer bytes = {0};
 
-    if (qres_buffer_put(&bytes, NULL, queue->live_size) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
+    RETURN_IF_ERROR(qres_buffer_put(&bytes, NULL, queue->live_size));
     drop_departed(queue);
     bytes.size = 0;
-    for (size_t i = 0; i < count_of(&queue->rows); i++) {
+    for (size_t i = 0; i < queue->rows.count; i++) {
         memcpy(bytes.data + bytes.size, queue->bytes.data + rows[i].place,
                rows[i].size);
         rows[i].place = (uint32_t)bytes.size;
@@ -171,50 +151,39 @@ static int fill_run(struct row_queue *queue, struct queue_run *run, size_t size,
 
 static int advance_run(struct row_queue *queue, uint32_t index,
                        struct fault *fault) {
-    struct queue_run *run = run_at(queue, index);
+    struct queue_run *run = &queue->runs.items[index];
     struct queued_row row;
-    int result;
 
     if (run->at == run->buffer.size && run->offset == run->end) {
         qres_buffer_free(&run->buffer);
         return QRES_OK;
     }
-    result = fill_run(queue, run, sizeof row, fault);
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(fill_run(queue, run, sizeof row, fault));
     memcpy(&row, run->buffer.data + run->at, sizeof row);
     run->at += sizeof row;
     row.place = index;
-    result = fill_run(queue, run, row.size, fault);
-    return result == QRES_OK ? fault_code(fault, heap_add(&queue->heads, row))
-                             : result;
+    RETURN_IF_ERROR(fill_run(queue, run, row.size, fault));
+    return fault_code(fault, heap_add(&queue->heads, row));
 }
 
 static int spill(struct row_queue *queue, struct fault *fault) {
-    size_t index = queue->runs.size / sizeof(struct queue_run);
     struct queue_run run = {.offset = queue->file.size};
-    int result =
-        queue->has_file ? QRES_OK : row_queue_scratch(&queue->file, fault);
 
-    queue->has_file = true;
-    while (result == QRES_OK && queue->live_size != 0) {
-        const struct queued_row *row = first_in_memory(queue);
+    if (!queue->has_file) {
+        queue->has_file = true;
+        RETURN_IF_ERROR(row_queue_scratch(&queue->file, fault));
+    }
+    while (queue->live_size != 0) {
+        const struct queued_row *row = &queue->rows.items[queue->first];
 
-        result = output_write(&queue->file, row, sizeof *row, fault);
-        if (result == QRES_OK) {
-            result = output_write(&queue->file, queue->bytes.data + row->place,
-                                  row->size, fault);
-        }
+        RETURN_IF_ERROR(output_write(&queue->file, row, sizeof *row, fault));
+        RETURN_IF_ERROR(output_write(
+            &queue->file, queue->bytes.data + row->place, row->size, fault));
         pop_from_memory(queue);
     }
     run.end = queue->file.size;
-    if (result == QRES_OK) {
-        result =
-            fault_code(fault, qres_buffer_put(&queue->runs, &run, sizeof run));
-    }
-    return result == QRES_OK ? advance_run(queue, (uint32_t)index, fault)
-                             : result;
+    RETURN_IF_ERROR(ARRAY_PUSH(&queue->runs, run));
+    return advance_run(queue, (uint32_t)queue->runs.count - 1, fault);
 }
 
 /* ---- the queue ---------------------------------------------------------- */
@@ -225,7 +194,8 @@ int row_queue_add(struct row_queue *queue, struct queued_row row,
     int result = QRES_OK;
 
     if (queue->live_size != 0 &&
-        queue->rows.size + queue->bytes.size + sizeof row + row.size > budget) {
+        (queue->rows.count + 1) * sizeof row + queue->bytes.size + row.size >
+            budget) {
         result = queue->live_size < budget / 2 ? compact(queue)
                                                : spill(queue, fault);
     }
@@ -234,8 +204,8 @@ int row_queue_add(struct row_queue *queue, struct queued_row row,
     }
     row.arrival = queue->arrivals++;
     row.place = (uint32_t)queue->bytes.size;
-    if (!queue->is_heap && queue->rows.size != 0 &&
-        is_before(&row, &rows_of(&queue->rows)[count_of(&queue->rows) - 1])) {
+    if (!queue->is_heap && queue->rows.count != 0 &&
+        is_before(&row, &queue->rows.items[queue->rows.count - 1])) {
         drop_departed(queue);
         queue->is_heap = true;
     }
@@ -244,9 +214,8 @@ int row_queue_add(struct row_queue *queue, struct queued_row row,
     if (result == QRES_OK) {
         memcpy(queue->bytes.data + row.place, bytes, row.size);
         queue->bytes.size--;
-        result = queue->is_heap
-                     ? heap_add(&queue->rows, row)
-                     : qres_buffer_put(&queue->rows, &row, sizeof row);
+        result = queue->is_heap ? heap_add(&queue->rows, row)
+                                : ARRAY_PUSH(&queue->rows, row);
     }
     if (result != QRES_OK) {
         return fault_code(fault, result);
@@ -256,9 +225,9 @@ int row_queue_add(struct row_queue *queue, struct queued_row row,
 }
 
 static bool is_first_in_file(const struct row_queue *queue) {
-    return queue->heads.size != 0 &&
-           (queue->rows.size == 0 ||
-            is_before(rows_of(&queue->heads), first_in_memory(queue)));
+    return queue->heads.count != 0 &&
+           (queue->rows.count == 0 ||
+            is_before(queue->heads.items, first_in_memory(queue)));
 }
 
 const struct queued_row *row_queue_peek(const struct row_queue *queue,
@@ -268,8 +237,8 @@ const struct queued_row *row_queue_peek(const struct row_queue *queue,
     if (is_first_in_file(queue)) {
         const struct queue_run *run;
 
-        row = rows_of(&queue->heads);
-        run = run_at(queue, row->place);
+        row = queue->heads.items;
+        run = &queue->runs.items[row->place];
         *bytes = run->buffer.data + run->at;
     } else if (row != NULL) {
         *bytes = queue->bytes.data + row->place;
@@ -285,22 +254,22 @@ int row_queue_pop(struct row_queue *queue, struct fault *fault) {
         pop_from_memory(queue);
         return QRES_OK;
     }
-    row = *rows_of(&queue->heads);
+    row = *queue->heads.items;
     heap_pop(&queue->heads);
-    run_at(queue, row.place)->at += row.size;
+    queue->runs.items[row.place].at += row.size;
     return advance_run(queue, row.place, fault);
 }
 
 void row_queue_free(struct row_queue *queue) {
-    for (size_t i = 0; i < queue->runs.size / sizeof(struct queue_run); i++) {
-        qres_buffer_free(&run_at(queue, i)->buffer);
+    for (size_t i = 0; i < queue->runs.count; i++) {
+        qres_buffer_free(&queue->runs.items[i].buffer);
     }
     if (queue->has_file) {
         output_close(&queue->file);
     }
-    qres_buffer_free(&queue->rows);
+    ARRAY_FREE(&queue->rows);
     qres_buffer_free(&queue->bytes);
-    qres_buffer_free(&queue->runs);
-    qres_buffer_free(&queue->heads);
+    ARRAY_FREE(&queue->runs);
+    ARRAY_FREE(&queue->heads);
     *queue = (struct row_queue){0};
 }

@@ -23,17 +23,19 @@ struct queued_row {
     uint32_t place; /* set by the queue */
 };
 
+ARRAY_STRUCT(queued_rows, struct queued_row);
+
 /* Zeroed is empty. */
 struct row_queue {
     size_t budget; /* bytes; 0: ROW_QUEUE_BUDGET */
     uint64_t arrivals;
-    struct qres_buffer rows; /* struct queued_row; `place` is in `bytes` */
+    struct queued_rows rows; /* `place` is in `bytes` */
     size_t first;            /* the rows before it have left; 0 in a heap */
     bool is_heap;            /* otherwise they are sorted */
     struct qres_buffer bytes;
-    size_t live_size;         /* of the rows in memory, with their bytes */
-    struct qres_buffer runs;  /* struct queue_run */
-    struct qres_buffer heads; /* heap of their first rows; `place` is the run */
+    size_t live_size; /* of the rows in memory, with their bytes */
+    ARRAY(struct queue_run) runs;
+    struct queued_rows heads; /* heap of their first rows; `place` is the run */
     struct output file;
     bool has_file;
 };

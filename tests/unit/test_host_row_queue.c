@@ -76,8 +76,10 @@ static void test_order(void **state) {
             bytes[k] = (uint8_t)(i + k);
         }
         assert_int_equal(row_queue_add(&queue, row, bytes, &fault), QRES_OK);
-        assert_true(test->budget == 0 || queue.rows.size + queue.bytes.size <=
-                                             test->budget + SIZE_MOST);
+        assert_true(test->budget == 0 ||
+                    queue.rows.count * sizeof(struct queued_row) +
+                            queue.bytes.size <=
+                        test->budget + SIZE_MOST);
         if (i >= test->backlog) {
             remove_row(&queue, &previous);
         }
