@@ -16,7 +16,7 @@ crc32c: Any = qres_reference.crc32c
 read_chunk: Any = qres_reference.read_chunk
 
 FLOAT, INTEGER, UNSIGNED, BOOLEAN, STRING = range(1, 6)
-SEGMENT_NAME = re.compile(r"(\d{6})\d\d-\d{8}_(\d+)-(\d+)_\d{8}\.qres")
+SEGMENT_NAME = re.compile(r"(\d{6})\d\d-(\d{6})\d\d_(\d+)-(\d+)_\d{8}\.qres")
 NOTE_START = b"fields\n\n"
 RING_OFFSET, FRAME_SIZE = 8192, 38
 
@@ -132,11 +132,22 @@ def read_note(content: bytes) -> list[list[bytes]]:
         payload = read_chunk(data)[1]
         if payload.startswith(NOTE_START):
             note = payload[len(NOTE_START) : payload.index(0)]
-    require(note.startswith(b"qres series 1\n"), "VERSION", "summary")
+    require(bool(re.match(b"qres series [12]\n", note)), "VERSION", "summary")
     return [line.split(b" ") for line in note.splitlines()[1:]]
 
 
+def read_keys(note: list[list[bytes]]) -> Iterator[bytes]:
+    pairs: list[bytes] = []
+    for words in (line[1:] for line in note if line[0] == b"k"):
+        pairs += [unquote_to_bytes(word) for word in words if not word.isdigit()]
+        yield b",".join(
+            pairs[int(word)] if word.isdigit() else unquote_to_bytes(word)
+            for word in words
+        )
+
+
 def read_segment(content: bytes) -> Iterator[Row]:
+    keys = list(read_keys(read_note(content)))
     places = [
         (unquote_to_bytes(line[1]), int(line[at]), int(line[at + 2]))
         for line in read_note(content)
@@ -145,7 +156,8 @@ def read_segment(content: bytes) -> Iterator[Row]:
     ]
     has_sparse = any(column == 0 for _, _, column in places)
     for cells in zip(*read_typed(content)[1]):
-        row = Row(cells[0], cells[3] >= 0, cells[1], cells[2])
+        key = keys[cells[1]] if keys else cells[1]
+        row = Row(cells[0], cells[3] >= 0, key, cells[2])
         found = [place for place in places if place[2]]
         if has_sparse and cells[4] is not None:
             found = [(cells[4], kind, 4 + kind) for kind in range(FLOAT, STRING + 1)]
@@ -158,21 +170,21 @@ def read_segment(content: bytes) -> Iterator[Row]:
 # series.md 4.
 
 
-def month_of(row: Row) -> str:
-    return f"{datetime.fromtimestamp(row.time_ns // 10**9, UTC):%Y%m}"
+def is_stored(row: Row, segments: dict[tuple[int, ...], Path]) -> bool:
+    month = int(f"{datetime.fromtimestamp(row.time_ns // 10**9, UTC):%Y%m}")
+    return any(a <= month <= b and row.sequence < end for a, b, _, end in segments)
 
 
 def read_stream(state: Path, stream: str) -> list[Row]:
-    segments = sorted(
-        (match[1], int(match[2]), -int(match[3]), path)
+    segments = {
+        tuple(map(int, match.groups())): path
         for path in (state / "archive" / stream / "series").iterdir()
         if (match := SEGMENT_NAME.fullmatch(path.name))
-    )
+    }
     rows: list[Row] = []
-    stored: dict[str, int] = {}
-    for month, _, negated_end, path in segments:
-        if -negated_end > stored.get(month, 0):
-            stored[month] = -negated_end
+    for (a, b, first, end), path in segments.items():
+        covers = (c <= a <= b <= d and e <= first < end <= f for c, d, e, f in segments)
+        if sum(covers) == 1:  # only by itself
             rows += read_segment(path.read_bytes())
     for path in state.glob("wal/*.wal"):
         scopes: dict[int, dict[int, bytes]] = {}
@@ -183,7 +195,7 @@ def read_stream(state: Path, stream: str) -> list[Row]:
                     if kind == b"s"
                     else read_numbered(payload, position, scopes)
                 )
-                rows += [r for r in logged if r.sequence >= stored.get(month_of(r), 0)]
+                rows += [r for r in logged if not is_stored(r, segments)]
     merged: dict[object, Row] = {}
     for row in sorted(rows, key=lambda row: row.sequence):
         place = (row.key, row.time_ns) if row.key and row.has_own_time else row.sequence

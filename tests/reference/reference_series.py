@@ -81,7 +81,16 @@ def recovery_and_compaction_change_no_row():
         assert query(state, "t") == query(GOLDEN, "t")
 
 
-CASES = [rows_are_those_that_were_sent, query_agrees]
+def version_2_has_the_same_rows():
+    """One segment has both months, and a numbered record has one more row."""
+    state = Path("tests/golden/1.4/recorder")
+    rows = list(reference_rows(state))
+    assert rows[0] == (10**18, "id=old", {"t": 1.25, "n": -3})
+    assert rows[1:] == list(reference_rows(GOLDEN))
+    assert list(printed_rows(state)) == rows
+
+
+CASES = [rows_are_those_that_were_sent, query_agrees, version_2_has_the_same_rows]
 CASES += [recovery_and_compaction_change_no_row] * (len(sys.argv) > 2)
 print(f"1..{len(CASES)}")
 for number, case in enumerate(CASES, 1):
