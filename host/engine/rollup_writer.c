@@ -77,10 +77,11 @@ static int open_builder(struct rollup_builder *builder, const char *path) {
         const uint64_t *counts = summary_field(source, i)->counts;
 
         for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
-            if (counts[type] != 0 && has_rollups(builder, i)) {
-                RETURN_IF_ERROR(declare_parts(
-                    builder, i, (enum series_type)type, counts[type]));
+            if (counts[type] == 0 || !has_rollups(builder, i)) {
+                continue;
             }
+            RETURN_IF_ERROR(declare_parts(builder, i, (enum series_type)type,
+                                          counts[type]));
         }
     }
     RETURN_IF_ERROR(
@@ -193,8 +194,9 @@ static int add_run(struct rollup_builder *builder, struct segment_hour *hour,
             bool was_empty = hour_rollup_is_empty(rollup);
 
             hour_rollup_add_cells(rollup, column, first, end);
-            if (was_empty && !hour_rollup_is_empty(rollup)) {
-                RETURN_IF_ERROR(ARRAY_PUSH(&hour->touched, column->field));
+            if (was_empty && !hour_rollup_is_empty(rollup) &&
+                ARRAY_PUSH(&hour->touched, column->field) != QRES_OK) {
+                return QRES_E_MEMORY;
             }
         }
     }

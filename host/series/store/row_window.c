@@ -54,12 +54,15 @@ static int add_window_rows(struct row_window *window,
         }
         RETURN_IF_ERROR(row_set_add(window->set, &head));
         for (size_t i = 0; i < run->column_count; i++) {
-            if (run->columns[i].marks[row] != 0) {
-                struct series_value value = run_value(&run->columns[i], row);
+            const struct run_column *column = &run->columns[i];
+            struct series_value value;
 
-                RETURN_IF_ERROR(row_set_add_value(
-                    window->set, run->columns[i].field, &value));
+            if (column->marks[row] == 0) {
+                continue;
             }
+            value = run_value(column, row);
+            RETURN_IF_ERROR(
+                row_set_add_value(window->set, column->field, &value));
         }
         row_window_shrink(window);
     }

@@ -370,11 +370,13 @@ int segment_group_open(struct segment_group *group,
             if (stored->counts[type] != 0 && place == 0) {
                 group->has_sparse = true;
                 group->reads_sparse |= column.field != NAME_NONE;
-            } else if (place != 0 && column.field != NAME_NONE) {
-                column.type = (enum series_type)type;
-                RETURN_IF_ERROR(ARRAY_PUSH(&group->columns, column));
-                RETURN_IF_ERROR(ARRAY_PUSH(&group->places, place));
             }
+            if (place == 0 || column.field == NAME_NONE) {
+                continue;
+            }
+            column.type = (enum series_type)type;
+            RETURN_IF_ERROR(ARRAY_PUSH(&group->columns, column));
+            RETURN_IF_ERROR(ARRAY_PUSH(&group->places, place));
         }
     }
     group->run.columns = group->columns.items;
