@@ -342,9 +342,9 @@ def damaged_segment_is_skipped_and_counted(node):
 
 
 def three_months(first, end):
-    """The range of positions of each month's segment spans those of the others."""
+    """Months too far apart to share a segment, with interleaved positions."""
     return "".join(
-        f"m,id=a n={i}i {1700000000 + i % 3 * 2600000 + i}\n" for i in range(first, end)
+        f"m,id=a n={i}i {1600000000 + i % 3 * 40000000 + i}\n" for i in range(first, end)
     )
 
 
