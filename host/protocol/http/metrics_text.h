@@ -12,6 +12,12 @@
 
 #define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
 
+struct described_metric {
+    const char *name;
+    const char *type;
+    const char *help;
+};
+
 struct metric_label {
     const char *name;
     const char *text; /* UTF-8 (see unique_names.h); it gets its escapes */

@@ -171,22 +171,22 @@ bool membership_count(struct membership *membership, size_t number,
     node = &membership->nodes[number];
     node_host_look(node, &status);
     delivery = member_delivery(node->member);
-    *counts = (struct membership_counts){.swarm = node->file.name,
-                                         .round = status.report.round,
-                                         .sent = node->sent,
-                                         .heard = node->heard,
-                                         .peers = status.report.open_count,
-                                         .bans = node->bans,
-                                         .epsilon = NAN,
-                                         .releases_left = NAN,
-                                         .masked = {NAN, NAN},
-                                         .masked_bytes = {NAN, NAN},
-                                         .proofs = {NAN, NAN},
-                                         .owing = NAN,
-                                         .bounds = delivery_bounds,
-                                         .within = delivery->within,
-                                         .bound_count = DELIVERY_BOUNDS,
-                                         .sum_s = delivery->sum_s};
+    *counts = (struct membership_counts){
+        .swarm = node->file.name,
+        .round = (double)status.report.round,
+        .bytes = {(double)node->sent, (double)node->heard},
+        .peers = status.report.open_count,
+        .bans = node->bans,
+        .epsilon = NAN,
+        .releases_left = NAN,
+        .masked = {NAN, NAN},
+        .masked_bytes = {NAN, NAN},
+        .proofs = {NAN, NAN},
+        .owing = NAN,
+        .bounds = delivery_bounds,
+        .within = delivery->within,
+        .bound_count = DELIVERY_BOUNDS,
+        .sum_s = delivery->sum_s};
     counts->expires_s = (double)node_validity_expiry_s(node);
     counts->is_healthy = node_host_trouble(node, &status) == MEMBER_WELL;
     counts->is_revoked = status.trouble == MEMBER_REVOKED;

@@ -58,15 +58,14 @@ void membership_write_list(struct membership *membership,
 /* Numbers of the node, or of its neighbourhood. */
 struct membership_counts {
     const char *swarm; /* its name */
-    uint64_t round;
-    uint64_t sent; /* bytes, without what the link adds */
-    uint64_t heard;
-    unsigned peers;   /* linked now */
+    double round;
+    double bytes[2];  /* sent and received, without what the link adds */
+    double peers;     /* linked now */
     double expires_s; /* of its certificate, since 1970 */
-    bool is_healthy;
-    bool is_revoked;
-    unsigned distrusted;
-    unsigned bans;        /* in this run */
+    double is_healthy;
+    double is_revoked;
+    double distrusted;
+    double bans;          /* in this run */
     double epsilon;       /* of all that it said; NAN: it has no budget */
     double releases_left; /* the same */
     /* Of masked rounds; NAN: it takes no part. */

@@ -8,12 +8,6 @@
 #include "metrics_text.h"
 #include "settings_forward.h"
 
-struct described_metric {
-    const char *name;
-    const char *type;
-    const char *help;
-};
-
 /* In the order of read_target(). */
 static const struct described_metric target_metrics[] = {
     {"qres_forward_up", "gauge", "1 if the last attempt to forward succeeded."},

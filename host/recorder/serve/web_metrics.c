@@ -20,120 +20,7 @@ label_of(const char *name, const struct unique_names *list, size_t index) {
 
 /* ---- the swarm ---------------------------------------------------------- */
 
-static double bytes_of(const struct membership_counts *counts, unsigned which) {
-    return (double)(which == 0 ? counts->sent : counts->heard);
-}
-
-static double round_of(const struct membership_counts *counts, unsigned which) {
-    (void)which;
-    return (double)counts->round;
-}
-
-static double peers_of(const struct membership_counts *counts, unsigned which) {
-    (void)which;
-    return counts->peers;
-}
-
-static double bans_of(const struct membership_counts *counts, unsigned which) {
-    (void)which;
-    return counts->bans;
-}
-
-static double epsilon_of(const struct membership_counts *counts,
-                         unsigned which) {
-    (void)which;
-    return counts->epsilon;
-}
-
-static double left_of(const struct membership_counts *counts, unsigned which) {
-    (void)which;
-    return counts->releases_left;
-}
-
-static double masked_of(const struct membership_counts *counts,
-                        unsigned which) {
-    return counts->masked[which];
-}
-
-static double masked_bytes_of(const struct membership_counts *counts,
-                              unsigned which) {
-    return counts->masked_bytes[which];
-}
-
-static double proofs_of(const struct membership_counts *counts,
-                        unsigned which) {
-    return counts->proofs[which];
-}
-
-static double expiry_of(const struct membership_counts *counts,
-                        unsigned which) {
-    (void)which;
-    return counts->expires_s;
-}
-
-static double healthy_of(const struct membership_counts *counts,
-                         unsigned which) {
-    (void)which;
-    return counts->is_healthy;
-}
-
-static double revoked_of(const struct membership_counts *counts,
-                         unsigned which) {
-    (void)which;
-    return counts->is_revoked;
-}
-
-static double distrusted_of(const struct membership_counts *counts,
-                            unsigned which) {
-    (void)which;
-    return counts->distrusted;
-}
-
-static double owing_of(const struct membership_counts *counts, unsigned which) {
-    (void)which;
-    return counts->owing;
-}
-
-static double model_step_of(const struct membership_counts *counts,
-                            unsigned which) {
-    (void)which;
-    return counts->model_step;
-}
-
-static double model_members_of(const struct membership_counts *counts,
-                               unsigned which) {
-    (void)which;
-    return counts->model_members;
-}
-
-static double model_error_of(const struct membership_counts *counts,
-                             unsigned which) {
-    (void)which;
-    return counts->model_error;
-}
-
-static double model_converged_of(const struct membership_counts *counts,
-                                 unsigned which) {
-    (void)which;
-    return counts->model_converged;
-}
-
-static double submissions_of(const struct membership_counts *counts,
-                             unsigned which) {
-    (void)which;
-    return counts->submissions;
-}
-
-static double scale_of(const struct membership_counts *counts, unsigned which) {
-    (void)which;
-    return counts->scale;
-}
-
-static double vanished_of(const struct membership_counts *counts,
-                          unsigned which) {
-    (void)which;
-    return counts->vanished;
-}
+#define SWARM_VALUE(member) offsetof(struct membership_counts, member)
 
 /* `values` are those of a further label; none has one value. */
 static const struct swarm_metric {
@@ -142,148 +29,102 @@ static const struct swarm_metric {
     const char *help;
     const char *label;
     const char *values[2];
-    double (*read)(const struct membership_counts *counts, unsigned which);
+    size_t offset; /* of a double for each value */
 } swarm_metrics[] = {
     {"qres_gossip_bytes_total",
      "counter",
      "Gossip payload bytes sent and received, excluding link overhead.",
      "dir",
      {"out", "in"},
-     bytes_of},
-    {"qres_round",
-     "gauge",
+     .offset = SWARM_VALUE(bytes)},
+    {"qres_round", "gauge",
      "Current round according to the clock of this node.",
-     NULL,
-     {""},
-     round_of},
-    {"qres_peers",
-     "gauge",
-     "Peers with an open link to this node.",
-     NULL,
-     {""},
-     peers_of},
-    {"qres_node_healthy",
-     "gauge",
+     .offset = SWARM_VALUE(round)},
+    {"qres_peers", "gauge", "Peers with an open link to this node.",
+     .offset = SWARM_VALUE(peers)},
+    {"qres_node_healthy", "gauge",
      "1 if the state of this node is healthy, else 0.",
-     NULL,
-     {""},
-     healthy_of},
-    {"qres_node_revoked",
-     "gauge",
+     .offset = SWARM_VALUE(is_healthy)},
+    {"qres_node_revoked", "gauge",
      "1 if this node has received its own revocation, else 0.",
-     NULL,
-     {""},
-     revoked_of},
-    {"qres_distrusted_nodes",
-     "gauge",
+     .offset = SWARM_VALUE(is_revoked)},
+    {"qres_distrusted_nodes", "gauge",
      "Nodes whose reputation on this node is below 0.2.",
-     NULL,
-     {""},
-     distrusted_of},
-    {"qres_certificate_expiry_timestamp_seconds",
-     "gauge",
+     .offset = SWARM_VALUE(distrusted)},
+    {"qres_certificate_expiry_timestamp_seconds", "gauge",
      "Unix time at which the certificate expires, including renewals.",
-     NULL,
-     {""},
-     expiry_of},
+     .offset = SWARM_VALUE(expires_s)},
     {"qres_bans_total",
      "counter",
      "Nodes banned for signing conflicting model updates.",
      "reason",
      {"equivocation"},
-     bans_of},
-    {"qres_model_step",
-     "gauge",
-     "Training step of the newest global model.",
-     NULL,
-     {""},
-     model_step_of},
-    {"qres_model_contributors",
-     "gauge",
+     .offset = SWARM_VALUE(bans)},
+    {"qres_model_step", "gauge", "Training step of the newest global model.",
+     .offset = SWARM_VALUE(model_step)},
+    {"qres_model_contributors", "gauge",
      "Members whose updates are in the newest global model.",
-     NULL,
-     {""},
-     model_members_of},
-    {"qres_model_error",
-     "gauge",
+     .offset = SWARM_VALUE(model_members)},
+    {"qres_model_error", "gauge",
      "Global error: the trimmed mean of the errors that members report.",
-     NULL,
-     {""},
-     model_error_of},
-    {"qres_model_converged",
-     "gauge",
+     .offset = SWARM_VALUE(model_error)},
+    {"qres_model_converged", "gauge",
      "1 if the global model has converged (error below 0.01), else 0.",
-     NULL,
-     {""},
-     model_converged_of},
-    {"qres_model_submissions_total",
-     "counter",
+     .offset = SWARM_VALUE(model_converged)},
+    {"qres_model_submissions_total", "counter",
      "Weight vectors submitted to this node, excluding retries.",
-     NULL,
-     {""},
-     submissions_of},
-    {"qres_model_scale",
-     "gauge",
+     .offset = SWARM_VALUE(submissions)},
+    {"qres_model_scale", "gauge",
      "Factor that keeps the last submission from rounding to zero.",
-     NULL,
-     {""},
-     scale_of},
-    {"qres_model_vanished_weights",
-     "gauge",
+     .offset = SWARM_VALUE(scale)},
+    {"qres_model_vanished_weights", "gauge",
      "Nonzero weights of the last submission that became 0 in Q16.16.",
-     NULL,
-     {""},
-     vanished_of},
-    {"qres_privacy_epsilon",
-     "gauge",
+     .offset = SWARM_VALUE(vanished)},
+    {"qres_privacy_epsilon", "gauge",
      "Differential privacy budget (epsilon) spent so far.",
-     NULL,
-     {""},
-     epsilon_of},
-    {"qres_privacy_releases_left",
-     "gauge",
+     .offset = SWARM_VALUE(epsilon)},
+    {"qres_privacy_releases_left", "gauge",
      "Noised updates that the remaining privacy budget allows.",
-     NULL,
-     {""},
-     left_of},
+     .offset = SWARM_VALUE(releases_left)},
     {"qres_masked_rounds_total",
      "counter",
      "Secure aggregation rounds that produced a sum or failed (void).",
      "result",
      {"sum", "void"},
-     masked_of},
+     .offset = SWARM_VALUE(masked)},
     {"qres_masked_bytes_total",
      "counter",
      "Bytes sent for secure aggregation, including UDP and IP headers.",
      "part",
      {"own", "aggregator"},
-     masked_bytes_of},
+     .offset = SWARM_VALUE(masked_bytes)},
     {"qres_masked_proofs_total",
      "counter",
      "Norm proofs from other nodes that were valid (good) or invalid (false).",
      "result",
      {"good", "false"},
-     proofs_of},
-    {"qres_masked_owing",
-     "gauge",
+     .offset = SWARM_VALUE(proofs)},
+    {"qres_masked_owing", "gauge",
      "Nodes excluded from secure aggregation until they send a norm proof.",
-     NULL,
-     {""},
-     owing_of}};
+     .offset = SWARM_VALUE(owing)}};
 
 /* Of one swarm; what it lacks is NAN, and left out. */
 static void write_values(const struct swarm_metric *metric,
                          const struct membership_counts *counts,
                          struct metric_label swarm, FILE *out) {
+    const double *values =
+        (const void *)((const char *)counts + metric->offset);
+
+    if (metric->label == NULL && !isnan(values[0])) {
+        metric_put(out, metric->name, &swarm, 1, values[0]);
+    }
     for (unsigned n = 0; n < 2 && metric->values[n] != NULL; n++) {
         struct metric_label labels[] = {
             swarm,
             {metric->label, metric->values[n], strlen(metric->values[n])}};
-        double value = metric->read(counts, n);
 
-        if (!isnan(value)) {
-            metric_put(out, metric->name, labels, metric->label == NULL ? 1 : 2,
-                       value);
+        if (!isnan(values[n])) {
+            metric_put(out, metric->name, labels, 2, values[n]);
         }
     }
 }
