@@ -55,28 +55,6 @@ static inline bool gauge_is_storm(const struct gauge *gauge) {
     return gauge_regime(gauge) == QRES_REGIME_STORM;
 }
 
-/*
- * A table or device enters a storm with a quarter of its gauges, and stays in
- * it until none is left. One learner is enough: pass `was_storm` for it.
- */
-static inline bool gauge_group_is_storm(bool was_storm, size_t storm_count,
-                                        size_t count) {
-    return storm_count != 0 && (was_storm || 4 * storm_count >= count);
-}
-
-/*
- * A learner's storm can last for thousands of rows, and must not hide other
- * anomalies. Call this for each row of such a storm, with whether the other
- * gauges would start one. `quiet` counts rows since they last would have, or
- * since the storm began. Returns whether to report a further anomaly.
- */
-static inline bool gauge_group_is_new(uint8_t *quiet, bool would_start) {
-    bool is_due = *quiet == UINT8_MAX;
-
-    *quiet = (uint8_t)(would_start ? 0 : is_due ? *quiet : *quiet + 1);
-    return would_start && is_due;
-}
-
 /* The gauges of a table or device that have a learner and are in a storm. */
 struct learner_storms {
     size_t count;
@@ -90,6 +68,33 @@ static inline void learner_storms_add(struct learner_storms *storms,
         storms->has_unreported |=
             !gauge->learner->is_reported || gauge->learner->has_new_anomaly;
     }
+}
+
+/*
+ * For each row of a table or device: whether to report a storm or, if none of
+ * its `count` gauges is in one, the end. A storm begins with a quarter of the
+ * gauges, or with one learner.
+ *
+ * A learner's storm can last for thousands of rows, and must not hide other
+ * anomalies. `quiet` counts the rows since the other gauges last would have
+ * started a storm. The caller clears it when it reports one.
+ */
+static inline bool gauge_group_has_event(bool is_storm, uint8_t *quiet,
+                                         struct learner_storms learners,
+                                         size_t storm_count, size_t count) {
+    size_t others = storm_count - learners.count;
+    bool would_start =
+        learners.has_unreported || (others != 0 && 4 * others >= count);
+    bool is_due = *quiet == UINT8_MAX;
+
+    if (!is_storm) {
+        return would_start || learners.count != 0;
+    }
+    if (learners.count == 0) {
+        return storm_count == 0;
+    }
+    *quiet = (uint8_t)(would_start ? 0 : is_due ? *quiet : *quiet + 1);
+    return would_start && is_due;
 }
 
 /* What the HTTP API shows of a gauge that has a model. */

@@ -53,7 +53,9 @@ static bool read_decimal(struct qres_cell cell, uint32_t *decimals,
     return true;
 }
 
-bool gauges_number(struct qres_cell cell, uint32_t *decimals, int64_t *number) {
+/* A plain decimal number in units of 10^-decimals, which may rise. */
+static bool gauges_number(struct qres_cell cell, uint32_t *decimals,
+                          int64_t *number) {
     if (qres_row_is_quoted(cell)) {
         cell = (struct qres_cell){cell.text + 1, cell.size - 2};
     }
@@ -187,7 +189,7 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
     size_t size = 0;
     size_t storms = 0;
     struct learner_storms learners = {0};
-    bool is_new = false;
+    bool has_event;
     struct qres_cell name;
 
     for (size_t i = 0;
@@ -203,22 +205,14 @@ static void say_regime(struct gauges *gauges, struct qres_cell head,
                                      (int)name.size, (const char *)name.text);
         }
     }
-    if (!gauges->is_storm) {
-        is_new = gauge_group_is_storm(learners.count != 0, storms,
-                                      gauges->count - 1);
-    } else if (learners.count != 0) {
-        is_new = gauge_group_is_new(
-            &gauges->quiet,
-            learners.has_unreported ||
-                gauge_group_is_storm(false, storms - learners.count,
-                                     gauges->count - 1));
-    }
-    if (is_new) {
+    has_event = gauge_group_has_event(gauges->is_storm, &gauges->quiet,
+                                      learners, storms, gauges->count - 1);
+    if (has_event && storms != 0) {
         gauges->is_storm = true;
         gauges->quiet = 0;
         hook_tell(hook, "storm", stream, "anomaly detected in column%s %s",
                   storms == 1 ? "" : "s", names);
-    } else if (gauges->is_storm && storms == 0) {
+    } else if (has_event) {
         gauges->is_storm = false;
         hook_tell(hook, "calm", stream,
                   "anomaly ended; no column is anomalous");

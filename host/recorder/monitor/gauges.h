@@ -34,7 +34,7 @@ struct gauges {
     uint32_t head; /* checksum of their names */
     struct qres_buffer names;
     bool is_storm;
-    uint8_t quiet; /* see gauge_group_is_new() */
+    uint8_t quiet; /* see gauge_group_has_event() */
     int64_t hour;  /* since 1970; INT64_MIN: no row came */
     unsigned late; /* rows of earlier hours, without another between them */
     /* Lines of STREAM.hours, which the caller takes after each row. */
@@ -54,13 +54,11 @@ void gauges_row(struct gauges *gauges, struct qres_cell head,
 /* Puts what came in this hour to `past`. */
 void gauges_end_hour(struct gauges *gauges);
 /*
- * The same of a column's cell, behind its row; false also for -9999 and the
- * like, which stand for nothing.
+ * The number in a column's cell, after its row, in units of 10^-decimals. False
+ * also for -9999 and the like, which stand for nothing.
  */
 bool gauges_reading(const struct gauges *gauges, size_t column,
                     struct qres_cell cell, uint32_t *decimals, int64_t *number);
-/* A plain decimal number in units of 10^-decimals, which may rise. */
-bool gauges_number(struct qres_cell cell, uint32_t *decimals, int64_t *number);
 void gauges_free(struct gauges *gauges);
 
 #endif

@@ -14,11 +14,6 @@
 
 #define FUTURE_S 86400 /* a timestamp further ahead comes from a wrong clock */
 
-struct series_slot {
-    struct series_gauge *gauge; /* or NULL */
-    uint32_t device;
-};
-
 /* What a row is checked with. */
 struct arrival {
     struct series_monitor *monitor;
@@ -28,43 +23,27 @@ struct arrival {
     int64_t now_s;
 };
 
-static uint32_t count_slots(const struct series_monitor *monitor) {
-    return (uint32_t)(monitor->series.size / sizeof(struct series_slot));
-}
-
 static struct series_slot *slot_at(const struct series_monitor *monitor,
                                    uint32_t number) {
-    return (struct series_slot *)(void *)monitor->series.data + number;
-}
-
-static uint32_t count_devices(const struct series_monitor *monitor) {
-    return (uint32_t)(monitor->devices.size / sizeof(struct device));
-}
-
-static struct device *device_at(const struct series_monitor *monitor,
-                                uint32_t number) {
-    return (struct device *)(void *)monitor->devices.data + number;
+    return &monitor->series.items[number];
 }
 
 /* Adds entries for the series and keys that are new in the index. */
-static bool follow_index(struct series_monitor *monitor) {
+static int follow_index(struct series_monitor *monitor) {
     static const struct device fresh = {.entry = NAME_NONE, .first = NAME_NONE};
-    int result = QRES_OK;
 
-    while (result == QRES_OK &&
-           count_devices(monitor) < monitor->index->keys.count) {
-        result = qres_buffer_put(&monitor->devices, &fresh, sizeof fresh);
+    while (monitor->devices.count < monitor->index->keys.count) {
+        RETURN_IF_ERROR(ARRAY_PUSH(&monitor->devices, fresh));
     }
-    while (result == QRES_OK &&
-           count_slots(monitor) < series_index_count(monitor->index)) {
+    while (monitor->series.count < series_index_count(monitor->index)) {
         struct series_slot slot = {NULL, 0};
         uint32_t field;
 
-        series_index_at(monitor->index, count_slots(monitor), &slot.device,
-                        &field);
-        result = qres_buffer_put(&monitor->series, &slot, sizeof slot);
+        series_index_at(monitor->index, (uint32_t)monitor->series.count,
+                        &slot.device, &field);
+        RETURN_IF_ERROR(ARRAY_PUSH(&monitor->series, slot));
     }
-    return result == QRES_OK;
+    return QRES_OK;
 }
 
 static void link_gauge(struct device *device, struct series_gauge *own,
@@ -188,7 +167,7 @@ static void check_value(const struct arrival *arrival, uint32_t number,
                         const struct series_field *field, bool is_exact) {
     struct series_gauge *own = find_gauge(arrival, number, field);
     const struct series_gauge *next =
-        number + 1 < count_slots(arrival->monitor)
+        number + 1 < arrival->monitor->series.count
             ? slot_at(arrival->monitor, number + 1)->gauge
             : NULL;
     struct gauge *gauge;
@@ -288,20 +267,13 @@ static void note_device_event(const struct arrival *arrival) {
 
 static void check_storm(const struct arrival *arrival) {
     struct device *device = arrival->device;
-    const struct learner_storms learners = find_learner_storms(arrival);
-    bool is_storm =
-        gauge_group_is_storm(device->is_storm || learners.count != 0,
-                             device->storm_count, device->gauge_count);
-    bool is_new =
-        device->is_storm && learners.count != 0 &&
-        gauge_group_is_new(&device->quiet,
-                           learners.has_unreported ||
-                               gauge_group_is_storm(
-                                   false, device->storm_count - learners.count,
-                                   device->gauge_count));
+    bool is_storm = device->storm_count != 0;
+    bool has_event = gauge_group_has_event(
+        device->is_storm, &device->quiet, find_learner_storms(arrival),
+        device->storm_count, device->gauge_count);
     char name[SERIES_LABEL_SIZE];
 
-    if (arrival->hook == NULL || (is_storm == device->is_storm && !is_new)) {
+    if (arrival->hook == NULL || !has_event) {
         return;
     }
     device->quiet = 0;
@@ -391,10 +363,11 @@ void series_monitor_put(struct series_monitor *monitor,
                         int64_t now_s, struct hook *hook) {
     struct arrival arrival = {monitor, row, NULL, hook, now_s};
 
-    if (row->field_count == 0 || !follow_index(monitor)) {
+    if (row->field_count == 0 || follow_index(monitor) != QRES_OK) {
         return;
     }
-    arrival.device = device_at(monitor, slot_at(monitor, numbers[0])->device);
+    arrival.device =
+        &monitor->devices.items[slot_at(monitor, numbers[0])->device];
     note_input(&arrival);
     for (size_t i = 0; i < row->field_count; i++) {
         bool is_exact = i >= 64 || (monitor->approximate_fields >> i & 1) == 0;
@@ -433,7 +406,7 @@ void series_monitor_tick(struct series_monitor *monitor, int64_t now_s,
 static void move_series(struct series_monitor *to, uint32_t number,
                         struct series_slot *from, const struct device *old) {
     struct series_slot *slot = slot_at(to, number);
-    struct device *device = device_at(to, slot->device);
+    struct device *device = &to->devices.items[slot->device];
 
     to->counts.storm_devices += old->is_storm && !device->is_storm;
     device->is_storm = old->is_storm;
@@ -449,20 +422,21 @@ void series_monitor_renumber(struct series_monitor *monitor,
                              const uint32_t *moved, uint32_t count) {
     struct series_monitor old = *monitor;
 
-    monitor->series = (struct qres_buffer){0};
-    monitor->devices = (struct qres_buffer){0};
+    memset(&monitor->series, 0, sizeof monitor->series);
+    memset(&monitor->devices, 0, sizeof monitor->devices);
     monitor->counts = (struct monitor_counts){0};
-    if (follow_index(monitor)) { /* otherwise all detectors restart */
-        for (uint32_t i = 0; i < count && i < count_slots(&old); i++) {
+    if (follow_index(monitor) ==
+        QRES_OK) { /* otherwise all detectors restart */
+        for (uint32_t i = 0; i < count && i < old.series.count; i++) {
             struct series_slot *slot = slot_at(&old, i);
 
             if (moved[i] != NAME_NONE) {
                 move_series(monitor, moved[i], slot,
-                            device_at(&old, slot->device));
+                            &old.devices.items[slot->device]);
             }
         }
     }
-    for (uint32_t i = 0; i < count_slots(&old); i++) {
+    for (uint32_t i = 0; i < old.series.count; i++) {
         if (slot_at(&old, i)->gauge != NULL) {
             gauge_unbind(&slot_at(&old, i)->gauge->gauge, CLAIM_SERIES);
         }
@@ -475,16 +449,16 @@ void series_monitor_renumber(struct series_monitor *monitor,
 const struct gauge *series_monitor_gauge(const struct series_monitor *monitor,
                                          uint32_t number) {
     const struct series_gauge *own =
-        number < count_slots(monitor) ? slot_at(monitor, number)->gauge : NULL;
+        number < monitor->series.count ? slot_at(monitor, number)->gauge : NULL;
 
     return own != NULL && gauge_has_model(&own->gauge) ? &own->gauge : NULL;
 }
 
 void series_monitor_free(struct series_monitor *monitor) {
-    for (uint32_t i = 0; i < count_slots(monitor); i++) {
+    for (uint32_t i = 0; i < monitor->series.count; i++) {
         free(slot_at(monitor, i)->gauge);
     }
-    qres_buffer_free(&monitor->series);
-    qres_buffer_free(&monitor->devices);
+    ARRAY_FREE(&monitor->series);
+    ARRAY_FREE(&monitor->devices);
     device_silence_free(&monitor->silence);
 }

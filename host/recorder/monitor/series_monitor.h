@@ -21,6 +21,11 @@ struct series_gauge {
     uint32_t next;   /* series of the same device, or NAME_NONE */
 };
 
+struct series_slot {
+    struct series_gauge *gauge; /* or NULL */
+    uint32_t device;
+};
+
 struct device {
     uint32_t entry; /* in `silence`, or NAME_NONE before its first row */
     uint32_t first; /* series with a gauge, or NAME_NONE */
@@ -28,7 +33,7 @@ struct device {
     uint32_t storm_count; /* of its gauges */
     bool is_storm;
     bool has_learner; /* in one of its gauges */
-    uint8_t quiet;    /* see gauge_group_is_new() */
+    uint8_t quiet;    /* see gauge_group_has_event() */
 };
 
 struct monitor_counts {
@@ -46,8 +51,8 @@ struct series_monitor {
     struct hook *history_hook;   /* rows without a hook still end a silence */
     bool is_predictive;          /* its senders report storms and silence */
     uint64_t approximate_fields; /* of the next row; they are not checked */
-    struct qres_buffer series;  /* struct series_slot, numbered as in `index` */
-    struct qres_buffer devices; /* struct device, numbered like the keys */
+    ARRAY(struct series_slot) series; /* numbered as in `index` */
+    ARRAY(struct device) devices;     /* numbered like the keys */
     struct monitor_counts counts;
     struct event_limit limit;
     struct device_silence silence;

@@ -13,7 +13,7 @@
 
 #define LISTED_SERIES_MAX 1000 /* of all streams */
 
-typedef void series_listing_put(void *context, const char *label,
+typedef void series_listing_put(void *context, const void *label, size_t size,
                                 const struct gauge *gauge);
 
 struct series_listing {
@@ -24,12 +24,12 @@ struct series_listing {
 
 struct series_listing series_listing_begin(const struct source_set *set);
 /*
- * Passes on the selected series of a stream. A label that is too long, or that
- * is already in `columns` or in this list, is omitted.
+ * Passes on the columns of a stream that have a model, and then its selected
+ * series. A series whose label is too long or already taken is omitted.
  */
 void series_listing_visit(struct series_listing *listing,
                           const struct stream *stream,
-                          const struct unique_names *columns,
+
                           series_listing_put *put, void *context);
 
 #endif

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "forward_status.h"
-#include "monitor_sink.h"
 #include "setting_keys.h"
 #include "series_listing.h"
 #include "web_parts.h"
@@ -215,22 +214,6 @@ void web_write_stats(struct web *web, struct json *json) {
 
 /* ---- columns ------------------------------------------------------------ */
 
-struct unique_names web_column_names(const struct gauges *gauges) {
-    struct qres_cell head = {gauges->names.data, gauges->names.size};
-    struct unique_names list = {0};
-    struct qres_cell name;
-    bool is_right = true;
-
-    while (is_right && list.count < gauges->count &&
-           qres_row_next_cell(&head, ',', &name)) {
-        is_right = unique_names_add(&list, name.text, name.size);
-    }
-    if (!is_right || !unique_names_finish(&list)) {
-        unique_names_free(&list);
-    }
-    return list;
-}
-
 typedef void gauge_writer(const struct gauge *gauge, struct json *json);
 
 struct gauge_output {
@@ -238,34 +221,14 @@ struct gauge_output {
     struct json *json;
 };
 
-static void put_gauge(const struct gauge_output *output, const void *name,
-                      size_t size, const struct gauge *gauge) {
+static void put_gauge(void *context, const void *name, size_t size,
+                      const struct gauge *gauge) {
+    const struct gauge_output *output = context;
+
     json_open(output->json, NULL, '{');
     json_bytes(output->json, "name", name, size);
     output->write(gauge, output->json);
     json_close(output->json, '}');
-}
-
-static void put_series_gauge(void *context, const char *label,
-                             const struct gauge *gauge) {
-    put_gauge(context, label, strlen(label), gauge);
-}
-
-/* Columns whose model has begun: the others are no numbers, or too few. */
-static void write_columns(const struct stream *stream,
-                          struct series_listing *listing,
-                          struct gauge_output *output) {
-    const struct gauges *gauges = monitor_sink_gauges(stream);
-    struct unique_names columns = web_column_names(gauges);
-
-    for (size_t i = 0; i < columns.count; i++) {
-        if (gauge_has_model(&gauges->columns[i].gauge)) {
-            put_gauge(output, columns.items[i].data, columns.items[i].size,
-                      &gauges->columns[i].gauge);
-        }
-    }
-    series_listing_visit(listing, stream, &columns, put_series_gauge, output);
-    unique_names_free(&columns);
 }
 
 static void write_models(struct web *web, gauge_writer *write,
@@ -282,7 +245,8 @@ static void write_models(struct web *web, gauge_writer *write,
         json_open(json, NULL, '{');
         json_text(json, "name", name);
         json_open(json, "columns", '[');
-        write_columns(&set->sources[i].stream, &listing, &output);
+        series_listing_visit(&listing, &set->sources[i].stream, put_gauge,
+                             &output);
         json_close(json, ']');
         json_close(json, '}');
     }

@@ -161,7 +161,4 @@ bool web_give_dashboard(const struct web *web,
 void web_answer(struct http_exchange *exchange, const char *type, FILE *out,
                 char **text, const size_t *size);
 
-/* The names of a stream's columns in labels and JSON; empty without memory. */
-struct unique_names web_column_names(const struct gauges *gauges);
-
 #endif

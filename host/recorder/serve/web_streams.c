@@ -126,9 +126,9 @@ struct metric_output {
     struct metric_label stream;
 };
 
-static void put_column_metric(const struct metric_output *output,
-                              const void *column, size_t size,
+static void put_column_metric(void *context, const void *column, size_t size,
                               const struct gauge *gauge) {
+    const struct metric_output *output = context;
     const struct metric_label labels[] = {output->stream,
                                           {"column", column, size}};
     const double values[] = {
@@ -137,11 +137,6 @@ static void put_column_metric(const struct metric_output *output,
 
     metric_put(output->out, output->metric->name, labels, 2,
                values[output->metric - column_metrics]);
-}
-
-static void put_series_metric(void *context, const char *label,
-                              const struct gauge *gauge) {
-    put_column_metric(context, label, strlen(label), gauge);
 }
 
 /* Returns the number of series that were left out. */
@@ -153,21 +148,10 @@ static size_t write_column_metric(const struct source_set *set,
     metric_begin(out, metric->name, metric->type, metric->help);
     for (size_t i = 0; i < set->count; i++) {
         const struct stream *stream = &set->sources[i].stream;
-        const struct gauges *gauges = monitor_sink_gauges(stream);
-        struct unique_names columns = web_column_names(gauges);
         char name[STREAM_NAME_SIZE];
         struct metric_output output = {metric, out, label_stream(stream, name)};
 
-        for (size_t k = 0; k < columns.count; k++) {
-            if (gauge_has_model(&gauges->columns[k].gauge)) {
-                put_column_metric(&output, columns.items[k].data,
-                                  columns.items[k].size,
-                                  &gauges->columns[k].gauge);
-            }
-        }
-        series_listing_visit(&listing, stream, &columns, put_series_metric,
-                             &output);
-        unique_names_free(&columns);
+        series_listing_visit(&listing, stream, put_column_metric, &output);
     }
     return listing.omitted;
 }

@@ -152,35 +152,30 @@ const struct sink_type monitor_sink = {
     .release = release_monitor,
 };
 
-const struct gauges *monitor_sink_gauges(const struct stream *stream) {
+static const struct sink *find_monitor(const struct stream *stream) {
     const struct sink *sink = sink_find(stream, &monitor_sink);
 
     QRES_ASSERT(sink != NULL);
-    return table_of(sink);
+    return sink;
+}
+
+const struct gauges *monitor_sink_gauges(const struct stream *stream) {
+    return table_of(find_monitor(stream));
 }
 
 const struct series_monitor *monitor_sink_series(const struct stream *stream) {
-    const struct sink *sink = sink_find(stream, &monitor_sink);
-
-    QRES_ASSERT(sink != NULL);
-    return series_of(sink);
+    return series_of(find_monitor(stream));
 }
 
 struct device_silence *monitor_sink_silence(struct stream *stream,
                                             struct silence_output *output) {
-    const struct sink *sink = sink_find(stream, &monitor_sink);
-    struct series_monitor *monitor;
+    struct series_monitor *monitor = series_of(find_monitor(stream));
 
-    QRES_ASSERT(sink != NULL);
-    monitor = series_of(sink);
     *output = (struct silence_output){monitor->stream, stream->config.hook,
                                       &monitor->limit};
     return &monitor->silence;
 }
 
 uint64_t monitor_sink_anomaly_count(const struct stream *stream) {
-    const struct sink *sink = sink_find(stream, &monitor_sink);
-
-    QRES_ASSERT(sink != NULL);
-    return anomalies_of(sink)->event_count;
+    return anomalies_of(find_monitor(stream))->event_count;
 }
