@@ -31,6 +31,7 @@ static const struct route {
     web_page *page;
     web_writer *write; /* without a page: fills a JSON object */
     enum http_class kind;
+    bool needs_swarm;
 } routes[] = {
     {HTTP_GET, "/health", .page = web_health, .kind = HTTP_HEALTH},
     {HTTP_GET, "/metrics", .page = web_metrics, .kind = HTTP_MONITOR},
@@ -51,11 +52,12 @@ static const struct route {
     {HTTP_GET, "/api/v1/streams/{name}/estimates", .page = web_estimates},
     {HTTP_GET, "/api/v1/query", .page = web_query},
     {HTTP_POST, "/api/v1/query", .page = web_query},
-    {HTTP_GET, "/api/v1/peers", .page = web_peers},
-    {HTTP_GET, "/api/v1/rounds", .page = web_rounds},
-    {HTTP_GET, "/api/v1/reputation", .page = web_reputation},
+    {HTTP_GET, "/api/v1/peers", .write = web_peers, .needs_swarm = true},
+    {HTTP_GET, "/api/v1/rounds", .write = web_rounds, .needs_swarm = true},
+    {HTTP_GET, "/api/v1/reputation", .write = web_reputation,
+     .needs_swarm = true},
     {HTTP_GET, "/api/v1/alerts", .page = web_alerts},
-    {HTTP_GET, "/api/v1/genes", .page = web_genes},
+    {HTTP_GET, "/api/v1/genes", .write = web_genes, .needs_swarm = true},
     {HTTP_GET, "/api/v1/model", .page = web_get_model},
     {HTTP_POST, "/api/v1/model", .page = web_post_model, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
@@ -67,8 +69,8 @@ static const struct route {
     {HTTP_POST, "/query", .page = web_influx_query},
 };
 
-static void write_routes(struct web *web, struct json *json) {
-    (void)web;
+static void write_routes(const struct web_call *call, struct json *json) {
+    (void)call;
     json_open(json, "routes", '[');
     for (unsigned i = 0; i < sizeof routes / sizeof routes[0]; i++) {
         char text[128];
@@ -83,15 +85,11 @@ static void write_routes(struct web *web, struct json *json) {
 
 /* ---- events ------------------------------------------------------------- */
 
-static void listen_to_events(struct web *web,
-                             const struct http_request *request,
-                             const char *name, struct http_exchange *exchange) {
-    (void)web;
-    (void)name;
-    if (request->is_upgrade) {
-        http_listen(exchange);
+static void listen_to_events(const struct web_call *call) {
+    if (call->request->is_upgrade) {
+        http_listen(call->exchange);
     } else {
-        http_refuse(exchange, 426, "upgrade",
+        http_refuse(call->exchange, 426, "upgrade",
                     "this route requires a WebSocket connection; connect with "
                     "a WebSocket client");
     }
@@ -145,18 +143,17 @@ static bool is_path(const char *wanted, const char *path,
     return true;
 }
 
-static void answer_value(struct web *web, const struct route *route,
-                         struct http_exchange *exchange) {
+static void answer_value(const struct web_call *call, web_writer *writer) {
     char *text = NULL;
     size_t size = 0;
     struct json json = {.to = open_memstream(&text, &size)};
 
     if (json.to != NULL) {
         json_open_compact(&json, NULL, '{');
-        route->write(web, &json);
+        writer(call, &json);
         json_close(&json, '}');
     }
-    web_answer(exchange, HTTP_JSON, json.to, &text, &size);
+    web_answer(call->exchange, HTTP_JSON, json.to, &text, &size);
 }
 
 static bool is_influx_path(void *context, const char *path) {
@@ -237,16 +234,22 @@ static void is_asked(void *context, const struct http_request *request,
                      struct http_exchange *exchange) {
     struct web *web = context;
     char name[STREAM_NAME_SIZE] = "";
+    const struct web_call call = {web, request, name, exchange};
     unsigned methods;
     const struct route *route = find_route(request, name, &methods);
 
     if (request->is_upgrade && strcmp(request->path, "/api/v1/events") != 0) {
         http_refuse(exchange, 404, "path",
                     "only /api/v1/events accepts WebSocket connections");
+    } else if (route != NULL && route->needs_swarm &&
+               web->config.status->membership == NULL) {
+        http_refuse(
+            exchange, 404, "alone",
+            "this recorder is not in a swarm; start qresd with --join FILE");
     } else if (route != NULL && route->page != NULL) {
-        route->page(web, request, name, exchange);
+        route->page(&call);
     } else if (route != NULL) {
-        answer_value(web, route, exchange);
+        answer_value(&call, route->write);
     } else if (methods != 0 || !web_give_dashboard(web, request, exchange)) {
         refuse_route(exchange, methods);
     }

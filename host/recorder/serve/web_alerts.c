@@ -71,18 +71,16 @@ static void write_alert(void *context, struct alert *alert) {
     json_close(json, '}');
 }
 
-void web_alerts(struct web *web, const struct http_request *request,
-                const char *name, struct http_exchange *exchange) {
-    struct alert_store *store = &web->config.hook->alerts;
+void web_alerts(const struct web_call *call) {
+    struct alert_store *store = &call->web->config.hook->alerts;
     struct alert_query query = {.from_ms = INT64_MIN, .to_ms = INT64_MAX};
     struct json *json = &query.json;
     char *text = NULL;
     size_t size = 0;
 
-    (void)name;
-    for (unsigned i = 0; i < request->word_count; i++) {
-        if (!parse_parameter(&query, request->words[i])) {
-            http_refuse(exchange, 400, "query",
+    for (unsigned i = 0; i < call->request->word_count; i++) {
+        if (!parse_parameter(&query, call->request->words[i])) {
+            http_refuse(call->exchange, 400, "query",
                         "invalid query parameter: expected stream=NAME, "
                         "active=yes, or from=MS or to=MS in Unix milliseconds");
             return;
@@ -101,5 +99,5 @@ void web_alerts(struct web *web, const struct http_request *request,
         json_bool(json, "writes", !store->is_failing);
         json_close(json, '}');
     }
-    web_answer(exchange, HTTP_JSON, json->to, &text, &size);
+    web_answer(call->exchange, HTTP_JSON, json->to, &text, &size);
 }

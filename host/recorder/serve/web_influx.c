@@ -36,35 +36,31 @@ const char *web_influx_parameter(const struct http_request *request,
     return "";
 }
 
-void web_influx_ping(struct web *web, const struct http_request *request,
-                     const char *name, struct http_exchange *exchange) {
+void web_influx_ping(const struct web_call *call) {
     static const char version[] = "{\"version\": \"" INFLUX_VERSION "\"}\n";
-    const char *verbose = web_influx_parameter(request, "verbose");
+    const char *verbose = web_influx_parameter(call->request, "verbose");
 
-    (void)name;
-    if (!web_influx_begin(web, exchange)) {
+    if (!web_influx_begin(call->web, call->exchange)) {
         return;
     }
     if (strcmp(verbose, "true") == 0) {
-        http_answer(exchange, 200, HTTP_JSON, version, sizeof version - 1);
+        http_answer(call->exchange, 200, HTTP_JSON, version,
+                    sizeof version - 1);
     } else {
-        http_answer(exchange, 204, NULL, NULL, 0);
+        http_answer(call->exchange, 204, NULL, NULL, 0);
     }
 }
 
-void web_influx_ready(struct web *web, const struct http_request *request,
-                      const char *name, struct http_exchange *exchange) {
+void web_influx_ready(const struct web_call *call) {
     static const char ready[] = "{\"status\": \"ready\"}\n";
     char reason[STATUS_REASON];
 
-    (void)request;
-    (void)name;
-    if (!web_influx_begin(web, exchange)) {
+    if (!web_influx_begin(call->web, call->exchange)) {
         return;
     }
-    if (status_writes(web->config.status, reason)) {
-        http_answer(exchange, 200, HTTP_JSON, ready, sizeof ready - 1);
+    if (status_writes(call->web->config.status, reason)) {
+        http_answer(call->exchange, 200, HTTP_JSON, ready, sizeof ready - 1);
     } else {
-        http_refuse(exchange, 503, "unwritten", reason);
+        http_refuse(call->exchange, 503, "unwritten", reason);
     }
 }

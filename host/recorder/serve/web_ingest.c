@@ -340,16 +340,14 @@ static const char *find_overload(const struct web *web, size_t body_size) {
     return NULL;
 }
 
-void web_ingest_write(struct web *web, const struct http_request *request,
-                      const char *name, struct http_exchange *exchange) {
-    const char *precision = web_influx_parameter(request, "precision");
+void web_ingest_write(const struct web_call *call) {
+    const char *precision = web_influx_parameter(call->request, "precision");
     int64_t precision_ns = find_precision_ns(precision);
-    const char *overload = find_overload(web, request->body_size);
+    const char *overload = find_overload(call->web, call->request->body_size);
     struct influx_write *write;
 
-    (void)name;
-    if (!web_influx_begin(web, exchange) ||
-        web_forward_take(web, request, exchange)) {
+    if (!web_influx_begin(call->web, call->exchange) ||
+        web_forward_take(call->web, call->request, call->exchange)) {
         return;
     }
     if (precision_ns == 0) {
@@ -359,29 +357,30 @@ void web_ingest_write(struct web *web, const struct http_request *request,
                        "invalid precision '%.20s': expected ns, us, ms, s, m "
                        "or h",
                        precision);
-        http_refuse(exchange, 400, "invalid", text);
+        http_refuse(call->exchange, 400, "invalid", text);
         return;
     }
     write = overload != NULL ? NULL : malloc(sizeof *write);
     if (write == NULL) {
-        http_refuse(exchange, 503, "busy",
+        http_refuse(call->exchange, 503, "busy",
                     overload != NULL ? overload : "out of memory");
         return;
     }
-    *write = (struct influx_write){.next = web->ingest.writes,
-                                   .web = web,
-                                   .exchange = exchange,
-                                   .body = http_take_body(exchange),
-                                   .body_size = request->body_size,
-                                   .sliced_ms = uv_now(web->config.loop),
-                                   .rest = {request->body, request->body_size},
-                                   .now_ns = (int64_t)wall_clock_us() * 1000,
-                                   .precision_ns = precision_ns};
-    web->ingest.writes = write;
-    web->ingest.held_size += write->body_size;
-    (void)uv_timer_init(web->config.loop, &write->timer);
+    *write = (struct influx_write){
+        .next = call->web->ingest.writes,
+        .web = call->web,
+        .exchange = call->exchange,
+        .body = http_take_body(call->exchange),
+        .body_size = call->request->body_size,
+        .sliced_ms = uv_now(call->web->config.loop),
+        .rest = {call->request->body, call->request->body_size},
+        .now_ns = (int64_t)wall_clock_us() * 1000,
+        .precision_ns = precision_ns};
+    call->web->ingest.writes = write;
+    call->web->ingest.held_size += write->body_size;
+    (void)uv_timer_init(call->web->config.loop, &write->timer);
     write->timer.data = write;
-    http_wait(exchange,
+    http_wait(call->exchange,
               &(struct http_worker){.stop = discard, .context = write});
     on_slice(&write->timer);
 }

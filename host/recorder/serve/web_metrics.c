@@ -291,29 +291,27 @@ static void write_mqtt(const struct mqtt_link *link, FILE *out) {
     }
 }
 
-void web_metrics(struct web *web, const struct http_request *request,
-                 const char *name, struct http_exchange *exchange) {
+void web_metrics(const struct web_call *call) {
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     bool asks = false;
 
-    (void)name;
-    for (unsigned i = 0; i < request->word_count; i++) {
-        asks |= strcmp(request->words[i], "fleet=yes") == 0;
+    for (unsigned i = 0; i < call->request->word_count; i++) {
+        asks |= strcmp(call->request->words[i], "fleet=yes") == 0;
     }
     if (out != NULL) {
-        write_process(web, out);
-        if (web->config.status->mqtt != NULL) {
-            write_mqtt(web->config.status->mqtt, out);
+        write_process(call->web, out);
+        if (call->web->config.status->mqtt != NULL) {
+            write_mqtt(call->web->config.status->mqtt, out);
         }
-        web_write_stream_metrics(web->config.status->set, out);
-        uplink_status_write_metrics(web->config.status->set, out);
-        web_write_predictive_metrics(web->config.status->set, out);
-        forward_status_write_metrics(web->config.status, out);
-        if (web->config.status->membership != NULL) {
-            write_membership(web->config.status->membership, asks, out);
+        web_write_stream_metrics(call->web->config.status->set, out);
+        uplink_status_write_metrics(call->web->config.status->set, out);
+        web_write_predictive_metrics(call->web->config.status->set, out);
+        forward_status_write_metrics(call->web->config.status, out);
+        if (call->web->config.status->membership != NULL) {
+            write_membership(call->web->config.status->membership, asks, out);
         }
     }
-    web_answer(exchange, METRICS_TYPE, out, &text, &size);
+    web_answer(call->exchange, METRICS_TYPE, out, &text, &size);
 }

@@ -111,37 +111,35 @@ static bool find_swarm(struct web *web, struct http_exchange *exchange,
     return false;
 }
 
-void web_get_model(struct web *web, const struct http_request *request,
-                   const char *name, struct http_exchange *exchange) {
+void web_get_model(const struct web_call *call) {
     enum swarm_view view = SWARM_VIEW_GLOBAL;
     struct swarm_info info;
     struct swarm_model model;
     size_t size = 0;
     char *text;
 
-    (void)name;
-    for (unsigned i = 0; i < request->word_count; i++) {
-        if (strcmp(request->words[i], "view=local") == 0) {
+    for (unsigned i = 0; i < call->request->word_count; i++) {
+        if (strcmp(call->request->words[i], "view=local") == 0) {
             view = SWARM_VIEW_LOCAL;
-        } else if (strcmp(request->words[i], "view=global") != 0) {
-            http_refuse(exchange, 400, "query",
+        } else if (strcmp(call->request->words[i], "view=global") != 0) {
+            http_refuse(call->exchange, 400, "query",
                         "invalid query: expected view=global or view=local");
             return;
         }
     }
-    if (!find_swarm(web, exchange, &info)) {
+    if (!find_swarm(call->web, call->exchange, &info)) {
         return;
     }
-    if (!membership_model(web->config.status->membership, view, &model) &&
+    if (!membership_model(call->web->config.status->membership, view, &model) &&
         !(view == SWARM_VIEW_GLOBAL &&
-          membership_estimate(web->config.status->membership, &model))) {
-        http_refuse(exchange, 404, "model",
+          membership_estimate(call->web->config.status->membership, &model))) {
+        http_refuse(call->exchange, 404, "model",
                     "there is no global model yet: it requires updates from 5 "
                     "members; `qres node status` shows the progress");
         return;
     }
     text = format_model(&model, &size);
-    answer_model(exchange, text, size);
+    answer_model(call->exchange, text, size);
     free(text);
 }
 
@@ -327,39 +325,37 @@ static bool submit(struct web *web, const struct http_request *request,
     return true;
 }
 
-void web_post_model(struct web *web, const struct http_request *request,
-                    const char *name, struct http_exchange *exchange) {
+void web_post_model(const struct web_call *call) {
     struct swarm_info info;
     double timeout_s;
 
-    (void)name;
-    if (!find_swarm(web, exchange, &info)) {
+    if (!find_swarm(call->web, call->exchange, &info)) {
         return;
     }
     if (info.length == 0) {
-        http_refuse(exchange, 409, "swarm",
+        http_refuse(call->exchange, 409, "swarm",
                     "this swarm shares the built-in model and accepts no "
                     "weights; create a vector swarm with `qres swarm init "
                     "--vector N`");
     } else if (info.is_forecast) {
-        http_refuse(exchange, 409, "swarm",
+        http_refuse(call->exchange, 409, "swarm",
                     "this is a forecast swarm, whose recorders submit their "
                     "own weights; create another swarm with `qres swarm init "
                     "--vector N`");
-    } else if (!read_timeout(request, &info, &timeout_s)) {
-        http_refuse(exchange, 400, "query",
+    } else if (!read_timeout(call->request, &info, &timeout_s)) {
+        http_refuse(call->exchange, 400, "query",
                     "invalid query: expected timeout=SECONDS, from 0 to "
                     "100000000");
-    } else if (!prepare_submission(web)) {
-        http_refuse(exchange, 503, "memory", "out of memory");
-    } else if (!submit(web, request, info.length, exchange)) {
+    } else if (!prepare_submission(call->web)) {
+        http_refuse(call->exchange, 503, "memory", "out of memory");
+    } else if (!submit(call->web, call->request, info.length, call->exchange)) {
         return;
-    } else if (web->submission->result != NULL) {
-        answer_model(exchange, web->submission->result,
-                     web->submission->result_size);
-        close_submission(web->submission);
+    } else if (call->web->submission->result != NULL) {
+        answer_model(call->exchange, call->web->submission->result,
+                     call->web->submission->result_size);
+        close_submission(call->web->submission);
     } else {
-        add_waiter(web, exchange, timeout_s);
+        add_waiter(call->web, call->exchange, timeout_s);
     }
 }
 

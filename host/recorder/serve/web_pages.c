@@ -13,24 +13,22 @@
 #include "series_listing.h"
 #include "web_parts.h"
 
-void web_health(struct web *web, const struct http_request *request,
-                const char *name, struct http_exchange *exchange) {
+void web_health(const struct web_call *call) {
     char text[64];
     struct json json = {.memory = text, .memory_size = sizeof text};
     char reason[STATUS_REASON];
 
-    (void)request;
-    (void)name;
-    if (status_writes(web->config.status, reason)) {
+    if (status_writes(call->web->config.status, reason)) {
         json_open_compact(&json, NULL, '{');
         json_text(&json, "status", "ok");
-        if (web->config.settings->influx) { /* its clients require a name */
+        if (call->web->config.settings
+                ->influx) { /* its clients require a name */
             json_text(&json, "name", "qres");
         }
         json_close(&json, '}');
-        http_answer(exchange, 200, HTTP_JSON, text, json.size);
+        http_answer(call->exchange, 200, HTTP_JSON, text, json.size);
     } else {
-        http_refuse(exchange, 503, "unwritten", reason);
+        http_refuse(call->exchange, 503, "unwritten", reason);
     }
 }
 
@@ -49,100 +47,49 @@ static uint64_t find_stamp(const struct http_request *request) {
     return stamp;
 }
 
-void web_status(struct web *web, const struct http_request *request,
-                const char *name, struct http_exchange *exchange) {
+void web_status(const struct web_call *call) {
     char *text;
 
-    (void)name;
-    if (strcmp(web_influx_parameter(request, "watch"), "yes") == 0) {
-        membership_watch_fleet(web->config.status->membership);
+    if (strcmp(web_influx_parameter(call->request, "watch"), "yes") == 0) {
+        membership_watch_fleet(call->web->config.status->membership);
     }
-    text = status_text(web->config.status, find_stamp(request));
+    text = status_text(call->web->config.status, find_stamp(call->request));
     if (text == NULL) {
-        http_refuse(exchange, 503, "memory", "out of memory");
+        http_refuse(call->exchange, 503, "memory", "out of memory");
     } else {
-        http_answer(exchange, 200, HTTP_JSON, text, strlen(text));
+        http_answer(call->exchange, 200, HTTP_JSON, text, strlen(text));
     }
     free(text);
 }
 
-void web_write_streams(struct web *web, struct json *json) {
-    status_write_streams(web->config.status, json);
+void web_write_streams(const struct web_call *call, struct json *json) {
+    status_write_streams(call->web->config.status, json);
 }
 
-static bool is_member(const struct web *web, struct http_exchange *exchange) {
-    if (web->config.status->membership == NULL) {
-        http_refuse(
-            exchange, 404, "alone",
-            "this recorder is not in a swarm; start qresd with --join FILE");
-        return false;
-    }
-    return true;
+static void write_member_list(const struct web_call *call, const char *key,
+                              enum membership_list list, struct json *json) {
+    json_open(json, key, '[');
+    membership_write_list(call->web->config.status->membership, list, json);
+    json_close(json, ']');
 }
 
-/* {"KEY": and what the nodes know of it. */
-static void answer_list(struct web *web, const char *key,
-                        enum membership_list list,
-                        struct http_exchange *exchange) {
-    char *text = NULL;
-    size_t size = 0;
-    struct json json = {0};
-
-    if (!is_member(web, exchange)) {
-        return;
-    }
-    json.to = open_memstream(&text, &size);
-    if (json.to != NULL) {
-        json_open_compact(&json, NULL, '{');
-        json_open(&json, key, '[');
-        membership_write_list(web->config.status->membership, list, &json);
-        json_close(&json, ']');
-        json_close(&json, '}');
-    }
-    web_answer(exchange, HTTP_JSON, json.to, &text, &size);
+void web_rounds(const struct web_call *call, struct json *json) {
+    write_member_list(call, "rounds", MEMBERSHIP_ROUNDS, json);
 }
 
-void web_rounds(struct web *web, const struct http_request *request,
-                const char *name, struct http_exchange *exchange) {
-    (void)request;
-    (void)name;
-    answer_list(web, "rounds", MEMBERSHIP_ROUNDS, exchange);
+void web_reputation(const struct web_call *call, struct json *json) {
+    write_member_list(call, "reputation", MEMBERSHIP_REPUTATION, json);
 }
 
-void web_reputation(struct web *web, const struct http_request *request,
-                    const char *name, struct http_exchange *exchange) {
-    (void)request;
-    (void)name;
-    answer_list(web, "reputation", MEMBERSHIP_REPUTATION, exchange);
-}
-
-void web_genes(struct web *web, const struct http_request *request,
-               const char *name, struct http_exchange *exchange) {
-    (void)request;
-    (void)name;
-    answer_list(web, "genes", MEMBERSHIP_GENES, exchange);
+void web_genes(const struct web_call *call, struct json *json) {
+    write_member_list(call, "genes", MEMBERSHIP_GENES, json);
 }
 
 /* With what the node and its neighbourhood have to say of them. */
-void web_peers(struct web *web, const struct http_request *request,
-               const char *name, struct http_exchange *exchange) {
-    char *text = NULL;
-    size_t size = 0;
-    struct json json = {0};
-
-    (void)name;
-    if (!is_member(web, exchange)) {
-        return;
-    }
-    json.to = open_memstream(&text, &size);
-    if (json.to != NULL) {
-        json_open_compact(&json, NULL, '{');
-        membership_write(web->config.status->membership, find_stamp(request),
-                         &json);
-        json_integer(&json, "pid", getpid());
-        json_close(&json, '}');
-    }
-    web_answer(exchange, HTTP_JSON, json.to, &text, &size);
+void web_peers(const struct web_call *call, struct json *json) {
+    membership_write(call->web->config.status->membership,
+                     find_stamp(call->request), json);
+    json_integer(json, "pid", getpid());
 }
 
 static void steer(struct web *web, struct http_exchange *exchange,
@@ -165,26 +112,20 @@ static void steer(struct web *web, struct http_exchange *exchange,
     }
 }
 
-void web_swarm_start(struct web *web, const struct http_request *request,
-                     const char *name, struct http_exchange *exchange) {
-    (void)request;
-    (void)name;
-    steer(web, exchange, true);
+void web_swarm_start(const struct web_call *call) {
+    steer(call->web, call->exchange, true);
 }
 
-void web_swarm_stop(struct web *web, const struct http_request *request,
-                    const char *name, struct http_exchange *exchange) {
-    (void)request;
-    (void)name;
-    steer(web, exchange, false);
+void web_swarm_stop(const struct web_call *call) {
+    steer(call->web, call->exchange, false);
 }
 
-void web_write_stats(struct web *web, struct json *json) {
-    const struct status *status = web->config.status;
+void web_write_stats(const struct web_call *call, struct json *json) {
+    const struct status *status = call->web->config.status;
     struct http_counts counts;
     unsigned long long read = 0;
     unsigned long long safe = 0;
-    unsigned long long rejected = web->ingest.rejected_count;
+    unsigned long long rejected = call->web->ingest.rejected_count;
     struct archive_gain gain = {0};
 
     for (size_t i = 0; i < status->set->count; i++) {
@@ -198,7 +139,7 @@ void web_write_stats(struct web *web, struct json *json) {
             gain.after += stream->stats.gain.after;
         }
     }
-    http_count(web->server, &counts);
+    http_count(call->web->server, &counts);
     json_open(json, "stats", '{');
     json_count(json, "rows_read", read);
     json_count(json, "rows_safe", safe);
@@ -266,8 +207,8 @@ static void write_regime(const struct gauge *gauge, struct json *json) {
               (int)gauge->decimals);
 }
 
-void web_write_analytics(struct web *web, struct json *json) {
-    write_models(web, write_regime, json);
+void web_write_analytics(const struct web_call *call, struct json *json) {
+    write_models(call->web, write_regime, json);
 }
 
 /* As integers: pages in a browser compute with the same bits. */
@@ -291,8 +232,8 @@ static void write_model(const struct gauge *gauge, struct json *json) {
     json_close(json, ']');
 }
 
-void web_write_wisdom(struct web *web, struct json *json) {
-    write_models(web, write_model, json);
+void web_write_wisdom(const struct web_call *call, struct json *json) {
+    write_models(call->web, write_model, json);
 }
 
 /* ---- settings ----------------------------------------------------------- */
@@ -351,14 +292,14 @@ static void write_privacy(const struct settings *settings, struct json *json) {
 }
 
 /* As they hold, defaults too. Files of secrets are named, not read. */
-void web_write_settings(struct web *web, struct json *json) {
-    const struct settings *settings = web->config.settings;
+void web_write_settings(const struct web_call *call, struct json *json) {
+    const struct settings *settings = call->web->config.settings;
 
     json_open(json, "settings", '{');
-    json_text(json, "state", web->config.status->state);
+    json_text(json, "state", call->web->config.status->state);
     write_keys(settings, false, json);
     write_privacy(settings, json);
-    forward_status_write_settings(web->config.status, json);
+    forward_status_write_settings(call->web->config.status, json);
     json_open(json, "streams", '[');
     for (size_t i = 0; i < settings->count; i++) {
         const struct stream_setting *stream = &settings->streams[i];

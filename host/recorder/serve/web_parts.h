@@ -56,19 +56,24 @@ struct web {
     struct web_readers readers;
 };
 
-/* `name`: what stands in the path for {name}; or NULL. */
-typedef void web_page(struct web *web, const struct http_request *request,
-                      const char *name, struct http_exchange *exchange);
+struct web_call {
+    struct web *web;
+    const struct http_request *request;
+    const char *name; /* what stands in the path for {name} */
+    struct http_exchange *exchange;
+};
+
+typedef void web_page(const struct web_call *call);
 /* Adds members to the open JSON object. */
-typedef void web_writer(struct web *web, struct json *json);
+typedef void web_writer(const struct web_call *call, struct json *json);
 
 /* web_pages.c */
 web_page web_health;
 web_page web_status;
-web_page web_peers;
-web_page web_rounds;
-web_page web_reputation;
-web_page web_genes;
+web_writer web_peers;
+web_writer web_rounds;
+web_writer web_reputation;
+web_writer web_genes;
 web_page web_swarm_start;
 web_page web_swarm_stop;
 web_writer web_write_streams;

@@ -12,7 +12,6 @@
 /* Rows of a request that are not safe yet. */
 struct post {
     struct post *next;
-    struct web *web;
     struct http_exchange *exchange; /* NULL: nobody waits any more */
     const struct stream *stream;
     uint64_t rows;
@@ -138,12 +137,11 @@ static void refuse_rows(struct http_exchange *exchange,
     }
 }
 
-void web_post(struct web *web, const struct http_request *request,
-              const char *name, struct http_exchange *exchange) {
-    struct source *source = find_source(web, name, exchange);
+void web_post(const struct web_call *call) {
+    struct source *source = find_source(call->web, call->name, call->exchange);
     struct post *post;
-    const struct qres_cell body = {(const uint8_t *)request->body,
-                                   request->body_size};
+    const struct qres_cell body = {(const uint8_t *)call->request->body,
+                                   call->request->body_size};
     struct fault fault = {0};
     enum post_format format;
     uint64_t rows;
@@ -151,8 +149,8 @@ void web_post(struct web *web, const struct http_request *request,
     if (source == NULL) {
         return;
     }
-    if (!find_format(request->type, &format)) {
-        http_refuse(exchange, 415, "type",
+    if (!find_format(call->request->type, &format)) {
+        http_refuse(call->exchange, 415, "type",
                     "unsupported Content-Type: expected application/json, "
                     "application/x-ndjson, text/csv, or text/plain for line "
                     "protocol");
@@ -160,27 +158,26 @@ void web_post(struct web *web, const struct http_request *request,
     }
     post = calloc(1, sizeof *post);
     if (post == NULL) {
-        http_refuse(exchange, 503, "busy", "out of memory");
+        http_refuse(call->exchange, 503, "busy", "out of memory");
         return;
     }
     if (source->type->post(source, format, body, &rows, &fault) != QRES_OK) {
         free(post);
-        refuse_rows(exchange, &fault);
+        refuse_rows(call->exchange, &fault);
         return;
     }
-    *post = (struct post){.next = web->posts,
-                          .web = web,
-                          .exchange = exchange,
+    *post = (struct post){.next = call->web->posts,
+                          .exchange = call->exchange,
                           .stream = &source->stream,
                           .rows = rows,
                           .safe = source->stream.stats.read[STREAM_ROWS],
                           .journal_size = source->stream.stats.journal_size};
-    web->posts = post;
-    http_wait(exchange,
+    call->web->posts = post;
+    http_wait(call->exchange,
               &(struct http_worker){.stop = is_left, .context = post});
     stream_flush(&source->stream);
     if (rows == 0) { /* an event without a frame may cause no commit */
-        web_look_at_posts(web);
+        web_look_at_posts(call->web);
     }
 }
 

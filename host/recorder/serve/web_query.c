@@ -71,31 +71,29 @@ static void start_query(struct web *web, const struct http_request *request,
     }
 }
 
-void web_query(struct web *web, const struct http_request *request,
-               const char *name, struct http_exchange *exchange) {
-    struct http_request merged = *request;
+void web_query(const struct web_call *call) {
+    struct http_request merged = *call->request;
     char *form = NULL;
 
-    (void)name;
-    if (request->body_size == 0 ||
-        strncmp(request->type, FORM_TYPE, strlen(FORM_TYPE)) != 0) {
-        start_query(web, request, exchange);
-    } else if ((form = strndup(request->body, request->body_size)) == NULL) {
-        http_refuse(exchange, 503, "memory", "out of memory");
-    } else if (strlen(form) != request->body_size ||
+    if (call->request->body_size == 0 ||
+        strncmp(call->request->type, FORM_TYPE, strlen(FORM_TYPE)) != 0) {
+        start_query(call->web, call->request, call->exchange);
+    } else if ((form = strndup(call->request->body,
+                               call->request->body_size)) == NULL) {
+        http_refuse(call->exchange, 503, "memory", "out of memory");
+    } else if (strlen(form) != call->request->body_size ||
                !http_form_split(form, &merged)) {
         http_refuse(
-            exchange, 400, "invalid",
+            call->exchange, 400, "invalid",
             "invalid form: it has a NUL byte or more than 32 parameters");
     } else {
-        start_query(web, &merged, exchange);
+        start_query(call->web, &merged, call->exchange);
     }
     free(form);
 }
 
-void web_influx_query(struct web *web, const struct http_request *request,
-                      const char *name, struct http_exchange *exchange) {
-    if (web_influx_begin(web, exchange)) {
-        web_query(web, request, name, exchange);
+void web_influx_query(const struct web_call *call) {
+    if (web_influx_begin(call->web, call->exchange)) {
+        web_query(call);
     }
 }
