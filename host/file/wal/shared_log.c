@@ -37,7 +37,7 @@ struct snapshot {
     bool has_data;              /* the ring has a byte other than zero */
     uint64_t synced;            /* records with lower numbers were durable */
     struct qres_buffer records; /* the selected ones, as in the file */
-    struct qres_buffer runs;    /* struct run */
+    ARRAY(struct run) runs;
 };
 
 /* ---- finding the records ------------------------------------------------ */
@@ -68,11 +68,6 @@ static int read_header(struct snapshot *snapshot, struct fault *fault) {
     return QRES_OK;
 }
 
-static struct run *runs_of(const struct snapshot *snapshot, size_t *count) {
-    *count = snapshot->runs.size / sizeof(struct run);
-    return (struct run *)(void *)snapshot->runs.data;
-}
-
 static bool is_selected(const struct shared_log_selection *selection,
                         const struct shared_log_record *record) {
     int kind =
@@ -90,8 +85,8 @@ static int keep_record(struct snapshot *snapshot,
     const struct run run = {frame->number, frame->number,
                             snapshot->records.size,
                             snapshot->records.size + bytes.size};
-    size_t count;
-    struct run *runs = runs_of(snapshot, &count);
+    size_t count = snapshot->runs.count;
+    struct run *runs = snapshot->runs.items;
 
     if (bytes.size != 0 && qres_buffer_put(&snapshot->records, bytes.text,
                                            bytes.size) != QRES_OK) {
@@ -102,7 +97,7 @@ static int keep_record(struct snapshot *snapshot,
     }
     if (count == 0 || frame->number == 0 ||
         runs[count - 1].last != frame->number - 1) {
-        return qres_buffer_put(&snapshot->runs, &run, sizeof run);
+        return ARRAY_PUSH(&snapshot->runs, run);
     }
     runs[count - 1].last = run.last;
     runs[count - 1].end = run.end;
@@ -204,24 +199,13 @@ static int compare_runs(const void *left, const void *right) {
 
 /* The second header tells which records may have been overwritten meanwhile. */
 static int take_snapshot(struct snapshot *snapshot, struct fault *fault) {
-    int result = read_header(snapshot, fault);
-    size_t count;
-    struct run *runs;
-
     snapshot->records.size = 0;
-    snapshot->runs.size = 0;
+    snapshot->runs.count = 0;
     snapshot->has_data = false;
-    if (result == QRES_OK) {
-        result = search_ring(snapshot, fault);
-    }
-    if (result == QRES_OK) {
-        result = read_header(snapshot, fault);
-    }
-    runs = runs_of(snapshot, &count);
-    if (count > 1) {
-        qsort(runs, count, sizeof *runs, compare_runs);
-    }
-    return result;
+    RETURN_IF_ERROR(read_header(snapshot, fault));
+    RETURN_IF_ERROR(search_ring(snapshot, fault));
+    ARRAY_SORT(&snapshot->runs, compare_runs);
+    return read_header(snapshot, fault);
 }
 
 /* ---- passing them on ---------------------------------------------------- */
@@ -232,12 +216,11 @@ static int take_snapshot(struct snapshot *snapshot, struct fault *fault) {
  */
 static uint64_t count_missing(const struct snapshot *snapshot, uint64_t synced,
                               size_t *run_count) {
-    size_t count;
-    const struct run *runs = runs_of(snapshot, &count);
+    const struct run *runs = snapshot->runs.items;
     uint64_t next = snapshot->header.first;
     uint64_t missing = 0;
 
-    for (*run_count = 0; *run_count < count; ++*run_count) {
+    for (*run_count = 0; *run_count < snapshot->runs.count; ++*run_count) {
         const struct run *run = &runs[*run_count];
 
         if (run->first > next && next >= synced) {
@@ -253,8 +236,7 @@ static int visit_runs(const struct snapshot *snapshot, size_t run_count,
                       shared_log_visit *visit, void *context,
                       struct fault *fault) {
     const struct shared_log_header all = {snapshot->header.salt, 0};
-    size_t count;
-    const struct run *runs = runs_of(snapshot, &count);
+    const struct run *runs = snapshot->runs.items;
     uint64_t next = snapshot->header.first;
     int result = QRES_OK;
 
@@ -343,7 +325,7 @@ static int read_log(void *context, const char *file, struct fault *fault) {
     result = read_snapshot(reading, file, &snapshot, fault);
     (void)close(snapshot.file.fd);
     qres_buffer_free(&snapshot.records);
-    qres_buffer_free(&snapshot.runs);
+    ARRAY_FREE(&snapshot.runs);
     return result;
 }
 

@@ -69,32 +69,23 @@ static void is_left(void *context) {
 /* NULL: the request is refused, and has its answer. */
 static struct source *find_source(struct web *web, const char *name,
                                   struct http_exchange *exchange) {
-    const struct status *status = web->config.status;
+    struct source *source = source_set_find(web->config.status->set, name);
 
-    for (size_t i = 0; i < status->set->count; i++) {
-        struct source *source = &status->set->sources[i];
-
-        if (strcmp(source->stream.config.name, name) != 0) {
-            continue;
-        }
+    if (source == NULL) {
+        http_refuse(exchange, 404, "stream",
+                    "no such stream; GET /api/v1/streams lists them");
+    } else if (source->type->post == NULL || source->part != NULL ||
+               source->lines.by_name) {
         /* Another table in a stream has the lines of its program as text. */
-        if (source->type->post == NULL || source->part != NULL ||
-            source->lines.by_name) {
-            http_refuse(exchange, 409, "source",
-                        "this stream does not accept posted rows; start qresd "
-                        "with --post NAME, using a plain name (not NAME/PART) "
-                        "and no by-name");
-            return NULL;
-        }
-        if (source->stream.is_failing) {
-            http_refuse(exchange, 503, "unwritten",
-                        source->stream.failure.reason);
-            return NULL;
-        }
+        http_refuse(exchange, 409, "source",
+                    "this stream does not accept posted rows; start qresd "
+                    "with --post NAME, using a plain name (not NAME/PART) "
+                    "and no by-name");
+    } else if (source->stream.is_failing) {
+        http_refuse(exchange, 503, "unwritten", source->stream.failure.reason);
+    } else {
         return source;
     }
-    http_refuse(exchange, 404, "stream",
-                "no such stream; GET /api/v1/streams lists them");
     return NULL;
 }
 

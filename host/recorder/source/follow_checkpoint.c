@@ -265,9 +265,7 @@ static int before_append(void *context, enum stream_content content,
     if (saved->place.inode == 0 || is_counted(own, content, file)) {
         return QRES_OK;
     }
-    if (stream_sync(&follow->source->stream, fault) != QRES_OK) {
-        return fault->result;
-    }
+    RETURN_IF_ERROR(stream_sync(&follow->source->stream, fault));
     if (now->inode == saved->place.inode && now->begun == saved->place.begun) {
         /* Nothing had been read when the place was noted. */
         saved->place.head_size = now->head_size;
@@ -321,9 +319,7 @@ static int commit(void *context, struct fault *fault) {
         own->since[i] = own->next_skip[i];
         note_files(follow, i);
     }
-    if (save_kept(follow, fault) != QRES_OK) {
-        return fault->result;
-    }
+    RETURN_IF_ERROR(save_kept(follow, fault));
     own->saved_s = now;
     return QRES_OK;
 }

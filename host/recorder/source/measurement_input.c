@@ -61,9 +61,6 @@ static int write_list(const char *path, const struct name_table *names,
     struct output output;
     int result = output_open(&output, path, true, fault);
 
-    if (result != QRES_OK) {
-        return result;
-    }
     for (uint32_t i = 0; i < names->count && result == QRES_OK; i++) {
         result = output_print(&output, fault, "%s\n",
                               (const char *)name_table_at(names, i).text);
@@ -180,15 +177,10 @@ void measurement_input_resume(struct source *measurement) {
 /* ---- rows --------------------------------------------------------------- */
 
 static int add_target(struct source *source, size_t number) {
-    static const struct target unused = {0};
     struct measurement_input *input = source->measurements;
     const char *name = source->set->sources[number].stream.config.name;
 
-    while (count_targets(input) <= number) {
-        if (ARRAY_PUSH(&input->targets, unused) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-    }
+    RETURN_IF_ERROR(ARRAY_PAD(&input->targets, number + 1));
     if (!target_at(source, number)->is_fed &&
         name_table_add(&input->unsaved, qres_cell_of(name)) == NAME_NONE) {
         return QRES_E_MEMORY;
@@ -203,13 +195,18 @@ static int put_in_measurement(struct source *source,
                               struct fault *fault) {
     struct source_set *set = source->set;
     bool was_full = stream_is_full(&source->stream);
-    struct stream *into;
+    struct stream *into = source_set_stream(set, source, measurement, fault);
     size_t number;
-    int result = source_set_put(set, source, measurement, row, &into, fault);
 
-    if (result != QRES_OK || into == &source->stream) {
-        return result;
+    if (into == NULL) {
+        return fault->result;
     }
+    stream_note_input(into);
+    if (into == &source->stream) {
+        return stream_put_series(into, row, fault);
+    }
+    stream_note_time(&source->stream, series_seconds(row->time_ns));
+    RETURN_IF_ERROR(stream_put_series(into, row, fault));
     number = (size_t)((struct source *)into->config.context - set->sources);
     if (add_target(source, number) != QRES_OK) {
         return fault_code(fault, QRES_E_MEMORY);

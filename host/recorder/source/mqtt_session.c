@@ -39,10 +39,8 @@ static int create_id(struct mqtt_session *session, const char *path,
                      struct fault *fault) {
     struct output output;
 
-    if (mqtt_session_open_temporary(session, fault) != QRES_OK ||
-        output_open(&output, path, false, fault) != QRES_OK) {
-        return fault->result;
-    }
+    RETURN_IF_ERROR(mqtt_session_open_temporary(session, fault));
+    RETURN_IF_ERROR(output_open(&output, path, false, fault));
     return output_finish(
         &output, output_print(&output, fault, "%s\n", session->client_id),
         fault);
@@ -212,9 +210,7 @@ static int open_in(struct mqtt_session *session, char *directory,
                    const char *client_id, struct fault *fault) {
     size_t current_count = 0;
 
-    if (archive_make_folder(directory, fault) != QRES_OK) {
-        return fault->result;
-    }
+    RETURN_IF_ERROR(archive_make_folder(directory, fault));
     if (client_id != NULL) {
         (void)snprintf(session->client_id, sizeof session->client_id, "%s",
                        client_id);

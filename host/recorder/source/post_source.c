@@ -60,8 +60,7 @@ static bool is_line_protocol(struct qres_cell body) {
 }
 
 static int collect_line_protocol(struct request *request) {
-    const struct qres_cell tag = {(const uint8_t *)MEASUREMENT_TAG,
-                                  sizeof MEASUREMENT_TAG - 1};
+    const struct qres_cell tag = qres_cell_of(MEASUREMENT_TAG);
     struct line_protocol parser = {.now_ns = request->now_ns,
                                    .uses_arrival =
                                        request->source->options.uses_arrival};
@@ -143,8 +142,7 @@ static int on_table_row(void *context, bool is_text, struct qres_cell header,
         return QRES_E_MEMORY;
     }
     reading->has_other_header |=
-        first->size != header.size ||
-        memcmp(first->data, header.text, header.size) != 0;
+        !qres_cell_same(qres_buffer_view(first), header);
     return reading->is_collecting ? collect_table_row(reading, header, cells)
                                   : QRES_OK;
 }

@@ -174,24 +174,6 @@ struct stream *source_set_stream(struct source_set *set,
     return &source->stream;
 }
 
-int source_set_put(struct source_set *set, struct source *origin,
-                   struct qres_cell measurement, const struct series_row *row,
-                   struct stream **into, struct fault *fault) {
-    struct stream *stream = source_set_stream(set, origin, measurement, fault);
-
-    if (stream == NULL) {
-        return fault->result;
-    }
-    if (into != NULL) {
-        *into = stream;
-    }
-    if (origin != NULL && &origin->stream != stream) {
-        stream_note_time(&origin->stream, series_seconds(row->time_ns));
-    }
-    stream_note_input(stream);
-    return stream_put_series(stream, row, fault);
-}
-
 bool source_set_is_full(const struct source_set *set) {
     size_t size = 0;
 

@@ -35,18 +35,11 @@ int source_set_init(struct source_set *set);
 /* The source of a stream with this stored name, or NULL. */
 struct source *source_set_find(const struct source_set *set, const char *name);
 /*
- * Puts a row into the stream of its measurement, which is created if needed.
- * `origin` is the source that read it, or NULL for HTTP. On success, `*into`
- * receives the stream unless it is NULL.
- *
- * Returns 0, QRES_E_DATA if the stream belongs to another source, QRES_E_LIMIT,
- * QRES_E_STATE if the set is closed, or QRES_E_MEMORY. It does not check
- * whether the stream is full.
+ * The stream of a measurement, which is created if needed. `origin` is the
+ * source that read the row, or NULL for HTTP. Returns NULL with QRES_E_DATA if
+ * the stream belongs to another source, QRES_E_LIMIT, QRES_E_STATE if the set
+ * is closed, or QRES_E_MEMORY. It does not check whether the stream is full.
  */
-int source_set_put(struct source_set *set, struct source *origin,
-                   struct qres_cell measurement, const struct series_row *row,
-                   struct stream **into, struct fault *fault);
-/* The stream that such a row would go to; NULL after the same errors. */
 struct stream *source_set_stream(struct source_set *set,
                                  const struct source *origin,
                                  struct qres_cell measurement,

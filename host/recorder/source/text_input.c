@@ -219,8 +219,7 @@ void source_recall_columns(struct source *source) {
     struct archive_columns last = {0};
 
     if (stream_last_columns(&source->stream, 1, &last) &&
-        tick_know(&source->lines.tick,
-                  (struct qres_cell){last.head.data, last.head.size}) !=
+        tick_know(&source->lines.tick, qres_buffer_view(&last.head)) !=
             QRES_OK) {
         news("%s: cannot restore all recorded column names; new rows may start "
              "another file; no rows are lost, and no action is needed",
@@ -243,10 +242,8 @@ static void recall_header(struct source *source) {
 
     source->lines.notify = on_names_notice;
     if (stream_last_columns(&source->stream, RECALLED_FILES, &last) &&
-        lines_know_stored(
-            &source->lines, (struct qres_cell){last.head.data, last.head.size},
-            (struct qres_cell){last.numeric.data, last.numeric.size},
-            part) != QRES_OK) {
+        lines_know_stored(&source->lines, qres_buffer_view(&last.head),
+                          qres_buffer_view(&last.numeric), part) != QRES_OK) {
         news("%s: out of memory: column names may change",
              source->stream.config.name);
     }

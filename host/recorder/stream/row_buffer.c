@@ -30,12 +30,9 @@ void row_buffer_free(struct row_buffer *list) {
 static bool matches(const struct row_buffer *buffer,
                     enum stream_content content, const struct stream_row *row,
                     const char *day) {
-    struct qres_cell header = row->header;
-
     return !buffer->is_series && buffer->content == content &&
            buffer->quotes_strings == row->quotes_strings &&
-           buffer->header.size == header.size &&
-           memcmp(buffer->header.data, header.text, header.size) == 0 &&
+           qres_cell_same(qres_buffer_view(&buffer->header), row->header) &&
            memcmp(buffer->day, day, ARCHIVE_DAY_SIZE - 1) == 0;
 }
 
@@ -182,7 +179,6 @@ static int add_records(struct stream *stream, struct row_buffer *buffer,
 }
 
 int row_buffer_add_record(struct stream *stream, struct qres_cell payload,
-
                           uint64_t row_count) {
     struct row_buffer *buffer =
         add_buffer(stream, STREAM_ROWS, (struct qres_cell){0});

@@ -34,7 +34,6 @@ int row_buffer_add_series(struct stream *stream, const struct series_row *row,
                           struct row_memo *memo);
 /* The same for the payload of a plain record. */
 int row_buffer_add_record(struct stream *stream, struct qres_cell payload,
-
                           uint64_t row_count);
 /* Frees a list of written buffers, but may keep one as stream->spare. */
 void row_buffer_recycle(struct stream *stream, struct row_buffer *list);

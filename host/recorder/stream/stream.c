@@ -221,10 +221,8 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
                    ? put_unindexed(stream, row, fault)
                    : fault->result;
     }
-    if (fault_code(fault, row_buffer_add_series(stream, row, memo)) !=
-        QRES_OK) {
-        return fault->result;
-    }
+    RETURN_IF_ERROR(
+        fault_code(fault, row_buffer_add_series(stream, row, memo)));
     stream->stats.read[STREAM_ROWS]++;
     observe_series(stream, row, stream->series.numbers.items, now_s);
     return QRES_OK;
@@ -246,7 +244,6 @@ static int index_buffered(void *context, const struct series_row *row,
 }
 
 int stream_put_record(struct stream *stream, struct qres_cell payload,
-
                       uint64_t row_count) {
     struct fault ignored = {0}; /* the rows are stored in any case */
 

@@ -217,10 +217,8 @@ static int append_journal(struct stream *stream, struct fault *fault) {
     struct qres_cell records = {buffer->rows.data, buffer->rows.size};
 
     if (buffer->replaces_journal) {
-        if (stream_sync(stream, fault) != QRES_OK ||
-            uplink_journal_replace(journal, records, fault) != QRES_OK) {
-            return fault->result;
-        }
+        RETURN_IF_ERROR(stream_sync(stream, fault));
+        RETURN_IF_ERROR(uplink_journal_replace(journal, records, fault));
     } else if (records.size != 0) { /* otherwise memory ran out */
         if ((buffer->count != 0 &&
              before_append(stream, STREAM_JOURNAL, &file, fault) != QRES_OK) ||
@@ -247,10 +245,8 @@ static int open_day(struct stream *stream, struct stream_archive *slot,
         char name[STREAM_NAME_SIZE];
 
         stream_archive_name(stream->config.name, buffer->content, name);
-        if (archive_open(archive, stream->config.state, name, fault) !=
-            QRES_OK) {
-            return fault->result;
-        }
+        RETURN_IF_ERROR(
+            archive_open(archive, stream->config.state, name, fault));
         archive->coder = code_apart;
         archive->uses_log = true;
     }

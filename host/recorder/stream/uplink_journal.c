@@ -65,9 +65,7 @@ static int read_synced(struct uplink_journal *journal, struct fault *fault) {
     struct qres_buffer *image = &journal->image;
     struct input input;
 
-    if (input_open(&input, journal->path, fault) != QRES_OK) {
-        return fault->result;
-    }
+    RETURN_IF_ERROR(input_open(&input, journal->path, fault));
     if (folder_sync_file(input.fd) != 0) {
         (void)fault_system(fault, "cannot sync");
     } else if (folder_keep(journal->path, fault) == QRES_OK &&
@@ -121,9 +119,7 @@ int uplink_journal_open(struct uplink_journal *journal, const char *state,
     if (journal->directory == NULL || journal->path == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    if (lock_directory(journal, fault) != QRES_OK) {
-        return fault->result;
-    }
+    RETURN_IF_ERROR(lock_directory(journal, fault));
     delete_leftovers(journal);
     if (access(journal->path, F_OK) != 0 && errno == ENOENT) {
         return QRES_OK;
