@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import re
+import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -134,6 +135,11 @@ class Node(Recorder):
         self.printed, self.said, self.heard = process.output, self.heard, ""
         return status
 
+    def shut_down(self, process: Process) -> None:
+        """Sends SIGTERM, calls `end` and requires a successful exit."""
+        process.terminate()
+        assert self.end(process) == 0, self.said
+
     def record(self, text: str, *words: str) -> int:
         return self.end(self.start("--stdin", "x", *words), text)
 
@@ -183,6 +189,14 @@ def swarm_directory() -> Iterator[Path]:
 def main(cases: Iterable[tap.Case]) -> int:
     """Runs cases that receive a Node. They mostly wait, so several run at once."""
     return tap.run(cases, NAMES, fixture=temporary_node, parallel=6)
+
+
+def run_program(
+    program: str, *words: str | Path, text: bool = True, **options: Any
+) -> subprocess.CompletedProcess[Any]:
+    """Runs a program of the build to its end, and captures its output."""
+    return subprocess.run([BUILD / program, *words], capture_output=True, text=text,
+                          timeout=HANG_LIMIT_S, **options)
 
 
 def controlled_disk(node):

@@ -2,12 +2,11 @@
 
 import csv
 import re
-import subprocess
 
 from harness import (
-    BUILD,
     clock,
     read_response,
+    run_program,
     send_request,
     trust_clock,
     wait_until,
@@ -43,17 +42,11 @@ class Influx:
         return int(re.search(rf"^{re.escape(name)} (\d+)$", text, re.MULTILINE)[1])
 
     def stop(self):
-        self.process.terminate()
-        assert self.node.end(self.process) == 0, self.node.said
+        self.node.shut_down(self.process)
 
 
 def table(node, stream, *options):
-    done = subprocess.run(
-        [BUILD / "qres", "query", "--state", node.state, *options, "--", stream],
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    done = run_program("qres", "query", "--state", node.state, *options, "--", stream)
     if "no such stream" in done.stderr:
         return []
     assert done.returncode == 0, done.stderr

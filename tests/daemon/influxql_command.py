@@ -1,21 +1,15 @@
 """influxql_command.py: runs `qres query --influxql`."""
 
 import json
-import subprocess
 
-from harness import BUILD
+from harness import run_program
 
 T0 = 1748736000  # 2025-06-01T00:00:00Z
 QUIET = ("--watch-days", "0", "--anomaly-sensitivity", "off")
 
 
 def command(state, text, *options):
-    return subprocess.run(
-        [BUILD / "qres", "query", "--state", state, "--influxql", text, *options],
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    return run_program("qres", "query", "--state", state, "--influxql", text, *options)
 
 
 def result(state, text):

@@ -1,11 +1,10 @@
 """mqtt_recorder.py: a recorder that subscribes to a broker, and its stored rows."""
 
 import json
-import subprocess
 import time
 from datetime import datetime
 
-from harness import BUILD, HANG_LIMIT_S, main
+from harness import main, run_program
 from mqtt_peers import MOSQUITTO
 
 
@@ -23,11 +22,6 @@ def status(node):
 
 def await_received(node, count):
     node.wait_for(lambda: status(node).get("received", 0) >= count)
-
-
-def stop(node, process):
-    process.terminate()
-    assert node.end(process) == 0, node.said
 
 
 def rows(node, stream, timed=False):
@@ -51,13 +45,7 @@ def expect(found, expected):
 
 
 def run_qresd(node, *words):
-    return subprocess.run(
-        [BUILD / "qresd", "--state", node.state, *words],
-        capture_output=True,
-        text=True,
-        timeout=HANG_LIMIT_S,
-        check=False,
-    )
+    return run_program("qresd", "--state", node.state, *words)
 
 
 def local_time(seconds, offset_s=0, separator="T"):

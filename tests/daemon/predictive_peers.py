@@ -10,14 +10,20 @@ import subprocess
 import threading
 import time
 
-from harness import BUILD, HANG_LIMIT_S, compile_library, free_ports, preload_variables
+from harness import (
+    BUILD,
+    HANG_LIMIT_S,
+    compile_library,
+    free_ports,
+    preload_variables,
+    run_program,
+)
 
 COLD, DIGEST, ASK = 0, 5, 6
 
 
 def qres(node, *words):
-    done = subprocess.run([BUILD / "qres", *map(str, words)], cwd=node.folder,
-                          capture_output=True, text=True, check=False)
+    done = run_program("qres", *map(str, words), cwd=node.folder)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
@@ -85,8 +91,7 @@ class Receiver:
         assert self.process.poll() is None, self.process.log
 
     def stop(self):
-        self.process.terminate()
-        assert self.node.end(self.process) == 0, self.node.said
+        self.node.shut_down(self.process)
 
     def kill(self):
         self.process.kill()

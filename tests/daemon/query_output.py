@@ -3,14 +3,12 @@
 import csv
 import io
 import json
-import subprocess
 
-from harness import BUILD
+from harness import run_program
 
 
 def qres(*words):
-    return subprocess.run([BUILD / "qres", *words], capture_output=True,
-                          check=True).stdout.decode()
+    return run_program("qres", *words, text=False, check=True).stdout.decode()
 
 
 def objects(text):

@@ -16,12 +16,11 @@ import sys
 from contextlib import contextmanager
 from unittest import SkipTest
 
-from harness import BUILD, HANG_LIMIT_S, NAMES, Recorder, free_ports, tap
+from harness import BUILD, HANG_LIMIT_S, NAMES, Recorder, free_ports, run_program, tap
 
 
 def run(work, program, *words):
-    return subprocess.run([BUILD / program, *map(str, words)], cwd=work, input="",
-                          capture_output=True, text=True, timeout=HANG_LIMIT_S)
+    return run_program(program, *map(str, words), cwd=work, input="")
 
 
 def show(work, *words):

@@ -25,6 +25,7 @@ from harness import (
     copy_live_directory,
     free_ports,
     preload_variables,
+    run_program,
     tap,
     wait_until,
 )
@@ -33,8 +34,7 @@ LONG_NAME = "building_north_floor_three_room_twelve_sensor_temperature"
 
 
 def run(work, program, *words, text=""):
-    return subprocess.run([BUILD / program, *map(str, words)], cwd=work, input=text,
-                          capture_output=True, text=True, timeout=HANG_LIMIT_S)
+    return run_program(program, *map(str, words), cwd=work, input=text)
 
 
 @contextmanager

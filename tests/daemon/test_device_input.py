@@ -131,8 +131,7 @@ def retired_devices_do_not_end_the_check_for_stale_times(node):
         send_datagrams(port, [(HOUR_S, name, 1), (HOUR_S, name, 2)])
         node.hear(process, "get their time of arrival")
         node.wait_for(lambda: node.has_safe("u", 2))
-        process.terminate()
-        assert node.end(process) == 0, node.said
+        node.shut_down(process)
     assert len(values(node, "u")) == 14
 
 
@@ -341,8 +340,7 @@ def statsd_arrives_in_datagrams(node):
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
         for datagram in b"hits:1|c\nhits:1|c", b"temp:21.5|g|#room:hall", b"temp:x|g":
             sender.sendto(datagram, ("127.0.0.1", port))
-    process.terminate()
-    assert node.end(process) == 0, node.said
+    node.shut_down(process)
     same_rows(values(node), [{"metric_type": "counter", "hits": 1}] * 2 + [
         {"metric_type": "gauge", "room": "hall", "temp": 21.5}])
     assert texts(node) == ["temp:x|g"]
@@ -426,8 +424,7 @@ def follow_with_kills(node, make_lines, *options):
     process = node.start(*words)
     node.wait_for(lambda: node.query("x") and
                   any(row["n"] == count for row in values(node)))
-    process.terminate()
-    assert node.end(process) == 0, node.said
+    node.shut_down(process)
     assert sorted(row["n"] for row in values(node)) == list(range(count + 1))
     return count + 1
 

@@ -38,6 +38,7 @@ from harness import (
     Recorder,
     compile_library,
     named_library,
+    run_program,
     tap,
     wait_until,
 )
@@ -128,11 +129,7 @@ class Run(Recorder):
         self.disk.cut_power(keep_names=self.variant // 2 % 2 == 1)
 
     def read(self, stream="x", state=None):
-        done = subprocess.run(
-            [BUILD / "qres", "query", "--state", state or self.state, stream],
-            capture_output=True,
-            text=True,
-        )
+        done = run_program("qres", "query", "--state", state or self.state, stream)
         assert done.returncode == 0 or "no such stream" in done.stderr, done.stderr
         return [row.rstrip(",") for row in done.stdout.splitlines()[1:]]
 

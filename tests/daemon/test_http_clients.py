@@ -15,7 +15,7 @@ import tempfile
 import time
 from contextlib import ExitStack, contextmanager
 
-from harness import BUILD, HANG_LIMIT_S, NAMES, Response, tap, wait_until
+from harness import BUILD, HANG_LIMIT_S, NAMES, Response, run_program, tap, wait_until
 from http_api import Listener, recorder
 
 PATH = "/api/v1/streams/x/samples"
@@ -290,12 +290,7 @@ def accepts_configured_hosts():
         ):
             assert it.ask("/health", headers={"Host": host}).status == status, host
     for key, value in ("http-hosts", "http://a"), ("max-body", "2G"), ("max-rate", "0"):
-        done = subprocess.run(
-            [BUILD / "qresd", "--show", f"--{key}", value],
-            check=False,
-            capture_output=True,
-            text=True,
-        )
+        done = run_program("qresd", "--show", f"--{key}", value)
         assert done.returncode == 2 and f"invalid {key} value" in done.stderr, done
 
 

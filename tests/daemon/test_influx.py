@@ -29,6 +29,7 @@ from harness import (
     free_ports,
     main,
     read_response,
+    run_program,
     send_request,
     wait_until,
 )
@@ -347,13 +348,8 @@ def standard_input_feeds_measurements(node):
     assert "x: 9000 rows passed" in node.said and "m2: 3000 rows synced" in node.said
     (node.folder / "input").write_text(text.replace("m0,", "Küche,"))
     with (node.folder / "input").open() as file:
-        subprocess.run(
-            [BUILD / "qresd", "--state", node.state, "--stdin", "x"],
-            stdin=file,
-            check=True,
-            capture_output=True,
-            timeout=HANG_LIMIT_S,
-        )
+        run_program("qresd", "--state", node.state, "--stdin", "x", text=False,
+                    stdin=file, check=True)
     assert (node.state / "archive/x/measurements").read_text().split() == [
         "m0",
         "m1",
@@ -387,8 +383,7 @@ def log_and_status_name_line_protocol(node):
     )
     assert "gate         line protocol," in status, status
     assert "Küche        1 series," in status, status
-    process.terminate()
-    assert node.end(process) == 0, node.said
+    node.shut_down(process)
 
 
 def collectd_sends_datagrams(node):
@@ -412,8 +407,7 @@ def collectd_sends_datagrams(node):
     node.wait_for(lambda: len(table(node, "load")) >= 2)
     collectd.terminate()
     collectd.wait()
-    process.terminate()
-    assert node.end(process) == 0, node.said
+    node.shut_down(process)
     for row in table(node, "load"):
         assert row["host"] == "box" and float(row["shortterm"]) >= 0, row
         assert (

@@ -76,8 +76,7 @@ def write_inputs(node, inputs, suffix=""):
 def await_streams(node, process, streams):
     for stream in streams:
         node.hear(process, f"{stream}: detected ")
-    process.terminate()
-    assert node.end(process) == 0, node.said
+    node.shut_down(process)
 
 
 def same_table_as_compress(node):
@@ -169,8 +168,7 @@ def parts_keep_their_own_types(node):
              for word in write_inputs(node, inputs)]
     process = node.start(*words)
     node.wait_for(lambda: len(node.query("x")) == 7)
-    process.terminate()
-    assert node.end(process) == 0, node.said
+    node.shut_down(process)
     assert [(row["j.id"], row["c.v"]) for row in recorded(node, "x")] == [
         (str(i), i) for i in range(1, 7)]
 
@@ -186,8 +184,7 @@ def first_row_needs_no_second(node):
     inputs = {"plain": "1,2\n", "unit": "kitchen,21C\n", "quote": '1,"x\n2,y\n'}
     process = node.start(*write_inputs(node, inputs))
     node.wait_for(lambda: [len(node.query(name)) for name in inputs] == [2, 2, 3])
-    process.terminate()
-    assert node.end(process) == 0, node.said
+    node.shut_down(process)
 
 
 def rows_of_several_lines_survive_kills(node):
@@ -239,8 +236,7 @@ def continue_files(node, kind, suffix):
     process = node.start(*write_inputs(node, inputs, suffix))
     node.wait_for(lambda: all(len(node.query(name)) >= len(old) + 2
                               for name, old in before.items()))
-    process.terminate()
-    assert node.end(process) == 0, node.said
+    node.shut_down(process)
     check_continued(node, before, lambda _: 2)
 
 

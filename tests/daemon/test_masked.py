@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import random
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -19,7 +18,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, tap, wait_until
+from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, run_program, tap, wait_until
 from recorder_group import RecorderGroup
 from vector_swarm import calm_readings
 
@@ -34,8 +33,7 @@ Nodes = dict[int, dict[str, Any]]
 
 
 def qres(folder: Path, *words: str) -> str:
-    done = subprocess.run([BUILD / "qres", *words], cwd=folder, capture_output=True,
-                          text=True, check=False)
+    done = run_program("qres", *words, cwd=folder)
     assert done.returncode in (0, 1), done
     return done.stdout
 
@@ -144,12 +142,10 @@ def rosters_that_do_not_count(folder: Path) -> None:
     roster = folder / "fleet/masked.roster"
 
     def refuses(wanted: str, *words: str) -> None:
-        done = subprocess.run(
-            [BUILD / "qresd", "--state", "refusing", "--stdin", "t",
-             *(words or ("--masked", "yes")),
-             "--join", "fleet/node-01.join", "--listen",
-             f"127.0.0.1:{free_ports(1)[0]}"], cwd=folder, capture_output=True,
-            text=True, check=False, input="", timeout=HANG_LIMIT_S)
+        done = run_program("qresd", "--state", "refusing", "--stdin", "t",
+                           *(words or ("--masked", "yes")), "--join",
+                           "fleet/node-01.join", "--listen",
+                           f"127.0.0.1:{free_ports(1)[0]}", cwd=folder, input="")
         assert (done.returncode == 0) == (wanted in {"", NO_PART, UNMASKED}), done
         assert wanted in done.stderr, done
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import json
 import random
-import subprocess
 import sys
 import time
 from contextlib import contextmanager
@@ -17,7 +16,7 @@ from functools import partial
 from typing import Any
 
 import replayed
-from harness import BUILD, COUNT, HANG_LIMIT_S, NAMES, free_ports, tap
+from harness import BUILD, COUNT, NAMES, free_ports, run_program, tap
 from member_swarm import NODES, Swarm
 
 KILLS = 2 if COUNT is None else COUNT
@@ -48,11 +47,10 @@ def speaks_again(number: int, before: int, nodes: dict[int, dict[str, Any]]) -> 
 
 def says_what_it_cannot_learn(swarm: Swarm) -> None:
     for column, wanted in ("b", 0), ("c", 1):
-        done = subprocess.run(
-            [BUILD / "qresd", "--state", "first", "--stdin", "x", "--speaks",
-             f"x:{column}", "--join", "fleet/node-01.join", "--listen",
-             f"127.0.0.1:{swarm.ports[0]}"], cwd=swarm.directory, input="a,b\n1,2\n",
-            capture_output=True, text=True, check=False, timeout=HANG_LIMIT_S)
+        done = run_program("qresd", "--state", "first", "--stdin", "x", "--speaks",
+                           f"x:{column}", "--join", "fleet/node-01.join", "--listen",
+                           f"127.0.0.1:{swarm.ports[0]}", cwd=swarm.directory,
+                           input="a,b\n1,2\n")
         assert done.returncode == 0, done
         assert done.stderr.count("the input has no column c") == wanted, done
 
@@ -94,10 +92,9 @@ def killed_member_is_back(swarm: Swarm) -> None:
 
 def one_process_is_a_node(swarm: Swarm) -> None:
     for state in "state", "other":
-        done = subprocess.run(
-            [BUILD / "qresd", "--state", state, "--join", "fleet/node-01.join",
-             "--listen", f"127.0.0.1:{free_ports(1)[0]}"], cwd=swarm.directory,
-            capture_output=True, text=True, check=False, timeout=HANG_LIMIT_S)
+        done = run_program("qresd", "--state", state, "--join", "fleet/node-01.join",
+                           "--listen", f"127.0.0.1:{free_ports(1)[0]}",
+                           cwd=swarm.directory)
         assert done.returncode == 3, done
         assert "another qresd is already using this join file" in done.stderr, done
 

@@ -7,24 +7,18 @@ Usage: test_monitor.py BUILD [CASE...]. Prints TAP.
 import json
 import random
 import re
-import subprocess
 import sys
 import time
 import urllib.request
 from datetime import datetime
 
-from harness import BUILD, HANG_LIMIT_S, Node, free_ports, main, stations
+from harness import HANG_LIMIT_S, Node, free_ports, main, run_program, stations
 from http_api import read_metrics
 from series_input import START_S, line, wait_for_rows
 
 
 def status_text(node):
-    return subprocess.run(
-        [BUILD / "qres", "node", "status", "--state", node.state],
-        capture_output=True,
-        text=True,
-        check=False,
-    ).stdout
+    return run_program("qres", "node", "status", "--state", node.state).stdout
 
 
 def tend(node):
@@ -221,21 +215,8 @@ def reports_the_status_of_thousands_of_streams(node):
 
 def node_trains_on_one_series_of_a_measurement(node):
     places = [f"127.0.0.1:{port}" for port in free_ports(2)]
-    subprocess.run(
-        [
-            BUILD / "qres",
-            "swarm",
-            "init",
-            "hill",
-            "--nodes",
-            "2",
-            "-q",
-            "--contacts",
-            ",".join(places),
-        ],
-        cwd=node.folder,
-        check=True,
-    )
+    run_program("qres", "swarm", "init", "hill", "--nodes", "2", "-q", "--contacts",
+                ",".join(places), cwd=node.folder, check=True)
     peer = Node(node.folder)
     peer.state, peer.started = node.folder / "peer", node.started
     other = peer.start(
@@ -269,27 +250,13 @@ def node_trains_on_one_series_of_a_measurement(node):
     node.wait_for(readings_left)
     assert readings_left() == before - 5, (before, node.status())
     for each in process, other:
-        each.terminate()
-        assert node.end(each) == 0, node.said
+        node.shut_down(each)
 
 
 def neighbours_get_the_fields_of_one_device(node):
     """A reading that is out of range shows which ones are passed on."""
-    subprocess.run(
-        [
-            BUILD / "qres",
-            "swarm",
-            "init",
-            "hill",
-            "--nodes",
-            "3",
-            "-q",
-            "--neighbours",
-            "t,h",
-        ],
-        cwd=node.folder,
-        check=True,
-    )
+    run_program("qres", "swarm", "init", "hill", "--nodes", "3", "-q", "--neighbours",
+                "t,h", cwd=node.folder, check=True)
     assert (
         node.record(
             line("m,d=a", "t=1e12,h=1", START_S) + line("m,d=b", "t=1,h=1e12", START_S),

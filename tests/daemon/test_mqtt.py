@@ -23,7 +23,6 @@ from mqtt_recorder import (
     run_qresd,
     start,
     status,
-    stop,
     texts,
 )
 
@@ -37,7 +36,7 @@ def record(node, topics, messages, *options):
         broker.publish(messages)
         await_received(node, len(messages))
         last = status(node)
-        stop(node, process)
+        node.shut_down(process)
     return last
 
 
@@ -206,7 +205,7 @@ def retained_messages_need_a_timestamp(node):
         broker.publish([("d/b", "3")], retain=True)  # new, although it is kept
         await_received(node, 4)
         expect(status(node)["skipped"]["retained"], 2)
-        stop(node, process)
+        node.shut_down(process)
     expect(rows(node, "x"), [{"device": "a", "t": 1}, {"device": "b", "value": 3}])
     expect(rows(node, "x", True)[0]["time"], then)
     expect(texts(node, "x"), [])
@@ -332,7 +331,7 @@ def credentials_stay_secret(node):
         )
         assert str(login) in config and "\nqres_mqtt_connected 1\n" in metrics
         visible = config + metrics + json.dumps(node.status())
-        stop(node, process)
+        node.shut_down(process)
     assert (
         "hunter2" not in visible + node.said + run_qresd(node, *words, "--show").stdout
     )
@@ -343,7 +342,7 @@ def refused_subscription_is_reported(node):
     with Broker(node.folder) as broker:
         process = start(node, Proxy(broker, deny=True).url, "x=a/+b")
         expect(status(node)["subscriptions_refused"], 1)
-        stop(node, process)
+        node.shut_down(process)
     assert "refused the subscription to a/+ (Not authorized)" in node.said, node.said
 
 
@@ -361,7 +360,7 @@ def expect_refusal(node, port, message, *options):
     url = f"mqtts://127.0.0.1:{port}"
     process = node.start("--mqtt", url, "--topic", "x=a", *options)
     node.hear(process, "; retrying")
-    stop(node, process)
+    node.shut_down(process)
     assert message in node.said and "connected to" not in node.said, node.said
 
 
@@ -377,7 +376,7 @@ def tls_with_a_client_certificate(node):
             process = start(node, url, "x=a", options=client + options, **variables)
             broker.publish(("a", str(i)) for i in range(300))
             await_received(node, 300)
-            stop(node, process)
+            node.shut_down(process)
     expect([row["value"] for row in rows(node, "x")], [*range(300)] * 2)
 
 
@@ -399,7 +398,7 @@ def silent_broker_blocks_nothing(node):
         with server.accept()[0]:
             process.write("a,b\n1,2\n")
             node.wait_for(lambda: node.query("y")[1:])
-            stop(node, process)
+            node.shut_down(process)
 
 
 CASES = [

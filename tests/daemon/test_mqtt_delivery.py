@@ -22,7 +22,6 @@ from mqtt_recorder import (
     run_qresd,
     start,
     status,
-    stop,
     texts,
 )
 
@@ -94,7 +93,7 @@ def acknowledges_only_durable_messages(node):
         node.wait_for(lambda: has_acknowledged(target))
         count = publisher.finish()
         await_received(node, count)
-        stop(node, process)
+        node.shut_down(process)
     expect(values(node), [*range(count)])
     expect(proxy.acknowledged, count)
 
@@ -111,7 +110,7 @@ def keeps_the_sync_interval(node):
             assert proxy.acknowledged <= durable(node)
             synced.add(durable(node))
         assert len(synced) <= 2, synced  # the first sync does not wait
-        stop(node, process)
+        node.shut_down(process)
     expect(proxy.acknowledged, 500)
 
 
@@ -122,7 +121,7 @@ def syncs_when_the_window_is_full(node, **broker_kind):
         expect(status(node)["protocol"], "3.1.1")
         broker.publish(numbers(0, 200))
         await_received(node, 200)
-        stop(node, process)
+        node.shut_down(process)
     expect(values(node), [*range(200)])
     assert node.said.count("cannot connect") <= 1, node.said
 
@@ -153,7 +152,7 @@ def failing_disk_pauses_and_is_published(node):
         expect(proxy.acknowledged, 1)
         (node.folder / "broken").unlink()
         node.wait_for(lambda: proxy.acknowledged == 51)
-        stop(node, process)
+        node.shut_down(process)
     expect(sorted(values(node)), [*range(51)])
 
 
@@ -166,19 +165,19 @@ def keeps_alive_between_rare_syncs(node):
             time.sleep(1)
         await_received(node, 20)
         expect(status(node)["connections"], 1)
-        stop(node, process)
+        node.shut_down(process)
     expect(values(node), [*range(20)])
 
 
 def small_mqtt_5_window_does_not_limit_the_rate(node):
     """Without extra syncs, one window per sync interval would take 300 s."""
     with Broker(node.folder) as broker:
-        stop(node, start(node, broker.url, "x=a"))
+        node.shut_down(start(node, broker.url, "x=a"))
         broker.publish(numbers(0, 3000))
         url = Proxy(broker, window=20).url
         process = node.start("--mqtt", url, "--topic", "x=a", "--sync", "2s")
         await_received(node, 3000)
-        stop(node, process)
+        node.shut_down(process)
     expect(values(node), [*range(3000)])
 
 
@@ -196,11 +195,11 @@ def stop_and_reload_duplicate_nothing(node):
             process.send_signal(signal.SIGHUP)
             node.hear(process, "resumed session")
             await_received(node, 30)
-            stop(node, process)
+            node.shut_down(process)
             process = start(node, broker.url, "x=a")
         count = publisher.finish()
         node.wait_for(lambda: count - 1 in values(node))
-        stop(node, process)
+        node.shut_down(process)
     expect(values(node), [*range(count)])
 
 
@@ -220,7 +219,7 @@ def waits_for_the_broker_and_subscribes_again(node):
             await_received(node, i + 1)
         (node.folder / "mosquitto.db").unlink()
         node.hear(process, "lost the connection")
-    stop(node, process)
+    node.shut_down(process)
     expect(values(node), [0, 1])
 
 
@@ -229,7 +228,7 @@ def lost_session_is_reported(node):
     broker = Broker(node.folder)
     process = node.start("--mqtt", broker.url, "--topic", "x=a")
     node.hear(process, "Connection refused; retrying")
-    stop(node, process)
+    node.shut_down(process)
     for is_lost in False, False, True:
         if is_lost:
             (node.folder / "mosquitto.db").unlink()
@@ -238,29 +237,29 @@ def lost_session_is_reported(node):
             expect("warning: the broker has lost the session" in node.heard, is_lost)
             node.wait_for(lambda: status(node).get("is_connected"))
             expect(status(node)["sessions_lost"], int(is_lost))
-            stop(node, process)
+            node.shut_down(process)
 
 
 def removed_topics_are_unsubscribed(node):
     with Broker(node.folder) as broker:
-        stop(node, start(node, broker.url, "x=a", "y=old/+n"))
+        node.shut_down(start(node, broker.url, "x=a", "y=old/+n"))
         broker.publish(numbers(0, 50, "old/1") + numbers(0, 1))
         process = start(node, broker.url, "x=a")
         node.hear(process, "unsubscribed from old/+")
         broker.publish(numbers(0, 50, "old/1") + numbers(1, 2))
         node.wait_for(lambda: durable(node) == 2)
         expect(status(node)["skipped"]["unmatched"], 50)
-        stop(node, process)
+        node.shut_down(process)
         process = start(node, broker.url, "x=a")
         expect(status(node)["received"], 0)
-        stop(node, process)
+        node.shut_down(process)
     assert "unsubscribed" not in node.said, node.said
 
 
 def test_run_leaves_the_session_alone(node):
     with Broker(node.folder) as broker:
         words = ("--mqtt", broker.url, "--topic", "x=a", "--mqtt-client-id", "hut/1")
-        stop(node, start(node, broker.url, "x=a", options=words[4:]))
+        node.shut_down(start(node, broker.url, "x=a", options=words[4:]))
         broker.publish(numbers(0, 3))
         test = start(node, broker.url, "x=a", options=(*words[4:], "--test"))
         broker.publish(numbers(3, 4))
@@ -270,7 +269,7 @@ def test_run_leaves_the_session_alone(node):
         assert second.returncode == 3, second.stderr
         assert "another recorder uses the client ID hut/1" in second.stderr
         await_received(node, 4)
-        stop(node, process)
+        node.shut_down(process)
     expect(values(node), [0, 1, 2, 3])
 
 
@@ -311,11 +310,11 @@ def ignores_its_own_events(node):
         )
         event = cause_events(node, listener)
         node.wait_for(lambda: status(node)["skipped"]["own_event"] >= 2)
-        stop(node, process)
+        node.shut_down(process)
         broker.publish([("events", event), ("a", "1")])
         process = start(node, url, "x=#", options=("--mqtt-events", "other"))
         node.wait_for(lambda: durable(node) == 1)
-        stop(node, process)
+        node.shut_down(process)
     expect(rows(node, "x"), [{"topic": "a", "value": 1}])
     expect(texts(node, "x"), [])
 
@@ -334,7 +333,7 @@ def kills_lose_and_duplicate_nothing(node):
         return f"d/{i % 7}", json.dumps({"time": stamp, "value": i})
 
     with Broker(node.folder) as broker:
-        stop(node, start(node, broker.url, "x=d/+device"))
+        node.shut_down(start(node, broker.url, "x=d/+device"))
         publisher = Publisher(broker, message)
         # MQTT 3.1.1 syncs after a few messages, so more kills meet a sync.
         urls = [broker.url, Proxy(broker, old="refuse").url]
@@ -353,7 +352,7 @@ def kills_lose_and_duplicate_nothing(node):
         broker.publish([message(count)])
         process = start(node, broker.url, "x=d/+device")
         node.wait_for(lambda: count in values(node))
-        stop(node, process)
+        node.shut_down(process)
     found = [(int(row["device"]), row["value"]) for row in rows(node, "x")]
     expected = [(i % 7, i) for i in range(count + 1)]
     assert found == expected, (len(found), count, sorted({*expected} - {*found})[:20])

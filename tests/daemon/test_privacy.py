@@ -13,7 +13,7 @@ from collections.abc import Callable
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from harness import BUILD, HANG_LIMIT_S, NAMES, Node, free_ports, tap, wait_until
+from harness import HANG_LIMIT_S, NAMES, Node, free_ports, run_program, tap, wait_until
 
 
 def start(node: Node, *terms: str) -> None:
@@ -67,9 +67,8 @@ def terms_without_effect_are_refused(node: Node) -> None:
     for words, wanted in (((*join, "--privacy-days", "30"), "require --privacy"),
                           (("--privacy", "8"), "require a swarm"),
                           ((*join, "--privacy-delta", "1"), "invalid privacy-delta value")):
-        done = subprocess.run(
-            [BUILD / "qresd", "--state", "state", "--stdin", "t", *words], text=True,
-            cwd=node.folder, capture_output=True, stdin=subprocess.DEVNULL, check=False)
+        done = run_program("qresd", "--state", "state", "--stdin", "t", *words,
+                           cwd=node.folder, stdin=subprocess.DEVNULL)
         assert done.returncode == 2 and wanted in done.stderr, (words, done)
 
 

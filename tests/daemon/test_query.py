@@ -8,12 +8,11 @@ import http.client
 import itertools
 import json
 import os
-import subprocess
 import sys
 import urllib.parse
 from contextlib import closing
 
-from harness import BUILD, main, send_request, wait_until
+from harness import main, run_program, send_request, wait_until
 
 
 def day(number, header="time,temp"):
@@ -54,12 +53,8 @@ def request(port, stream, query="", body=None):
 
 
 def command(node, stream, *words, **variables):
-    return subprocess.run(
-        [BUILD / "qres", "query", "-q", "--state", node.state, stream, *words],
-        capture_output=True,
-        check=False,
-        env=dict(os.environ, **variables),
-    )
+    return run_program("qres", "query", "-q", "--state", node.state, stream, *words,
+                       text=False, env=dict(os.environ, **variables))
 
 
 def ask_both(node, port, stream, start=None, stop=None, form="csv"):

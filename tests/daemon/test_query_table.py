@@ -14,7 +14,7 @@ import subprocess
 import sys
 import time
 
-from harness import BUILD, main
+from harness import BUILD, main, run_program
 
 START = 1740700800  # 2025-02-28, so that two days cross a month
 
@@ -24,12 +24,8 @@ def iso(seconds):
 
 
 def run(node, *words, command="query", **variables):
-    return subprocess.run(
-        [BUILD / "qres", command, "--state", node.state, *words],
-        capture_output=True,
-        check=False,
-        env=dict(os.environ, **variables),
-    )
+    return run_program("qres", command, "--state", node.state, *words, text=False,
+                       env=dict(os.environ, **variables))
 
 
 def put_day(node, name, lines, *words, stream="x"):

@@ -31,6 +31,7 @@ from harness import (
     count,
     free_ports,
     main,
+    run_program,
     stations,
     wait_until,
 )
@@ -54,9 +55,8 @@ def goes_on_at_the_next_start(node: Node) -> None:
     # Without rows, too, an answer has what pandas and NumPy want to read.
     assert node.query("x", "--to", "2020-01-01") == ["time,a,b"]
     assert node.query("x", "--to", "2020-01-01", "--jsonl") == []
-    done = subprocess.run(
-        [BUILD / "qres", "query", "--state", node.state, "x", "--npy", "--to",
-         "2020-01-01"], capture_output=True, check=True)
+    done = run_program("qres", "query", "--state", node.state, "x", "--npy", "--to",
+                       "2020-01-01", text=False, check=True)
     assert done.stdout.startswith(b"\x93NUMPY") and b"'shape': (0,)" in done.stdout
 
 
@@ -77,13 +77,11 @@ def follows_a_file_that_is_written_anew(node: Node) -> None:
     wait(5)
     write(50, 70)
     wait(25)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     write(200, 260)
     process = node.start("--follow", f"x={log}")
     wait(60)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.rows() == ["a,b", *rows]
 
 
@@ -93,8 +91,7 @@ def reads_to_the_end_of_a_moved_file(node: Node) -> None:
     def run(safe: int) -> None:
         process = node.start("--follow", f"x={log}")
         node.wait_for(lambda: int(str(node.stream_status().get("rows_safe", -1))) >= safe)
-        process.terminate()
-        assert node.end(process) == 0
+        node.shut_down(process)
 
     log.write_text("a,b\n" + count(0, 5))
     run(5)
@@ -120,8 +117,7 @@ def reads_to_the_end_of_a_copied_file(node: Node) -> None:
         shutil.copy(log, f"{log}.1")
         log.write_text(count(first + 99, first + 100))
     node.wait_for(lambda: node.rows()[-1:] == count(304, 305).split())
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.rows() == ["a,b", *count(0, 305).split()]
 
 
@@ -144,8 +140,7 @@ def reads_a_copy_at_the_next_start(node: Node) -> None:
         log.write_text(count(end - more, end))
     process = node.start("--follow", f"x={log}")
     node.wait_for(lambda: node.rows()[-1:] == count(end - 1, end).split())
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.rows() == ["a,b", *count(0, end).split()]
 
 
@@ -155,15 +150,13 @@ def reads_a_file_that_was_moved_behind_its_back(node: Node) -> None:
     log.write_text("a,b\n" + count(0, 50))
     process = node.start("--follow", f"x={log}")
     node.wait_for(lambda: node.rows()[-1:] == count(49, 50).split())
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     log.write_text("a,b\n" + count(60, 200))
     log.rename(f"{log}.1")
     log.write_text("a,b\n" + count(200, 210))
     process = node.start("--follow", f"x={log}")
     node.wait_for(lambda: node.rows()[-1:] == count(209, 210).split())
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.rows() == ["a,b", *count(0, 50).split(), *count(60, 210).split()]
 
 
@@ -179,8 +172,7 @@ def passes_over_no_row_of_another_file(node: Node) -> None:
     log.write_text("a,b\n" + count(60, 200))
     process = node.start("--follow", f"x={log}")
     node.wait_for(lambda: node.rows()[-1:] == count(199, 200).split())
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.rows() == ["a,b", *count(0, 50).split(), *count(60, 200).split()]
 
 
@@ -218,8 +210,7 @@ def waits_for_another_recorder(node: Node) -> None:
     with log.open("a") as file:
         file.write(count(3000, 3100))
     node.wait_for(lambda: node.rows()[-1:] == count(3099, 3100).split())
-    second.terminate()
-    assert node.end(second) == 0
+    node.shut_down(second)
     assert node.rows()[1:] == count(0, 3100).split()
 
 
@@ -253,8 +244,7 @@ def follows_a_file(node: Node) -> None:
     node.hear(process, f"x: waiting for {log}: No such file")
     log.write_text("a b\n1 1\n2")
     node.wait_for(lambda: node.stream_status().get("rows_safe") == 1)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     with log.open("a") as file:
         file.write(" 2\n3 3\n")
     run(2, signal.SIGINT)
@@ -279,8 +269,7 @@ def takes_datagrams(node: Node) -> None:
         for i in range(5):
             sender.sendto(b"%d;7" % i, ("127.0.0.1", port))
         node.wait_for(lambda: node.stream_status()["rows_safe"] == 5)
-        process.terminate()
-        assert node.end(process) == 0
+        node.shut_down(process)
     assert node.rows() == ["c1,c2", *(f"{i},7" for i in range(5))]
 
 
@@ -298,8 +287,7 @@ def puts_what_speaks_together_into_a_row(node: Node) -> None:
                     sender.sendto(b"%s %d.5" % (name.encode(), i),
                                   ("127.0.0.1", port))
             node.wait_for(lambda: node.stream_status()["rows_safe"] == 2)
-            process.terminate()
-            assert node.end(process) == 0
+            node.shut_down(process)
     assert node.rows() == ["south,north", *(f"{i}.5,{i}.5" for i in range(4))]
     assert "continues in a new one" not in node.said, node.said
 
@@ -364,17 +352,14 @@ def reads_settings_again(node: Node) -> None:
     path.write_text("[stream y]\nfollow = b\n")
     process.send_signal(signal.SIGHUP)
     node.wait_for(lambda: node.has_safe("y", 1))
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.rows("x") == node.rows("y") == ["t", "1"]
 
 
 def says_that_its_clock_is_another(node: Node) -> None:
     """Who set it by mistake has rows of wrong times, also where it is no faster."""
-    done = subprocess.run(
-        [BUILD / "qresd", "--state", node.state, "--stdin", "x"], input="a\n1\n",
-        env=dict(os.environ, QRES_CLOCK="1000000000,1000086400,1"), text=True,
-        capture_output=True, check=False, timeout=HANG_LIMIT_S)
+    done = run_program("qresd", "--state", node.state, "--stdin", "x", input="a\n1\n",
+                       env=dict(os.environ, QRES_CLOCK="1000000000,1000086400,1"))
     assert done.returncode == 0 and "QRES_CLOCK is set" in done.stderr, done
 
 
@@ -451,8 +436,7 @@ def misses_nothing_while_it_reads_settings(node: Node) -> None:
         node.wait_for(lambda: len(node.status()["streams"]) == 1)
         sender.sendto(b"%d" % sent, ("127.0.0.1", port))
         node.wait_for(lambda: node.rows()[-1:] == [str(sent)])
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert "already in use" not in node.said, node.said
     assert node.rows()[1:] == [str(i) for i in range(sent + 1)]
 
@@ -513,8 +497,7 @@ def reads_each_line_once(node: Node) -> None:
         process.finish()
     process = node.start("--follow", f"x={log}")
     node.wait_for(lambda: node.rows()[-1:] == rows[-1:], KILLS)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     found = node.rows()[1:]
     assert found == rows, f"{len(found)} of {len(rows)} rows, from {found[:1]}"
     assert node.rows("x.text")[1:] == words
@@ -554,8 +537,7 @@ def gathers_each_line_once(node: Node) -> None:
         process.finish()
     process = node.start(*words)
     node.wait_for(lambda: node.rows()[-1:] == ticks[-2:-1], KILLS)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.rows() == ["a,b,b.2", *ticks[:-1]]
     assert node.rows("x.text")[1:] == notes
 
@@ -596,8 +578,7 @@ def joins_each_line_of_its_parts_once(node: Node) -> None:
                   KILLS)
     node.wait_for(lambda: node.query("x.a.text", "--columns", "line")[-1:] ==
                   kept["a.text"][-1:])  # it stands behind the last row
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     rows = [row.split(",") for row in node.query("x")]
     assert rows[0] == ["time", "a.v", "a.w", "b.v", "b.w"], rows[0]
     for name, column in (("a", 1), ("b", 3)):
@@ -616,8 +597,7 @@ def joins_every_cell_of_its_parts(node: Node) -> None:
     (node.folder / "b").write_text("time,v\n2026-03-01T00:00:00Z,10\n")
     process = node.start("--follow", "x/a=a", "--follow", "x/b=b")
     node.wait_for(lambda: node.stream_status().get("rows_safe") == 3)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     names, *rows = node.query("x")
     assert names == "time,a.v,a.v.2,a.v.2.2,b.v", names
     assert sorted(rows) == [",4,5,6,", "2026-03-01T00:00:00Z,1,2,3,10",
@@ -647,8 +627,7 @@ def keeps_all_when_power_fails(node: Node) -> None:
         assert not safe or before >= len(node.rows()) > safe
     process = node.start("--follow", f"x={log}")
     node.wait_for(lambda: len(node.rows()) > sent, KILLS)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.rows()[1:] == count(0, sent).split()
 
 
@@ -867,8 +846,7 @@ def takes_a_clock_that_is_set(node: Node) -> None:
                 file.write(count(100 * at, 100 * at + 100))
         for stream in ("x", "y"):
             node.wait_for(partial(has_rows, stream, 100 * at + 101))
-    process.terminate()
-    assert node.end(process) == 0, node.said
+    node.shut_down(process)
     for stream in ("x", "y"):
         # A past day stays in its write-ahead log until maintenance has run.
         days = {path.stem for path in (node.state / "archive" / stream).glob("*.qres*")}
@@ -899,9 +877,7 @@ def gives_columns_of_all_days(node: Node) -> None:
             (("x", "--columns", "d", "--npy"), 'x: --columns: unknown column "d"'),
             (("x", "--from", "10:00"), "x: invalid --from value '10:00'"),
             (("y",), "y: no such stream; `qres query` lists the streams")):
-        done = subprocess.run(
-            [BUILD / "qres", "query", "--state", node.state, *words],
-            capture_output=True, text=True, check=False)
+        done = run_program("qres", "query", "--state", node.state, *words)
         assert (done.returncode == 0) == ("no rows" in told), done
         assert done.stdout == ("time,a,c\n" if "no rows" in told else ""), done
         assert done.stderr.startswith(f"qres: {told}"), done.stderr
@@ -917,9 +893,7 @@ def passes_a_damaged_file(node: Node) -> None:
     assert node.record(count(5, 9)) == 0
     assert "continues in a new one" in node.said, node.said
     assert path.read_bytes() == content
-    done = subprocess.run(  # which keeps nobody from the others
-        [BUILD / "qres", "query", "--state", node.state, "x"],
-        capture_output=True, text=True, check=False)
+    done = run_program("qres", "query", "--state", node.state, "x")
     assert done.returncode != 0 and path.name in done.stderr, done
     assert len(done.stdout.splitlines()) == 5, done.stdout
     path.unlink()
@@ -935,8 +909,7 @@ def passes_damaged_state(node: Node) -> None:
         process = node.start("--follow", f"x={log}")
         node.wait_for(lambda: node.stream_status().get("rows_safe") == 30)
         if number == 0:
-            process.terminate()
-            assert node.end(process) == 0
+            node.shut_down(process)
             place.write_text("hm\n")
     shutil.rmtree(node.state / "archive")
     with log.open("a") as file:
@@ -963,8 +936,7 @@ def names_columns_again_where_its_file_is_gone(node: Node) -> None:
     with log.open("a") as file:
         file.write(count(30, 700))
     node.wait_for(path.exists)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.rows() == ["a,b", *count(30, 700).split()]
 
 
@@ -1026,8 +998,7 @@ def takes_years_of_history(node: Node) -> None:
     assert node.query("x")[1:] == rows
     process = node.start("--follow", "x=log", "--watch-days", "0")
     node.wait_for(lambda: len(list(folder.glob("*.qres-tail"))) <= 3)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.query("x")[1:] == rows
     # What ends by itself leaves nothing to others.
     shutil.rmtree(node.state)
@@ -1044,9 +1015,7 @@ def tells_which_column_lies(node: Node) -> None:
     assert node.record("\n".join(rows[:-48]) + "\n") == 0
     process = node.start("--stdin", "x", "--exec", str(hook))
     node.wait_for(lambda: node.stream_status().get("events"))
-    text = subprocess.run([BUILD / "qres", "node", "status", "--state",
-                           node.state], capture_output=True, text=True,
-                          check=False).stdout
+    text = run_program("qres", "node", "status", "--state", node.state).stdout
     assert node.end(process) == 0
     for event in ("suspect|x|column Dongsi has been faulty since ",
                   "frozen|x|column Huairou has been stuck since ",
@@ -1072,8 +1041,7 @@ def tells_what_a_file_has_of_the_past(node: Node) -> None:
     process = node.start("--follow", f"x={log}", "--follow", f"y={storm}",
                          preload=node.slow_disk(10))
     node.wait_for(lambda: node.stream_status().get("events"))
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert "x: column Dongsi has been faulty " in node.said, node.said
     assert "anomaly detected" not in node.said, node.said
 
@@ -1140,8 +1108,7 @@ def stays_small(node: Node) -> None:
             return int(memory.read_text().split("Anonymous:")[1].split()[0])
         # Free pages are returned once per second.
         node.wait_for(lambda: anonymous_kb() < 1200)
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
     assert node.said.count(" 3000 rows synced") == streams, node.said
 
 

@@ -8,7 +8,7 @@ import resource
 import subprocess
 import sys
 
-from harness import BUILD, main
+from harness import BUILD, main, run_program
 
 HOUR = "2026-03-01T00"
 
@@ -31,9 +31,7 @@ def crash_with_logged_rows(node):
 
 
 def qres(*words, **options):
-    return subprocess.run(
-        [BUILD / "qres", *words], capture_output=True, text=True, check=True, **options
-    ).stdout.splitlines()
+    return run_program("qres", *words, check=True, **options).stdout.splitlines()
 
 
 def file_commands_include_logged_rows(node):
@@ -89,8 +87,7 @@ def alternating_days_share_their_syncs(node):
     node.wait_for(lambda: node.has_safe("x", len(rows)))
     assert len(node.disk.calls()) < len(rows) / 10
     assert node.query("x") == ["time,v", *sorted(rows)]
-    process.terminate()
-    assert node.end(process) == 0
+    node.shut_down(process)
 
 
 def claimed_stream_fails_alone(node):

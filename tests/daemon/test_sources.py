@@ -29,15 +29,10 @@ def await_row(node, number, stream="x"):
     node.wait_for(lambda: node.rows(stream)[-1:] == count(number, number + 1).split())
 
 
-def stop(node, process):
-    process.terminate()
-    assert node.end(process) == 0, node.said
-
-
 def follow_until(node, path, number):
     process = node.start("--follow", f"x={path}")
     await_row(node, number)
-    stop(node, process)
+    node.shut_down(process)
 
 
 def replace(path, text):
@@ -68,7 +63,7 @@ def longer_copy_while_running(node):
     for end in (110, 120, 9000):
         replace(log, HEAD + count(0, end))
         await_row(node, end - 1)
-    stop(node, process)
+    node.shut_down(process)
     assert node.rows() == table((0, 9000))
     assert node.rows("x.text") == []
 
@@ -110,7 +105,7 @@ def card_mounted_after_the_start(node):
     node.hear(process, "waiting for")
     other.rename(card)
     await_row(node, 69)
-    stop(node, process)
+    node.shut_down(process)
     assert node.rows() == table((0, 70))
 
 
@@ -139,7 +134,7 @@ def slow_copy_in_place(node):
         node.hear(process, "is a shorter copy")
         file.write(text[20001:])
     await_row(node, 5009)
-    stop(node, process)
+    node.shut_down(process)
     assert node.rows() == table((0, 5010))
 
 
@@ -153,7 +148,7 @@ def older_backup_that_continues(node):
     node.hear(process, "is a shorter copy")
     append(log, count(200, 205))
     await_row(node, 204)
-    stop(node, process)
+    node.shut_down(process)
     replace(log, HEAD + count(0, 40) + count(300, 500))
     follow_until(node, log, 499)
     assert node.rows() == table((0, 120), (200, 205), (300, 500))
@@ -181,7 +176,7 @@ def other_file_with_the_same_ends(node):
         log.write_text(head + "".join(f"{first + i}{rest}\n" for i in range(20)))
         process = node.start("--follow", f"x={log}")
         node.wait_for(lambda last=f"{first + 19}{rest}": last in node.rows())
-        stop(node, process)
+        node.shut_down(process)
     assert len(node.rows()) == 41
 
 
@@ -196,7 +191,7 @@ def rotated_log_of_constant_readings(node):
         node.wait_for(lambda total=total: node.has_safe("x", total))
     log.write_text("0\n" * 2)
     node.wait_for(lambda: node.has_safe("x", 19))
-    stop(node, process)
+    node.shut_down(process)
 
 
 def rotated_logs_with_the_same_preamble(node):
@@ -210,7 +205,7 @@ def rotated_logs_with_the_same_preamble(node):
         rotate(log, f"{log}.1")
         log.write_text(top + count(first, first + 20))
     await_row(node, 59)
-    stop(node, process)
+    node.shut_down(process)
     shutil.copy(log, f"{log}.1")
     log.write_text(top + count(60, 65))
     follow_until(node, log, 64)
@@ -230,7 +225,7 @@ def writer_that_reopens_late(node):
         await_row(node, number)
     append(log, count(22, 25))
     await_row(node, 24)
-    stop(node, process)
+    node.shut_down(process)
     assert node.rows() == table((0, 25))
 
 
@@ -241,7 +236,7 @@ def edit_above_an_incomplete_line(node):
     await_row(node, 19)
     replace(log, HEAD + count(0, 19) + "19,361.0\n" + count(20, 21))
     await_row(node, 20)
-    stop(node, process)
+    node.shut_down(process)
     assert node.rows() == [*table((0, 20)), "19,361.0", "20,400"]
 
 
@@ -257,7 +252,7 @@ def unreadable_position_repeats_nothing(node):
     saved.rename(position)
     append(log, count(5, 7))
     await_row(node, 6)
-    stop(node, process)
+    node.shut_down(process)
     assert node.rows() == table((0, 7))
 
 
@@ -343,7 +338,7 @@ def read_error_is_reported_and_repeats_nothing(node):
     append(log, count(30, 40))
     (node.folder / "broken").unlink()
     await_row(node, 39)
-    stop(node, process)
+    node.shut_down(process)
     assert node.rows() == table((0, 40))
 
 
@@ -358,7 +353,7 @@ def fifo_without_a_writer_blocks_nothing(node):
     await_row(node, 4)
     replace(node.folder / "log", HEAD + count(5, 7))
     await_row(node, 6)
-    stop(node, process)
+    node.shut_down(process)
 
 
 def fifo_with_one_writer_after_another(node):
@@ -378,7 +373,7 @@ def fifo_with_one_writer_after_another(node):
     with fifo.open("w") as writer:
         writer.write(count(60000, 60002) + "60002,12")
         writer.flush()
-        stop(node, process)
+        node.shut_down(process)
     assert node.rows() == table((0, 60002))
     assert node.rows("x.text") == ["line", '"60002,12"']
 
@@ -392,7 +387,7 @@ def fifo_as_a_part_and_in_a_test(node):
     process = node.start("--follow", f"x/p={fifo}")
     fifo.write_text(HEAD + count(0, 3))
     await_row(node, 2)
-    stop(node, process)
+    node.shut_down(process)
     assert node.rows() == ["p.a,p.b", *count(0, 3).split()]
 
 
@@ -427,7 +422,7 @@ def serial_port_that_is_plugged_in_again(node):
     assert termios.tcgetattr(device)[4] == termios.B115200
     os.write(device, count(21, 30).replace("\n", "\r").encode())
     await_row(node, 29)
-    stop(node, process)
+    node.shut_down(process)
     os.close(device)
     assert node.rows() == table((0, 20), (21, 30))
     assert node.rows("x.text") == ["line", '"20,4"']
@@ -452,7 +447,7 @@ def serial_port_opened_within_a_line(node):
     device = plug(node, termios.B9600)
     os.write(device, b"5,1013\n21.5,1013\n")
     node.wait_for(lambda: node.rows() == ["c1,c2", "21.5,1013"])
-    stop(node, process)
+    node.shut_down(process)
     os.close(device)
     assert node.rows("x.text") == ["line", '"5,1013"']
 

@@ -21,7 +21,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 import swarm_package
-from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, tap, wait_until
+from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, run_program, tap, wait_until
 from vector_swarm import MODEL, Swarm
 
 try:
@@ -67,9 +67,7 @@ def script(*responses: bytes) -> None:
 
 
 def command(url: str, *words: str, text: str = "") -> subprocess.CompletedProcess[str]:
-    return subprocess.run([BUILD / "qres", "swarm", *words, "--url", url], input=text,
-                          cwd=WORK, capture_output=True, text=True,
-                          timeout=HANG_LIMIT_S)
+    return run_program("qres", "swarm", *words, "--url", url, input=text, cwd=WORK)
 
 
 def fails(done: subprocess.CompletedProcess[str], code: int, message: str) -> None:

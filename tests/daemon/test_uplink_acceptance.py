@@ -10,9 +10,9 @@ import random
 import sys
 from functools import partial
 
-from harness import KILLS, tap
+from harness import KILLS, Node, tap
 from mqtt_peers import Broker
-from mqtt_recorder import expect, rows, run_cases, start, stop, texts
+from mqtt_recorder import expect, rows, run_cases, start, texts
 from uplink_devices import Frame, devices
 from uplink_firmware import (
     CPU,
@@ -60,7 +60,7 @@ def deliver(node, broker, messages, rng):
         if any(device["frames_waiting"] for device in devices(node).values()):
             schemas = [OLD, NEW]
         broker.publish(part[first:second])  # in flight when the recorder ends
-        (stop if number % 3 == 1 else kill)(node, process)
+        (Node.shut_down if number % 3 == 1 else kill)(node, process)
         broker.publish(part[second:])  # kept by the broker
     expect(schemas, [OLD, NEW])
 
@@ -71,11 +71,11 @@ def drain(node, broker):
     # The broker keeps the order, so this frame arrives last.
     broker.publish([("v3/farm@ttn/devices/end/up", Frame("end", b"?", START_S).ttn())])
     node.wait_for(lambda: "end" in devices(node))
-    stop(node, process)
+    node.shut_down(process)
     process = start_recorder(node, broker, [OLD, NEW])
     node.wait_for(lambda: "end" in devices(node))
     counts = devices(node)
-    stop(node, process)
+    node.shut_down(process)
     return counts
 
 

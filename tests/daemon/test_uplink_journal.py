@@ -15,7 +15,7 @@ import time
 
 from harness import KILLS, ROOT, controlled_disk, free_ports, main
 from mqtt_peers import MOSQUITTO, Broker, Proxy
-from mqtt_recorder import expect, rows, start, stop, texts
+from mqtt_recorder import expect, rows, start, texts
 from uplink_devices import (
     SCHEMA,
     UPLINKS,
@@ -92,7 +92,7 @@ def kills_lose_no_mqtt_message(node):
             kill(node, process)
         process = start(node, broker.url, "x=up", options=options)
         await_rows(node, ROWS_PER_KILL * KILLS)
-        stop(node, process)
+        node.shut_down(process)
     check_rows(node, range(ROWS_PER_KILL * KILLS))
 
 
@@ -135,7 +135,7 @@ def a_followed_file_is_read_exactly_once(node):
     node.wait_for(lambda: devices(node).get("b", {}).get("frames", 0) >= len(bare))
     await_rows(node, count)
     counts = [(it["frames"], it["frames_duplicate"]) for it in devices(node).values()]
-    stop(node, process)
+    node.shut_down(process)
     expect(counts, [(len(timed), 0), (len(bare), 0)])
     check_rows(node, range(count))
     numbers = [row["n"] for row in rows(node, "x") if row["device"] == "b"]
@@ -153,7 +153,7 @@ def a_replay_stores_only_the_last_rows(node):
     process = serve(node, port)
     await_rows(node, 240)
     status = node.stream_status()
-    stop(node, process)
+    node.shut_down(process)
     assert 240 - before <= status["rows_read"] <= 20, status
     expect((status["rows_rejected"], texts(node, "x")), (0, ["banner"]))
     check_rows(node, range(240))
@@ -173,7 +173,7 @@ def a_growing_journal_is_replaced(node):
     process = serve(node, port)
     await_rows(node, 100)
     expect(devices(node)["a"]["frames"], len(frames) + 10000)
-    stop(node, process)
+    node.shut_down(process)
     expect(sorted(p.name for p in journal(node).parent.iterdir()), ["journal", "lock"])
     check_rows(node, range(100))
 
@@ -257,7 +257,7 @@ def a_second_recorder_is_refused(node):
     process = serve(node, free_ports(1)[0])
     assert node.record("", *UPLINKS) == 3
     assert "another recorder receives the uplinks" in node.said, node.said
-    stop(node, process)
+    node.shut_down(process)
 
 
 # ---- stored journals --------------------------------------------------------

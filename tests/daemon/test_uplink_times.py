@@ -12,7 +12,7 @@ import time
 
 from harness import BUILD, free_ports, main
 from http_api import HttpRecorder, check_answer
-from mqtt_recorder import expect, rows, stop
+from mqtt_recorder import expect, rows
 from uplink_devices import (
     START_S,
     Frame,
@@ -135,7 +135,7 @@ def new_periods_and_doubtful_rows_are_reported(node):
     printed = node_status(node)
     assert "period changed to 300 s" in printed, printed
     assert "50 rows with a doubtful time (the latest by up to 1865 s)" in printed
-    stop(node, process)
+    node.shut_down(process)
     assert "slower has changed its sampling period from 60 s to 5 min" in node.said
     assert f"paused has 50 rows with a doubtful time from {stamps[0]}" in node.said
     check_minutes(node, paused, "paused")
@@ -246,7 +246,7 @@ def unmarked_frames_are_stored_as_unverified(node):
     await_rows(node, 10, "b")
     expect([it["schema_unverified"] for it in devices(node).values()], [True, False])
     expect(node_status(node).count("schema unverified"), 1)
-    stop(node, process)
+    node.shut_down(process)
     expect(node.said.count("has an unverified schema"), 1)
     check_readings(node, 10)
 

@@ -17,7 +17,7 @@ import time
 from harness import BUILD, free_ports, main
 from http_api import HttpRecorder, check_answer
 from mqtt_peers import MOSQUITTO, Broker
-from mqtt_recorder import expect, rows, run_qresd, start, stop, texts
+from mqtt_recorder import expect, rows, run_qresd, start, texts
 from uplink_devices import (
     SCHEMA,
     START_S,
@@ -87,7 +87,7 @@ def udp_accepts_envelopes_on_loopback(node):
         process.send_signal(signal.SIGCONT)
     await_rows(node, 20, "b")
     expect(node.stream_status()["rows_rejected"], 2)
-    stop(node, process)
+    node.shut_down(process)
     check_rows(node, range(120), start_s=None)
     check_rows(node, range(20), "b")
     expect(texts(node, "x")[1:], [r"\xff\x00\x0a"])
@@ -104,7 +104,7 @@ def serial_ports_and_fifos_tolerate_banners_and_partial_lines(node):
         node.wait_for(lambda: node.stream_status().get("rows_rejected") == 2)
         os.write(file, text[70:])
         await_rows(node, 40, device)
-        stop(node, process)
+        node.shut_down(process)
         check_rows(node, range(40), device)
     for file in master, slave, fifo:
         os.close(file)
@@ -131,7 +131,7 @@ def webhooks_accept_all_events(node):
         status, answer = post(port, body)
         assert status == 400 and reason in json.dumps(answer), answer
     expect(node.stream_status()["uplinks"]["messages_ignored"], 2)
-    stop(node, process)
+    node.shut_down(process)
     expect(node.said.count("device a that is not on LoRaWAN port 1;"), 1)
     check_rows(node, range(60))
     expect(texts(node, "x"), ["noise", "hello"])
@@ -148,7 +148,7 @@ def mqtt_carries_events_of_both_servers(node):
         broker.publish((topic, f.chirpstack()) for f in simulate(60, "b"))
         await_rows(node, 60, "b")
         expect(list(devices(node)), ["a", "b"])
-        stop(node, process)
+        node.shut_down(process)
     check_rows(node, range(60))
     check_rows(node, range(60), "b")
     expect(texts(node, "x"), ["{broken"])
@@ -183,7 +183,7 @@ def a_reload_adds_a_schema_and_refuses_a_collision(node):
     config.write_text(base + f"schema = {NEW_SCHEMA}\n")
     process.send_signal(signal.SIGHUP)
     await_rows(node, 80)
-    stop(node, process)
+    node.shut_down(process)
     expect(node.said.count("reloading"), 1)
     check_rows(node, range(80))
 
@@ -227,7 +227,7 @@ def envelopes_without_the_uplinks_setting_get_a_warning(node):
         for data in b"booting\n", *map(Frame.datagram, frames):
             sender.sendto(data, ("127.0.0.1", port))
     node.hear(process, hint)
-    stop(node, process)
+    node.shut_down(process)
     expect(node.said.count(hint), 1)
 
 
@@ -280,7 +280,7 @@ def the_status_reports_each_device(node):
     words = [BUILD / "qres", "node", "status", "--state", node.state]
     printed = subprocess.check_output(words, text=True)
     assert "device b: 45 rows received, 0 repaired, 5 lost" in printed, printed
-    stop(node, process)
+    node.shut_down(process)
 
     with HttpRecorder(node.folder, "--post", "x", *UPLINKS) as it:
         for path in "/api/v1/streams", "/api/config":
@@ -305,7 +305,7 @@ def batches_and_repairs_raise_no_false_events(node):
         post(port, lines(frames[i : i + 20]), kind="text/plain")
         node.wait_for(lambda n=before: devices(node)["a"]["rows_received"] > n)
     status = node.stream_status()
-    stop(node, process)
+    node.shut_down(process)
     expect((status["series_stuck"], status["time_outliers"]), (1, 0))
     expect(node.said.count("is stuck"), 1)
     healthy = node.said[: node.said.index("is stuck")]

@@ -28,7 +28,16 @@ from csv import DictReader
 from functools import partial
 from pathlib import Path
 
-from harness import BUILD, HANG_LIMIT_S, NAMES, ROOT, free_ports, tap, wait_until
+from harness import (
+    BUILD,
+    HANG_LIMIT_S,
+    NAMES,
+    ROOT,
+    free_ports,
+    run_program,
+    tap,
+    wait_until,
+)
 from http_api import (
     API,
     SAMPLES,
@@ -197,9 +206,8 @@ def tells_events() -> None:
 def leaves_a_swarm_and_joins_it() -> None:
     with tap.temporary_directory() as folder:
         place, absent = (f"127.0.0.1:{port}" for port in free_ports(2))
-        subprocess.run([BUILD / "qres", "swarm", "init", "fleet", "--nodes", "5",
-                        "--contacts", absent], cwd=folder, check=True,
-                       capture_output=True)
+        run_program("qres", "swarm", "init", "fleet", "--nodes", "5", "--contacts",
+                    absent, cwd=folder, check=True)
         with recorder("--stdin", "x", "--join", f"{folder}/fleet/node-01.join",
                       "--listen", place) as it:
             for verb, status in (("start", 409), ("stop", 202), ("stop", 409),
@@ -225,9 +233,9 @@ def tells_of_its_swarm() -> None:
     """Five members of one kind, of which each judges the others."""
     with tap.temporary_directory() as folder, ExitStack() as stack:
         ports = free_ports(5)
-        subprocess.run([BUILD / "qres", "swarm", "init", "fleet", "--nodes", "5", "--kinds",
-                        "5", "--round", "1", "--contacts", f"127.0.0.1:{ports[0]}"],
-                       cwd=folder, check=True, capture_output=True)
+        run_program("qres", "swarm", "init", "fleet", "--nodes", "5", "--kinds", "5",
+                    "--round", "1", "--contacts", f"127.0.0.1:{ports[0]}", cwd=folder,
+                    check=True)
         members = [stack.enter_context(recorder(
             "--stdin", "x", "--join", f"{folder}/fleet/node-0{number}.join",
             "--listen", f"127.0.0.1:{port}")) for number, port in enumerate(ports, 1)]
@@ -258,8 +266,7 @@ def tells_of_its_swarm() -> None:
         gene = it.ask("/api/v1/genes").json()["genes"][0]
         file = Path(folder) / "gene"
         file.write_bytes(bytes.fromhex(gene["bytes"]))
-        shown = subprocess.run([BUILD / "qres", "gene", "show", file], check=True,
-                               capture_output=True, text=True).stdout
+        shown = run_program("qres", "gene", "show", file, check=True).stdout
         assert gene["id"][:8] in shown, (gene, shown)
         for path in OF_MEMBERS:
             check_answer("GET", path, it.ask(path))
@@ -335,8 +342,7 @@ def gives_no_other_files() -> None:
 
 def lists_all_settings() -> None:
     """Each option that is one, and of its files the names alone."""
-    helped = subprocess.run([BUILD / "qresd", "--help"], check=True, capture_output=True,
-                            text=True).stdout
+    helped = run_program("qresd", "--help", check=True).stdout
     options = set(re.findall(r"^  --([a-z-]+)", helped, re.MULTILINE))
     with tap.temporary_directory() as folder:
         token = Path(folder) / "token"
@@ -365,10 +371,9 @@ def holds_what_its_preset_says() -> None:
                                           ("production", 8, False, 202),
                                           ("high-security", 4, True, 403)):
         with tap.temporary_directory() as folder:
-            subprocess.run([BUILD / "qres", "swarm", "init", "fleet", "--nodes", "5"],
-                           cwd=folder, check=True, capture_output=True)
-            subprocess.run([BUILD / "qres", "swarm", "roster", "fleet"], cwd=folder,
-                           check=True, capture_output=True)
+            run_program("qres", "swarm", "init", "fleet", "--nodes", "5", cwd=folder,
+                        check=True)
+            run_program("qres", "swarm", "roster", "fleet", cwd=folder, check=True)
             for name in ("node-01.join", "masked.roster"):
                 Path(folder, "fleet", name).rename(Path(folder, name))
             token = Path(folder, "token")
@@ -403,8 +408,7 @@ def holds_what_its_preset_says() -> None:
 
 
 def show_settings(*words: str) -> str:
-    return subprocess.run([BUILD / "qresd", "--show", *words], check=True, text=True,
-                          capture_output=True).stdout
+    return run_program("qresd", "--show", *words, check=True).stdout
 
 
 def refuses_what_its_preset_excludes() -> None:
@@ -414,8 +418,7 @@ def refuses_what_its_preset_excludes() -> None:
                           ((*secure, "--token-always", "no", "--post", "box"),
                            "post cannot be combined with http-read-only"),
                           (("--masked", "yes", "--stdin", "x"), "require a swarm")):
-        done = subprocess.run([BUILD / "qresd", *words], input="", text=True, check=False,
-                              capture_output=True, timeout=HANG_LIMIT_S)
+        done = run_program("qresd", *words, input="")
         assert done.returncode == 2 and wanted in done.stderr, (words, done)
 
 
@@ -680,8 +683,8 @@ def swarm_labels_are_unique_utf8() -> None:
             words = ["--stdin", "x", "--listen", f"127.0.0.1:{free_ports(1, width=2)[0]}"]
             for own, *more in (os.fsdecode(name),), ("hill", "--neighbours", "t"):
                 place = tempfile.mkdtemp(dir=folder)
-                subprocess.run([BUILD / "qres", "swarm", "init", own, "--nodes", "3",
-                                "-q", *more], cwd=place, check=True)
+                run_program("qres", "swarm", "init", own, "--nodes", "3", "-q", *more,
+                            cwd=place, check=True)
                 os.rename(f"{place}/{own}/node-01.join", f"{place}/a.join")
                 words += ["--join", f"{place}/a.join"]
             with recorder(*words) as it:
@@ -733,10 +736,8 @@ def says_that_its_port_is_taken() -> None:
             port = other.getsockname()[1]
             name = f"{place}:{port}" if family == socket.AF_INET else f"[{place}]:{port}"
             with tap.temporary_directory() as folder:
-                done = subprocess.run(
-                    [BUILD / "qresd", "--state", folder, "--stdin", "x", "--http", name],
-                    input="", capture_output=True, text=True, check=False,
-                    timeout=HANG_LIMIT_S)
+                done = run_program("qresd", "--state", folder, "--stdin", "x", "--http",
+                                   name, input="")
             assert done.returncode == 3 and \
                 f"cannot serve HTTP on {name}: Address already in use" in done.stderr, done
 
@@ -814,10 +815,8 @@ def refuses_to_start_open() -> None:
                 (("--http", "0", "--token-file", f"{folder}/none"), 3, "No such"),
                 (("--http", "0", "--dashboard", folder), 3,
                  f"cannot read {folder}/index.html")):
-            done = subprocess.run(
-                [BUILD / "qresd", "--state", f"{folder}/state", "--stdin", "x",
-                 *words], input="", capture_output=True, text=True, check=False,
-                timeout=HANG_LIMIT_S)
+            done = run_program("qresd", "--state", f"{folder}/state", "--stdin", "x",
+                               *words, input="")
             assert done.returncode == code and wanted in done.stderr, (words, done)
 
 

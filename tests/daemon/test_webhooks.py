@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 from zoneinfo import ZoneInfo
 
-from harness import BUILD, HANG_LIMIT_S, NAMES, Response, tap
+from harness import NAMES, Response, run_program, tap
 from http_api import SAMPLES, HttpRecorder, check_answer, recorder
 
 URL = SAMPLES.replace("{name}", "s")
@@ -38,9 +38,8 @@ def store(it: HttpRecorder, count: int, body: Any, kind: str = JSON,
 
 def read_rows(state: Path, *words: str) -> list[dict[str, Any]]:
     """Without nulls, and with `time` as a datetime."""
-    result = subprocess.run(
-        [BUILD / "qres", "query", "--state", state, "s", "--jsonl", *words],
-        capture_output=True, text=True, timeout=HANG_LIMIT_S, check=True)
+    result = run_program("qres", "query", "--state", state, "s", "--jsonl", *words,
+                         check=True)
     rows = [json.loads(line) for line in result.stdout.splitlines()]
     return [{name: datetime.fromisoformat(value) if name == "time" else value
              for name, value in row.items() if value is not None} for row in rows]
@@ -151,9 +150,7 @@ def local_times_cross_daylight_saving_changes() -> None:
 
 
 def record(state: Path, text: str, *words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([BUILD / "qresd", "--state", state, *words], input=text,
-                          capture_output=True, text=True, timeout=HANG_LIMIT_S,
-                          check=False)
+    return run_program("qresd", "--state", state, *words, input=text)
 
 
 def queries_know_the_zone_of_table_rows() -> None:
