@@ -168,7 +168,7 @@ static int save_receipts(const struct series_log *log, const char *state,
     return fault_code(fault, result);
 }
 
-/* Covers all logs. Its error replaces an earlier one. */
+/* Covers all logs. Its error replaces an earlier one, with its streams. */
 static void store_logged_series(struct recovery *recovery) {
     struct series_log log;
     struct fault fault = {0};
@@ -181,14 +181,14 @@ static void store_logged_series(struct recovery *recovery) {
     if (recovery->has_live_log && log.damage.result != QRES_OK) {
         news("%s", log.damage.reason);
     }
-    if (recovery->unstored != NULL) {
-        recovery->unstored->count = 0;
-        if (fault.result == QRES_OK) {
-            list_unstored(&log, recovery->unstored);
-        }
-    }
     if (fault.result != QRES_OK || of_streams.result != QRES_OK) {
         recovery->failure = fault.result != QRES_OK ? fault : of_streams;
+        if (recovery->unstored != NULL) {
+            recovery->unstored->count = 0;
+        }
+        if (recovery->unstored != NULL && fault.result == QRES_OK) {
+            list_unstored(&log, recovery->unstored);
+        }
     }
     series_log_free(&log);
 }
