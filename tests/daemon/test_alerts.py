@@ -22,7 +22,8 @@ def active(swarm, kind):
 
 def write_journal(journal, *records):
     journal.parent.mkdir(parents=True)
-    journal.write_bytes("\n".join("\t".join(map(str, each)) for each in records).encode())
+    lines = ("\t".join(map(str, each)) for each in records)
+    journal.write_bytes("\n".join(lines).encode())
 
 
 def every_stuck_device_survives_a_crash(swarm):
@@ -39,8 +40,8 @@ def every_stuck_device_survives_a_crash(swarm):
     before = {alert["series"]: alert for alert in active(swarm, "still")}
     assert set(before) == {f"t{{id={device}}}" for device in range(25)}, before
     assert 600 <= before["t{id=0}"]["start_ms"] / 1000 - start_s < 900
-    wait_until(lambda: journal.exists() and journal.read_bytes().count(b"still\t") == 25,
-               "the journal")
+    wait_until(lambda: journal.exists()
+               and journal.read_bytes().count(b"still\t") == 25, "the journal")
     assert journal.read_bytes().count(b"the value is stuck") == 1
     swarm.kill(1)
     swarm.start(1, "--influx", "yes")
