@@ -263,6 +263,7 @@ static int pass_batches(struct query_array *array, struct format_writer *writer,
     struct qres_batch batch = {0};
     struct input file;
 
+    QRES_ASSERT(row_size != 0);
     RETURN_IF_ERROR(output_reread(&array->file, &file, array->fault));
     for (uint64_t row = 0; row < array->row_count; row += batch.row_count) {
         size_t size = 0;

@@ -152,13 +152,15 @@ static int write_pages(const struct forward_group *group,
                        struct qres_buffer *out) {
     for (unsigned depth = 0; depth <= QRES_DEPTH_MAX; depth++) {
         for (uint32_t i = 0; i < schema->column_count; i++) {
-            if (qres_schema_depth(schema, i) == depth) {
-                size_t size = encode_page(group, i, scratch);
+            size_t size;
 
-                RETURN_IF_ERROR(size == 0 ? QRES_E_ARG
-                                          : qres_buffer_put_sized(
-                                                out, scratch->data, size));
+            if (qres_schema_depth(schema, i) != depth) {
+                continue;
             }
+            size = encode_page(group, i, scratch);
+            RETURN_IF_ERROR(
+                size == 0 ? QRES_E_ARG
+                          : qres_buffer_put_sized(out, scratch->data, size));
         }
     }
     return QRES_OK;

@@ -408,10 +408,12 @@ static int put_marker(const struct segment_list *list, struct fault *fault) {
 int segment_list_delete(struct segment_list *list,
                         const struct segment *segment, struct fault *fault) {
     char *path = segment_path(list, segment);
-    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY) : QRES_OK;
+    int result = QRES_OK;
 
-    if (result == QRES_OK && !list->has_marker &&
-        segment->end_sequence == list->end_sequence) {
+    if (path == NULL) {
+        return fault_memory(fault);
+    }
+    if (!list->has_marker && segment->end_sequence == list->end_sequence) {
         result = put_marker(list, fault);
         list->has_marker = result == QRES_OK;
     }
