@@ -17,6 +17,7 @@
 #include "rollup_list.h"
 #include "row_tail.h"
 #include "segment_list.h"
+#include "series_log.h"
 #include "stream_name.h"
 
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
@@ -55,6 +56,7 @@ struct pass {
     char misdated_first[ARCHIVE_DAY_SIZE];
     char misdated_last[ARCHIVE_DAY_SIZE]; /* "": there is no such period */
     struct segment_list locked; /* of the last segment that was changed */
+    struct series_log log;      /* of that stream */
     char *locked_stream;        /* or NULL */
 };
 
@@ -172,6 +174,7 @@ static int add_days(struct pass *pass, const char *stream,
 
 static void unlock_stream(struct pass *pass) {
     segment_list_free(&pass->locked);
+    series_log_free(&pass->log);
     free(pass->locked_stream);
     pass->locked_stream = NULL;
 }
@@ -184,6 +187,8 @@ static bool lock_stream(struct pass *pass, const char *stream) {
         strcmp(pass->locked_stream, stream) != 0) {
         unlock_stream(pass);
         pass->locked_stream = strdup(stream);
+        (void)series_log_read(&pass->log, pass->state, stream,
+                              &(struct fault){0});
         if (segment_list_lock(&pass->locked, pass->state, stream, false,
                               &ignored) != QRES_OK) {
             segment_list_free(&pass->locked);
@@ -361,6 +366,23 @@ static bool has_predecessor(struct pass *pass, const struct day_file *file) {
     return exists;
 }
 
+static int stop_at_row(void *context, const struct logged_row *row) {
+    (void)context;
+    (void)row;
+    return QRES_E_EXISTS;
+}
+
+/* Without the segment, a checkpoint would store those rows again. */
+static bool has_logged_rows(struct pass *pass, const struct day_file *file) {
+    const struct logged_range range = {INT64_MIN, INT64_MAX,
+                                       file->segment.first_sequence,
+                                       file->segment.end_sequence - 1};
+
+    return file->stream != NULL && lock_stream(pass, file->stream) &&
+           logged_stream_rows(series_log_find(&pass->log, file->stream), range,
+                              stop_at_row, NULL) == QRES_E_EXISTS;
+}
+
 /* spec/rollups.md 1. The lock of the stream keeps compaction out. */
 static bool replace_by_rollup(struct pass *pass, const struct day_file *file) {
     struct rollup_file rollup = file->rollup;
@@ -394,7 +416,8 @@ static bool expire(struct pass *pass, const struct day_file *file,
                    bool is_urgent) {
     bool is_retained = needs_rollup(pass, file);
 
-    if (is_retained && !is_urgent && has_predecessor(pass, file)) {
+    if (has_logged_rows(pass, file) ||
+        (is_retained && !is_urgent && has_predecessor(pass, file))) {
         return false;
     }
     if (is_retained && file->rollup.size != 0) {

@@ -9,7 +9,7 @@ import shutil
 import sys
 from concurrent.futures import ThreadPoolExecutor, wait
 
-from harness import DAY_S, NOON, main
+from harness import DAY_S, NOON, clock, main
 from influx_recorder import Influx, column, run_at, segments
 
 
@@ -131,6 +131,23 @@ def unwritable_stream_fails_alone(node):
     assert column(node, "m", "v") == [str(i) for i in range(75)]
 
 
+def retention_waits_for_rows_in_a_kept_log(node):
+    """Otherwise each checkpoint stores them again, and rollups count them twice."""
+    obstacle = node.state / "archive/bad/series/write.lock"
+    obstacle.mkdir(parents=True)
+    server = Influx(node, QRES_CLOCK=clock(NOON))
+    assert server.write(f"bad,d=a v=1 {NOON}\nm,d=a v=1 {NOON}").status == 204
+    server.process.kill()
+    node.end(server.process)
+    run_at(node, NOON + 60, "")
+    (stored,) = segments(node, "m")
+    expire_at(node, NOON + 3 * DAY_S, "--keep-size", "1")
+    assert stored.exists()
+    obstacle.rmdir()
+    expire_at(node, NOON + 3 * DAY_S, "--keep-size", "1")
+    assert not segments(node, "m")
+
+
 def no_write_is_refused_at_100000_series(node):
     server = Influx(node, "--anomaly-sensitivity", "off", "--watch-days", "0")
     fields = ",".join(f"f{i}=1i" for i in range(10))
@@ -161,6 +178,7 @@ def damaged_definition_loses_no_other_record(node):
 CASES = (
     bulk_writer_waits_while_live_writer_continues,
     unwritable_stream_fails_alone,
+    retention_waits_for_rows_in_a_kept_log,
     no_write_is_refused_at_100000_series,
     damaged_definition_loses_no_other_record,
     keep_days_counts_from_arrival,
