@@ -330,7 +330,7 @@ static const char *find_overload(const struct web *web, size_t body_size) {
     if (set->is_closed) {
         return "the recorder is stopping or reloading; retry later";
     }
-    if (body_size > BULK_SIZE && web->ingest.held_size > HELD_SIZE_MAX) {
+    if (body_size > SLICE_SIZE && web->ingest.held_size > HELD_SIZE_MAX) {
         return "over 32 MiB of other requests are waiting; retry later, or "
                "send fewer at once";
     }

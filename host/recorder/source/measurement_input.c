@@ -198,6 +198,11 @@ static int put_in_measurement(struct source *source,
     struct stream *into = source_set_stream(set, source, measurement, fault);
     size_t number;
 
+    /* Its rows would fill the buffer that all measurements share. */
+    if (into != NULL && into->writer.unstored != NULL &&
+        source->stream.config.is_lossy) {
+        return fault_set(fault, QRES_E_IO, "%s", into->writer.unstored->reason);
+    }
     if (into == NULL) {
         return fault->result;
     }
