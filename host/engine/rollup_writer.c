@@ -219,19 +219,29 @@ static int add_keys(struct rollup_builder *builder, struct segment_hour *hour,
     return builder->fault->result;
 }
 
-/* Judged by the key table, as if the rows of each key were evenly spread. */
-static bool has_full_hours(const struct segment_reader *reader) {
+/* Of each key. Only the timestamps are decoded. */
+static uint64_t count_hours(const struct series_sources *sources,
+                            struct fault *fault) {
+    const struct series_selection times = {.sources = *sources,
+                                           .range = ALL_TIME,
+                                           .fields = &(struct name_table){0}};
+    const struct series_run *run;
+    struct series_cursor *cursor;
     uint64_t count = 0;
 
-    for (size_t i = 0; i < reader->keys.spans.count; i++) {
-        const struct key_span *span = &reader->keys.spans.items[i];
-        uint64_t hours = (uint64_t)(span->times.last / HOUR_NS -
-                                    span->times.first / HOUR_NS) +
-                         (i == 0 || span[-1].key != span->key);
+    (void)series_cursor_open(&cursor, &times, fault);
+    while (series_cursor_key(cursor) != NULL) {
+        int64_t hour = INT64_MIN;
 
-        count += hours < span->row_count ? hours : span->row_count;
+        while ((run = series_cursor_run(cursor)) != NULL) {
+            for (size_t row = run->first; row < run->end; row++) {
+                count += run->times_ns[row] / HOUR_NS != hour;
+                hour = run->times_ns[row] / HOUR_NS;
+            }
+        }
     }
-    return reader->summary.row_count >= ROWS_PER_HOUR_MIN * count;
+    series_cursor_close(cursor);
+    return count;
 }
 
 /* `sources` has the segment and then its successors. */
@@ -260,14 +270,15 @@ static int summarise_segment(struct rollup_builder *builder, const char *path,
                              bool is_required, struct series_sources *sources) {
     const struct segment *source = &list->segments[index];
     struct segment_reader *readers = sources->readers;
-    uint64_t lost_count;
 
     RETURN_IF_ERROR(segment_reader_open(&readers[sources->count++],
                                         segment_path(list, source),
                                         SEGMENT_LOADED, builder->fault));
-    RETURN_IF_ERROR(segment_reader_keys(readers, &lost_count, builder->fault));
-    if (!is_required && !has_full_hours(readers)) {
-        return QRES_OK;
+
+    if (!is_required &&
+        readers->summary.row_count <
+            ROWS_PER_HOUR_MIN * count_hours(sources, builder->fault)) {
+        return builder->fault->result;
     }
     for (size_t i = 0; i < list->count; i++) {
         if (rollup_is_successor(&list->segments[i], source)) {
