@@ -11,7 +11,6 @@
 #include "row_window.h"
 
 #define WINDOW_SIZE ((size_t)24 << 20)
-#define PINNED_MAX  128 /* files that stay open */
 #define LOAD_TRIES  100 /* each fails only if a compaction has just ended */
 
 struct series_scan {
@@ -26,10 +25,8 @@ struct series_scan {
     struct qres_buffer types;
     struct name_table selected; /* the fields that are decoded */
     struct qres_buffer selected_types;
-    struct ns_range rest;         /* the times after the window */
-    uint64_t width;               /* of the next window, at most */
-    struct series_cursor *cursor; /* of the period that is read as runs */
-    struct fault fault;           /* of the last step */
+    struct ns_range rest; /* the times after the window */
+    uint64_t width;       /* of the next window, at most */
     struct row_set set;
     size_t next; /* row of the window */
     struct series_row row;
@@ -41,8 +38,6 @@ struct series_scan {
 static void unload(struct series_scan *scan) {
     struct series_sources *sources = &scan->selection.sources;
 
-    series_cursor_close(scan->cursor);
-    scan->cursor = NULL;
     for (size_t i = 0; i < sources->count; i++) {
         segment_reader_free(&sources->readers[i]);
     }
@@ -300,60 +295,19 @@ static int read_window(struct series_scan *scan, struct fault *fault) {
     return QRES_OK;
 }
 
-/* A period cannot be repeated once it has begun, so its files stay open. */
-static int open_period(struct series_scan *scan, struct fault *fault) {
-    const struct series_sources *sources = &scan->selection.sources;
-    struct ns_range rest = scan->rest;
-    struct ns_range period = series_take_period(sources, &rest, false);
-    unsigned pinned_count = 0;
+/* Repeats the step with a new list of segments if one has been replaced. */
+static int advance(struct series_scan *scan, struct fault *fault) {
+    struct fault step = {0};
 
-    series_cursor_close(scan->cursor);
-    scan->selection.range = period =
-        ns_range_clip(ns_range_outer_hours(period), scan->rest);
-    for (size_t i = 0; i < sources->count; i++) {
-        struct segment_reader *reader = &sources->readers[i];
-        bool is_needed =
-            !ns_range_is_empty(ns_range_clip(segment_times(reader), period));
-
-        reader->hold = is_needed && pinned_count++ < PINNED_MAX
-                           ? SEGMENT_PINNED
-                           : SEGMENT_CLOSED;
-        segment_reader_rest(reader);
-    }
-    RETURN_IF_ERROR(series_cursor_open(&scan->cursor, &scan->selection, fault));
-    (void)ns_range_take(&scan->rest,
-                        (uint64_t)period.last - (uint64_t)period.first, false);
-    return QRES_OK;
-}
-
-/* Repeats a step with a new list of segments if one has been replaced. */
-static int advance(struct series_scan *scan,
-                   int (*step)(struct series_scan *, struct fault *),
-                   struct fault *fault) {
-    for (unsigned i = 0; step(scan, &scan->fault) != QRES_OK; i++) {
-        if (scan->fault.result != QRES_E_FOUND || i == LOAD_TRIES) {
-            return fault_set(fault, scan->fault.result, "%s",
-                             scan->fault.reason);
+    scan->next = 0;
+    for (unsigned i = 0; read_window(scan, &step) != QRES_OK; i++) {
+        if (step.result != QRES_E_FOUND || i == LOAD_TRIES) {
+            return fault_set(fault, step.result, "%s", step.reason);
         }
-        scan->fault = (struct fault){0};
+        step = (struct fault){0};
         RETURN_IF_ERROR(load(scan, fault));
     }
     return QRES_OK;
-}
-
-int series_scan_run(struct series_scan *scan, const struct series_run **run,
-                    struct fault *fault) {
-    while ((*run = series_cursor_next(scan->cursor)) == NULL &&
-           scan->fault.result == QRES_OK && !ns_range_is_empty(scan->rest)) {
-        RETURN_IF_ERROR(advance(scan, open_period, fault));
-    }
-    return scan->fault.result == QRES_OK
-               ? QRES_OK
-               : fault_set(fault, scan->fault.result, "%s", scan->fault.reason);
-}
-
-const struct name_table *series_scan_fields(const struct series_scan *scan) {
-    return &scan->selected;
 }
 
 int series_scan_next(struct series_scan *scan, const struct series_row **row,
@@ -370,8 +324,7 @@ int series_scan_next(struct series_scan *scan, const struct series_row **row,
             if (ns_range_is_empty(scan->rest)) {
                 return QRES_OK;
             }
-            scan->next = 0;
-            RETURN_IF_ERROR(advance(scan, read_window, fault));
+            RETURN_IF_ERROR(advance(scan, fault));
         }
         stored = &set->rows.items[scan->next++];
     } while (stored->sequence >= scan->end_sequence);

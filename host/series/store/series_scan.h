@@ -54,15 +54,6 @@ const struct series_schema *series_scan_schema(const struct series_scan *scan);
  */
 int series_scan_next(struct series_scan *scan, const struct series_row **row,
                      struct fault *fault);
-/*
- * A far cheaper alternative to series_scan_next(): periods of whole hours come
- * in order, and the rows of each by key and time. Runs lack sequences, and may
- * have rows without values.
- */
-int series_scan_run(struct series_scan *scan, const struct series_run **run,
-                    struct fault *fault);
-/* Numbers the fields of those runs. */
-const struct name_table *series_scan_fields(const struct series_scan *scan);
 /* Accepts NULL. */
 void series_scan_close(struct series_scan *scan);
 
