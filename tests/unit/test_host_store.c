@@ -564,6 +564,7 @@ static void oversized_summary_is_split(void **state) {
 
     (void)state;
     open_bench(&bench);
+    bench.log.size_max = (size_t)8 << 20;
     for (unsigned i = 0; i < ROW_COUNT; i++) {
         memset(name, '%', sizeof name);
         name[snprintf(name, sizeof name, "%u", i)] = '%';
