@@ -344,7 +344,8 @@ def damaged_segment_is_skipped_and_counted(node):
 def three_months(first, end):
     """Months too far apart to share a segment, with interleaved positions."""
     return "".join(
-        f"m,id=a n={i}i {1600000000 + i % 3 * 40000000 + i}\n" for i in range(first, end)
+        f"m,id=a n={i}i {1600000000 + i % 3 * 40000000 + i}\n"
+        for i in range(first, end)
     )
 
 
