@@ -13,17 +13,6 @@
 #define PERIOD_SIZE       ((double)ROW_QUEUE_BUDGET * 0.75) /* bytes of rows */
 #define PERIOD_GROWTH_MAX 8.0
 
-/* The parts of a time range that rollups and rows answer. */
-struct read_plan {
-    struct time_ranges hours;
-    struct time_ranges rows;
-};
-
-static void free_plan(struct read_plan *plan) {
-    time_ranges_free(&plan->hours);
-    time_ranges_free(&plan->rows);
-}
-
 static bool accepts_rollups(const struct row_request *request) {
     for (uint32_t i = 0; i < request->fields->count; i++) {
         if (name_table_at(request->fields, i).size > ROLLUP_NAME_MAX) {
@@ -33,76 +22,59 @@ static bool accepts_rollups(const struct row_request *request) {
     return request->rollup_parts != 0;
 }
 
-/* An hour needs rows if the log, or a segment without a rollup, overlaps it. */
-static int read_series(struct stream_snapshot *snapshot, struct ns_range range,
-                       struct ns_range hours, bool is_descending,
-                       const struct row_request *request) {
-    const struct series_sources *series = &snapshot->series;
-    struct time_ranges unsummarised = {0};
-    struct read_plan plan = {0};
+/* A range to read, and its hours for which rollups may stand in. */
+struct read_plan {
+    struct ns_range range;
+    struct ns_range hours;
+    bool is_descending;
+    const struct row_request *request;
+};
+
+/* Reads one file, or the series if it is NULL. */
+static int read_source(struct stream_snapshot *snapshot,
+                       struct snapshot_file *file, struct read_plan plan) {
+    struct segment_reader *rollups = snapshot->rollups.items;
+    size_t count = snapshot->rollups.count;
+    struct time_ranges hours = {0};
+    struct time_ranges rows = {0};
     int result;
 
-    time_ranges_add_parts(&unsummarised, hours, &snapshot->logged_hours, true);
-    for (size_t i = 0; i < series->count; i++) {
-        if (snapshot->rollups[i].path == NULL) {
-            time_ranges_add(&unsummarised, ns_range_outer_hours(segment_times(
-                                               &series->readers[i])));
-        }
+    if (file == NULL) {
+        time_ranges_add_parts(&hours, plan.hours, &snapshot->row_hours, false);
+    } else {
+        rollups = &file->rollup;
+        count = rollups->path != NULL;
+        plan.range = ns_range_clip(plan.range, file->times);
+        time_ranges_add(&hours, count != 0
+                                    ? ns_range_clip(plan.hours, plan.range)
+                                    : NO_TIME);
     }
-    time_ranges_add_parts(&plan.hours, hours, &unsummarised, false);
-    time_ranges_add_parts(&plan.rows, range, &plan.hours, false);
-    result = plan.rows.lacks_memory ? QRES_E_MEMORY : QRES_OK;
-    for (size_t i = 0; i < series->count && result == QRES_OK; i++) {
-        if (snapshot->rollups[i].path != NULL && plan.hours.list.size != 0) {
-            result =
-                hour_rollup_scan(&snapshot->rollups[i], &plan.hours, request);
-        }
+    time_ranges_add_parts(&rows, plan.range, &hours, false);
+    result = rows.lacks_memory ? QRES_E_MEMORY : QRES_OK;
+    for (size_t i = 0; i < count && hours.list.size != 0 && result == QRES_OK;
+         i++) {
+        result = hour_rollup_scan(&rollups[i], &hours, plan.request);
     }
-    if (result == QRES_OK) {
-        result = segment_scan(series, &plan.rows, is_descending, request);
+    if (result == QRES_OK && file == NULL) {
+        result = segment_scan(&snapshot->series.sources, &rows,
+                              plan.is_descending, plan.request);
+    } else if (result == QRES_OK && rows.list.size != 0) {
+        snapshot->omits_expired |= file->path == NULL;
+        result = file->path == NULL ? QRES_OK
+                                    : day_scan(file->path, snapshot->zone,
+                                               &rows, plan.request);
     }
-    time_ranges_free(&unsummarised);
-    free_plan(&plan);
-    return result;
-}
-
-/* Reads a file whose rows never merge with others. `path` may be NULL. */
-static int read_file(struct stream_snapshot *snapshot, const char *path,
-                     struct segment_reader *rollup, struct ns_range range,
-                     struct ns_range hours, const struct row_request *request) {
-    struct read_plan plan = {0};
-    int result;
-
-    if (rollup->path != NULL) {
-        time_ranges_add(&plan.hours, ns_range_clip(hours, range));
-    }
-    time_ranges_add_parts(&plan.rows, range, &plan.hours, false);
-    result = plan.rows.lacks_memory ? QRES_E_MEMORY : QRES_OK;
-    if (result == QRES_OK && plan.hours.list.size != 0) {
-        result = hour_rollup_scan(rollup, &plan.hours, request);
-    }
-    if (result == QRES_OK && plan.rows.list.size != 0 && path != NULL) {
-        result = day_scan(path, snapshot->zone, &plan.rows, request);
-    }
-    free_plan(&plan);
+    time_ranges_free(&hours);
+    time_ranges_free(&rows);
     return result;
 }
 
 static int read_unordered(struct stream_snapshot *snapshot,
-                          struct ns_range range, struct ns_range hours,
-                          bool is_descending,
-                          const struct row_request *request) {
-    int result = QRES_OK;
-
-    for (size_t i = 0; i < snapshot->day_count && result == QRES_OK; i++) {
-        struct snapshot_day *day = &snapshot->days[i];
-
-        result = read_file(snapshot, day->path, &day->rollup,
-                           ns_range_clip(range, day->times), hours, request);
+                          struct read_plan plan) {
+    for (size_t i = 0; i < snapshot->paths.count; i++) {
+        RETURN_IF_ERROR(read_source(snapshot, &snapshot->files.items[i], plan));
     }
-    return result == QRES_OK
-               ? read_series(snapshot, range, hours, is_descending, request)
-               : result;
+    return read_source(snapshot, NULL, plan);
 }
 
 /* ---- in order ----------------------------------------------------------- */
@@ -114,11 +86,11 @@ static double estimate_period_ns(const struct stream_snapshot *snapshot,
         PERIOD_SIZE / (double)(sizeof(struct queued_row) +
                                field_count * sizeof(struct series_value));
     double period_ns =
-        (double)(snapshot->day_count != 0 ? DAY_NS : 32 * DAY_NS);
+        (double)(snapshot->paths.count != 0 ? DAY_NS : 32 * DAY_NS);
 
-    for (size_t i = 0; i < snapshot->series.count; i++) {
+    for (size_t i = 0; i < snapshot->series.sources.count; i++) {
         const struct segment_summary *summary =
-            &snapshot->series.readers[i].summary;
+            &snapshot->series.sources.readers[i].summary;
         double span_ns = (double)summary->last_ns - (double)summary->first_ns +
                          (double)HOUR_NS;
         double fitting_ns =
@@ -162,8 +134,10 @@ static int read_periods(struct stream_snapshot *snapshot, struct ns_range range,
         double growth;
 
         result = read_unordered(
-            snapshot, take_period(snapshot, &range, period_ns, is_descending),
-            NO_TIME, is_descending, is_sorted ? &sorted : request);
+            snapshot,
+            (struct read_plan){
+                take_period(snapshot, &range, period_ns, is_descending),
+                NO_TIME, is_descending, is_sorted ? &sorted : request});
         growth = PERIOD_SIZE / ((double)sorter.size + 1);
         period_ns *= growth < PERIOD_GROWTH_MAX ? growth : PERIOD_GROWTH_MAX;
         if (result == QRES_OK) {
@@ -178,33 +152,22 @@ int stream_snapshot_read(struct stream_snapshot *snapshot,
                          struct ns_range range, enum read_order order,
                          const struct row_request *request) {
     bool uses_rollups = order == ROWS_UNORDERED && accepts_rollups(request);
-    /* Calendar ranges end at 23:59:59, and no rows can complete that hour. */
-    struct ns_range hours =
-        uses_rollups
-            ? ns_range_inner_hours((struct ns_range){
-                  range.first, ns_add(range.last, SERIES_SECOND_NS - 1)})
-            : NO_TIME;
+    struct read_plan plan = {
+        range, uses_rollups ? ns_range_inner_hours(range) : NO_TIME, false,
+        request};
     int result = order == ROWS_UNORDERED
-                     ? read_unordered(snapshot, range,
-                                      uses_rollups ? ns_range_inner_hours(range)
-                                                   : NO_TIME,
-                                      false, request)
+                     ? read_unordered(snapshot, plan)
                      : read_periods(snapshot, range, order, request);
     bool needs_oldest = !request->sink->is_complete ||
                         order == ROWS_ASCENDING || order == ROWS_OLDEST_FIRST;
 
+    /* Calendar ranges end at 23:59:59, and no rows can complete that hour. */
+    range.last = ns_add(range.last, SERIES_SECOND_NS - 1);
+    plan.hours = uses_rollups ? ns_range_inner_hours(range) : NO_TIME;
     snapshot->omits_expired = false;
-    for (size_t i = 0;
-         i < snapshot->retained_count && needs_oldest && result == QRES_OK;
-         i++) {
-        struct ns_range expired = ns_range_clip(
-            range, ns_range_outer_hours(segment_times(&snapshot->retained[i])));
-
-        result = read_file(snapshot, NULL, &snapshot->retained[i], range, hours,
-                           request);
-        snapshot->omits_expired |=
-            !ns_range_is_empty(expired) &&
-            (expired.first < hours.first || expired.last > hours.last);
+    for (size_t i = snapshot->paths.count;
+         i < snapshot->files.count && needs_oldest && result == QRES_OK; i++) {
+        result = read_source(snapshot, &snapshot->files.items[i], plan);
     }
     if (result == QRES_E_FOUND) {
         request->control->fault = (struct fault){0};

@@ -1,18 +1,19 @@
 /*
  * stream_snapshot.h: the files and logged rows of a stream at one moment.
  *
- * Module: engine. A snapshot takes no lock, so it never delays the recorder. It
- * keeps the newest files open, which protects them from compaction.
+ * Module: engine. It adds day files and rollups to a series_snapshot.
  */
 #ifndef QRES_STREAM_SNAPSHOT_H
 #define QRES_STREAM_SNAPSHOT_H
 
 #include "archive.h"
 #include "segment_scan.h"
+#include "series_snapshot.h"
 #include "time_zone.h"
 
-struct snapshot_day {
-    const char *path;
+/* A day file or the rollup of expired rows. Its rows merge with no others. */
+struct snapshot_file {
+    const char *path;             /* NULL: the rows have expired */
     struct ns_range times;        /* includes those of its rows */
     struct segment_reader rollup; /* without a path if there is none */
 };
@@ -20,18 +21,13 @@ struct snapshot_day {
 struct stream_snapshot {
     struct segment_summary schema; /* tags, and fields with their types */
     struct time_ranges times;      /* includes those of all rows */
-    struct series_sources series;
-    struct time_ranges logged_hours; /* that have rows in the log */
-    struct segment_reader *rollups;  /* [series.count], as in snapshot_day */
-    struct snapshot_day *days;       /* [day_count] */
-    size_t day_count;
-    struct segment_reader *retained; /* [retained_count] rollups without rows */
-    size_t retained_count;
+    struct ns_range span;          /* and of all rollups */
+    struct series_snapshot series;
+    ARRAY(struct segment_reader) rollups; /* of some of its segments */
+    struct time_ranges row_hours;      /* that the log or the others overlap */
+    ARRAY(struct snapshot_file) files; /* those of `paths` first */
     struct time_zone *zone;
-    struct stream_contents contents;
     struct archive_list paths;
-    unsigned pinned_count;
-    size_t loaded_size; /* bytes of the summaries of those files */
     /*
      * Set by a read whose range has rollups of deleted rows that it cannot use.
      */
@@ -49,8 +45,6 @@ int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
 int stream_snapshot_read(struct stream_snapshot *snapshot,
                          struct ns_range range, enum read_order order,
                          const struct row_request *request);
-/* Includes the times of all rows and rollups. */
-struct ns_range stream_snapshot_span(const struct stream_snapshot *snapshot);
 void stream_snapshot_close(struct stream_snapshot *snapshot);
 
 #endif

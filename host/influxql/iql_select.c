@@ -122,9 +122,8 @@ static void read_measurement(const struct iql_plan *plan,
             plan->statement->rows.offset + plan->statement->rows.count;
     }
     if (demand.request.sink->put_hour != NULL &&
-        iql_buckets_are_hourly(
-            &plan->buckets,
-            ns_range_clip(demand.range, stream_snapshot_span(snapshot)))) {
+        iql_buckets_are_hourly(&plan->buckets,
+                               ns_range_clip(demand.range, snapshot->span))) {
         demand.request.rollup_parts = find_rollup_parts(plan);
     }
     (void)stream_snapshot_read(snapshot, demand.range, demand.order,

@@ -13,15 +13,15 @@
 #include "files_door.h"
 #include "query_state.h"
 #include "row_reader.h"
-#include "series_record.h"
 
 /* In the origin of a table row: its time is that of the row before it. */
 #define DAY_ROW_TIMELESS (UINT32_C(1) << 31)
 
-/* The context for the series rows of one part. */
-struct part_rows {
-    struct archive_query *query;
-    uint32_t part;
+/* In a queued series row. The bytes of a string follow it. */
+struct queued_cell {
+    uint32_t column;
+    uint32_t type;
+    uint64_t bits; /* or the size of the string */
 };
 
 bool query_report_damage(struct archive_query *query,
@@ -92,20 +92,27 @@ static int write_table_row(struct archive_query *query,
                                   : row->time_ns);
 }
 
-static int write_series_row(void *context, const struct series_row *row,
-                            struct fault *fault) {
-    const struct part_rows *rows = context;
-    struct archive_query *query = rows->query;
-    const struct query_part *part = &query->parts.items[rows->part];
-    int result = begin_cells(query, part);
+static int write_series_row(struct archive_query *query, int64_t time_ns,
+                            struct qres_cell rest) {
+    query->cells.count = 0;
+    while (rest.size != 0) {
+        struct queued_cell head;
+        struct query_cell cell;
 
-    if (result == QRES_OK) {
-        result = query_series_cells(query, part, row);
+        memcpy(&head, rest.text, sizeof head);
+        rest = qres_cell_after(rest, sizeof head);
+        cell = (struct query_cell){
+            head.column,
+            head.column == 0,
+            NULL,
+            {(enum series_type)head.type, {.natural = head.bits}}};
+        if (head.type == SERIES_STRING) {
+            cell.value.text = (struct qres_cell){rest.text, (size_t)head.bits};
+            rest = qres_cell_after(rest, cell.value.text.size);
+        }
+        RETURN_IF_ERROR(ARRAY_PUSH(&query->cells, cell));
     }
-    if (result == QRES_OK) {
-        result = write_cells(query, row->time_ns);
-    }
-    return fault_code(fault, result);
+    return write_cells(query, time_ns);
 }
 
 /* ---- the merge ---------------------------------------------------------- */
@@ -164,10 +171,8 @@ static int load_table_rows(struct archive_query *query) {
 static int write_queued(struct archive_query *query,
                         const struct queued_row *row, const uint8_t *bytes) {
     const struct qres_cell text = {bytes, row->size};
-    struct part_rows rows = {query, row->origin};
     int result = row->rank == 0 ? write_table_row(query, row, text)
-                                : series_record_read(text, 0, write_series_row,
-                                                     &rows, query->fault);
+                                : write_series_row(query, row->time_ns, text);
 
     return result == QRES_OK ? row_queue_pop(&query->queue, query->fault)
                              : fault_code(query->fault, result);
@@ -199,49 +204,63 @@ static int write_until(struct archive_query *query, int64_t time_ns) {
     return result;
 }
 
+static int queue_cells(struct archive_query *query, int64_t time_ns) {
+    struct queued_row row = {.time_ns = time_ns, .rank = 1};
+
+    query->room.size = 0;
+    for (size_t i = 0; i < query->cells.count; i++) {
+        const struct series_value *value = &query->cells.items[i].value;
+        bool is_string = value->type == SERIES_STRING;
+        const struct queued_cell head = {
+            query->cells.items[i].column, value->type,
+            is_string ? value->text.size : value->natural};
+
+        RETURN_IF_ERROR(qres_buffer_put(&query->room, &head, sizeof head));
+        if (is_string) {
+            RETURN_IF_ERROR(qres_buffer_put(&query->room, value->text.text,
+                                            value->text.size));
+        }
+    }
+    row.size = (uint32_t)query->room.size;
+    return row_queue_add(&query->queue, row, query->room.data, query->fault);
+}
+
+/* The context for the series rows of one part. */
+struct part_rows {
+    struct archive_query *query;
+    struct query_part *part;
+    bool is_last;
+};
+
 static int merge_series_row(void *context, const struct series_row *row,
                             struct fault *fault) {
     const struct part_rows *rows = context;
-    int result = write_until(rows->query, row->time_ns);
+    struct archive_query *query = rows->query;
 
-    return result == QRES_OK ? write_series_row(context, row, fault) : result;
-}
-
-static int queue_series_row(void *context, const struct series_row *row,
-                            struct fault *fault) {
-    const struct part_rows *rows = context;
-    struct qres_buffer *record = &rows->query->room;
-    struct series_record_writer writer = {0};
-
-    record->size = 0;
-    if (series_record_put(&writer, record, row) != QRES_OK) {
-        return fault_code(fault, QRES_E_MEMORY);
+    RETURN_IF_ERROR(rows->is_last ? write_until(query, row->time_ns) : QRES_OK);
+    if (begin_cells(query, rows->part) != QRES_OK ||
+        query_series_cells(query, rows->part, row) != QRES_OK) {
+        return fault_memory(fault);
     }
-    return row_queue_add(&rows->query->queue,
-                         (struct queued_row){.time_ns = row->time_ns,
-                                             .rank = 1,
-                                             .origin = rows->part,
-                                             .size = (uint32_t)record->size},
-                         record->data, fault);
+    return fault_code(fault, rows->is_last ? write_cells(query, row->time_ns)
+                                           : queue_cells(query, row->time_ns));
 }
 
 static int merge(struct archive_query *query) {
     size_t end = query->parts.count;
-    int result = QRES_OK;
 
     while (end != 0 && !query->parts.items[end - 1].is_in_range) {
         end--;
     }
-    for (size_t i = 0; i < end && result == QRES_OK; i++) {
-        struct part_rows rows = {query, (uint32_t)i};
+    for (size_t i = 0; i < end; i++) {
+        struct part_rows rows = {query, &query->parts.items[i], i + 1 == end};
 
-        if (query->parts.items[i].is_in_range) {
-            result = query_series_read(
-                query, &query->parts.items[i],
-                i + 1 < end ? queue_series_row : merge_series_row, &rows);
+        if (rows.part->is_in_range) {
+            RETURN_IF_ERROR(
+                query_series_read(query, rows.part, merge_series_row, &rows));
         }
     }
-    return result == QRES_OK ? write_until(query, INT64_MAX) : result;
+    return write_until(query, INT64_MAX);
 }
 
 /* ---- the query ---------------------------------------------------------- */
@@ -268,7 +287,6 @@ int archive_query_run(struct archive_query *query, struct query_counts *counts,
     int result;
 
     query->fault = fault;
-    query->is_running = true;
     *writer = (struct query_writer){.columns = &query->columns,
                                     .form = query->request.form,
                                     .escapes_formulas =
@@ -317,18 +335,16 @@ bool archive_query_latest(const struct archive_query *query, char *out,
 static void free_part(struct query_part *part) {
     time_zone_close(part->zone);
     archive_list_free(&part->files);
-    name_table_free(&part->tags.names);
-    name_table_free(&part->fields.names);
-    ARRAY_FREE(&part->tags.of);
-    ARRAY_FREE(&part->fields.of);
+    series_scan_close(part->scan);
+    ARRAY_FREE(&part->columns);
 }
 
 void archive_query_close(struct archive_query *query) {
     if (query == NULL) {
         return;
     }
-    series_scan_close(query->scan);
-    name_table_free(&query->scan_fields);
+    series_log_free(&query->log);
+    summary_free(&query->hours_schema);
     query_writer_close(&query->writer);
     row_queue_free(&query->queue);
     day_reader_close(&query->reader);

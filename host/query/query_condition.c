@@ -33,7 +33,7 @@ int query_conditions_parse(struct archive_query *query) {
 static int refuse_tag(const struct archive_query *query, struct qres_cell name,
                       bool is_field) {
     const struct query_columns *columns = &query->columns;
-    const struct name_table *tags = &query->parts.items[0].tags.names;
+    const struct series_scan *own = query->parts.items[0].scan;
     struct near_word meant = {.typed = (const char *)name.text,
                               .size = name.size};
     int size = name.size < 60 ? (int)name.size : 60;
@@ -49,8 +49,9 @@ static int refuse_tag(const struct archive_query *query, struct qres_cell name,
             near_word_try(&meant, (const char *)columns->of[i].title.data);
         }
     }
-    for (uint32_t i = 0; i < tags->count; i++) {
-        near_word_try(&meant, (const char *)name_table_at(tags, i).text);
+    for (uint32_t i = 0; own != NULL && i < own->schema.tags.count; i++) {
+        near_word_try(&meant,
+                      (const char *)name_table_at(&own->schema.tags, i).text);
     }
     return fault_set(query->fault, QRES_E_ARG,
                      "%swhere: unknown tag \"%.*s\"%s", query->request.prefix,
@@ -63,6 +64,7 @@ static int refuse_tag(const struct archive_query *query, struct qres_cell name,
 
 int query_conditions_resolve(struct archive_query *query) {
     struct query_columns *columns = &query->columns;
+    const struct series_scan *own = query->parts.items[0].scan;
     bool is_hours = query->summarised[0] != '\0';
 
     for (size_t i = 0; i < query->request.where_count; i++) {
@@ -71,8 +73,8 @@ int query_conditions_resolve(struct archive_query *query) {
         uint32_t column;
 
         condition->is_in_name =
-            is_hours && name_table_find(&query->parts.items[0].tags.names,
-                                        name) != NAME_NONE;
+            is_hours && own != NULL &&
+            name_table_find(&own->schema.tags, name) != NAME_NONE;
         column = query_columns_find(
             columns, condition->is_in_name ? qres_cell_of("column") : name);
         if (column == QUERY_NO_COLUMN ||

@@ -210,6 +210,10 @@ static int survey_files(struct archive_query *query, size_t index) {
 }
 
 static int survey_parts(struct archive_query *query) {
+    if (query->parts.count > 1) {
+        RETURN_IF_ERROR(series_log_read(&query->log, query->request.state, NULL,
+                                        query->fault));
+    }
     for (size_t i = 0; i < query->parts.count; i++) {
         struct query_part *part = &query->parts.items[i];
 
@@ -245,28 +249,30 @@ static void begin_source(struct archive_query *query,
     }
 }
 
-static void add_series_columns(struct archive_query *query,
-                               enum query_role role, bool takes_all) {
+static int add_series_columns(struct archive_query *query, enum query_role role,
+                              bool takes_all) {
     for (size_t i = 0; i < query->parts.count; i++) {
         struct query_part *part = &query->parts.items[i];
-        struct part_names *own =
-            role == QUERY_TAG ? &part->tags : &part->fields;
+        const struct name_table *names;
 
-        if (!part->has_series || !(takes_all || part->is_in_range)) {
+        if (part->schema == NULL || !(takes_all || part->is_in_range)) {
             continue;
         }
+        names = role == QUERY_TAG ? &part->schema->tags : &part->schema->fields;
         begin_source(query, part);
         query_columns_name_time(&query->columns, qres_cell_of("time"),
                                 qres_cell_of(""));
-        if (role == QUERY_TAG && query->summarised[0] != '\0') {
-            continue;
-        }
-        for (uint32_t k = 0; k < own->of.count; k++) {
-            own->of.items[k].column = query_columns_add(
-                &query->columns, name_table_at(&own->names, k),
-                qres_cell_of(""), role, own->of.items[k].types);
+        for (uint32_t k = 0; k < names->count; k++) {
+            uint32_t column = query_columns_add(
+                &query->columns, name_table_at(names, k), qres_cell_of(""),
+                role,
+                role == QUERY_TAG ? 1u << SERIES_STRING
+                                  : summary_types(part->schema, k));
+
+            RETURN_IF_ERROR(ARRAY_PUSH(&part->columns, column));
         }
     }
+    return QRES_OK;
 }
 
 /*
@@ -285,7 +291,7 @@ static int add_columns(struct archive_query *query) {
             query_columns_add(columns, qres_cell_of("measurement"),
                               qres_cell_of(""), QUERY_TAG, 1u << SERIES_STRING);
     }
-    add_series_columns(query, QUERY_TAG, takes_all);
+    RETURN_IF_ERROR(add_series_columns(query, QUERY_TAG, takes_all));
     for (size_t i = 0; i < query->days.count; i++) {
         struct query_day *day = &query->days.items[i];
 
@@ -294,8 +300,7 @@ static int add_columns(struct archive_query *query) {
             query_columns_add_day(columns, &day->file);
         }
     }
-    add_series_columns(query, QUERY_FIELD, takes_all);
-    return QRES_OK;
+    return add_series_columns(query, QUERY_FIELD, takes_all);
 }
 
 /* Skips a file that has none of the selected values. */

@@ -13,17 +13,6 @@
 #include "series_scan.h"
 #include "stream_name.h"
 
-struct part_name {
-    uint32_t column;
-    uint8_t types; /* as in struct query_column */
-};
-
-/* The tags or the fields of a part. */
-struct part_names {
-    struct name_table names;
-    ARRAY(struct part_name) of;
-};
-
 /* The queried stream, or the stream of a measurement that its source fed. */
 struct query_part {
     char stream[STREAM_NAME_SIZE];
@@ -31,10 +20,10 @@ struct query_part {
     struct time_zone *zone;
     struct archive_list files;
 
-    bool has_series;        /* which may be outside the range */
-    bool is_in_range;       /* some of them may be inside */
-    struct part_names tags; /* as in struct series_schema */
-    struct part_names fields;
+    struct series_scan *scan;             /* NULL: it has no series */
+    bool is_in_range;                     /* some of them may be inside */
+    const struct segment_summary *schema; /* NULL: they have no rows */
+    struct u32_array columns; /* of that schema's tags, and then its fields */
 };
 
 /* TAG=VALUE; an empty value selects the rows that lack the tag. */
@@ -82,12 +71,8 @@ struct archive_query {
     struct day_reader reader; /* of that step; open if it has a file */
     uint64_t timeless_rows;   /* that the range left out */
 
-    /* The scan that planning left open, if execution can use it as it is. */
-    struct series_scan *scan;
-    struct series_tag scan_tags[QUERY_WHERE_MAX];
-    struct name_table scan_fields;
-    bool has_unreported_damage; /* of the scan that was opened last */
-    bool is_running;
+    struct series_log log; /* if there are several parts */
+    struct segment_summary hours_schema;
     int damage_result; /* the first that was reported */
 
     struct row_queue queue;
@@ -105,9 +90,8 @@ int query_plan(struct archive_query *query, const char **parameter);
 /* Reads the schema of a part's series. */
 int query_series_survey(struct archive_query *query, struct query_part *part);
 /* Passes the series rows of a part to `put`, in time order. */
-int query_series_read(struct archive_query *query,
-                      const struct query_part *part, series_row_put *put,
-                      void *context);
+int query_series_read(struct archive_query *query, struct query_part *part,
+                      series_row_put *put, void *context);
 /* Appends the cells of a row to query->cells. */
 int query_series_cells(struct archive_query *query,
                        const struct query_part *part,

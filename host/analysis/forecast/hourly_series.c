@@ -408,7 +408,7 @@ static int scan_recent_rows(struct hourly_reader *reader, const char *stream,
     int result;
 
     RETURN_IF_ERROR(series_scan_open(&scan, state, stream, &filter, fault));
-    from_s = series_seconds(series_scan_schema(scan)->last_ns);
+    from_s = series_seconds(scan->schema.last_ns);
     from_s =
         (from_s < end_s ? from_s : end_s) - (int64_t)(BIN_COUNT + 25) * HOUR_S;
     series_scan_close(scan);

@@ -106,7 +106,7 @@ static void survey_series(struct survey *survey) {
         series_scan_open(&scan, survey->state, survey->stream, &filter, &fault);
 
     if (result == QRES_OK && window_s < ALERT_EXPIRY_S) {
-        int64_t last_ns = series_scan_schema(scan)->last_ns;
+        int64_t last_ns = scan->schema.last_ns;
 
         filter.from_ns = (last_ns < filter.to_ns ? last_ns : filter.to_ns) -
                          window_s * SERIES_SECOND_NS;

@@ -190,31 +190,3 @@ void logged_rows_free(struct logged_rows *rows) {
     ARRAY_FREE(&rows->spans);
     summary_free(&rows->summary);
 }
-
-/* ---- one stream --------------------------------------------------------- */
-
-int stream_contents_read(struct stream_contents *contents, const char *state,
-                         const char *stream, struct ns_range range,
-                         struct fault *fault) {
-    const struct logged_stream *logged;
-
-    RETURN_IF_ERROR(series_log_read(&contents->log, state, stream, fault));
-    RETURN_IF_ERROR(
-        segment_list_read(&contents->segments, state, stream, fault));
-    contents->end_sequence = contents->segments.end_sequence;
-    logged = series_log_find(&contents->log, stream);
-    if (logged->end_sequence > contents->end_sequence) {
-        contents->end_sequence = logged->end_sequence;
-    }
-    return logged_rows_sort(
-        &contents->logged, logged,
-        (struct logged_range){range.first, range.last, 0, UINT64_MAX},
-        &contents->segments, fault);
-}
-
-void stream_contents_free(struct stream_contents *contents) {
-    logged_rows_free(&contents->logged);
-    segment_list_free(&contents->segments);
-    series_log_free(&contents->log);
-    *contents = (struct stream_contents){0};
-}

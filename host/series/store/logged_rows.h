@@ -38,18 +38,4 @@ int logged_rows_sort(struct logged_rows *rows,
                      const struct segment_list *stored, struct fault *fault);
 void logged_rows_free(struct logged_rows *rows);
 
-/* Where the rows of a stream are at one moment. Zeroed is empty. */
-struct stream_contents {
-    struct series_log log;
-    struct segment_list segments;
-    struct logged_rows logged; /* those in the requested time range */
-    uint64_t end_sequence;
-};
-
-/* Reads the logs and then lists the segments. Free it in any case. */
-int stream_contents_read(struct stream_contents *contents, const char *state,
-                         const char *stream, struct ns_range range,
-                         struct fault *fault);
-void stream_contents_free(struct stream_contents *contents);
-
 #endif

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "segment_writer.h"
+#include "series_snapshot.h"
 #include "series_store.h"
 #include "typed_schema.h"
 #include "wall_clock.h"
@@ -215,17 +216,19 @@ static void choose_merge(struct merge *merge, size_t first,
  */
 static bool hides_logged_rows(const struct segment *joined, const char *state,
                               const char *stream, struct fault *fault) {
-    struct stream_contents contents = {0};
+    const struct snapshot_request request = {
+        .state = state,
+        .stream = stream,
+        .range = NO_TIME,
+        .logged_range = segment_month_times(segment_month(joined->first_day),
+                                            segment_month(joined->last_day))};
+    struct series_snapshot now = {0};
     bool hides = segment_month_count(joined) > 1 &&
-                 (stream_contents_read(
-                      &contents, state, stream,
-                      segment_month_times(segment_month(joined->first_day),
-                                          segment_month(joined->last_day)),
-                      fault) != QRES_OK ||
-                  (contents.logged.rows.count != 0 &&
-                   contents.logged.first_sequence < joined->end_sequence));
+                 (series_snapshot_open(&now, &request, fault) != QRES_OK ||
+                  (now.logged.rows.count != 0 &&
+                   now.logged.first_sequence < joined->end_sequence));
 
-    stream_contents_free(&contents);
+    series_snapshot_close(&now);
     return hides;
 }
 

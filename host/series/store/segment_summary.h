@@ -53,6 +53,18 @@ summary_field(const struct segment_summary *summary, uint32_t field) {
     return (struct field_summary *)(void *)summary->field_list.data + field;
 }
 
+/* Bit 1 << enum series_type for each type of the field's values. */
+static inline unsigned summary_types(const struct segment_summary *summary,
+                                     uint32_t field) {
+    unsigned types = 0;
+
+    for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
+        types |=
+            summary_field(summary, field)->counts[type] != 0 ? 1u << type : 0;
+    }
+    return types;
+}
+
 /* The number of a field, which is added if new; NAME_NONE without memory. */
 uint32_t summary_add_field(struct segment_summary *summary,
                            struct qres_cell name);

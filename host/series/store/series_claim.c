@@ -11,31 +11,20 @@
 #include <unistd.h>
 
 #include "dir_list.h"
-#include "segment_list.h"
-#include "series_log.h"
+#include "series_snapshot.h"
 #include "series_store.h"
 
 int series_store_count(const char *state, const char *stream, uint64_t *count,
                        struct fault *fault) {
-    struct series_log log;
-    struct segment_list list = {0};
-    int result;
+    const struct snapshot_request request = {state,   stream, NO_TIME,
+                                             NO_TIME, NULL,   false};
+    struct series_snapshot now = {0};
+    int result = series_store_exists(state, stream)
+                     ? series_snapshot_open(&now, &request, fault)
+                     : QRES_OK;
 
-    *count = 0;
-    if (!series_store_exists(state, stream)) {
-        return QRES_OK;
-    }
-    result = series_log_read(&log, state, stream, fault);
-    *count = series_log_find(&log, stream)->end_sequence;
-    if (series_log_find(&log, stream)->is_malformed) {
-        result = fault_set(fault, QRES_E_DATA, LOGGED_MALFORMED);
-    }
-    if (result == QRES_OK) {
-        result = segment_list_read(&list, state, stream, fault);
-    }
-    *count = list.end_sequence > *count ? list.end_sequence : *count;
-    segment_list_free(&list);
-    series_log_free(&log);
+    *count = now.end_sequence;
+    series_snapshot_close(&now);
     return result;
 }
 

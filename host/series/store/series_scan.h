@@ -7,8 +7,8 @@
 #ifndef QRES_SERIES_SCAN_H
 #define QRES_SERIES_SCAN_H
 
-#include "name_table.h"
-#include "series_run.h"
+#include "row_set.h"
+#include "series_snapshot.h"
 
 /* What it points to must outlive the scan. */
 struct series_filter {
@@ -22,31 +22,37 @@ struct series_filter {
     bool (*on_damage)(void *context, const char *reason);
     void *context;
     size_t memory_max; /* bytes of rows that are sorted at a time; 0: 24 MB */
+    const struct series_log *log; /* as in struct snapshot_request */
 };
 
-/*
- * The columns of the segments and logged rows that overlap the time range, or
- * of the latest ones if none does. Tags and fields are not filtered.
- */
-struct series_schema {
-    struct name_table tags;   /* sorted by name */
-    struct name_table fields; /* in order of arrival */
-    const uint8_t *types;     /* [fields.count], bit 1 << enum series_type */
-    unsigned time_digits;     /* decimals of a second that suffice: 0 to 9 */
-    bool has_rows;            /* of the whole stream, as are the next two */
-    int64_t first_ns;
-    int64_t last_ns;
+struct series_scan {
+    /* The caller may narrow it until the first row is read. */
+    struct series_filter filter;
+    /*
+     * The columns of the logged rows and of the segments in the time range, or
+     * of the latest ones if there are none, with the tags sorted by name. Its
+     * times are those of the whole stream.
+     */
+    struct segment_summary schema;
+    struct series_snapshot snapshot;
+
+    struct snapshot_request request;
+    uint64_t end_sequence; /* of the first snapshot */
+    bool has_started;
+    struct name_table selected; /* the fields that are decoded */
+    struct u32_array types;     /* of those; see summary_types() */
+    struct ns_range rest;       /* the times after the window */
+    uint64_t width;             /* of the next window, at most */
+    struct row_set set;
+    size_t next; /* row of the window */
+    struct series_row row;
+    ARRAY(struct series_field) fields;
 };
 
-struct series_scan;
-
-/*
- * A stream without series has no rows. On an error there is nothing to close.
- */
+/* The names must outlive the scan. After an error, `*scan` is NULL. */
 int series_scan_open(struct series_scan **scan, const char *state,
                      const char *stream, const struct series_filter *filter,
                      struct fault *fault);
-const struct series_schema *series_scan_schema(const struct series_scan *scan);
 /*
  * Sets `*row` to the next row, valid until the next call, or to NULL at the
  * end. Ties are in order of arrival, and rows that can merge are merged. A row

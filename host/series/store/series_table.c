@@ -10,7 +10,6 @@
 
 #include "batch_text.h"
 #include "files_door.h"
-#include "segment_list.h"
 
 #define PARTITION_SIZE ((uint64_t)1 << 20) /* compressed bytes */
 
@@ -18,7 +17,7 @@
 
 static uint32_t choose_field_kind(unsigned types) {
     for (unsigned type = SERIES_FLOAT; type < SERIES_STRING; type++) {
-        if ((types & ~1u) == 1u << type) {
+        if (types == 1u << type) {
             return run_kind_of(type);
         }
     }
@@ -26,7 +25,7 @@ static uint32_t choose_field_kind(unsigned types) {
 }
 
 static int list_series_columns(struct series_table *table) {
-    const struct series_schema *schema = series_scan_schema(table->scan);
+    const struct segment_summary *schema = &table->scan->schema;
     uint32_t count = 1 + schema->tags.count + schema->fields.count;
     struct series_column *next = calloc(count, sizeof *next);
 
@@ -44,66 +43,70 @@ static int list_series_columns(struct series_table *table) {
     for (uint32_t i = 0; i < schema->fields.count; i++) {
         *next++ = (struct series_column){
             (const char *)name_table_at(&schema->fields, i).text,
-            SERIES_ROLE_FIELD, choose_field_kind(schema->types[i])};
+            SERIES_ROLE_FIELD, choose_field_kind(summary_types(schema, i))};
     }
     return QRES_OK;
 }
 
-/* Divides the days of a segment evenly, by its size. */
+static int add_table_cut(struct series_table *table, int64_t time_s) {
+    const struct segment_summary *schema = &table->scan->schema;
+
+    return time_s > series_seconds(schema->first_ns) &&
+                   time_s <= series_seconds(schema->last_ns)
+               ? ARRAY_PUSH(&table->cuts, time_s * SERIES_SECOND_NS)
+               : QRES_OK;
+}
+
+/* Divides the days of a segment evenly by its size, and into months. */
 static int cut_segment(struct series_table *table,
                        const struct segment *segment) {
-    const struct series_schema *schema = series_scan_schema(table->scan);
     int64_t first_s = segment_day_start(segment->first_day);
     int64_t span_s = segment_day_start(segment->last_day) + 86400 - first_s;
     int64_t count = (int64_t)(segment->size / PARTITION_SIZE) + 1;
-    int result = QRES_OK;
 
-    for (int64_t i = 0; i < count && result == QRES_OK; i++) {
-        int64_t cut = first_s + span_s / count * i;
-
-        if (cut > series_seconds(schema->first_ns) &&
-            cut <= series_seconds(schema->last_ns)) {
-            cut *= SERIES_SECOND_NS;
-            result = qres_buffer_put(&table->cuts, &cut, sizeof cut);
-        }
+    for (int64_t i = 0; i < count; i++) {
+        RETURN_IF_ERROR(add_table_cut(table, first_s + span_s / count * i));
     }
-    table->cuts_ns = (const void *)table->cuts.data;
-    table->cut_count = table->cuts.size / sizeof *table->cuts_ns;
-    return result;
+    for (uint32_t i = 1; i < segment_month_count(segment); i++) {
+        uint32_t month = segment_month(segment->first_day) + i;
+
+        RETURN_IF_ERROR(add_table_cut(
+            table, series_seconds(segment_month_times(month, month).first)));
+    }
+    table->cuts_ns = table->cuts.items;
+    table->cut_count = table->cuts.count;
+    return QRES_OK;
 }
 
 static int open_series_table(struct series_table **table,
                              const struct series_request *request,
                              const struct name_table *fields,
                              struct fault *fault) {
+    const struct series_filter filter = {
+        .from_ns = request->from_ns, .to_ns = request->to_ns, .fields = fields};
+
     *table = calloc(1, sizeof **table);
     if (*table == NULL) {
         return QRES_E_MEMORY;
     }
-    (*table)->filter = (struct series_filter){
-        .from_ns = request->from_ns, .to_ns = request->to_ns, .fields = fields};
     return series_scan_open(&(*table)->scan, request->state, request->stream,
-                            &(*table)->filter, fault);
+                            &filter, fault);
 }
 
 int series_table_plan(struct series_table **table,
                       const struct series_request *request,
                       struct qres_error *error) {
-    struct segment_list list = {0};
     struct fault fault = {0};
     int result = open_series_table(table, request, NULL, &fault);
 
     if (result == QRES_OK) {
         result = list_series_columns(*table);
     }
-    if (result == QRES_OK) {
+    for (size_t i = 0;
+         result == QRES_OK && i < (*table)->scan->snapshot.list.count; i++) {
         result =
-            segment_list_read(&list, request->state, request->stream, &fault);
+            cut_segment(*table, &(*table)->scan->snapshot.list.segments[i]);
     }
-    for (size_t i = 0; i < list.count && result == QRES_OK; i++) {
-        result = cut_segment(*table, &list.segments[i]);
-    }
-    segment_list_free(&list);
     (void)fault_code(&fault, result);
     return files_fail(request->stream, &fault, error);
 }
@@ -251,7 +254,7 @@ void series_table_close(struct series_table *table) {
     if (table != NULL) {
         series_scan_close(table->scan);
         batch_columns_free(&table->values);
-        qres_buffer_free(&table->cuts);
+        ARRAY_FREE(&table->cuts);
         free(table->columns);
         free(table);
     }

@@ -30,9 +30,8 @@ struct series_table {
     const int64_t *cuts_ns; /* unsorted times at which to split the stream */
     size_t cut_count;
     struct qres_batch batch; /* from series_table_read */
-    struct series_filter filter;
     struct series_scan *scan;
-    struct qres_buffer cuts;
+    ARRAY(int64_t) cuts;
     struct batch_columns values;
 };
 
