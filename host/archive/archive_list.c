@@ -13,6 +13,7 @@
 #include "archive.h"
 #include "archive_paths.h"
 #include "dir_list.h"
+#include "state_file.h"
 #include "stream_name.h"
 #include "row_reader.h"
 #include "files_door.h"
@@ -24,16 +25,9 @@
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
 
 char *archive_path(const char *state, const char *stream, const char *name) {
-    const char *parts[] = {"archive", stream, name};
-    char *path = strdup(state);
-
-    for (unsigned i = 0; i < 3 && path != NULL && parts[i] != NULL; i++) {
-        char *longer = path_join(path, parts[i]);
-
-        free(path);
-        path = longer;
-    }
-    return path;
+    return strdup(name != NULL
+                      ? STATE_PATH("%s/archive/%s/%s", state, stream, name)
+                      : STATE_PATH("%s/archive/%s", state, stream));
 }
 
 int archive_read_text(const char *state, const char *stream, const char *name,
@@ -52,13 +46,7 @@ int archive_read_text(const char *state, const char *stream, const char *name,
 }
 
 bool archive_list_streams(struct dir_list *streams, const char *state) {
-    char *root = archive_path(state, NULL, NULL);
-    bool is_open = dir_list_open(streams, root);
-    int error = errno;
-
-    free(root);
-    errno = error;
-    return is_open;
+    return dir_list_open(streams, STATE_PATH("%s/archive", state));
 }
 
 int archive_open_streams(struct dir_list *streams, const char *state,

@@ -10,7 +10,7 @@
 #include "dir_list.h"
 #include "fault.h"
 
-/* STATE/archive, STATE/archive/STREAM or STATE/archive/STREAM/NAME. */
+/* STATE/archive/STREAM or STATE/archive/STREAM/NAME, allocated. */
 char *archive_path(const char *state, const char *stream, const char *name);
 /* Fills an empty buffer with such a file, if it exists, and a NUL byte. */
 int archive_read_text(const char *state, const char *stream, const char *name,

@@ -6,21 +6,18 @@
 #include "retention_clock.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "archive.h"
 #include "arrivals.h"
 #include "dir_list.h"
-#include "output.h"
 #include "rollup_list.h"
+#include "state_file.h"
 
-#define FILE_NAME "retention-clock"
-#define DAY_S     INT64_C(86400)
-#define TIME_MAX  (INT64_C(1) << 48)
+#define CLOCK_PATH "%s/retention-clock"
+#define DAY_S      INT64_C(86400)
+#define TIME_MAX   (INT64_C(1) << 48)
 
 /* A stop counts up to half of the age limit, within these bounds. */
 #define STOP_MIN_S (3 * DAY_S)
@@ -262,37 +259,40 @@ static void derive_periods(struct retention_clock *clock, const char *state) {
  * Each line has two numbers: `stop_max_s` and the number of periods, then the
  * misdated period, then each period.
  */
-static bool read_line(FILE *file, int64_t *first, int64_t *second) {
-    char line[64];
-    char *end;
+static bool read_line(const struct qres_buffer *text, size_t *at,
+                      int64_t *first, int64_t *second) {
+    char *end = state_file_line(text, at);
 
-    if (fgets(line, sizeof line, file) == NULL) {
+    if (end == NULL || *at > text->size) {
         return false;
     }
-    *first = strtoll(line, &end, 10);
+    *first = strtoll(end, &end, 10);
     *second = strtoll(end, &end, 10);
-    return *end == '\n' && *first >= 0 && *first <= TIME_MAX && *second >= 0 &&
+    return *end == '\0' && *first >= 0 && *first <= TIME_MAX && *second >= 0 &&
            *second <= TIME_MAX;
 }
 
-static bool read_period(FILE *file, struct clock_period *period) {
-    return read_line(file, &period->first_s, &period->last_s) &&
+static bool read_period(const struct qres_buffer *text, size_t *at,
+                        struct clock_period *period) {
+    return read_line(text, at, &period->first_s, &period->last_s) &&
            length_of(*period) >= 0;
 }
 
-static bool read_record(struct retention_clock *clock, FILE *file) {
+static bool read_record(struct retention_clock *clock,
+                        const struct qres_buffer *text) {
     struct clock_period *periods = clock->periods;
     int64_t count;
+    size_t at = 0;
 
-    if (!read_line(file, &clock->stop_max_s, &count) || count == 0 ||
+    if (!read_line(text, &at, &clock->stop_max_s, &count) || count == 0 ||
         count > CLOCK_PERIODS_MAX || clock->stop_max_s < STOP_MIN_S ||
         clock->stop_max_s > STOP_MAX_S ||
-        !read_period(file, &clock->misdated)) {
+        !read_period(text, &at, &clock->misdated)) {
         return false;
     }
     clock->count = (size_t)count;
     for (size_t i = 0; i < clock->count; i++) {
-        if (!read_period(file, &periods[i]) ||
+        if (!read_period(text, &at, &periods[i]) ||
             (i == 0 ? periods[i].first_s != 0
                     : periods[i].first_s <= periods[i - 1].last_s)) {
             return false;
@@ -303,11 +303,12 @@ static bool read_record(struct retention_clock *clock, FILE *file) {
 
 void retention_clock_load(struct retention_clock *clock, const char *state,
                           unsigned keep_days, int64_t now_s) {
-    char *path = path_join(state, FILE_NAME);
-    FILE *file = path == NULL ? NULL : fopen(path, "re");
+    struct qres_buffer text = {0};
 
+    (void)state_file_read(STATE_PATH(CLOCK_PATH, state), &text,
+                          &(struct fault){0});
     *clock = (struct retention_clock){0};
-    if (file == NULL || !read_record(clock, file)) {
+    if (!read_record(clock, &text)) {
         *clock = (struct retention_clock){.stop_max_s = STOP_MAX_S};
     }
     clock->now_s = now_s;
@@ -318,51 +319,13 @@ void retention_clock_load(struct retention_clock *clock, const char *state,
     if (clock->count == 0) {
         derive_periods(clock, state);
     }
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    free(path);
-}
-
-static size_t format_record(const struct retention_clock *clock, char *text,
-                            size_t capacity) {
-    size_t size = (size_t)snprintf(text, capacity, "%" PRId64 " %zu\n",
-                                   clock->stop_max_s, clock->count);
-
-    for (size_t i = 0; i <= clock->count; i++) {
-        const struct clock_period period =
-            i == 0 ? clock->misdated : clock->periods[i - 1];
-
-        size += (size_t)snprintf(text + size, capacity - size,
-                                 "%" PRId64 " %" PRId64 "\n", period.first_s,
-                                 period.last_s);
-    }
-    return size;
-}
-
-/* Anyone may read it, so that a run as root does not lock the service out. */
-static int replace_file(const char *path, char *temporary, const char *text,
-                        size_t size, struct fault *fault) {
-    int file = mkstemp(temporary);
-    bool is_written = file >= 0 && write(file, text, size) == (ssize_t)size;
-    int result = QRES_OK;
-
-    (void)fchmod(file, 0644);
-    if (file < 0 || close(file) != 0 || !is_written ||
-        rename(temporary, path) != 0) {
-        result = fault_system(fault, "cannot write " FILE_NAME);
-    }
-    if (file >= 0 && result != QRES_OK) {
-        (void)unlink(temporary);
-    }
-    return result;
+    qres_buffer_free(&text);
 }
 
 int retention_clock_save(const struct retention_clock *clock, const char *state,
                          struct fault *fault) {
-    char text[(CLOCK_PERIODS_MAX + 2) * 48];
-    char *path;
-    char *temporary;
+    const char *path = STATE_PATH(CLOCK_PATH, state);
+    struct qres_buffer text = {0};
     int result;
 
     if (clock->is_partial) {
@@ -371,13 +334,19 @@ int retention_clock_save(const struct retention_clock *clock, const char *state,
     if (clock->count == 0) {
         return QRES_OK;
     }
-    path = path_join(state, FILE_NAME);
-    temporary = path == NULL ? NULL : output_temporary_name(path);
-    result = temporary == NULL
-                 ? fault_memory(fault)
-                 : replace_file(path, temporary, text,
-                                format_record(clock, text, sizeof text), fault);
-    free(temporary);
-    free(path);
-    return result;
+    result = state_file_print(&text, "%" PRId64 " %zu\n", clock->stop_max_s,
+                              clock->count);
+    for (size_t i = 0; i <= clock->count && result == QRES_OK; i++) {
+        const struct clock_period period =
+            i == 0 ? clock->misdated : clock->periods[i - 1];
+
+        result = state_file_print(&text, "%" PRId64 " %" PRId64 "\n",
+                                  period.first_s, period.last_s);
+    }
+    if (result == QRES_OK) {
+        /* Anyone may read it, so a run as root does not lock the service out. */
+        result = state_file_cache(path, qres_buffer_view(&text), 0644, fault);
+    }
+    qres_buffer_free(&text);
+    return fault_code(fault, result);
 }

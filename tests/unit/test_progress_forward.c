@@ -28,7 +28,7 @@ static void golden_receipts_confirm_the_golden_request(void **state) {
     struct fault fault = {0};
 
     (void)state;
-    assert_false(forward_file_read(GOLDEN "/forward/request", &bytes, &fault));
+    assert_false(state_file_read(GOLDEN "/forward/request", &bytes, &fault));
     assert_true(forward_request_read(&request, qres_buffer_view(&bytes)));
     assert_false(forward_receipts_load(&receipts, GOLDEN, &fault));
     receipt = forward_receipt_of(&request, 0);
@@ -82,7 +82,7 @@ static void damage_never_advances_the_golden_cursor(void **state) {
     struct fault fault = {0};
 
     (void)state;
-    assert_false(forward_file_read(GOLDEN "/forward/cursor", &text, &fault));
+    assert_false(state_file_read(GOLDEN "/forward/cursor", &text, &fault));
     assert_int_equal(parse_position(text.data, text.size), 4);
     for (size_t i = 0; i < text.size; i++) {
         assert_int_equal(parse_position(text.data, i), 0);
@@ -94,10 +94,8 @@ static void damage_never_advances_the_golden_cursor(void **state) {
 }
 
 static void cursor_writes_only_its_changes(void **state) {
-    static const char *const files[] = {"cursor", "lock", ""};
     const char *scratch = getenv("TMPDIR");
     struct forward_cursor cursor = {0};
-    char path[FORWARD_PATH_SIZE];
     struct fault fault = {0};
     char root[1024];
 
@@ -105,25 +103,22 @@ static void cursor_writes_only_its_changes(void **state) {
     (void)snprintf(root, sizeof root, "%s/cursor.XXXXXX",
                    scratch != NULL ? scratch : "/tmp");
     assert_non_null(mkdtemp(root));
-    forward_path(root, NULL, "lock", path);
-    assert_false(close(forward_file_lock(path, false, &fault)));
     for (uint64_t i = 1; i <= 5; i++) {
         mark_of(&cursor, "waiting")->end = i;
         *mark_of(&cursor, "m") = (struct queue_mark){.position = i, .end = i};
-        assert_false(forward_cursor_save(&cursor, root, NULL, &fault));
+        assert_false(forward_cursor_save(&cursor, root, "url", &fault));
         assert_int_equal(cursor.line_count, 1 + i);
     }
     cursor.line_count = 100000;
-    assert_false(forward_cursor_save(&cursor, root, NULL, &fault));
+    assert_false(forward_cursor_save(&cursor, root, "url", &fault));
     forward_cursor_free(&cursor);
-    assert_false(forward_cursor_load(&cursor, root, NULL, &fault));
+    assert_false(forward_cursor_load(&cursor, root, "url", &fault));
     assert_int_equal(cursor.line_count, 3); /* with the header */
     assert_int_equal(mark_of(&cursor, "m")->position, 5);
     forward_cursor_free(&cursor);
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
-        forward_path(root, NULL, files[i], path);
-        assert_false(remove(path));
-    }
+    assert_false(remove(FORWARD_PATH(root, "url", "cursor")));
+    assert_false(remove(FORWARD_PATH(root, "url", "")));
+    assert_false(remove(STATE_PATH("%s/forward", root)));
     assert_false(remove(root));
 }
 

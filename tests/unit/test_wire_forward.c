@@ -114,7 +114,7 @@ static struct qres_buffer read_golden(const char *path) {
     struct qres_buffer bytes = {0};
     struct fault fault = {0};
 
-    assert_int_equal(forward_file_read(path, &bytes, &fault), QRES_OK);
+    assert_int_equal(state_file_read(path, &bytes, &fault), QRES_OK);
     assert_int_not_equal(bytes.size, 0);
     return bytes;
 }

@@ -164,12 +164,10 @@ int forward_cursor_parse(struct forward_cursor *cursor, struct qres_cell text) {
  */
 int forward_cursor_load(struct forward_cursor *cursor, const char *state,
                         const char *url, struct fault *fault) {
-    char path[FORWARD_PATH_SIZE];
+    const char *path = FORWARD_PATH(state, url, "cursor");
     struct qres_buffer text = {0};
-    int result;
+    int result = state_file_read(path, &text, fault);
 
-    forward_path(state, url, "cursor", path);
-    result = forward_file_read(path, &text, fault);
     if (result == QRES_OK) {
         result = forward_cursor_parse(cursor, qres_buffer_view(&text));
     }
@@ -193,7 +191,6 @@ static int put_line(const struct forward_cursor *cursor, uint32_t number,
                     struct qres_buffer *text) {
     const struct queue_mark *mark = &forward_cursor_at(cursor, number)->mark;
     char rest[LINE_SIZE];
-    char line[LINE_SIZE + 16];
 
     (void)snprintf(rest, sizeof rest,
                    " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64
@@ -201,14 +198,12 @@ static int put_line(const struct forward_cursor *cursor, uint32_t number,
                    mark->position, mark->end, mark->epoch, mark->limit,
                    mark->fingerprint, mark->stamp,
                    (const char *)name_table_at(&cursor->names, number).text);
-    (void)snprintf(line, sizeof line, "%" PRIu32 "%s\n",
-                   qres_crc32c(0, rest, strlen(rest)), rest);
-    return qres_buffer_put(text, line, strlen(line));
+    return state_file_print(text, "%" PRIu32 "%s\n",
+                            qres_crc32c(0, rest, strlen(rest)), rest);
 }
 
 int forward_cursor_save(struct forward_cursor *cursor, const char *state,
                         const char *url, struct fault *fault) {
-    char path[FORWARD_PATH_SIZE];
     struct qres_buffer text = {0};
     int result = QRES_OK;
 
@@ -227,9 +222,9 @@ int forward_cursor_save(struct forward_cursor *cursor, const char *state,
         }
     }
     if (result == QRES_OK && text.size != 0) {
-        forward_path(state, url, "cursor", path);
-        result = forward_file_write(path, cursor->file_size,
-                                    qres_buffer_view(&text), fault);
+        result =
+            state_file_write(FORWARD_PATH(state, url, "cursor"),
+                             cursor->file_size, qres_buffer_view(&text), fault);
     }
     for (uint32_t i = 0; i < cursor->names.count && result == QRES_OK; i++) {
         forward_cursor_at(cursor, i)->saved =
@@ -241,11 +236,10 @@ int forward_cursor_save(struct forward_cursor *cursor, const char *state,
 }
 
 uint64_t forward_day_stamp(const char *path) {
-    char tail[FORWARD_PATH_SIZE];
     struct stat facts;
 
-    (void)snprintf(tail, sizeof tail, "%s-tail", path);
-    return access(tail, F_OK) == 0 || stat(path, &facts) != 0
+    return access(STATE_PATH("%s-tail", path), F_OK) == 0 ||
+                   stat(path, &facts) != 0
                ? 0
                : (uint64_t)facts.st_mtime << 32 ^ (uint64_t)facts.st_size;
 }

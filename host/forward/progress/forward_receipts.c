@@ -8,11 +8,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "forward_files.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
 #include "series_log.h"
+#include "state_file.h"
 
+#define RECEIPTS_PATH   "%s/forward/receipts"
 #define RECEIPT_SIZE    sizeof(struct forward_receipt)
 #define PRUNE_COUNT_MIN (FORWARD_RECEIPTS_KEPT + FORWARD_RECEIPTS_KEPT / 4)
 
@@ -133,7 +134,7 @@ static int add_file(struct forward_receipts *receipts, const char *path,
                     struct fault *fault) {
     const size_t version_at = sizeof magic - 1;
     struct qres_buffer file = {0};
-    int result = forward_file_read(path, &file, fault);
+    int result = state_file_read(path, &file, fault);
 
     if (result == QRES_OK && file.size >= sizeof magic) {
         const struct qres_cell rest = {file.data + sizeof magic,
@@ -153,7 +154,7 @@ static int add_file(struct forward_receipts *receipts, const char *path,
 int forward_receipts_load(struct forward_receipts *receipts, const char *state,
                           struct fault *fault) {
     struct series_log log;
-    char path[FORWARD_PATH_SIZE];
+    const char *path = STATE_PATH(RECEIPTS_PATH, state);
     int result = series_log_read(&log, state, NULL, fault);
 
     for (size_t i = 0; i < log.streams.count && result == QRES_OK; i++) {
@@ -162,13 +163,12 @@ int forward_receipts_load(struct forward_receipts *receipts, const char *state,
         result = fault_code(fault, forward_receipts_add(receipts, notes));
     }
     series_log_free(&log);
-    forward_path(state, NULL, "receipts", path);
     return result == QRES_OK ? add_file(receipts, path, fault) : result;
 }
 
 int forward_receipts_save(struct forward_receipts *receipts, const char *state,
                           struct fault *fault) {
-    char path[FORWARD_PATH_SIZE];
+    const char *path = STATE_PATH(RECEIPTS_PATH, state);
     struct qres_buffer file = {0};
     int result;
     int lock;
@@ -176,20 +176,17 @@ int forward_receipts_save(struct forward_receipts *receipts, const char *state,
     if (receipts->list.size == 0) {
         return QRES_OK;
     }
-    forward_path(state, NULL, "receipts.lock", path);
-    lock = forward_file_lock(path, true, fault);
+    lock = state_file_lock(STATE_PATH("%s.lock", path), NULL, fault);
     if (lock < 0) {
         return lock;
     }
-    forward_path(state, NULL, "receipts", path);
     result = add_file(receipts, path, fault);
     if (result == QRES_OK) {
-        result =
-            qres_buffer_put(&file, magic, sizeof magic) == QRES_OK &&
-                    qres_buffer_put(&file, receipts->list.data,
-                                    receipts->list.size) == QRES_OK
-                ? forward_file_write(path, 0, qres_buffer_view(&file), fault)
-                : fault_code(fault, QRES_E_MEMORY);
+        result = qres_buffer_put(&file, magic, sizeof magic) == QRES_OK &&
+                         qres_buffer_put(&file, receipts->list.data,
+                                         receipts->list.size) == QRES_OK
+                     ? state_file_write(path, 0, qres_buffer_view(&file), fault)
+                     : fault_code(fault, QRES_E_MEMORY);
     }
     qres_buffer_free(&file);
     (void)close(lock);

@@ -24,8 +24,8 @@
 struct queue_paths {
     char stream[STREAM_NAME_SIZE];
     bool is_series;
-    char file[FORWARD_PATH_SIZE]; /* or the directory of the segments */
-    char tail[FORWARD_PATH_SIZE + 8];
+    char file[STATE_PATH_SIZE]; /* or the directory of the segments */
+    char tail[STATE_PATH_SIZE + 8];
 };
 
 static void find_paths(const struct forward_queues *queues, uint32_t number,

@@ -64,7 +64,6 @@ void forward_rejects_explain(struct forward_rejects *rejects,
 
 static int append(const char *path, struct qres_cell text,
                   struct fault *fault) {
-    char old[FORWARD_PATH_SIZE + 8];
     struct stat facts = {0};
 
     if (stat(path, &facts) != 0 && errno != ENOENT) {
@@ -72,25 +71,24 @@ static int append(const char *path, struct qres_cell text,
     }
     if (facts.st_size != 0 &&
         (uint64_t)facts.st_size + text.size > FILE_SIZE_MAX) {
-        (void)snprintf(old, sizeof old, "%s.old", path);
-        if (rename(path, old) != 0) {
+        if (rename(path, STATE_PATH("%s.old", path)) != 0) {
             return fault_system(fault, "cannot rename " FORWARD_REJECTED_FILE);
         }
         facts.st_size = 0;
     }
-    return forward_file_write(path, (uint64_t)facts.st_size, text, fault);
+    return state_file_write(path, (uint64_t)facts.st_size, text, fault);
 }
 
 int forward_rejects_save(const struct forward_rejects *rejects,
                          const struct forward_config *config,
                          struct forward_report *report, struct fault *fault) {
-    char path[FORWARD_PATH_SIZE];
+    const char *path =
+        FORWARD_PATH(config->state, config->target->options[FORWARD_URL],
+                     FORWARD_REJECTED_FILE);
 
     if (rejects->lacks_memory) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    forward_path(config->state, config->target->options[FORWARD_URL],
-                 FORWARD_REJECTED_FILE, path);
     if (rejects->text.size != 0) {
         RETURN_IF_ERROR(append(path, qres_buffer_view(&rejects->text), fault));
     }

@@ -377,12 +377,12 @@ static enum forward_command wait_for_turn(struct sender *sender) {
 static int open_cursor(struct sender *sender, struct fault *fault) {
     const struct forward_config *config = sender->config;
     uint64_t deadline_ms = monotonic_ms() + LOCK_WAIT_MS;
-    char path[FORWARD_PATH_SIZE];
+    const char *path = FORWARD_PATH(config->state, sender->url, "lock");
 
-    forward_path(config->state, sender->url, "lock", path);
     do {
         *fault = (struct fault){0};
-        sender->lock = forward_file_lock(path, false, fault);
+        sender->lock = state_file_lock(
+            path, "its cursor is locked by another recorder", fault);
     } while (sender->lock == QRES_E_STATE && monotonic_ms() < deadline_ms &&
              config->wait(config->context, LOCK_POLL_MS) != FORWARD_STOP);
     if (sender->lock < 0 ||

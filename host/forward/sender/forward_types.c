@@ -343,7 +343,7 @@ static int load_file(struct forward_types *types, const char *path,
                      entry_visit *visit, struct fault *fault) {
     struct qres_buffer text = {0};
 
-    if (forward_file_read(path, &text, fault) == QRES_OK) {
+    if (state_file_read(path, &text, fault) == QRES_OK) {
         (void)fault_code(
             fault, visit_lines(types, qres_buffer_view(&text), visit, NULL));
     }
@@ -355,12 +355,12 @@ int forward_types_load(struct forward_types *types,
                        const struct forward_config *config,
                        struct fault *fault) {
     const char *url = config->target->options[FORWARD_URL];
-    char path[FORWARD_PATH_SIZE];
 
-    forward_path(config->state, url, TYPES_FILE, path);
-    RETURN_IF_ERROR(load_file(types, path, load_entry, fault));
-    forward_path(config->state, url, HELD_FILE, path);
-    RETURN_IF_ERROR(load_file(types, path, hold_entry, fault));
+    RETURN_IF_ERROR(load_file(types,
+                              FORWARD_PATH(config->state, url, TYPES_FILE),
+                              load_entry, fault));
+    RETURN_IF_ERROR(load_file(
+        types, FORWARD_PATH(config->state, url, HELD_FILE), hold_entry, fault));
     types->is_held_changed = false;
     return QRES_OK;
 }
@@ -402,7 +402,7 @@ static int save_table(const struct forward_types *types, const char *path,
         result = put_entry(types, i, &text);
     }
     result = result == QRES_OK
-                 ? forward_file_write(path, 0, qres_buffer_view(&text), fault)
+                 ? state_file_write(path, 0, qres_buffer_view(&text), fault)
                  : fault_memory(fault);
     qres_buffer_free(&text);
     return result;
@@ -412,17 +412,16 @@ int forward_types_save(struct forward_types *types,
                        const struct forward_config *config,
                        struct fault *fault) {
     const char *url = config->target->options[FORWARD_URL];
-    char path[FORWARD_PATH_SIZE];
 
     if (types->is_changed) {
-        forward_path(config->state, url, TYPES_FILE, path);
-        RETURN_IF_ERROR(save_table(types, path, fault));
+        RETURN_IF_ERROR(save_table(
+            types, FORWARD_PATH(config->state, url, TYPES_FILE), fault));
         types->is_changed = false;
     }
     if (types->is_held_changed) {
-        forward_path(config->state, url, HELD_FILE, path);
         RETURN_IF_ERROR(
-            forward_file_write(path, 0, qres_buffer_view(&types->held), fault));
+            state_file_write(FORWARD_PATH(config->state, url, HELD_FILE), 0,
+                             qres_buffer_view(&types->held), fault));
         types->is_held_changed = false;
     }
     return QRES_OK;

@@ -7,16 +7,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "archive_paths.h"
-#include "output.h"
+#include "state_file.h"
 #include "writeback.h"
 
-#define JOURNAL_PATH    "alerts/journal"
+#define JOURNAL_PATH    "%s/alerts/journal"
 #define COMPACTION_SIZE 131072
 #define PHRASE_MIN      8 /* bytes */
 #define REFERENCE_SIZE  4
@@ -68,25 +67,21 @@ bool alert_journal_line(struct qres_cell file, size_t *at,
 }
 
 bool alert_journal_read(const char *state, struct alert_list *list) {
-    char *path = path_join(state, JOURNAL_PATH);
-    struct fault fault = {0};
-    uint8_t *bytes = NULL;
-    size_t size = 0;
-    bool is_read =
-        path != NULL && input_read_all(path, &bytes, &size, &fault) == QRES_OK;
+    struct qres_buffer file = {0};
+    int result = state_file_read(STATE_PATH(JOURNAL_PATH, state), &file,
+                                 &(struct fault){0});
 
-    for (size_t at = 0; is_read && at < size;) {
+    for (size_t at = 0; at < file.size;) {
         char line[ALERT_RECORD_SIZE];
         struct alert alert;
 
-        if (alert_journal_line((struct qres_cell){bytes, size}, &at, line) &&
+        if (alert_journal_line(qres_buffer_view(&file), &at, line) &&
             alert_parse(line, &alert)) {
             (void)alert_list_put(list, &alert);
         }
     }
-    free(bytes);
-    free(path);
-    return is_read;
+    qres_buffer_free(&file);
+    return result == QRES_OK;
 }
 
 void alert_journal_free(struct alert_journal *journal) {
@@ -157,20 +152,19 @@ static void compact(struct alert_journal *journal, const char *state,
                     const char *path) {
     struct alert_list list = {0};
     struct rewrite rewrite = {.journal = journal};
-    struct output output = {0};
-    struct fault fault = {0};
+    struct stat status;
 
     journal->compacted_size = journal->size; /* delays a retry */
     if (alert_journal_read(state, &list)) {
-        rewrite.result = output_open(&output, path, true, &fault);
-        (void)follow_file(journal, output.fd);
+        alert_journal_free(journal);
+        journal->inode = journal->size = 0;
         alert_list_visit_past(&list, write_record, &rewrite);
         alert_list_visit_active(&list, write_record, &rewrite);
-        if (rewrite.result == QRES_OK && rewrite.bytes.size != 0) {
-            rewrite.result = output_write(&output, rewrite.bytes.data,
-                                          rewrite.bytes.size, &fault);
-        }
-        if (output_finish(&output, rewrite.result, &fault) == QRES_OK) {
+        if (rewrite.result == QRES_OK &&
+            state_file_write(path, 0, qres_buffer_view(&rewrite.bytes),
+                             &(struct fault){0}) == QRES_OK &&
+            stat(path, &status) == 0) {
+            journal->inode = status.st_ino;
             journal->size = journal->compacted_size = rewrite.bytes.size;
         }
     }
@@ -181,11 +175,8 @@ static void compact(struct alert_journal *journal, const char *state,
 static bool append_locked(struct alert_journal *journal, const char *state,
                           int directory, const struct qres_buffer *records,
                           bool needs_sync) {
-    char *path = path_join(state, JOURNAL_PATH);
-    int file =
-        path == NULL
-            ? -1
-            : open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
+    const char *path = STATE_PATH(JOURNAL_PATH, state);
+    int file = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
     bool is_open = follow_file(journal, file);
     struct qres_buffer bytes = {0};
     /* The line feed ends a record that a crash has truncated. */
@@ -210,22 +201,20 @@ static bool append_locked(struct alert_journal *journal, const char *state,
     } else if (journal->size > COMPACTION_SIZE + 2 * journal->compacted_size) {
         compact(journal, state, path);
     }
-    free(path);
     return is_written;
 }
 
 bool alert_journal_append(struct alert_journal *journal, const char *state,
                           const struct qres_buffer *records, bool needs_sync) {
-    char *path = path_join(state, "alerts");
+    char *path = STATE_PATH("%s/alerts", state);
     struct fault fault = {0};
     int directory = -1;
     bool is_written;
 
-    if (path != NULL && (access(path, F_OK) == 0 ||
-                         archive_make_folder(path, &fault) == QRES_OK)) {
+    if (access(path, F_OK) == 0 ||
+        archive_make_folder(path, &fault) == QRES_OK) {
         directory = open(path, O_RDONLY | O_CLOEXEC);
     }
-    free(path);
     if (directory < 0) {
         return false;
     }

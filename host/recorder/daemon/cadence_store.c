@@ -6,21 +6,20 @@
  */
 #include "cadence_store.h"
 
-#include <errno.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "cadence_scan.h"
 #include "dir_list.h"
 #include "measurement_input.h"
 #include "monitor_sink.h"
 #include "own_program.h"
+#include "state_file.h"
 #include "wall_clock.h"
 
+#define CADENCE_PATH     "%s/cadence/%s"
 #define SAVED_PREFIX     "saved\t"
 #define SCAN_TICK        3 /* a short run does not need the scan */
 #define SCAN_BUFFER_SIZE 65536
@@ -28,12 +27,6 @@
 #define SAVE_TICKS_MIN   2
 #define SAVE_TICKS_MAX   3600
 #define SAVE_TICK_SIZE   1000 /* bytes per second, which limits the wear */
-
-static bool format_path(const struct cadence_store *store, const char *prefix,
-                        const char *stream, char path[PATH_MAX]) {
-    return snprintf(path, PATH_MAX, "%s/cadence/%s%s", store->set->config.state,
-                    prefix, stream) < PATH_MAX;
-}
 
 /* ---- restoring ---------------------------------------------------------- */
 
@@ -85,29 +78,23 @@ static void restore_record(struct cadence_store *store, const char *stream,
 }
 
 static void load_file(struct cadence_store *store, const char *stream) {
-    char path[PATH_MAX];
-    char line[CADENCE_RECORD_SIZE];
-    FILE *file =
-        format_path(store, "", stream, path) ? fopen(path, "re") : NULL;
+    struct qres_buffer text = {0};
+    const char *line;
     int64_t saved_s = 0;
+    size_t at = 0;
 
-    if (file == NULL) {
-        return;
-    }
-    while (fgets(line, sizeof line, file) != NULL) {
-        char *end = strchr(line, '\n');
-
-        if (end == NULL) { /* damaged */
-            break;
-        }
-        *end = '\0';
+    (void)state_file_read(
+        STATE_PATH(CADENCE_PATH, store->set->config.state, stream), &text,
+        &(struct fault){0});
+    while ((line = state_file_line(&text, &at)) != NULL && at <= text.size &&
+           strlen(line) < CADENCE_RECORD_SIZE - 1) {
         if (strncmp(line, SAVED_PREFIX, strlen(SAVED_PREFIX)) == 0) {
             saved_s = strtoll(line + strlen(SAVED_PREFIX), NULL, 10);
         } else {
             restore_record(store, stream, line, saved_s);
         }
     }
-    (void)fclose(file);
+    qres_buffer_free(&text);
 }
 
 void cadence_store_open(struct cadence_store *store, struct source_set *set) {
@@ -247,11 +234,9 @@ static int put_record(struct qres_buffer *text, const struct cadence *cadence,
 static int format_file(const struct stream *stream, struct qres_buffer *text) {
     const struct device_silence *silence =
         &monitor_sink_series(stream)->silence;
-    char line[40];
-    int size = snprintf(line, sizeof line, SAVED_PREFIX "%lld\n",
-                        (long long)wall_clock_s());
 
-    RETURN_IF_ERROR(qres_buffer_put(text, line, (size_t)size));
+    RETURN_IF_ERROR(state_file_print(text, SAVED_PREFIX "%lld\n",
+                                     (long long)wall_clock_s()));
     RETURN_IF_ERROR(put_record(text, &stream->cadence, CADENCE_STREAM));
     for (uint32_t i = 0; i < silence->entries.count; i++) {
         RETURN_IF_ERROR(put_record(text, &silence->entries.items[i].cadence,
@@ -282,56 +267,30 @@ static size_t collect_files(struct cadence_store *store, int64_t since_s) {
     return size;
 }
 
-/* Returns 0 or an errno. The name of a stream never starts with a dot. */
-static int write_file(const struct cadence_store *store,
-                      const struct cadence_file *content) {
-    char temporary[PATH_MAX];
-    char path[PATH_MAX];
-    FILE *file;
-    bool is_written;
-    int error;
-
-    if (!format_path(store, ".", content->stream, temporary) ||
-        !format_path(store, "", "", path)) {
-        return ENAMETOOLONG;
-    }
-    (void)mkdir(path, 0777);
-    (void)format_path(store, "", content->stream, path);
-    file = fopen(temporary, "we");
-    if (file == NULL) {
-        return errno;
-    }
-    is_written = fwrite(content->text.data, content->text.size, 1, file) == 1;
-    if (fclose(file) == 0 && is_written && rename(temporary, path) == 0) {
-        return 0;
-    }
-    error = errno;
-    (void)remove(temporary);
-    return error;
-}
-
 static void write_files(struct cadence_store *store) {
-    store->error = 0;
+    store->fault = (struct fault){0};
     for (size_t i = 0; i < store->files.count; i++) {
-        int error = write_file(store, &store->files.items[i]);
+        struct cadence_file *file = &store->files.items[i];
 
-        store->error = error != 0 ? error : store->error;
-        qres_buffer_free(&store->files.items[i].text);
+        (void)state_file_cache(
+            STATE_PATH(CADENCE_PATH, store->set->config.state, file->stream),
+            qres_buffer_view(&file->text), 0, &store->fault);
+        qres_buffer_free(&file->text);
     }
     ARRAY_FREE(&store->files);
 }
 
 static void end_save(struct cadence_store *store) {
-    if (store->error != 0) {
+    if (store->fault.result != QRES_OK) {
         store->saved_s = 0; /* the next attempt covers all streams */
     }
-    if (store->error != 0 && !store->has_logged_error) {
-        news("%s/cadence: cannot save how often the devices report (%s), so a "
+    if (store->fault.result != QRES_OK && !store->has_logged_error) {
+        news("cannot save how often the devices report (%s), so a "
              "restart may raise false `silent` alerts; check the free space "
              "and permissions",
-             store->set->config.state, strerror(store->error));
+             store->fault.reason);
     }
-    store->has_logged_error = store->error != 0;
+    store->has_logged_error = store->fault.result != QRES_OK;
     store->is_busy = false;
 }
 

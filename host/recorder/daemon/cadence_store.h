@@ -30,7 +30,7 @@ struct cadence_store {
     uint32_t save_tick;
     int64_t saved_s;
     ARRAY(struct cadence_file) files; /* the worker's while `is_busy` */
-    int error;                        /* the worker's errno */
+    struct fault fault;               /* the worker's */
     bool is_busy;
     bool has_logged_error;
     uv_work_t work;

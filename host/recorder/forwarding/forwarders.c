@@ -55,7 +55,6 @@ static void set_problem(struct forwarder *forwarder, const char *problem) {
 static void tell_rejected(struct forwarder *forwarder) {
     const struct forwarders *set = forwarder->set;
     uint64_t count = forwarder->total.rejected - forwarder->told_rejected;
-    char path[FORWARD_PATH_SIZE];
 
     if (count == 0 ||
         (forwarder->told_rejected != 0 && forwarder->child != NULL &&
@@ -64,10 +63,10 @@ static void tell_rejected(struct forwarder *forwarder) {
     }
     forwarder->told_rejected += count;
     forwarder->told_rejected_ms = now_ms(forwarder);
-    forward_path(set->state, forwarder->url, FORWARD_REJECTED_FILE, path);
     hook_tell(set->hook, "forward-rejected", set->site,
               "set aside %" PRIu64 " rejected row%s for %.100s in %s: %s",
-              count, count == 1 ? "" : "s", forwarder->url, path,
+              count, count == 1 ? "" : "s", forwarder->url,
+              FORWARD_PATH(set->state, forwarder->url, FORWARD_REJECTED_FILE),
               forwarder->last.rejection);
 }
 

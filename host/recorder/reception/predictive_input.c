@@ -330,10 +330,8 @@ int predictive_input_open(struct predictive_input *input, uv_udp_t *socket) {
     if (input->stream->config.is_test) {
         return 0;
     }
-    if (predictive_store_open(&input->store, &input->router, input->stream,
-                              (int64_t)wall_clock_us()) != QRES_OK) {
-        return UV_ENOMEM;
-    }
+    predictive_store_open(&input->store, &input->router, input->stream,
+                          (int64_t)wall_clock_us());
     for (size_t i = 0; i < input->router.slot_count; i++) {
         struct predictive_device *device = input->router.devices[i];
 

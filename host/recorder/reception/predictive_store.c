@@ -6,50 +6,28 @@
 #include "predictive_store.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive_paths.h"
 #include "dir_list.h"
 #include "predictive_state.h"
+#include "state_file.h"
 
-static char *slot_path(const struct predictive_store *store, size_t slot) {
-    char name[24];
-
-    (void)snprintf(name, sizeof name, "%zu", slot);
-    return path_join(store->directory, name);
-}
+#define SLOT_DIRECTORY(store)                                                  \
+    STATE_PATH("%s/predictive/%s", (store)->stream->config.state,              \
+               (store)->stream->config.name)
 
 /* ---- writing ------------------------------------------------------------ */
 
 static int write_slot(struct predictive_store *store, size_t slot,
                       struct fault *fault) {
     struct qres_buffer *image = &store->slots[slot].image;
-    char *path = slot_path(store, slot);
-    struct output out = {.fd = -1};
-    struct fault cause = {0};
-    int result = path == NULL || store->slots[slot].has_failed
-                     ? fault_code(&cause, QRES_E_MEMORY)
-                     : QRES_OK;
+    const char *path = STATE_PATH("%s/%zu", SLOT_DIRECTORY(store), slot);
 
-    if (result == QRES_OK && !store->has_directory) {
-        result = archive_make_folder(store->directory, &cause);
+    if (store->slots[slot].has_failed) {
+        return fault_memory(fault);
     }
-    if (result == QRES_OK) {
-        result = output_open(&out, path, true, &cause);
-    }
-    if (result == QRES_OK) {
-        out.skips_backup = true;
-        result = output_write(&out, image->data, image->size, &cause);
-    }
-    result = output_finish(&out, result, &cause);
-    store->has_directory = result == QRES_OK;
-    free(path);
-    if (result != QRES_OK) {
-        return fault_set(fault, result, "%s: %s", store->directory,
-                         cause.reason);
-    }
+    RETURN_IF_ERROR(state_file_write(path, 0, qres_buffer_view(image), fault));
     qres_buffer_free(image);
     return QRES_OK;
 }
@@ -152,38 +130,36 @@ static const struct stream_checkpoint checkpoint = {
 static void load_slot(struct predictive_store *store, size_t slot,
                       int64_t now_us) {
     struct predictive_router *router = store->router;
-    char *path = slot_path(store, slot);
+    const char *path = STATE_PATH("%s/%zu", SLOT_DIRECTORY(store), slot);
     struct fault fault = {0};
     uint8_t *bytes = NULL;
     size_t size = 0;
 
-    if (path == NULL) {
-        (void)fault_code(&fault, QRES_E_MEMORY);
-    } else if (input_read_all(path, &bytes, &size, &fault) == QRES_OK &&
-               predictive_state_unpack(
-                   &router->devices[slot], (struct qres_cell){bytes, size},
-                   router->catalog.time, now_us, &fault) == QRES_OK) {
+    if (input_read_all(path, &bytes, &size, &fault) == QRES_OK &&
+        predictive_state_unpack(
+            &router->devices[slot], (struct qres_cell){bytes, size},
+            router->catalog.time, now_us, &fault) == QRES_OK) {
         router->held_size += router->devices[slot]->held.size;
         router->slot_count =
             slot < router->slot_count ? router->slot_count : slot + 1;
     }
     if (fault.result != QRES_OK) {
-        news("%s: cannot restore a device from %s/%zu: %s; it will continue "
+        news("%s: cannot restore a device from %s: %s; it will continue "
              "with its next key frame",
-             store->stream->config.name, store->directory, slot, fault.reason);
+             store->stream->config.name, path, fault.reason);
     }
     free(bytes);
-    free(path);
 }
 
 static void load_devices(struct predictive_store *store, int64_t now_us) {
+    const char *directory = SLOT_DIRECTORY(store);
     struct dir_list entries;
     const char *name;
 
-    if (!dir_list_open(&entries, store->directory) && errno != ENOENT) {
+    if (!dir_list_open(&entries, directory) && errno != ENOENT) {
         news("%s: cannot list %s: %s; devices will continue with their next "
              "key frame",
-             store->stream->config.name, store->directory, strerror(errno));
+             store->stream->config.name, directory, strerror(errno));
     }
     while ((name = dir_list_next(&entries)) != NULL) {
         unsigned long slot = strtoul(name, NULL, 10);
@@ -197,28 +173,18 @@ static void load_devices(struct predictive_store *store, int64_t now_us) {
     dir_list_close(&entries);
 }
 
-int predictive_store_open(struct predictive_store *store,
-                          struct predictive_router *router,
-                          struct stream *stream, int64_t now_us) {
-    char *parent = path_join(stream->config.state, "predictive");
-
-    store->directory =
-        parent == NULL ? NULL : path_join(parent, stream->config.name);
-    free(parent);
-    if (store->directory == NULL) {
-        return QRES_E_MEMORY;
-    }
+void predictive_store_open(struct predictive_store *store,
+                           struct predictive_router *router,
+                           struct stream *stream, int64_t now_us) {
     store->router = router;
     store->stream = stream;
     stream->config.checkpoint = &checkpoint;
     stream->config.checkpoint_context = store;
     load_devices(store, now_us);
-    return QRES_OK;
 }
 
 void predictive_store_free(struct predictive_store *store) {
     for (size_t i = 0; i < PREDICTIVE_DEVICE_MAX; i++) {
         qres_buffer_free(&store->slots[i].image);
     }
-    free(store->directory);
 }

@@ -15,8 +15,6 @@
 struct predictive_store {
     struct predictive_router *router;
     const struct stream *stream;
-    char *directory; /* STATE/predictive/STREAM */
-    bool has_directory;
     bool is_committed;
     struct predictive_slot {
         struct qres_buffer image; /* not written yet; or empty */
@@ -27,11 +25,11 @@ struct predictive_store {
 
 /*
  * Loads the devices into the router and becomes the checkpoint of the stream.
- * Unreadable files are logged. Returns 0 or QRES_E_MEMORY.
+ * Unreadable files are logged.
  */
-int predictive_store_open(struct predictive_store *store,
-                          struct predictive_router *router,
-                          struct stream *stream, int64_t now_us);
+void predictive_store_open(struct predictive_store *store,
+                           struct predictive_router *router,
+                           struct stream *stream, int64_t now_us);
 /* Removes durable rows from the outboxes, unless a commit is running. */
 void predictive_store_collect(struct predictive_store *store);
 void predictive_store_free(struct predictive_store *store);

@@ -69,9 +69,9 @@ static bool is_subscribed(const struct receiver_link *link) {
 
 static void write_target(const struct forwarder *forwarder, struct json *json) {
     const struct forward_report *total = &forwarder->total;
-    char directory[FORWARD_PATH_SIZE];
+    const char *directory =
+        FORWARD_PATH(forwarder->set->state, forwarder->url, "");
 
-    forward_path(forwarder->set->state, forwarder->url, "", directory);
     json_open(json, NULL, '{');
     json_text(json, "url", forwarder->url);
     json_bytes(json, "directory", directory, strlen(directory) - 1);

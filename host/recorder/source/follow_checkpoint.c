@@ -114,12 +114,8 @@ static int load_position(struct follow *follow, struct fault *fault) {
     struct source *source = follow->source;
     const struct stream_config *config = &source->stream.config;
     struct position *saved = &follow->checkpoint.saved;
-    int found = position_load(saved, config->state, config->name);
 
-    if (found < 0) {
-        (void)fault_system(fault, "cannot read the saved read position");
-    }
-    if (found != 1) {
+    if (position_load(saved, config->state, config->name, fault) != 1) {
         position_free(saved);
         return fault->result;
     }
@@ -155,7 +151,7 @@ bool follow_checkpoint_resume(struct follow *follow) {
     if (follow->lock < 0) {
         follow->lock = position_lock(config->state, config->name);
     }
-    if (follow->lock < 0 && errno == EWOULDBLOCK) {
+    if (follow->lock == QRES_E_STATE) {
         if (!follow->is_blocked) {
             news("%s: another recorder is following this stream; waiting for "
                  "it to exit",
@@ -176,23 +172,25 @@ bool follow_checkpoint_resume(struct follow *follow) {
 
 /* ---- saving ------------------------------------------------------------- */
 
-static bool save(const struct follow *follow, const struct position *position) {
+static bool save(const struct follow *follow, const struct position *position,
+                 struct fault *fault) {
     const struct stream_config *config = &follow->source->stream.config;
 
-    return position_save(position, config->state, config->name);
+    return position_save(position, config->state, config->name, fault) ==
+           QRES_OK;
 }
 
 /* After a failure the disk has either position, so the next rows save again. */
 static int save_kept(struct follow *follow, struct fault *fault) {
     struct follow_checkpoint *own = &follow->checkpoint;
 
-    if (save(follow, &own->saved)) {
+    if (save(follow, &own->saved, fault)) {
         return QRES_OK;
     }
     for (unsigned i = 0; i < STREAM_INPUT_COUNT; i++) {
         own->saved.kept[i].count = 0;
     }
-    return fault_system(fault, "cannot save the read position");
+    return fault->result;
 }
 
 /* Notes the end of the complete lines, and the header row in use there. */
@@ -340,7 +338,7 @@ static void finish(void *context) {
         own->next.kept[i].done = own->next_skip[i];
     }
     /* If this fails, the previous position is still valid. */
-    (void)save(follow, &own->next);
+    (void)save(follow, &own->next, &(struct fault){0});
 }
 
 const struct stream_checkpoint follow_checkpoint_calls = {

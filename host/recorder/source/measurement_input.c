@@ -5,18 +5,16 @@
  */
 #include "measurement_input.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive_paths.h"
-#include "output.h"
 #include "source_set.h"
 #include "source_table.h"
+#include "state_file.h"
 #include "text_input.h"
 
-#define LIST_NAME "measurements"
+#define LIST_PATH(config)                                                      \
+    STATE_PATH("%s/archive/%s/measurements", (config)->state, (config)->name)
 
 /* What a source knows about the stream of one measurement. */
 struct target {
@@ -36,41 +34,24 @@ struct measurement_input {
 
 static int read_list(const char *path, struct name_table *names,
                      struct fault *fault) {
-    FILE *file = fopen(path, "re");
-    char line[STREAM_NAME_SIZE];
+    struct qres_buffer text = {0};
+    const char *line;
 
-    if (file == NULL) {
-        return errno == ENOENT ? QRES_OK : fault_system(fault, "cannot open");
-    }
-    while (fgets(line, sizeof line, file) != NULL) {
-        line[strcspn(line, "\n")] = '\0';
+    (void)state_file_read(path, &text, fault);
+    for (size_t at = 0; (line = state_file_line(&text, &at)) != NULL;) {
         if (stream_name_is_stored(line) &&
             name_table_add(names, qres_cell_of(line)) == NAME_NONE) {
             (void)fault_code(fault, QRES_E_MEMORY);
         }
     }
-    if (ferror(file) != 0) {
-        (void)fault_system(fault, "cannot read");
-    }
-    (void)fclose(file);
+    qres_buffer_free(&text);
     return fault->result;
-}
-
-static int write_list(const char *path, const struct name_table *names,
-                      struct fault *fault) {
-    struct output output;
-    int result = output_open(&output, path, true, fault);
-
-    for (uint32_t i = 0; i < names->count && result == QRES_OK; i++) {
-        result = output_print(&output, fault, "%s\n",
-                              (const char *)name_table_at(names, i).text);
-    }
-    return output_finish(&output, result, fault);
 }
 
 static int extend_list(const char *path, const struct name_table *added,
                        struct fault *fault) {
     struct name_table names = {0};
+    struct qres_buffer text = {0};
     int result = read_list(path, &names, fault);
     uint32_t old_count = names.count;
 
@@ -80,22 +61,25 @@ static int extend_list(const char *path, const struct name_table *added,
         }
     }
     if (result == QRES_OK && names.count != old_count) {
-        result = write_list(path, &names, fault);
+        for (uint32_t i = 0; i < names.count; i++) {
+            (void)fault_code(
+                fault,
+                state_file_print(&text, "%s\n", name_table_at(&names, i).text));
+        }
+        result =
+            fault->result != QRES_OK
+                ? fault->result
+                : state_file_write(path, 0, qres_buffer_view(&text), fault);
     }
+    qres_buffer_free(&text);
     name_table_free(&names);
     return result;
 }
 
 void measurement_input_list(const struct source *source,
                             struct name_table *names) {
-    const struct stream_config *config = &source->stream.config;
-    char *path = archive_path(config->state, config->name, LIST_NAME);
-    struct fault ignored = {0};
-
-    if (path != NULL) {
-        (void)read_list(path, names, &ignored);
-    }
-    free(path);
+    (void)read_list(LIST_PATH(&source->stream.config), names,
+                    &(struct fault){0});
 }
 
 /* This syncs on the event loop, but only after a new measurement appeared. */
@@ -103,18 +87,11 @@ void measurement_input_tick(struct source *source) {
     struct measurement_input *input = source->measurements;
     const struct stream_config *config = &source->stream.config;
     struct fault fault = {0};
-    char *directory;
-    char *path;
 
     if (input == NULL || input->unsaved.count == 0) {
         return;
     }
-    directory = archive_path(config->state, config->name, NULL);
-    path = archive_path(config->state, config->name, LIST_NAME);
-    if (directory == NULL || path == NULL) {
-        (void)fault_code(&fault, QRES_E_MEMORY);
-    } else if (archive_make_folder(directory, &fault) == QRES_OK &&
-               extend_list(path, &input->unsaved, &fault) == QRES_OK) {
+    if (extend_list(LIST_PATH(config), &input->unsaved, &fault) == QRES_OK) {
         name_table_free(&input->unsaved);
     }
     if (fault.result != QRES_OK && !input->has_logged_failure) {
@@ -122,8 +99,6 @@ void measurement_input_tick(struct source *source) {
              config->name, fault.reason);
     }
     input->has_logged_failure = fault.result != QRES_OK;
-    free(directory);
-    free(path);
 }
 
 /* ---- backpressure ------------------------------------------------------- */

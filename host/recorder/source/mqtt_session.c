@@ -16,7 +16,11 @@
 #include "archive_paths.h"
 #include "hook.h"
 #include "output.h"
+#include "state_file.h"
 #include "stream_name.h"
+
+#define SESSION_PATH(session, extension)                                       \
+    STATE_PATH("%s." extension, (session)->prefix)
 
 /* ---- the client ID ------------------------------------------------------ */
 
@@ -48,17 +52,15 @@ static int create_id(struct mqtt_session *session, const char *path,
 
 static int load_id(struct mqtt_session *session, const char *path,
                    struct fault *fault) {
-    FILE *file = fopen(path, "re");
+    struct qres_buffer text = {0};
     char *id = session->client_id;
 
-    if (file == NULL) {
-        return errno == ENOENT ? create_id(session, path, fault)
-                               : fault_system(fault, "cannot read client-id");
+    RETURN_IF_ERROR(state_file_read(path, &text, fault));
+    if (text.data == NULL) {
+        return create_id(session, path, fault);
     }
-    if (fgets(id, sizeof session->client_id, file) == NULL) {
-        id[0] = '\0';
-    }
-    (void)fclose(file);
+    (void)snprintf(id, sizeof session->client_id, "%s", (char *)text.data);
+    qres_buffer_free(&text);
     id[strcspn(id, "\r\n")] = '\0';
     return mqtt_text_is_valid(id)
                ? QRES_OK
@@ -93,23 +95,18 @@ static bool is_filter(const char *line) {
 static int read_topics(struct mqtt_session *session, size_t *current_count,
                        struct fault *fault) {
     const struct string_array *filters = session->filters;
-    FILE *file = fopen(session->topics_path, "re");
-    char line[MQTT_PATTERN_SIZE_MAX + 2];
+    struct qres_buffer text = {0};
+    const char *line;
 
-    if (file == NULL) {
-        return errno == ENOENT
-                   ? QRES_OK
-                   : fault_system(fault, "cannot read the list of topics");
-    }
-    while (fgets(line, sizeof line, file) != NULL) {
-        line[strcspn(line, "\n")] = '\0';
+    (void)state_file_read(SESSION_PATH(session, "topics"), &text, fault);
+    for (size_t at = 0; (line = state_file_line(&text, &at)) != NULL;) {
         if (is_listed(filters->items, filters->count, line)) {
             ++*current_count;
         } else if (is_filter(line)) {
             (void)fault_code(fault, string_array_add(&session->obsolete, line));
         }
     }
-    (void)fclose(file);
+    qres_buffer_free(&text);
     return fault->result;
 }
 
@@ -118,22 +115,21 @@ static void write_topics(const struct mqtt_session *session,
                          size_t obsolete_count) {
     const struct string_array *filters = session->filters;
     struct fault fault = {0};
-    struct output output;
+    struct qres_buffer text = {0};
 
-    if (output_open(&output, session->topics_path, true, &fault) == QRES_OK) {
-        for (size_t i = 0; i < filters->count + obsolete_count; i++) {
-            (void)output_print(
-                &output, &fault, "%s\n",
-                i < filters->count
-                    ? filters->items[i]
-                    : session->obsolete.items[i - filters->count]);
-        }
-        (void)output_finish(&output, fault.result, &fault);
+    for (size_t i = 0; i < filters->count + obsolete_count; i++) {
+        const char *filter = i < filters->count
+                                 ? filters->items[i]
+                                 : session->obsolete.items[i - filters->count];
+
+        (void)fault_code(&fault, state_file_print(&text, "%s\n", filter));
     }
-    if (fault.result != QRES_OK) {
-        news("mqtt: %s: %s; the next start will try again",
-             session->topics_path, fault.reason);
+    if (fault.result != QRES_OK ||
+        state_file_write(SESSION_PATH(session, "topics"), 0,
+                         qres_buffer_view(&text), &fault) != QRES_OK) {
+        news("mqtt: %s; the next start will try again", fault.reason);
     }
+    qres_buffer_free(&text);
 }
 
 void mqtt_session_forget_obsolete(const struct mqtt_session *session) {
@@ -146,26 +142,10 @@ void mqtt_session_forget_obsolete(const struct mqtt_session *session) {
 
 /* ---- life cycle --------------------------------------------------------- */
 
-static char *session_path(const struct mqtt_session *session,
-                          const char *directory, const char *extension) {
-    const char *id = session->client_id;
-    char escaped[STREAM_NAME_SIZE] = "";
-    char name[STREAM_NAME_SIZE + 8];
-
-    (void)stream_name_escape(qres_cell_of(id), escaped);
-    (void)snprintf(name, sizeof name, "%s.%s", escaped, extension);
-    return path_join(directory, name);
-}
-
 /* Two recorders with one client ID would consume each other's messages. */
-static int lock_session(struct mqtt_session *session, const char *directory,
-                        struct fault *fault) {
-    char *path = session_path(session, directory, "lock");
-
-    if (path == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    session->lock = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0666);
+static int lock_session(struct mqtt_session *session, struct fault *fault) {
+    session->lock = open(SESSION_PATH(session, "lock"),
+                         O_RDONLY | O_CREAT | O_CLOEXEC, 0666);
     session->has_lock = session->lock >= 0;
     if (!session->has_lock) {
         (void)fault_system(fault, "cannot create the lock file");
@@ -176,60 +156,50 @@ static int lock_session(struct mqtt_session *session, const char *directory,
                         "its own mqtt-client-id",
                         session->client_id);
     }
-    free(path);
     return fault->result;
 }
 
 /* Without the marker, the next start would only warn for no reason. */
 static void recall_existence(struct mqtt_session *session) {
-    int marker;
-
-    if (access(session->topics_path, F_OK) == 0) {
-        session->has_existed = access(session->marker_path, F_OK) != 0;
+    if (access(SESSION_PATH(session, "topics"), F_OK) == 0) {
+        session->has_existed = access(SESSION_PATH(session, "new"), F_OK) != 0;
     } else if (session->filters->count != 0) {
-        marker =
-            open(session->marker_path, O_RDONLY | O_CREAT | O_CLOEXEC, 0666);
-        if (marker >= 0) {
-            (void)close(marker);
-        }
+        (void)state_file_mark(SESSION_PATH(session, "new"), &(struct fault){0});
     }
 }
 
 bool mqtt_session_connect(struct mqtt_session *session, bool is_resumed) {
     bool has_existed = session->has_existed;
 
-    if (session->marker_path == NULL || session->filters->count == 0) {
+    if (session->prefix == NULL || session->filters->count == 0) {
         return false;
     }
     session->has_existed = true;
-    (void)unlink(session->marker_path);
+    (void)unlink(SESSION_PATH(session, "new"));
     return has_existed && !is_resumed;
 }
 
-static int open_in(struct mqtt_session *session, char *directory,
-                   const char *client_id, struct fault *fault) {
+int mqtt_session_open(struct mqtt_session *session, const char *state,
+                      const char *client_id, const struct string_array *filters,
+                      struct fault *fault) {
+    char escaped[STREAM_NAME_SIZE] = "";
     size_t current_count = 0;
 
-    RETURN_IF_ERROR(archive_make_folder(directory, fault));
+    session->filters = filters;
+    RETURN_IF_ERROR(archive_make_folder(STATE_PATH("%s/mqtt", state), fault));
     if (client_id != NULL) {
         (void)snprintf(session->client_id, sizeof session->client_id, "%s",
                        client_id);
     } else {
-        char *path = path_join(directory, "client-id");
-
-        (void)(path == NULL ? fault_code(fault, QRES_E_MEMORY)
-                            : load_id(session, path, fault));
-        free(path);
+        RETURN_IF_ERROR(
+            load_id(session, STATE_PATH("%s/mqtt/client-id", state), fault));
     }
-    if (fault->result != QRES_OK ||
-        lock_session(session, directory, fault) != QRES_OK) {
-        return fault->result;
+    (void)stream_name_escape(qres_cell_of(session->client_id), escaped);
+    session->prefix = strdup(STATE_PATH("%s/mqtt/%s", state, escaped));
+    if (session->prefix == NULL) {
+        return fault_memory(fault);
     }
-    session->topics_path = session_path(session, directory, "topics");
-    session->marker_path = session_path(session, directory, "new");
-    if (session->topics_path == NULL || session->marker_path == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
+    RETURN_IF_ERROR(lock_session(session, fault));
     recall_existence(session);
     if (read_topics(session, &current_count, fault) == QRES_OK &&
         current_count != session->filters->count) {
@@ -238,23 +208,9 @@ static int open_in(struct mqtt_session *session, char *directory,
     return fault->result;
 }
 
-int mqtt_session_open(struct mqtt_session *session, const char *state,
-                      const char *client_id, const struct string_array *filters,
-                      struct fault *fault) {
-    char *directory = path_join(state, "mqtt");
-    int result;
-
-    session->filters = filters;
-    result = directory == NULL ? fault_code(fault, QRES_E_MEMORY)
-                               : open_in(session, directory, client_id, fault);
-    free(directory);
-    return result;
-}
-
 void mqtt_session_free(struct mqtt_session *session) {
     string_array_free(&session->obsolete);
-    free(session->topics_path);
-    free(session->marker_path);
+    free(session->prefix);
     if (session->has_lock) {
         (void)close(session->lock);
     }

@@ -16,9 +16,8 @@ struct mqtt_session {
     char client_id[MQTT_CLIENT_ID_MAX + 1];
     const struct string_array *filters;
     struct string_array obsolete; /* filters of earlier configurations */
-    char *topics_path;
-    char *marker_path; /* ID.new */
-    bool has_existed;  /* at the broker, with subscriptions */
+    char *prefix;     /* STATE/mqtt/ID; NULL if the session has no files */
+    bool has_existed; /* at the broker, with subscriptions */
     int lock;
     bool has_lock;
 };

@@ -13,24 +13,19 @@
  */
 #include "position.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
-#include "folder.h"
 #include "hook.h"
 #include "qres/hash.h"
-#include "writeback.h"
+#include "state_file.h"
 
-#define SUMMED    64   /* bytes */
-#define HEAD_MOST 4096 /* names of many columns, and a row */
+#define POSITION_PATH "%s/follow/%.152s"
+#define SUMMED        64   /* bytes */
+#define HEAD_MOST     4096 /* names of many columns, and a row */
 
 /* 0: they cannot be read. */
 static uint32_t sum_of(int fd, uint64_t offset, size_t size) {
@@ -89,38 +84,9 @@ int place_matches(const struct place *place, const struct line_marks *marks,
                : result;
 }
 
-static char *path_of(const char *state, const char *stream, const char *end) {
-    char name[160];
-
-    (void)snprintf(name, sizeof name, "follow/%s%s", stream, end);
-    return path_join(state, name);
-}
-
-static void make_folder(const char *state) {
-    char *folder = path_join(state, "follow");
-    struct fault ignored = {0}; /* creating a file there fails as well */
-
-    if (folder != NULL && access(folder, F_OK) != 0) {
-        (void)archive_make_folder(folder, &ignored);
-    }
-    free(folder);
-}
-
 int position_lock(const char *state, const char *stream) {
-    char *path = path_of(state, stream, ".lock");
-    int lock;
-
-    make_folder(state);
-    lock = path == NULL ? -1 : open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-    free(path);
-    if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) != 0) {
-        int error = errno;
-
-        (void)close(lock);
-        errno = error;
-        return -1;
-    }
-    return lock;
+    return state_file_lock(STATE_PATH(POSITION_PATH ".lock", state, stream),
+                           "in use", &(struct fault){0});
 }
 
 /* Reads "FILE ROWS" and moves past it. False at the end of the line. */
@@ -139,17 +105,10 @@ static bool read_file(struct position_kept *kept, char **at) {
     return true;
 }
 
-/* Files of earlier versions end behind the second line. */
-static void read_kept(struct position *position, FILE *file, char **line,
-                      size_t *room) {
-    for (unsigned i = 0; i < POSITION_KINDS; i++) {
-        char *at = getline(line, room, file) > 0 ? *line : NULL;
-
-        if (at == NULL || !read_file(&position->kept[i], &at)) {
-            return;
-        }
-        position->kept[i].done = strtoull(at, &at, 10);
-        while (read_file(&position->kept[i], &at)) {
+static void read_kept(struct position_kept *kept, char *at) {
+    if (at != NULL && read_file(kept, &at)) {
+        kept->done = strtoull(at, &at, 10);
+        while (read_file(kept, &at)) {
         }
     }
 }
@@ -167,129 +126,109 @@ static void read_marks(struct position *position, const char *line) {
              line_marks_put(&position->marks, mark));
 }
 
-int position_load(struct position *position, const char *state,
-                  const char *stream) {
-    char *path = path_of(state, stream, "");
-    FILE *file = path == NULL ? NULL : fopen(path, "re");
-    int error = errno;
-    char *line = NULL;
-    char *end = NULL;
-    size_t room = 0;
-    ssize_t size = -1;
-    bool is_read = false;
+/* Earlier releases wrote fewer numbers and fewer lines. */
+static bool parse_position(struct position *position,
+                           const struct qres_buffer *text) {
+    struct place *place = &position->place;
+    size_t at = 0;
+    char *line = state_file_line(text, &at);
+    char *end = line;
+    size_t title_at = at;
 
-    free(path);
+    place->inode = line != NULL ? strtoull(line, &end, 10) : 0;
+    if (end == line || *end != ' ') {
+        return false;
+    }
+    place->offset = strtoull(end, &end, 10);
+    place->sum = (uint32_t)strtoul(end, &end, 10);
+    place->head_size = (uint32_t)strtoul(end, &end, 10);
+    place->head = (uint32_t)strtoul(end, NULL, 10);
+    line = state_file_line(text, &at);
+    if (place->head_size > HEAD_MOST ||
+        (at > title_at + 1 && qres_buffer_put(&position->title, line,
+                                              at - title_at - 1) != QRES_OK)) {
+        return false;
+    }
+    for (unsigned i = 0; i < POSITION_KINDS; i++) {
+        read_kept(&position->kept[i], state_file_line(text, &at));
+    }
+    if ((line = state_file_line(text, &at)) != NULL) {
+        read_marks(position, line);
+    }
+    return true;
+}
+
+int position_load(struct position *position, const char *state,
+                  const char *stream, struct fault *fault) {
+    struct qres_buffer text = {0};
+    struct fault cause = {0};
+    bool is_read;
+
     position_free(position);
-    if (file == NULL) {
-        errno = error;
-        return error == ENOENT || error == ENOTDIR ? 0 : -1;
+    if (state_file_read(STATE_PATH(POSITION_PATH, state, stream), &text,
+                        &cause) != QRES_OK) {
+        return fault_set(fault, cause.result,
+                         "cannot read the saved read position: %s",
+                         cause.reason);
     }
-    if (getline(&line, &room, file) > 0) {
-        position->place.inode = strtoull(line, &end, 10);
-        is_read = end != line && *end == ' ';
-        position->place.offset = is_read ? strtoull(end, &end, 10) : 0;
-        position->place.sum = is_read ? (uint32_t)strtoul(end, &end, 10) : 0;
-        /* Earlier versions end here. */
-        position->place.head_size =
-            is_read ? (uint32_t)strtoul(end, &end, 10) : 0;
-        position->place.head = is_read ? (uint32_t)strtoul(end, NULL, 10) : 0;
-        is_read &= position->place.head_size <= HEAD_MOST;
-        size = getline(&line, &room, file);
-    }
-    if (is_read && size > 1) {
-        is_read = qres_buffer_put(&position->title, line, (size_t)size - 1) ==
-                  QRES_OK;
-    }
-    if (is_read) {
-        read_kept(position, file, &line, &room);
-        if (getline(&line, &room, file) > 0) {
-            read_marks(position, line);
-        }
-    } else if (ferror(file) == 0) {
+    is_read = parse_position(position, &text);
+    if (!is_read && text.data != NULL) {
         news("%s: the saved read position is corrupt; reading the file from "
              "the start, so some lines may be recorded twice",
              stream);
     }
-    error = ferror(file) != 0 ? EIO : 0;
-    free(line);
-    (void)fclose(file);
-    errno = error;
-    return error != 0 ? -1 : is_read;
+    qres_buffer_free(&text);
+    return is_read;
 }
 
-static bool print_kept(const struct position_kept *kept, FILE *file) {
+static int print_kept(const struct position_kept *kept,
+                      struct qres_buffer *text) {
     static const struct position_file none = {"-", 0};
     const struct position_file *first = kept->count != 0 ? kept->files : &none;
-    bool is_written = fprintf(file, "%s %" PRIu64 " %" PRIu64, first->name,
-                              first->rows, kept->done) > 0;
 
+    RETURN_IF_ERROR(state_file_print(text, "%s %" PRIu64 " %" PRIu64,
+                                     first->name, first->rows, kept->done));
     for (size_t i = 1; i < kept->count; i++) {
-        is_written &= fprintf(file, " %s %" PRIu64, kept->files[i].name,
-                              kept->files[i].rows) > 0;
+        RETURN_IF_ERROR(state_file_print(
+            text, " %s %" PRIu64, kept->files[i].name, kept->files[i].rows));
     }
-    return is_written && fputc('\n', file) != EOF;
+    return qres_buffer_put(text, "\n", 1);
 }
 
-static bool print_position(const struct position *position, FILE *file) {
+static int print_position(const struct position *position,
+                          struct qres_buffer *text) {
     const struct qres_buffer *title = &position->title;
-    bool is_written = fprintf(file,
-                              "%" PRIu64 " %" PRIu64 " %" PRIu32 " %" PRIu32
-                              " %" PRIu32 "\n%.*s\n",
-                              position->place.inode, position->place.offset,
-                              position->place.sum, position->place.head_size,
-                              position->place.head, (int)title->size,
-                              title->size == 0 ? "" : (char *)title->data) > 0;
+    const struct place *place = &position->place;
 
+    RETURN_IF_ERROR(state_file_print(
+        text,
+        "%" PRIu64 " %" PRIu64 " %" PRIu32 " %" PRIu32 " %" PRIu32 "\n%.*s\n",
+        place->inode, place->offset, place->sum, place->head_size, place->head,
+        (int)title->size, title->size == 0 ? "" : (char *)title->data));
     for (unsigned i = 0; i < POSITION_KINDS; i++) {
-        is_written &= print_kept(&position->kept[i], file);
+        RETURN_IF_ERROR(print_kept(&position->kept[i], text));
     }
     for (size_t i = 0; i < position->marks.count; i++) {
         const struct line_mark *mark = &position->marks.list[i];
 
-        is_written &= fprintf(file, "%" PRIu64 " %" PRIu32 " %" PRIu32 " ",
-                              mark->end, mark->size, mark->sum) > 0;
+        RETURN_IF_ERROR(state_file_print(text,
+                                         "%" PRIu64 " %" PRIu32 " %" PRIu32 " ",
+                                         mark->end, mark->size, mark->sum));
     }
-    return is_written && fputc('\n', file) != EOF;
+    return qres_buffer_put(text, "\n", 1);
 }
 
-static bool write_file(const char *path, const char *text, size_t size) {
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
-    ssize_t count = 0;
-    bool is_synced;
+int position_save(const struct position *position, const char *state,
+                  const char *stream, struct fault *fault) {
+    struct qres_buffer text = {0};
+    int result =
+        print_position(position, &text) != QRES_OK
+            ? fault_memory(fault)
+            : state_file_write(STATE_PATH(POSITION_PATH, state, stream), 0,
+                               qres_buffer_view(&text), fault);
 
-    if (fd < 0) {
-        return false;
-    }
-    while (size != 0 && (count >= 0 || errno == EINTR)) {
-        count = write(fd, text, size);
-        text += count > 0 ? count : 0;
-        size -= count > 0 ? (size_t)count : 0;
-    }
-    is_synced = size == 0 && writeback_sync_data(fd) == 0;
-    return close(fd) == 0 && is_synced;
-}
-
-bool position_save(const struct position *position, const char *state,
-                   const char *stream) {
-    char *path = path_of(state, stream, "");
-    char *next = path_of(state, stream, "~");
-    char *text = NULL;
-    size_t size = 0;
-    FILE *file =
-        path != NULL && next != NULL ? open_memstream(&text, &size) : NULL;
-    bool is_kept = false;
-
-    if (file != NULL) {
-        is_kept = print_position(position, file);
-        is_kept &= fclose(file) == 0;
-        make_folder(state);
-        is_kept = is_kept && write_file(next, text, size) &&
-                  rename(next, path) == 0 && folder_sync(path) == 0;
-    }
-    free(text);
-    free(path);
-    free(next);
-    return is_kept;
+    qres_buffer_free(&text);
+    return result;
 }
 
 void position_free(struct position *position) {

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "fault.h"
 #include "line_marks.h"
 #include "table.h"
 
@@ -62,19 +63,15 @@ struct position {
 
 /*
  * A recorder that ends may still write what another that begins should know:
- * only who has the lock reads and keeps positions. -1, and errno, is
- * EWOULDBLOCK while another has it; closing the file gives it back.
+ * only who has the lock reads and keeps positions. Returns as state_file_lock().
  */
 int position_lock(const char *state, const char *stream);
-/*
- * 1, or 0 if the stream was never followed or the position is damaged, or -1
- * with errno if it cannot be read at the moment.
- */
+/* 1; 0 if there is none or it is damaged; or an error, which may be temporary. */
 int position_load(struct position *position, const char *state,
-                  const char *stream);
-/* On the disk when it returns; false, and errno, if it cannot be kept. */
-bool position_save(const struct position *position, const char *state,
-                   const char *stream);
+                  const char *stream, struct fault *fault);
+/* Durable on success. */
+int position_save(const struct position *position, const char *state,
+                  const char *stream, struct fault *fault);
 void position_free(struct position *position);
 
 #endif

@@ -10,11 +10,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
 #include "folder.h"
-#include "output.h"
 #include "source.h"
 #include "source_table.h"
+#include "state_file.h"
 #include "wall_clock.h"
 
 /* A few messages, such as a device's status, may well lack the timestamp. */
@@ -69,69 +68,43 @@ static const char *resolve_name(const char *name, char target[PATH_MAX]) {
     return found;
 }
 
-static bool has_line(const char *path, const char *line) {
-    struct fault ignored = {0};
-    uint8_t *bytes;
-    size_t size;
-    bool is_same = input_read_all(path, &bytes, &size, &ignored) == QRES_OK &&
-                   size == strlen(line) + 1 &&
-                   memcmp(bytes, line, size - 1) == 0;
+/* Writes a file of the stream if it differs, or deletes it without bytes. */
+static int update_file(const struct stream_config *config, const char *name,
+                       struct qres_cell bytes, struct fault *fault) {
+    const char *path =
+        STATE_PATH("%s/archive/%s/%s", config->state, config->name, name);
+    struct qres_buffer old = {0};
+    bool is_same;
 
-    free(bytes);
-    return is_same;
-}
-
-static int create_file(struct output *output, char *path, struct fault *fault) {
-    char *slash = strrchr(path, '/');
-    int result;
-
-    *slash = '\0';
-    result = archive_make_folder(path, fault);
-    *slash = '/';
-    return result != QRES_OK ? result : output_open(output, path, true, fault);
-}
-
-static int write_line(char *path, const char *line, struct fault *fault) {
-    struct output output;
-
-    if (has_line(path, line)) {
-        return QRES_OK;
+    if (bytes.size == 0 && access(path, F_OK) == 0) {
+        return unlink(path) != 0 ? fault_system(fault, path)
+                                 : folder_keep(path, fault);
     }
-    RETURN_IF_ERROR(create_file(&output, path, fault));
-    return output_finish(&output, output_print(&output, fault, "%s\n", line),
-                         fault);
-}
-
-static int remove_file(const char *path, struct fault *fault) {
-    if (access(path, F_OK) != 0) {
-        return QRES_OK;
-    }
-    return unlink(path) != 0 ? fault_system(fault, "cannot delete")
-                             : folder_keep(path, fault);
+    (void)state_file_read(path, &old, &(struct fault){0});
+    is_same = qres_cell_same(qres_buffer_view(&old), bytes);
+    qres_buffer_free(&old);
+    return is_same ? QRES_OK : state_file_write(path, 0, bytes, fault);
 }
 
 static void save_zone(struct source *source) {
     const struct stream_config *config = &source->stream.config;
     struct source_time *time = &source->time;
-    char *path = archive_path(config->state, config->name, "time-zone");
+    char line[PATH_MAX + 1] = "";
     char target[PATH_MAX];
     struct fault fault = {0};
 
-    if (path == NULL) {
-        return;
+    if (time->zone_name != NULL) {
+        (void)snprintf(line, sizeof line, "%s\n",
+                       resolve_name(time->zone_name, target));
     }
     time->is_saved =
-        (time->zone_name == NULL
-             ? remove_file(path, &fault)
-             : write_line(path, resolve_name(time->zone_name, target),
-                          &fault)) == QRES_OK;
+        update_file(config, "time-zone", qres_cell_of(line), &fault) == QRES_OK;
     if (!time->is_saved && !time->has_logged_save) {
         time->has_logged_save = true;
-        news("%s: %s: %s; queries may use the wrong time zone; retrying every "
+        news("%s: %s; queries may use the wrong time zone; retrying every "
              "second",
-             config->name, path, fault.reason);
+             config->name, fault.reason);
     }
-    free(path);
 }
 
 /* ---- repeated timestamps ------------------------------------------------ */
@@ -143,51 +116,34 @@ static bool is_live(const struct source *source) {
 
 static void load_repeats(struct source *source) {
     const struct stream_config *config = &source->stream.config;
-    char *path = archive_path(config->state, config->name, REPEATS_FILE);
-    struct fault ignored = {0};
-    uint8_t *bytes = NULL;
-    size_t size;
+    struct qres_buffer bytes = {0};
 
     source->time.has_loaded_repeats = true;
-    if (path != NULL &&
-        input_read_all(path, &bytes, &size, &ignored) == QRES_OK && size != 0) {
-        repeated_times_parse(&source->time.repeats,
-                             (struct qres_cell){bytes, size});
+    (void)state_file_read(
+        STATE_PATH("%s/archive/%s/" REPEATS_FILE, config->state, config->name),
+        &bytes, &(struct fault){0});
+    if (bytes.size != 0) {
+        repeated_times_parse(&source->time.repeats, qres_buffer_view(&bytes));
     }
-    free(bytes);
-    free(path);
-}
-
-static int write_repeats(char *path, struct qres_cell bytes,
-                         struct fault *fault) {
-    struct output output;
-
-    if (bytes.size == 0) {
-        return remove_file(path, fault);
-    }
-    RETURN_IF_ERROR(create_file(&output, path, fault));
-    return output_finish(
-        &output, output_write(&output, bytes.text, bytes.size, fault), fault);
+    qres_buffer_free(&bytes);
 }
 
 static void save_repeats(struct source *source) {
     const struct stream_config *config = &source->stream.config;
     struct source_time *time = &source->time;
-    char *path = archive_path(config->state, config->name, REPEATS_FILE);
     struct qres_buffer bytes = {0};
     struct fault fault = {0};
 
     time->has_new_repeats = time->has_new_stale_time = false;
     time->repeats_saved_s = wall_clock_s();
-    if (path != NULL &&
-        repeated_times_format(&time->repeats, &bytes) == QRES_OK &&
-        write_repeats(path, qres_buffer_view(&bytes), &fault) != QRES_OK) {
-        news("%s: %s: %s; after a restart, a row with a stale timestamp may "
+    if (repeated_times_format(&time->repeats, &bytes) == QRES_OK &&
+        update_file(config, REPEATS_FILE, qres_buffer_view(&bytes), &fault) !=
+            QRES_OK) {
+        news("%s: %s; after a restart, a row with a stale timestamp may "
              "replace an earlier one",
-             config->name, path, fault.reason);
+             config->name, fault.reason);
     }
     qres_buffer_free(&bytes);
-    free(path);
 }
 
 static void log_repeat(struct source *source, const struct series_row *row,

@@ -6,45 +6,23 @@
 #include "uplink_journal.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
 #include "dir_list.h"
 #include "folder.h"
 #include "hook.h"
-#include "output.h"
+#include "input.h"
+#include "state_file.h"
 #include "wall_clock.h"
 
-#define JOURNAL_NAME "journal"
+#define JOURNAL_NAME        "journal"
+#define JOURNAL_OF(journal) STATE_PATH("%s/" JOURNAL_NAME, (journal)->directory)
 
 /* ---- opening ------------------------------------------------------------ */
-
-static int lock_directory(struct uplink_journal *journal, struct fault *fault) {
-    char *path = path_join(journal->directory, "lock");
-
-    if (path == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    if (folder_make_path(journal->directory, 2, fault) == QRES_OK) {
-        journal->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-        if (journal->lock < 0 || flock(journal->lock, LOCK_EX | LOCK_NB) != 0) {
-            (void)(errno == EWOULDBLOCK
-                       ? fault_set(fault, QRES_E_IO,
-                                   "another recorder receives the uplinks of "
-                                   "this stream; stop it or use another state "
-                                   "directory")
-                       : fault_system(fault, "cannot lock"));
-        }
-    }
-    free(path);
-    return fault->result;
-}
 
 static void delete_leftovers(const struct uplink_journal *journal) {
     static const char prefix[] = "." JOURNAL_NAME;
@@ -63,12 +41,13 @@ static void delete_leftovers(const struct uplink_journal *journal) {
 /* The last run may have ended between a write and its sync. */
 static int read_synced(struct uplink_journal *journal, struct fault *fault) {
     struct qres_buffer *image = &journal->image;
+    const char *path = JOURNAL_OF(journal);
     struct input input;
 
-    RETURN_IF_ERROR(input_open(&input, journal->path, fault));
+    RETURN_IF_ERROR(input_open(&input, path, fault));
     if (folder_sync_file(input.fd) != 0) {
         (void)fault_system(fault, "cannot sync");
-    } else if (folder_keep(journal->path, fault) == QRES_OK &&
+    } else if (folder_keep(path, fault) == QRES_OK &&
                input_take_all(&input, &image->data, &image->size, fault) ==
                    QRES_OK) {
         image->capacity = image->size;
@@ -79,17 +58,12 @@ static int read_synced(struct uplink_journal *journal, struct fault *fault) {
 
 int uplink_journal_set_aside(struct uplink_journal *journal, const char *stream,
                              size_t kept_size, struct fault *fault) {
-    char name[40];
-    char *path;
+    const char *path = STATE_PATH("%s/damaged-%llu", journal->directory,
+                                  (unsigned long long)wall_clock_us());
 
-    (void)snprintf(name, sizeof name, "damaged-%llu",
-                   (unsigned long long)wall_clock_us());
-    path = path_join(journal->directory, name);
-    if (path == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
     /* With a link, the accepted blocks stay in place until the next write. */
-    if (link(journal->path, path) != 0 && rename(journal->path, path) != 0) {
+    if (link(JOURNAL_OF(journal), path) != 0 &&
+        rename(JOURNAL_OF(journal), path) != 0) {
         (void)fault_system(fault, "cannot rename the damaged journal");
     } else {
         news("%s: the uplink journal is damaged after byte %zu and was kept as "
@@ -99,29 +73,30 @@ int uplink_journal_set_aside(struct uplink_journal *journal, const char *stream,
     }
     journal->image.size = kept_size;
     journal->must_rewrite = true;
-    free(path);
     return fault->result;
 }
 
 int uplink_journal_open(struct uplink_journal *journal, const char *state,
                         const char *stream, struct journal_contents *found,
                         struct fault *fault) {
-    char *parent = path_join(state, "uplinks");
     struct qres_buffer *image = &journal->image;
 
     *found = (struct journal_contents){0};
     *journal = (struct uplink_journal){.lock = -1};
-    journal->directory = parent != NULL ? path_join(parent, stream) : NULL;
-    free(parent);
-    if (journal->directory != NULL) {
-        journal->path = path_join(journal->directory, JOURNAL_NAME);
+    journal->directory = strdup(STATE_PATH("%s/uplinks/%s", state, stream));
+    if (journal->directory == NULL) {
+        return fault_memory(fault);
     }
-    if (journal->directory == NULL || journal->path == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
+    journal->lock =
+        state_file_lock(STATE_PATH("%s/lock", journal->directory),
+                        "another recorder receives the uplinks of this stream; "
+                        "stop it or use another state directory",
+                        fault);
+    if (journal->lock < 0) {
+        return fault->result = QRES_E_IO;
     }
-    RETURN_IF_ERROR(lock_directory(journal, fault));
     delete_leftovers(journal);
-    if (access(journal->path, F_OK) != 0 && errno == ENOENT) {
+    if (access(JOURNAL_OF(journal), F_OK) != 0 && errno == ENOENT) {
         return QRES_OK;
     }
     if (read_synced(journal, fault) != QRES_OK ||
@@ -145,7 +120,6 @@ void uplink_journal_close(struct uplink_journal *journal) {
     }
     qres_buffer_free(&journal->image);
     free(journal->directory);
-    free(journal->path);
 }
 
 /* ---- writing ------------------------------------------------------------ */
@@ -154,31 +128,19 @@ void uplink_journal_close(struct uplink_journal *journal) {
 static int write_from(struct uplink_journal *journal,
                       const struct qres_buffer *image, size_t from,
                       struct fault *fault) {
-    struct fault own = {0};
-    struct output output;
     int result =
-        from == 0 ? archive_make_folder(journal->directory, &own) : QRES_OK;
+        state_file_write(JOURNAL_OF(journal), from,
+                         qres_cell_after(qres_buffer_view(image), from), fault);
 
-    if (result == QRES_OK) {
-        result = from == 0 ? output_open(&output, journal->path, true, &own)
-                           : output_append(&output, journal->path, from, &own);
-        if (result == QRES_OK) {
-            result = output_write(&output, image->data + from,
-                                  image->size - from, &own);
-        }
-        result = output_finish(&output, result, &own);
-    }
     /* A failed replacement may have left either file. */
     journal->must_rewrite = from == 0 && result != QRES_OK;
-    return result == QRES_OK
-               ? QRES_OK
-               : fault_set(fault, result, "uplink journal: %s", own.reason);
+    return result;
 }
 
 static bool can_append(const struct uplink_journal *journal) {
     struct stat facts;
 
-    return !journal->must_rewrite && stat(journal->path, &facts) == 0 &&
+    return !journal->must_rewrite && stat(JOURNAL_OF(journal), &facts) == 0 &&
            (uint64_t)facts.st_size >= journal->image.size;
 }
 

@@ -11,7 +11,6 @@
 
 struct uplink_journal {
     char *directory;
-    char *path;
     int lock;
     /* The synced content, from which a deleted file is written again. */
     struct qres_buffer image;

@@ -6,34 +6,23 @@
 #include "segment_list.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "dir_list.h"
 #include "folder.h"
 #include "number.h"
+#include "state_file.h"
 
 #define DAY_S         86400
 #define MARKER        "sequence-"
 #define LIST_TRIES    100
 #define SYNCED_LEVELS 4 /* STATE, archive, STREAM and series */
 #define WRITER_LOCK   "write.lock"
-
-char *segment_directory(const char *state, const char *stream) {
-    size_t size = strlen(state) + strlen(stream) + sizeof "/archive//series";
-    char *path = malloc(size);
-
-    if (path != NULL) {
-        (void)snprintf(path, size, "%s/archive/%s/series", state, stream);
-    }
-    return path;
-}
 
 static void format_name(const struct segment *segment,
                         char name[SEGMENT_NAME_SIZE]) {
@@ -269,8 +258,8 @@ int segment_list_read(struct segment_list *list, const char *state,
                       const char *stream, struct fault *fault) {
     int result;
 
-    *list =
-        (struct segment_list){.directory = segment_directory(state, stream)};
+    *list = (struct segment_list){
+        .directory = strdup(STATE_PATH(SEGMENT_DIRECTORY, state, stream))};
     result = read_steadily(list, fault);
     drop_replaced(list);
     return result;
@@ -320,56 +309,29 @@ static void remove_leftovers(const struct segment_list *list) {
     dir_list_close(&entries);
 }
 
-/* The lock of the claim is created only when its directory is durable. */
-static int make_directory(char *directory, struct fault *fault) {
-    char *claim = path_join(directory, SEGMENT_CLAIM_LOCK);
-    bool is_durable = claim != NULL && access(claim, F_OK) == 0;
+int segment_lock(const char *state, const char *stream, const char *name,
+                 const char *busy, struct fault *fault) {
+    char *directory = STATE_PATH(SEGMENT_DIRECTORY, state, stream);
+    const char *path = STATE_PATH("%s/%s", directory, name);
 
-    free(claim);
-    return is_durable ? QRES_OK
-                      : folder_make_path(directory, SYNCED_LEVELS, fault);
-}
-
-int segment_lock_open(int *lock, const char *state, const char *stream,
-                      const char *name, struct fault *fault) {
-    char *directory = segment_directory(state, stream);
-    char *path = directory == NULL ? NULL : path_join(directory, name);
-    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
-                              : make_directory(directory, fault);
-
-    *lock = -1;
+    /* The lock of the claim is created only when its directory is durable. */
+    if (access(STATE_PATH("%s/" SEGMENT_CLAIM_LOCK, directory), F_OK) != 0) {
+        RETURN_IF_ERROR(folder_make_path(directory, SYNCED_LEVELS, fault));
+    }
     /* The last writer may have ended before it synced a segment's name. */
-    if (path != NULL && result == QRES_OK) {
-        result = folder_keep(path, fault);
-    }
-    if (path != NULL && result == QRES_OK) {
-        *lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-        result = *lock >= 0
-                     ? QRES_OK
-                     : fault_system(fault, "cannot lock the series files");
-    }
-    free(path);
-    free(directory);
-    return result;
+    RETURN_IF_ERROR(folder_keep(path, fault));
+    return state_file_lock(path, busy, fault);
 }
 
 int segment_list_lock(struct segment_list *list, const char *state,
                       const char *stream, bool waits, struct fault *fault) {
-    int lock;
-    int result = segment_lock_open(&lock, state, stream, WRITER_LOCK, fault);
+    int lock =
+        segment_lock(state, stream, WRITER_LOCK,
+                     waits ? NULL : "the series files are in use", fault);
+    int result;
 
     *list = (struct segment_list){0};
-    while (result == QRES_OK &&
-           flock(lock, LOCK_EX | (waits ? 0 : LOCK_NB)) != 0) {
-        result =
-            errno == EINTR ? QRES_OK
-            : errno == EWOULDBLOCK
-                ? fault_set(fault, QRES_E_STATE, "the series files are in use")
-                : fault_system(fault, "cannot lock the series files");
-    }
-    if (result == QRES_OK) {
-        result = segment_list_read(list, state, stream, fault);
-    }
+    result = lock < 0 ? lock : segment_list_read(list, state, stream, fault);
     if (result == QRES_OK && list->has_leftovers) {
         remove_leftovers(list);
     }
@@ -381,28 +343,20 @@ int segment_list_lock(struct segment_list *list, const char *state,
 /* Leaves an empty file whose name has the sequence, and removes older ones. */
 static int put_marker(const struct segment_list *list, struct fault *fault) {
     struct dir_list entries;
-    char name[SEGMENT_NAME_SIZE];
     const char *entry;
-    int result = QRES_OK;
-    int file;
 
-    if (!dir_list_open(&entries, list->directory)) {
-        return fault_system(fault, "cannot list the series files");
-    }
-    (void)snprintf(name, sizeof name, MARKER "%" PRIu64, list->end_sequence);
-    file =
-        openat(entries.descriptor, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
-    if (file < 0 || close(file) != 0 ||
-        folder_sync_file(entries.descriptor) != 0) {
-        result = fault_system(fault, "cannot save the arrival sequence");
-    }
-    while (result == QRES_OK && (entry = dir_list_next(&entries)) != NULL) {
+    RETURN_IF_ERROR(
+        state_file_mark(STATE_PATH("%s/" MARKER "%" PRIu64, list->directory,
+                                   list->end_sequence),
+                        fault));
+    (void)dir_list_open(&entries, list->directory);
+    while ((entry = dir_list_next(&entries)) != NULL) {
         if (read_marker(entry) - 1 < list->end_sequence - 1) {
             dir_list_remove(&entries, entry);
         }
     }
     dir_list_close(&entries);
-    return result;
+    return QRES_OK;
 }
 
 int segment_list_delete(struct segment_list *list,

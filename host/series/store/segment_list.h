@@ -10,6 +10,7 @@
 #include "time_ranges.h"
 
 #define SEGMENT_NAME_SIZE  96
+#define SEGMENT_DIRECTORY  "%s/archive/%s/series"
 #define SEGMENT_CLAIM_LOCK "record.lock"
 
 /* Days are written as numbers such as 20261220, in UTC. */
@@ -34,8 +35,6 @@ struct segment_list {
     int lock;
 };
 
-/* STATE/archive/STREAM/series, allocated; NULL without memory. */
-char *segment_directory(const char *state, const char *stream);
 /* Allocated; NULL without memory. */
 char *segment_path(const struct segment_list *list,
                    const struct segment *segment);
@@ -89,11 +88,9 @@ int segment_list_read(struct segment_list *list, const char *state,
  */
 int segment_list_lock(struct segment_list *list, const char *state,
                       const char *stream, bool waits, struct fault *fault);
-/*
- * Durably creates the directory, and opens a lock file in it without locking.
- */
-int segment_lock_open(int *lock, const char *state, const char *stream,
-                      const char *name, struct fault *fault);
+/* Durably creates the directory, and calls state_file_lock() for `name`. */
+int segment_lock(const char *state, const char *stream, const char *name,
+                 const char *busy, struct fault *fault);
 /* The lowest sequence of a month that no segment covers. */
 uint64_t segment_list_stored(const struct segment_list *list, uint32_t month);
 /* For retention, under the lock: keeps the sequence from going backwards. */

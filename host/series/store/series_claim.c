@@ -5,14 +5,13 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "dir_list.h"
 #include "series_snapshot.h"
 #include "series_store.h"
+#include "state_file.h"
 
 int series_store_count(const char *state, const char *stream, uint64_t *count,
                        struct fault *fault) {
@@ -29,46 +28,36 @@ int series_store_count(const char *state, const char *stream, uint64_t *count,
 }
 
 bool series_store_exists(const char *state, const char *stream) {
-    char *directory = segment_directory(state, stream);
-    bool exists = directory == NULL || access(directory, F_OK) == 0;
-
-    free(directory);
-    return exists;
+    return access(STATE_PATH(SEGMENT_DIRECTORY, state, stream), F_OK) == 0;
 }
 
 bool series_store_is_claimed(const char *state, const char *stream) {
-    char *directory = segment_directory(state, stream);
-    char *path =
-        directory == NULL ? NULL : path_join(directory, SEGMENT_CLAIM_LOCK);
-    int lock = path == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+    int lock = open(
+        STATE_PATH(SEGMENT_DIRECTORY "/" SEGMENT_CLAIM_LOCK, state, stream),
+        O_RDONLY | O_CLOEXEC);
     bool is_claimed = lock >= 0 && flock(lock, LOCK_SH | LOCK_NB) != 0 &&
                       errno == EWOULDBLOCK;
 
     if (lock >= 0) {
         (void)close(lock);
     }
-    free(path);
-    free(directory);
     return is_claimed;
 }
 
 int series_claim_open(struct series_claim *claim, const char *state,
                       const char *stream, struct fault *fault) {
-    int result = segment_lock_open(&claim->lock, state, stream,
-                                   SEGMENT_CLAIM_LOCK, fault);
+    int result;
 
-    if (result == QRES_OK && flock(claim->lock, LOCK_EX | LOCK_NB) != 0) {
-        result = errno == EWOULDBLOCK
-                     ? fault_set(fault, QRES_E_IO,
-                                 "another recorder writes the series of this "
-                                 "stream; stop it or use another state "
-                                 "directory")
-                     : fault_system(fault, "cannot lock the series files");
+    claim->lock = segment_lock(state, stream, SEGMENT_CLAIM_LOCK,
+                               "another recorder writes the series of this "
+                               "stream; stop it or use another state directory",
+                               fault);
+    if (claim->lock == QRES_E_STATE) {
+        claim->lock = fault->result = QRES_E_IO;
     }
-    if (result == QRES_OK) {
-        result =
-            series_store_count(state, stream, &claim->next_sequence, fault);
-    }
+    result = claim->lock < 0 ? claim->lock
+                             : series_store_count(state, stream,
+                                                  &claim->next_sequence, fault);
     if (result != QRES_OK) {
         series_claim_close(claim);
     }
