@@ -16,9 +16,12 @@
 
 #define DAY_S 86400
 
-/* Checkpoints wait for a merge, and exports decode its result repeatedly. */
+/*
+ * Checkpoints wait for a merge. Exports and forwarding decode its result once
+ * per window, at a cost per value that grows with its bytes.
+ */
 #define MERGE_CELLS_MAX   ((uint64_t)32 << 20)
-#define MERGE_SIZE_MAX    ((uint64_t)32 << 20) /* bytes; strings can be long */
+#define MERGE_SIZE_MAX    ((uint64_t)8 << 20)
 #define MERGE_COUNT_MAX   64
 #define DECODED_CELLS_MAX ((uint64_t)1 << 20) /* a row group of each segment */
 
