@@ -9,8 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "series_builder.h"
-#include "series_record.h"
+#include "row_batch.h"
 
 #define SILENCE_MIN_US INT64_C(60000000)
 #define PERIOD_MAX_US  (INT64_C(1) << 44) /* 200 days; keeps products small */
@@ -214,11 +213,11 @@ bool predictive_device_is_overdue(const struct predictive_device *device,
 /* ---- the outbox --------------------------------------------------------- */
 
 static void write_rows(struct predictive_device *device, size_t count,
-                       struct qres_cell key, struct qres_buffer *payload) {
+                       struct qres_cell key, struct row_batch *batch) {
     struct series_field fields[PREDICTIVE_FIELD_MAX];
     struct series_row row = {
         .key = key, .has_own_time = true, .fields = fields};
-    struct series_record_writer writer = {0};
+    struct fault ignored = {0};
 
     for (size_t i = 0; i < count; i++) {
         const uint8_t *held = held_at(device, i);
@@ -229,7 +228,7 @@ static void write_rows(struct predictive_device *device, size_t count,
         if (!choose_time(device, i, &row.time_ns)) {
             device->untimed_count++;
             device->counts.lost++;
-        } else if (series_record_put(&writer, payload, &row) != QRES_OK) {
+        } else if (row_batch_put(batch, &row, &ignored) != QRES_OK) {
             device->counts.lost++;
         } else if (predictive_row_approximate(&row) != 0) {
             device->counts.confirmed++;
@@ -241,14 +240,12 @@ static void write_rows(struct predictive_device *device, size_t count,
 
 /* Releases the rows before index `end` whose time is known. */
 static void release_rows(struct predictive_device *device, uint64_t end) {
-    const struct qres_cell tag = {(const uint8_t *)"device", strlen("device")};
-    const struct qres_cell name = {(const uint8_t *)device->name,
-                                   strlen(device->name)};
+    const struct series_tag tag = {qres_cell_of("device"),
+                                   qres_cell_of(device->name)};
+    uint8_t key[sizeof "device=" + 2 * sizeof device->name];
     size_t held_count = predictive_device_held_count(device);
     size_t start = device->outbox.size;
-    struct series_builder builder = {0};
-    struct fault ignored = {0};
-    struct series_row keyed;
+    struct row_batch batch = {0};
     size_t count = 0;
 
     while (count < held_count && index_at(device, count) < end &&
@@ -258,21 +255,21 @@ static void release_rows(struct predictive_device *device, uint64_t end) {
     if (count == 0) {
         return;
     }
-    series_builder_tag(&builder, tag, name);
-    series_builder_field(&builder, tag,
-                         (struct series_value){.type = SERIES_NULL});
-    /* Without memory, the rows stay held. */
-    if (series_builder_finish(&builder, &keyed, &ignored) == QRES_OK &&
-        qres_buffer_put(&device->outbox, NULL, 4) == QRES_OK) {
-        write_rows(device, count, keyed.key, &device->outbox);
+    write_rows(device, count,
+               (struct qres_cell){key, series_tag_print(&tag, key) - 1},
+               &batch);
+    /* No commit would remove an empty batch. */
+    if (batch.block.row_count != 0 &&
+        qres_buffer_put(&device->outbox, NULL, 4) == QRES_OK &&
+        row_batch_encode(&batch, &device->outbox) == QRES_OK) {
         qres_store32(device->outbox.data + start,
                      (uint32_t)(device->outbox.size - start - 4));
-        if (device->outbox.size == start + 4) {
-            device->outbox.size = start; /* no commit would remove it */
-        }
-        remove_front(&device->held, count * held_row_size(device));
+    } else {
+        device->outbox.size = start;
+        device->counts.lost += batch.block.row_count;
     }
-    series_builder_free(&builder);
+    remove_front(&device->held, count * held_row_size(device));
+    row_batch_free(&batch);
 }
 
 void predictive_device_settle(struct predictive_device *device,
@@ -296,7 +293,7 @@ int predictive_device_deliver(struct predictive_device *device,
             break;
         }
         device->delivered += 4 + payload.size;
-        result = series_record_read(payload, 0, put, context, fault);
+        result = row_batch_decode(payload, put, context, fault);
     }
     device->delivered = device->outbox.size;
     return result;

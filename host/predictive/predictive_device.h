@@ -46,10 +46,9 @@ struct predictive_device {
     struct predictive_clock clock;
     struct predictive_counts counts;
     struct qres_buffer held;
-    struct qres_buffer
-        outbox;          /* payloads of series records, after a u32 size */
-    size_t delivered;    /* bytes of it that the caller has received */
-    int64_t heard_us;    /* the last frame, even one out of order */
+    struct qres_buffer outbox; /* encoded row batches, after a u32 size */
+    size_t delivered;          /* bytes of it that the caller has received */
+    int64_t heard_us;          /* the last frame, even one out of order */
     int64_t contact_s;   /* set by the recorder; 0: no frame in this run */
     int64_t accepted_us; /* the last valid frame */
     int64_t digest_asked_us;

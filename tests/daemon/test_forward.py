@@ -48,6 +48,15 @@ def rows_arrive_unchanged_with_their_site(node):
     central.stop()
 
 
+def log_of_the_receiver_does_not_repeat_tags(node):
+    north, central = (site.start() for site in pair(node))
+    for end in range(2000, 12000, 2000):
+        north.put(lines(end - 2000, end, "m,room=cellar"))
+        central.expect(range(3, end, 4))
+    logs = [path.read_bytes() for path in central.node.state.glob("wal/*")]
+    assert 1 <= b"".join(logs).count(b"room=cellar") < 5
+
+
 def late_rows_and_updates_arrive_after_compaction(node):
     north, central = (site.start() for site in pair(node))
     north.put(f"m,id=a v=1,w=1 {T0}\nm,id=a v=2 {T0 + 1}")
@@ -406,6 +415,7 @@ def invalid_settings_are_explained_without_secrets(node):
 
 CASES = (
     rows_arrive_unchanged_with_their_site,
+    log_of_the_receiver_does_not_repeat_tags,
     late_rows_and_updates_arrive_after_compaction,
     table_rows_arrive_before_the_exit,
     real_values_arrive_exactly,

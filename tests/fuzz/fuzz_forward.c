@@ -36,24 +36,22 @@ static int check_line(void *context, const struct series_row *row,
 static void check_batch(const struct forward_request *request) {
     struct forward_rows rows = {.fields = {0}};
     struct forward_rows again = {.fields = {0}};
-    struct forward_record record = {.payload = {0}};
+    struct row_batch batch = {0};
     struct line_protocol parser = {.precision_ns = 1};
     struct qres_buffer bytes = {0};
     struct fault fault = {0};
 
     if (forward_batch_decode(request->rows, &rows) == QRES_OK &&
-        forward_rows_record(&rows, request->site, qres_cell_of("note"), &record,
-                            &fault) == QRES_OK) {
-        FUZZ_REQUIRE(series_record_read(qres_buffer_view(&record.payload), 0,
-                                        check_line, &parser,
-                                        &fault) == QRES_OK);
+        forward_rows_batch(&rows, request->site, &batch, &fault) == QRES_OK) {
+        FUZZ_REQUIRE(row_batch_visit(&batch, check_line, &parser, &fault) ==
+                     QRES_OK);
         FUZZ_REQUIRE(forward_batch_encode(&rows, &bytes) == QRES_OK);
         FUZZ_REQUIRE(forward_batch_decode(qres_buffer_view(&bytes), &again) ==
                      QRES_OK);
         FUZZ_REQUIRE(again.set.rows.count == rows.set.rows.count);
     }
     line_protocol_free(&parser);
-    qres_buffer_free(&record.payload);
+    row_batch_free(&batch);
     qres_buffer_free(&bytes);
     forward_rows_free(&rows);
     forward_rows_free(&again);
@@ -103,7 +101,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     }
     (void)forward_request_is_authentic(bytes, &key);
     (void)forward_reply_read(&reply, &key, request.mac, bytes);
-    (void)forward_receipts_add(&receipts, series_record_note(bytes));
+    (void)forward_receipts_add(&receipts, bytes);
     forward_receipts_free(&receipts);
     forward_answer_of_http(&answer, 400, bytes, false);
     FUZZ_REQUIRE(strchr(answer.text, '\n') == NULL);

@@ -9,7 +9,7 @@
 
 #include "fuzz.h"
 #include "line_protocol.h"
-#include "series_record.h"
+#include "row_batch.h"
 
 static void check_row(const struct series_row *row) {
     FUZZ_REQUIRE(row->time_ns != INT64_MIN && row->field_count != 0);
@@ -28,7 +28,6 @@ static void check_known(struct line_protocol *parser, struct qres_cell line,
                         int result, struct qres_cell measurement,
                         const struct series_row *row) {
     for (unsigned i = 0; i < 2; i++) {
-        struct series_record_writer writers[2] = {{0}, {0}};
         struct qres_buffer bytes[2] = {{0}, {0}};
         struct fault fault = {0};
         struct qres_cell name;
@@ -40,8 +39,14 @@ static void check_known(struct line_protocol *parser, struct qres_cell line,
             return;
         }
         FUZZ_REQUIRE(qres_cell_same(name, measurement));
-        FUZZ_REQUIRE(series_record_put(&writers[0], &bytes[0], row) == 0);
-        FUZZ_REQUIRE(series_record_put(&writers[1], &bytes[1], &again) == 0);
+        for (unsigned k = 0; k < 2; k++) {
+            struct row_batch batch = {0};
+
+            FUZZ_REQUIRE(row_batch_put(&batch, k == 0 ? row : &again, &fault) ==
+                         0);
+            FUZZ_REQUIRE(row_batch_encode(&batch, &bytes[k]) == 0);
+            row_batch_free(&batch);
+        }
         FUZZ_REQUIRE(qres_cell_same(qres_buffer_view(&bytes[0]),
                                     qres_buffer_view(&bytes[1])));
         qres_buffer_free(&bytes[0]);

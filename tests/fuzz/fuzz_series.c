@@ -9,23 +9,16 @@
 #include "fuzz.h"
 #include "segment_summary.h"
 #include "series_log.h"
-#include "series_record.h"
+#include "row_batch.h"
 #include "stream_name.h"
-
-struct copy {
-    struct series_record_writer writer;
-    struct qres_buffer payload;
-};
 
 static int copy_row(void *context, const struct series_row *row,
                     struct fault *fault) {
-    struct copy *copy = context;
     struct segment_summary summary = {0};
 
     (void)summary_add_tags(&summary, row->key);
     summary_free(&summary);
-    return fault_code(fault,
-                      series_record_put(&copy->writer, &copy->payload, row));
+    return row_batch_put(context, row, fault);
 }
 
 static bool are_equal(const struct qres_buffer *a,
@@ -35,30 +28,32 @@ static bool are_equal(const struct qres_buffer *a,
 }
 
 static int read_logged(uint8_t kind, struct qres_cell payload,
-                       struct copy *copy) {
+                       struct qres_buffer *copy) {
     const struct shared_log_record record = {kind, "s", 0, payload};
+    struct row_batch batch = {0};
     struct series_log log = {0};
     struct fault fault = {0};
 
     FUZZ_REQUIRE(series_log_add(&log, &record, &fault) == QRES_OK);
     (void)logged_stream_expand(series_log_find(&log, "s"), LOGGED_ALL, copy_row,
-                               copy, &fault);
+                               &batch, &fault);
+    FUZZ_REQUIRE(row_batch_encode(&batch, copy) == QRES_OK);
+    row_batch_free(&batch);
     series_log_free(&log);
     return fault.result;
 }
 
-/* Reading a plain record encodes it as a numbered one. */
 static void try_rows(uint8_t kind, struct qres_cell input) {
-    struct copy first = {0};
-    struct copy second = {0};
+    struct qres_buffer first = {0};
+    struct qres_buffer second = {0};
 
     (void)read_logged(kind, input, &first);
-    FUZZ_REQUIRE(read_logged(SHARED_LOG_SERIES,
-                             qres_buffer_view(&first.payload),
+    FUZZ_REQUIRE(first.size == 0 ||
+                 read_logged(SHARED_LOG_NUMBERED, qres_buffer_view(&first),
                              &second) == QRES_OK);
-    FUZZ_REQUIRE(are_equal(&first.payload, &second.payload));
-    qres_buffer_free(&first.payload);
-    qres_buffer_free(&second.payload);
+    FUZZ_REQUIRE(are_equal(&first, &second));
+    qres_buffer_free(&first);
+    qres_buffer_free(&second);
 }
 
 static bool reformat(const char *text, struct qres_buffer *note) {

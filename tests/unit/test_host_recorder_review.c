@@ -12,7 +12,7 @@
 #include "rollup_update.h"
 #include "rows.h"
 #include "segment_list.h"
-#include "series_record.h"
+#include "row_batch.h"
 #include "sensor_review.h"
 #include "series_store.h"
 #include "shared_log_writer.h"
@@ -30,9 +30,7 @@ static struct {
     char state[256];
     struct series_claim claim;
     struct shared_log_writer log;
-    struct series_record_writer writer;
-    struct qres_buffer payload;
-    uint64_t row_count; /* in the payload */
+    struct row_batch batch;
     struct fault fault;
 } own;
 
@@ -51,22 +49,23 @@ static void begin(void) {
 static void end(void) {
     shared_log_close(&own.log, true);
     series_claim_close(&own.claim);
-    qres_buffer_free(&own.payload);
+    row_batch_free(&own.batch);
 }
 
 static void checkpoint(void) {
-    const struct shared_log_record record = {
-        SHARED_LOG_SERIES, "x", own.claim.next_sequence,
-        (struct qres_cell){own.payload.data, own.payload.size}};
+    struct shared_log_record record = {
+        SHARED_LOG_NUMBERED, "x", own.claim.next_sequence, {0}};
+    struct qres_buffer payload = {0};
 
+    assert_int_equal(row_batch_encode(&own.batch, &payload), 0);
+    record.payload = qres_buffer_view(&payload);
     assert_int_equal(shared_log_add(&own.log, &record, &own.fault), 0);
     assert_int_equal(shared_log_commit(&own.log, &own.fault), 0);
     assert_int_equal(series_store_checkpoint(own.state, &own.fault), 0);
     assert_int_equal(shared_log_release(&own.log, &own.log.end, &own.fault), 0);
-    own.claim.next_sequence += own.row_count;
-    own.row_count = 0;
-    own.payload.size = 0;
-    own.writer = (struct series_record_writer){0};
+    own.claim.next_sequence += own.batch.block.row_count;
+    row_batch_free(&own.batch);
+    qres_buffer_free(&payload);
 }
 
 static void put(unsigned device, const char *name, int64_t time_s,
@@ -79,13 +78,12 @@ static void put(unsigned device, const char *name, int64_t time_s,
                              .fields = &field,
                              .field_count = 1};
 
-    if (own.payload.size > SHARED_LOG_PAYLOAD_MAX - 1000) {
+    if (numbered_block_size(&own.batch.block) > SHARED_LOG_PAYLOAD_MAX - 1000) {
         checkpoint();
     }
     (void)snprintf(key, sizeof key, "d=%02u", device);
     row.key = cell_of(key);
-    assert_int_equal(series_record_put(&own.writer, &own.payload, &row), 0);
-    own.row_count++;
+    assert_int_equal(row_batch_put(&own.batch, &row, &own.fault), 0);
 }
 
 /* ---- the check ---------------------------------------------------------- */

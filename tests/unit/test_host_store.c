@@ -11,7 +11,7 @@
 #include "rows.h"
 #include "segment_list.h"
 #include "series_builder.h"
-#include "series_record.h"
+#include "row_batch.h"
 #include "series_scan.h"
 #include "series_store.h"
 #include "shared_log_writer.h"
@@ -37,8 +37,7 @@ struct bench {
     struct shared_log_writer log;
     struct series_claim claim;
     struct series_builder builder;
-    struct series_record_writer writer;
-    struct qres_buffer payload;
+    struct row_batch batch;
     uint64_t payload_sequence;
     struct qres_buffer model;
     unsigned damage_count;
@@ -70,7 +69,7 @@ static void close_bench(struct bench *bench) {
     series_claim_close(&bench->claim);
     shared_log_close(&bench->log, false);
     series_builder_free(&bench->builder);
-    qres_buffer_free(&bench->payload);
+    row_batch_free(&bench->batch);
     qres_buffer_free(&bench->model);
     (void)snprintf(command, sizeof command, "rm -r %s", bench->state);
     /* NOLINTNEXTLINE(cert-env33-c): the name is the test's own */
@@ -137,30 +136,30 @@ static struct series_row build_row(struct series_builder *builder,
 }
 
 static void commit(struct bench *bench) {
-    const struct shared_log_record record = {
-        .kind = SHARED_LOG_SERIES,
-        .name = STREAM,
-        .position = bench->payload_sequence,
-        .payload = {bench->payload.data, bench->payload.size}};
+    struct qres_buffer payload = {0};
     struct fault fault = {0};
 
-    if (bench->payload.size != 0) {
+    assert_int_equal(row_batch_encode(&bench->batch, &payload), 0);
+    if (payload.size != 0) {
+        const struct shared_log_record record = {SHARED_LOG_NUMBERED, STREAM,
+                                                 bench->payload_sequence,
+                                                 qres_buffer_view(&payload)};
+
         expect_success(shared_log_add(&bench->log, &record, &fault), &fault);
         expect_success(shared_log_commit(&bench->log, &fault), &fault);
     }
-    bench->payload.size = 0;
+    qres_buffer_free(&payload);
     bench->payload_sequence = bench->claim.next_sequence;
-    bench->writer = (struct series_record_writer){0};
+    row_batch_free(&bench->batch);
 }
 
 static void put_row(struct bench *bench, struct model_row model) {
     const struct series_row row = build_row(&bench->builder, &model);
 
     model.revision = model.sequence = bench->claim.next_sequence++;
-    assert_int_equal(series_record_put(&bench->writer, &bench->payload, &row),
-                     0);
+    assert_int_equal(row_batch_put(&bench->batch, &row, &(struct fault){0}), 0);
     assert_int_equal(qres_buffer_put(&bench->model, &model, sizeof model), 0);
-    if (bench->payload.size > SHARED_LOG_PAYLOAD_MAX / 2) {
+    if (numbered_block_size(&bench->batch.block) > SHARED_LOG_PAYLOAD_MAX / 2) {
         commit(bench);
     }
 }
@@ -568,10 +567,10 @@ static void oversized_summary_is_split(void **state) {
     for (unsigned i = 0; i < ROW_COUNT; i++) {
         memset(name, '%', sizeof name);
         name[snprintf(name, sizeof name, "%u", i)] = '%';
-        assert_int_equal(series_record_put(&bench.writer, &bench.payload, &row),
-                         0);
+        assert_int_equal(row_batch_put(&bench.batch, &row, &fault), 0);
         bench.claim.next_sequence++;
-        if (bench.payload.size > SHARED_LOG_PAYLOAD_MAX / 2) {
+        if (numbered_block_size(&bench.batch.block) >
+            SHARED_LOG_PAYLOAD_MAX / 2) {
             commit(&bench);
         }
     }

@@ -84,7 +84,7 @@ static void random_batches_are_restored_exactly(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 70 / THINNED; seed++) {
         struct forward_rows rows[2] = {{.fields = {0}}, {.fields = {0}}};
-        struct forward_record records[2] = {{.payload = {0}}, {.payload = {0}}};
+        struct qres_buffer records[2] = {{0}, {0}};
         struct qres_buffer bytes = {0};
         struct fault fault = {0};
 
@@ -93,17 +93,20 @@ static void random_batches_are_restored_exactly(void **state) {
         (void)fault_code(
             &fault, forward_batch_decode(qres_buffer_view(&bytes), &rows[1]));
         for (unsigned i = 0; i < 2; i++) {
-            (void)forward_rows_record(&rows[i], "s", qres_cell_of("note"),
-                                      &records[i], &fault);
+            struct row_batch batch = {0};
+
+            (void)forward_rows_batch(&rows[i], "s", &batch, &fault);
+            assert_int_equal(row_batch_encode(&batch, &records[i]), QRES_OK);
+            row_batch_free(&batch);
             forward_rows_free(&rows[i]);
         }
         if (fault.result != QRES_OK ||
-            qres_cell_compare(qres_buffer_view(&records[0].payload),
-                              qres_buffer_view(&records[1].payload)) != 0) {
+            qres_cell_compare(qres_buffer_view(&records[0]),
+                              qres_buffer_view(&records[1])) != 0) {
             fail_msg("seed %u: %s", (unsigned)seed, fault.reason);
         }
-        qres_buffer_free(&records[0].payload);
-        qres_buffer_free(&records[1].payload);
+        qres_buffer_free(&records[0]);
+        qres_buffer_free(&records[1]);
         qres_buffer_free(&bytes);
     }
 }

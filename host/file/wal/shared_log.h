@@ -15,7 +15,7 @@
 /* The values are part of the format. */
 enum shared_log_kind {
     SHARED_LOG_TABLE = 't',   /* text for the -tail of a day file */
-    SHARED_LOG_SERIES = 's',  /* rows of series_record.h */
+    SHARED_LOG_SERIES = 's',  /* rows of release 0.4 */
     SHARED_LOG_NUMBERED = 'n' /* numbered_rows.h; selected along with 's' */
 };
 

@@ -545,17 +545,10 @@ static enum forward_outcome send_to_database(struct batch *batch) {
 /* ---- sending to a recorder ---------------------------------------------- */
 
 static int encode_rows(struct batch *batch) {
-    static const struct forward_receipt receipt;
-    struct forward_record record = {.payload = {0}};
-    struct fault ignored = {0};
-    int result = forward_rows_record(
-        &batch->rows, batch->delivery->config->site,
-        (struct qres_cell){receipt.bytes, sizeof receipt}, &record, &ignored);
-
-    qres_buffer_free(&record.payload);
     batch->bytes.size = 0;
-    return result == QRES_OK ? forward_batch_encode(&batch->rows, &batch->bytes)
-                             : result;
+    return forward_rows_fit(&batch->rows, batch->delivery->config->site)
+               ? forward_batch_encode(&batch->rows, &batch->bytes)
+               : QRES_E_LIMIT;
 }
 
 /* The receiver already had the start of the batch, and stored none of it. */

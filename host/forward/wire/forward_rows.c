@@ -6,9 +6,12 @@
 #include "forward_rows.h"
 
 #include "archive.h"
+#include "qres/fix.h"
 #include "shared_log.h"
 
-#define SITE_TAG "site"
+#define SITE_TAG           "site"
+#define PLAIN_RECEIPT_SIZE 34
+#define PLAIN_HEAD_MAX     13 /* flags, time and the size of the key */
 
 /* The rules for streams also make a site safe in paths and topics. */
 bool forward_site_is_valid(struct qres_cell site) {
@@ -111,27 +114,60 @@ int forward_rows_tagged(const struct forward_rows *rows, size_t index,
     return series_builder_finish(builder, row, fault);
 }
 
-int forward_rows_record(const struct forward_rows *rows, const char *site,
-                        struct qres_cell note, struct forward_record *record,
-                        struct fault *fault) {
+int forward_rows_batch(const struct forward_rows *rows, const char *site,
+                       struct row_batch *batch, struct fault *fault) {
     struct series_builder builder = {0};
-    int result = series_record_put_note(&record->payload, note);
+    int result = QRES_OK;
 
     for (size_t i = 0; i < rows->set.rows.count && result == QRES_OK; i++) {
         struct series_row row;
 
         result = forward_rows_tagged(rows, i, site, &builder, &row, fault);
         if (result == QRES_OK) {
-            result = series_record_put(&record->writer, &record->payload, &row);
-        }
-        if (record->payload.size > SHARED_LOG_PAYLOAD_MAX) {
-            result = fault_set(fault, QRES_E_LIMIT,
-                               "the rows of a batch exceed %zu bytes",
-                               SHARED_LOG_PAYLOAD_MAX);
+            result = numbered_block_size(&batch->block) > SHARED_LOG_PAYLOAD_MAX
+                         ? QRES_E_SPACE
+                         : row_batch_put(batch, &row, fault);
         }
     }
     series_builder_free(&builder);
     return fault_code(fault, result);
+}
+
+/* An upper bound, from spec/series.md 2.2. */
+static size_t bound_plain_fields(const struct forward_rows *rows,
+                                 size_t index) {
+    const struct set_row *row = &rows->set.rows.items[index];
+    const struct set_value *values = rows->set.values.items;
+    bool is_repeated = index != 0 && row[-1].value_count == row->value_count;
+    size_t names_size = 2;
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < row->value_count; i++) {
+        const struct set_value *value = &values[row->first_value + i];
+        const struct series_field field = forward_rows_field(rows, value);
+        bool is_long = value->type != SERIES_FLOAT &&
+                       qres_zigzag(field.value.integer) >> 56 != 0;
+
+        is_repeated = is_repeated &&
+                      values[row[-1].first_value + i].field == value->field &&
+                      values[row[-1].first_value + i].type == value->type;
+        names_size += 2 + field.name.size;
+        size += value->type == SERIES_STRING ? 4 + field.value.text.size
+                                             : 9u + 2u * is_long;
+    }
+    return is_repeated ? size : size + names_size;
+}
+
+bool forward_rows_fit(const struct forward_rows *rows, const char *site) {
+    const struct row_set *set = &rows->set;
+    size_t size = PLAIN_RECEIPT_SIZE;
+
+    for (size_t i = 0; i < set->rows.count; i++) {
+        size += PLAIN_HEAD_MAX + strlen("," SITE_TAG "=") + strlen(site) +
+                name_table_at(&set->keys, set->rows.items[i].key).size +
+                bound_plain_fields(rows, i);
+    }
+    return size <= SHARED_LOG_PAYLOAD_MAX;
 }
 
 void forward_rows_free(struct forward_rows *rows) {

@@ -10,7 +10,7 @@
 
 #include "row_set.h"
 #include "series_builder.h"
-#include "series_record.h"
+#include "row_batch.h"
 
 #define FORWARD_SITE_SIZE 64 /* with a NUL byte */
 
@@ -18,12 +18,6 @@
 struct forward_rows {
     struct row_set set;
     struct name_table fields;
-};
-
-/* The payload of one record of a receiver's log. */
-struct forward_record {
-    struct qres_buffer payload;
-    struct series_record_writer writer;
 };
 
 bool forward_site_is_valid(struct qres_cell site);
@@ -47,13 +41,11 @@ forward_rows_field(const struct forward_rows *rows,
 int forward_rows_tagged(const struct forward_rows *rows, size_t index,
                         const char *site, struct series_builder *builder,
                         struct series_row *row, struct fault *fault);
-/*
- * Fills a zeroed record with a note and all rows, tagged. Returns as above, or
- * QRES_E_LIMIT if they do not fit. The caller frees the payload in any case.
- */
-int forward_rows_record(const struct forward_rows *rows, const char *site,
-                        struct qres_cell note, struct forward_record *record,
-                        struct fault *fault);
+/* Adds all rows, tagged. Returns as above, or QRES_E_SPACE beyond a record. */
+int forward_rows_batch(const struct forward_rows *rows, const char *site,
+                       struct row_batch *batch, struct fault *fault);
+/* Whether they fit into a plain record, as release 0.4 requires of a batch. */
+bool forward_rows_fit(const struct forward_rows *rows, const char *site);
 /* Leaves it empty. */
 void forward_rows_free(struct forward_rows *rows);
 

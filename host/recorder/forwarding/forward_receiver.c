@@ -163,7 +163,7 @@ static int store_rows(struct forward_receiver *receiver,
                       const struct forward_request *request,
                       const struct forward_receipt *receipt,
                       struct stream *stream, struct fault *fault) {
-    struct forward_record record = {.payload = {0}};
+    struct row_batch batch = {0};
     struct forward_rows rows = {.fields = {0}};
     int result = forward_batch_decode(request->rows, &rows);
 
@@ -171,24 +171,22 @@ static int store_rows(struct forward_receiver *receiver,
         result =
             fault_set(fault, result, "the rows of the batch are malformed");
     } else if (result == QRES_OK) {
-        result = forward_rows_record(
-            &rows, request->site,
-            (struct qres_cell){receipt->bytes, sizeof *receipt}, &record,
-            fault);
+        result = forward_rows_batch(&rows, request->site, &batch, fault);
     }
     if (result == QRES_OK) {
         result = reserve_receipt(receiver, *request);
     }
     if (result == QRES_OK) {
-        result = stream_put_record(stream, qres_buffer_view(&record.payload),
-                                   rows.set.rows.count);
+        result = stream_put_batch(
+            stream, &batch,
+            (struct qres_cell){receipt->bytes, sizeof *receipt});
     }
     if (result == QRES_OK) {
         count_rows(receiver, request, rows.set.rows.count);
         result = add_receipt(receiver, *receipt);
     }
     forward_rows_free(&rows);
-    qres_buffer_free(&record.payload);
+    row_batch_free(&batch);
     return fault_code(fault, result);
 }
 
@@ -275,7 +273,9 @@ forward_receiver_take(struct forward_receiver *receiver,
     if (result == QRES_OK) {
         return await_sync(receiver, &reply);
     }
-    if (result == QRES_E_DATA || result == QRES_E_LIMIT) {
+    if (result == QRES_E_SPACE) {
+        route->send(route->context, reply.site, (struct qres_cell){0});
+    } else if (result == QRES_E_DATA || result == QRES_E_LIMIT) {
         forward_receiver_refuse(receiver, request->site, fault.reason);
         send_reply(&reply, FORWARD_REJECTED, fault.reason);
     } else {

@@ -20,7 +20,7 @@ struct receiver_site {
     int64_t warned_s;
 };
 
-/* Where a reply goes. */
+/* Where a reply goes. An empty one means that the batch must be smaller. */
 struct reply_route {
     struct forward_key key;
     void (*send)(void *context, const char *site, struct qres_cell reply);

@@ -40,7 +40,9 @@ static void publish_reply(void *context, const char *site,
 
     (void)snprintf(topic, sizeof topic, "%s" FORWARD_REPLY_LEVEL "%s",
                    settings_of(link)->receive, site);
-    (void)mqtt_client_publish(link->client, topic, reply);
+    if (reply.size != 0) {
+        (void)mqtt_client_publish(link->client, topic, reply);
+    }
 }
 
 static bool on_message(void *context, const struct mqtt_message *message) {

@@ -10,7 +10,12 @@
 static void answer(void *context, const char *site, struct qres_cell reply) {
     (void)site;
     http_wait(context, &(struct http_worker){0});
-    http_answer(context, 200, FORWARD_HTTP_TYPE, reply.text, reply.size);
+    if (reply.size == 0) {
+        http_refuse(context, 413, "too-large",
+                    "the batch exceeds a log record; send fewer rows");
+    } else {
+        http_answer(context, 200, FORWARD_HTTP_TYPE, reply.text, reply.size);
+    }
 }
 
 bool web_forward_take(struct web *web, const struct http_request *request,

@@ -12,7 +12,7 @@ int post_batch_add(void *context, const struct series_row *row,
     int result = series_index_add(&batch->series, NULL, row, &numbers, fault);
 
     if (result == QRES_OK) {
-        result = series_record_put(&batch->writer, &batch->rows, row);
+        result = row_batch_put(&batch->rows, row, fault);
     }
     batch->row_count += result == QRES_OK;
     return fault_code(fault, result);
@@ -65,12 +65,10 @@ int post_batch_commit(const struct post_batch *batch, struct source *source,
                          (unsigned)(budget == NULL ? room : budget->max));
     }
     stream_note_input(stream);
-    return series_record_read(
-        (struct qres_cell){batch->rows.data, batch->rows.size}, 0,
-        put_in_stream, source, fault);
+    return row_batch_visit(&batch->rows, put_in_stream, source, fault);
 }
 
 void post_batch_free(struct post_batch *batch) {
-    qres_buffer_free(&batch->rows);
+    row_batch_free(&batch->rows);
     series_index_free(&batch->series);
 }

@@ -6,13 +6,11 @@
 #ifndef QRESD_POST_BATCH_H
 #define QRESD_POST_BATCH_H
 
-#include "series_record.h"
 #include "source.h"
 
 /* Zeroed is empty. */
 struct post_batch {
-    struct series_record_writer writer;
-    struct qres_buffer rows;
+    struct row_batch rows;
     struct series_index series; /* of these rows */
     uint64_t row_count;
 };

@@ -1,14 +1,14 @@
 /*
  * repeated_times.c: finds rows that would replace a reading of the same time.
  *
- * Module: recorder/source. The stored form is a series record (spec/series.md
- * 2) with a row for each series. Its integer is twice the checksum, plus 1 if
+ * Module: recorder/source. The stored form is a row batch (spec/series.md
+ * 2.3) with a row for each series. Its integer is twice the checksum, plus 1 if
  * the timestamp is stale.
  */
 #include "repeated_times.h"
 
 #include "qres/hash.h"
-#include "series_record.h"
+#include "row_batch.h"
 
 /* Readings within so long can share a tick of a running clock. */
 #define TICK_NS (2 * SERIES_SECOND_NS)
@@ -129,7 +129,8 @@ enum time_repeat repeated_times_add(struct repeated_times *times,
 
 static int format_times(const struct repeated_times *times, bool only_stale,
                         struct qres_buffer *out) {
-    struct series_record_writer writer = {0};
+    struct row_batch batch = {0};
+    struct fault fault = {0};
 
     for (uint32_t i = 0; i < times->series.count; i++) {
         const struct series_time *last = &times->series.items[i];
@@ -152,9 +153,11 @@ static int format_times(const struct repeated_times *times, bool only_stale,
         series_index_at(&times->index, i, &key, &name);
         row.key = name_table_at(&times->index.keys, key);
         field.name = name_table_at(&times->index.fields, name);
-        RETURN_IF_ERROR(series_record_put(&writer, out, &row));
+        (void)row_batch_put(&batch, &row, &fault);
     }
-    return QRES_OK;
+    (void)fault_code(&fault, row_batch_encode(&batch, out));
+    row_batch_free(&batch);
+    return fault.result;
 }
 
 int repeated_times_format(const struct repeated_times *times,
@@ -185,7 +188,7 @@ void repeated_times_parse(struct repeated_times *times,
                           struct qres_cell bytes) {
     struct fault ignored = {0};
 
-    (void)series_record_read(bytes, 0, restore_row, times, &ignored);
+    (void)row_batch_decode(bytes, restore_row, times, &ignored);
 }
 
 void repeated_times_free(struct repeated_times *times) {

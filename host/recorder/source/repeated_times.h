@@ -42,7 +42,7 @@ enum time_repeat repeated_times_add(struct repeated_times *times,
  */
 int repeated_times_format(const struct repeated_times *times,
                           struct qres_buffer *out);
-/* Restores them, up to the first damage. */
+/* Restores them, as far as they are readable. */
 void repeated_times_parse(struct repeated_times *times, struct qres_cell bytes);
 void repeated_times_free(struct repeated_times *times);
 

@@ -129,10 +129,6 @@ struct row_buffer *row_buffer_add(struct stream *stream,
     return buffer;
 }
 
-static size_t size_of_block(const struct row_buffer *buffer) {
-    return buffer->block.definitions.size + buffer->block.rows.size;
-}
-
 /* Keys and layouts that keep changing must not accumulate. */
 static void limit_numbering(struct stream *stream) {
     struct row_numbering *numbering = &stream->numbering;
@@ -151,8 +147,9 @@ int row_buffer_add_series(struct stream *stream, const struct series_row *row,
     size_t before;
 
     if (buffer == NULL || buffer->block.row_count == 0 ||
-        size_of_block(buffer) >
-            SHARED_LOG_PAYLOAD_MAX - SERIES_RECORD_ROW_MAX) {
+        buffer->block.number != stream->numbering.block_count ||
+        numbered_block_size(&buffer->block) >
+            SHARED_LOG_PAYLOAD_MAX - NUMBERED_ROW_MAX) {
         buffer = add_buffer(stream, STREAM_ROWS, (struct qres_cell){NULL, 0});
         if (buffer == NULL) {
             return QRES_E_MEMORY;
@@ -160,11 +157,11 @@ int row_buffer_add_series(struct stream *stream, const struct series_row *row,
         buffer->is_series = true;
         limit_numbering(stream);
     }
-    before = size_of_block(buffer);
+    before = numbered_block_size(&buffer->block);
     RETURN_IF_ERROR(
         numbered_block_put(&buffer->block, &stream->numbering, row, memo));
     buffer->count++;
-    count_bytes(stream, size_of_block(buffer) - before);
+    count_bytes(stream, numbered_block_size(&buffer->block) - before);
     return QRES_OK;
 }
 
@@ -178,17 +175,32 @@ static int add_records(struct stream *stream, struct row_buffer *buffer,
     return QRES_OK;
 }
 
-int row_buffer_add_record(struct stream *stream, struct qres_cell payload,
-                          uint64_t row_count) {
-    struct row_buffer *buffer =
-        add_buffer(stream, STREAM_ROWS, (struct qres_cell){0});
+int row_buffer_add_batch(struct stream *stream, const struct row_batch *batch,
+                         struct qres_cell note) {
+    struct row_batch own = {0}; /* borrows the numbers of the stream */
+    struct row_buffer *buffer = NULL;
+    struct fault fault = {0};
 
-    QRES_ASSERT(row_count != 0 && payload.size <= SHARED_LOG_PAYLOAD_MAX);
-    if (add_records(stream, buffer, payload) != QRES_OK) {
-        return QRES_E_MEMORY;
+    limit_numbering(stream);
+    own.numbering = stream->numbering;
+    (void)row_batch_visit(batch, row_batch_put, &own, &fault);
+    stream->numbering = own.numbering;
+    (void)fault_code(&fault, numbered_block_note(&own.block, note));
+    if (numbered_block_size(&own.block) >
+        SHARED_LOG_PAYLOAD_MAX - NUMBERED_HEAD_MAX) {
+        (void)fault_code(&fault, QRES_E_SPACE);
+    } else if (fault.result == QRES_OK) {
+        buffer = add_buffer(stream, STREAM_ROWS, (struct qres_cell){0});
     }
+    if (buffer == NULL) {
+        numbered_block_free(&own.block);
+        return fault.result != QRES_OK ? fault.result : QRES_E_MEMORY;
+    }
+    numbered_block_free(&buffer->block);
+    buffer->block = own.block;
     buffer->is_series = true;
-    buffer->count = row_count;
+    buffer->count = own.block.row_count;
+    count_bytes(stream, numbered_block_size(&own.block));
     return QRES_OK;
 }
 
@@ -226,7 +238,7 @@ void row_buffer_recycle(struct stream *stream, struct row_buffer *list) {
         list = buffer->next;
         buffer->next = NULL;
         if (stream->spare != NULL || buffer->rows.capacity > SPARE_SIZE_MAX ||
-            size_of_block(buffer) > SPARE_SIZE_MAX) {
+            numbered_block_size(&buffer->block) > SPARE_SIZE_MAX) {
             row_buffer_free(buffer);
             continue;
         }

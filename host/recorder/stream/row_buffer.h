@@ -6,7 +6,6 @@
 #ifndef QRESD_ROW_BUFFER_H
 #define QRESD_ROW_BUFFER_H
 
-#include "series_record.h"
 #include "stream.h"
 
 struct row_buffer {
@@ -18,7 +17,7 @@ struct row_buffer {
     char day[ARCHIVE_DAY_SIZE];
     enum stream_content content;
     bool quotes_strings; /* see struct stream_row */
-    /* One record, in `block` or else in `rows`; there is no header or day. */
+    /* One record, in `block`; there is no header or day. */
     bool is_series;
     struct numbered_block block;
     /* With STREAM_JOURNAL, `rows` has records and `count` their messages. */
@@ -32,9 +31,9 @@ struct row_buffer *row_buffer_add(struct stream *stream,
 /* The same for series. Returns 0 or QRES_E_MEMORY. */
 int row_buffer_add_series(struct stream *stream, const struct series_row *row,
                           struct row_memo *memo);
-/* The same for the payload of a plain record. */
-int row_buffer_add_record(struct stream *stream, struct qres_cell payload,
-                          uint64_t row_count);
+/* The same for a whole record. Returns as stream_put_batch(). */
+int row_buffer_add_batch(struct stream *stream, const struct row_batch *batch,
+                         struct qres_cell note);
 /* Frees a list of written buffers, but may keep one as stream->spare. */
 void row_buffer_recycle(struct stream *stream, struct row_buffer *list);
 void row_buffer_free(struct row_buffer *list);

@@ -243,16 +243,14 @@ static int index_buffered(void *context, const struct series_row *row,
     return QRES_OK;
 }
 
-int stream_put_record(struct stream *stream, struct qres_cell payload,
-                      uint64_t row_count) {
+int stream_put_batch(struct stream *stream, const struct row_batch *batch,
+                     struct qres_cell note) {
     struct fault ignored = {0}; /* the rows are stored in any case */
 
-    if (row_buffer_add_record(stream, payload, row_count) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    stream->stats.read[STREAM_ROWS] += row_count;
+    RETURN_IF_ERROR(row_buffer_add_batch(stream, batch, note));
+    stream->stats.read[STREAM_ROWS] += batch->block.row_count;
     stream_note_input(stream);
-    (void)series_record_read(payload, 0, index_buffered, stream, &ignored);
+    (void)row_batch_visit(batch, index_buffered, stream, &ignored);
     return QRES_OK;
 }
 

@@ -13,11 +13,10 @@
 #include "archive.h"
 #include "cadence.h"
 #include "hook.h"
-#include "numbered_rows.h"
 #include "qres-files.h"
 #include "row_time.h"
 #include "series_index.h"
-#include "series_record.h"
+#include "row_batch.h"
 #include "series_store.h"
 #include "stream_name.h"
 
@@ -221,13 +220,12 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
                         struct row_memo *memo, int64_t now_s,
                         struct fault *fault);
 /*
- * The same for the payload of a log record, which becomes durable atomically.
- * Rows beyond max-series bypass only the sinks. Returns 0, or QRES_E_MEMORY
- * without buffering any row.
+ * The same for rows that become durable atomically, with a note. Rows beyond
+ * max-series are stored too. Returns 0, or without buffering any row
+ * QRES_E_MEMORY, or QRES_E_SPACE if they exceed a record.
  */
-int stream_put_record(struct stream *stream, struct qres_cell payload,
-
-                      uint64_t row_count);
+int stream_put_batch(struct stream *stream, const struct row_batch *batch,
+                     struct qres_cell note);
 /* Counts a row that was refused, and logs the reason at most once a minute. */
 void stream_reject(struct stream *stream, const char *reason);
 

@@ -110,7 +110,6 @@ static int add_block(struct commit_batch *batch, struct stream_writer *writer,
     }
     result =
         numbered_record_build(&writer->scope, block, record.position, &payload);
-    record.kind = SHARED_LOG_NUMBERED;
     record.payload = qres_buffer_view(&payload);
     result = result == QRES_OK ? shared_log_add(log, &record, fault)
                                : fault_code(fault, result);
@@ -129,7 +128,7 @@ static int add_record(struct stream *stream, struct archive *archive,
     struct commit_batch *batch = &stream->config.group->batch;
     const struct row_buffer *buffer = stream->writer.queue;
     const struct shared_log_record record = {
-        SHARED_LOG_SERIES,
+        SHARED_LOG_NUMBERED,
         stream->config.name,
         stream->writer.claim.next_sequence,
         {buffer->rows.data, buffer->rows.size}};
@@ -139,9 +138,7 @@ static int add_record(struct stream *stream, struct archive *archive,
         return archive_log(archive, record.payload, buffer->count, &batch->log,
                            fault);
     }
-    result = buffer->block.row_count != 0
-                 ? add_block(batch, &stream->writer, record, fault)
-                 : shared_log_add(&batch->log, &record, fault);
+    result = add_block(batch, &stream->writer, record, fault);
     if (result == QRES_OK) {
         stream->writer.claim.next_sequence += buffer->count;
         batch->row_count += buffer->count;

@@ -196,6 +196,7 @@ void row_numbering_reset(struct row_numbering *numbering) {
     name_table_free(&numbering->layouts);
     ARRAY_FREE(&numbering->last_layouts);
     ARRAY_FREE(&numbering->blocks);
+    numbering->block_count++;
     numbering->generation++;
 }
 
@@ -211,7 +212,9 @@ static int define_label(struct numbered_block *block,
         numbering->blocks.items[label] == numbering->block_count) {
         return QRES_OK;
     }
-    QRES_ASSERT(label <= LABEL_MAX);
+    if (label > LABEL_MAX) {
+        return QRES_E_LIMIT;
+    }
     text = name_table_at(
         label % 2 == 0 ? &numbering->keys : &numbering->layouts, label / 2);
     if (ARRAY_PAD(&numbering->blocks, (size_t)label + 1) != QRES_OK ||
@@ -250,9 +253,8 @@ int numbered_block_put(struct numbered_block *block,
     uint8_t *out;
 
     if (block->row_count == 0) {
-        numbering->block_count++;
+        block->number = ++numbering->block_count;
         block->generation = numbering->generation;
-        block->definitions.size = 0;
         block->first_ns = block->last_ns = row->time_ns;
     }
     for (size_t i = 0; i < row->field_count; i++) {
@@ -284,6 +286,11 @@ int numbered_block_put(struct numbered_block *block,
     return QRES_OK;
 }
 
+int numbered_block_note(struct numbered_block *block, struct qres_cell note) {
+    RETURN_IF_ERROR(qres_buffer_varint(&block->definitions, NOTE_LABEL));
+    return qres_buffer_put_sized(&block->definitions, note.text, note.size);
+}
+
 void numbered_block_free(struct numbered_block *block) {
     qres_buffer_free(&block->definitions);
     qres_buffer_free(&block->rows);
@@ -296,7 +303,7 @@ int numbered_record_build(struct numbered_scope *scope,
                           const struct numbered_block *block,
                           uint64_t first_sequence,
                           struct qres_buffer *payload) {
-    uint8_t head[5 * QRES_VARINT_MAX];
+    uint8_t head[NUMBERED_HEAD_MAX];
     uint8_t *out;
     struct qres_reader in;
 
@@ -320,8 +327,11 @@ int numbered_record_build(struct numbered_scope *scope,
         size_t label = (size_t)numbered_varint(&in);
 
         (void)numbered_text(&in);
-        RETURN_IF_ERROR(ARRAY_PAD(&scope->repeat_until, label + 1));
-        if (scope->repeat_until.items[label] != NO_REPEAT) {
+        if (label != NOTE_LABEL) {
+            RETURN_IF_ERROR(ARRAY_PAD(&scope->repeat_until, label + 1));
+        }
+        if (label == NOTE_LABEL ||
+            scope->repeat_until.items[label] != NO_REPEAT) {
             RETURN_IF_ERROR(
                 qres_buffer_put(payload, in.data + start, in.position - start));
         }
@@ -337,9 +347,13 @@ void numbered_scope_add(struct numbered_scope *scope,
     qres_reader_init(&in, block->definitions.data, block->definitions.size);
     while (in.position < in.size) {
         size_t label = (size_t)numbered_varint(&in);
-        uint64_t *until = &scope->repeat_until.items[label];
+        uint64_t *until;
 
         (void)numbered_text(&in);
+        if (label == NOTE_LABEL) {
+            continue;
+        }
+        until = &scope->repeat_until.items[label];
         if (*until == 0) {
             *until = end + COPY_DISTANCE;
             scope->key_count += label % 2 == 0;

@@ -16,7 +16,13 @@
 #define KEY_LABEL(number)    (2 * (number))
 #define LAYOUT_LABEL(number) (2 * (number) + 1)
 #define LABEL_MAX            ((UINT32_C(1) << 22) - 1)
+#define NOTE_LABEL           (LABEL_MAX + 1)
 #define TIME_UNIT_BITS       2
+
+/* Bytes of a record's head, and of a row with its definitions. */
+#define NUMBERED_HEAD_MAX ((size_t)5 * QRES_VARINT_MAX)
+#define NUMBERED_ROW_MAX                                                       \
+    (SERIES_ROW_SIZE_MAX + SERIES_KEY_MAX + 16 * SERIES_FIELD_COUNT_MAX)
 
 /* The numbers of a stream's keys and layouts. Zeroed is empty. */
 struct row_numbering {
@@ -45,7 +51,8 @@ struct numbered_block {
     struct qres_buffer definitions;
     struct qres_buffer rows;
     uint64_t row_count;
-    uint64_t generation; /* of its numbering */
+    uint64_t number;     /* the block_count of its numbering */
+    uint64_t generation; /* of that numbering */
     int64_t first_ns;
     int64_t last_ns;
     int64_t previous_ns;
@@ -64,14 +71,20 @@ void row_numbering_reset(struct row_numbering *numbering);
 
 /*
  * Appends a row to an empty block or to the numbering's latest one. Returns 0,
- * or QRES_E_MEMORY without adding the row.
+ * or QRES_E_MEMORY or QRES_E_LIMIT without adding the row.
  */
 int numbered_block_put(struct numbered_block *block,
                        struct row_numbering *numbering,
                        const struct series_row *row, struct row_memo *memo);
+/* A note becomes durable atomically with the rows. */
+int numbered_block_note(struct numbered_block *block, struct qres_cell note);
 void numbered_block_free(struct numbered_block *block);
 
-/* Fills an empty payload. Returns 0 or QRES_E_MEMORY. */
+static inline size_t numbered_block_size(const struct numbered_block *block) {
+    return block->definitions.size + block->rows.size;
+}
+
+/* Appends a payload. Returns 0 or QRES_E_MEMORY. */
 int numbered_record_build(struct numbered_scope *scope,
                           const struct numbered_block *block,
                           uint64_t first_sequence, struct qres_buffer *payload);

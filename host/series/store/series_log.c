@@ -6,9 +6,8 @@
  */
 #include "series_log.h"
 
-#include "numbered_rows.h"
 #include "qres/fix.h"
-#include "series_record.h"
+#include "row_batch.h"
 
 struct logged_scope {
     uint64_t first_sequence;
@@ -79,13 +78,16 @@ static int add_layout(struct logged_stream *stream, struct qres_cell text) {
 
 static int add_definition(struct logged_stream *stream,
                           struct u32_array *numbers, struct qres_reader *in) {
-    size_t label = qres_reader_size(in, LABEL_MAX);
+    size_t label = qres_reader_size(in, NOTE_LABEL);
     struct qres_cell text = numbered_text(in);
     bool is_key = label % 2 == 0;
     uint32_t number;
 
     if (in->error != QRES_OK || (is_key && text.size > SERIES_KEY_MAX)) {
         return QRES_E_DATA;
+    }
+    if (label == NOTE_LABEL) {
+        return qres_buffer_put(&stream->notes, text.text, text.size);
     }
     RETURN_IF_ERROR(ARRAY_PAD(numbers, label + 1));
     if (numbers->items[label] != 0) {
@@ -120,7 +122,6 @@ static int add_numbered(struct logged_stream *stream, uint64_t position,
         first_ns == INT64_MIN || last_ns < first_ns) {
         return QRES_E_DATA;
     }
-    /* Plain records, each with a scope of its own, may lie in between. */
     for (size_t i = record.scope; scope != position && i-- != 0;) {
         if (stream->scopes.items[i].first_sequence == scope) {
             record.scope = i;
@@ -140,42 +141,19 @@ static int add_numbered(struct logged_stream *stream, uint64_t position,
     return ARRAY_PUSH(&stream->records, record);
 }
 
-struct plain_rows {
-    struct row_numbering numbering;
-    struct numbered_block block;
-};
-
-static int number_plain_row(void *context, const struct series_row *row,
-                            struct fault *fault) {
-    struct plain_rows *plain = context;
-
-    (void)fault;
-    return numbered_block_put(&plain->block, &plain->numbering, row,
-                              &(struct row_memo){0});
-}
-
 static int add_plain(struct logged_stream *stream, uint64_t position,
                      struct qres_cell payload) {
-    struct qres_cell note = series_record_note(payload);
-    struct plain_rows plain = {0};
-    struct numbered_scope scope = {0};
+    struct row_batch batch = {0};
     struct qres_buffer converted = {0};
-    struct fault ignored = {0};
-    int result;
+    int result = row_batch_put_plain(&batch, payload);
 
-    if (note.size != 0) {
-        RETURN_IF_ERROR(qres_buffer_put(&stream->notes, note.text, note.size));
-    }
-    result = series_record_read(payload, 0, number_plain_row, &plain, &ignored);
-    if (result == QRES_OK && plain.block.row_count != 0) {
-        result = numbered_record_build(&scope, &plain.block, 0, &converted);
+    if (result == QRES_OK) {
+        result = row_batch_encode(&batch, &converted);
     }
     if (result == QRES_OK && converted.size != 0) {
         result = add_numbered(stream, position, qres_buffer_view(&converted));
     }
-    row_numbering_reset(&plain.numbering);
-    numbered_block_free(&plain.block);
-    numbered_scope_reset(&scope);
+    row_batch_free(&batch);
     qres_buffer_free(&converted);
     return result;
 }
