@@ -13,9 +13,10 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
-#include "arrivals.h"
 #include "fold.h"
 #include "group_index.h"
+#include "state_file.h"
+#include "stream_catalog.h"
 #include "stream_name.h"
 #include "tail_link.h"
 #include "wall_clock.h"
@@ -59,7 +60,7 @@ int archive_open(struct archive *archive, const char *state, const char *stream,
                          stream);
     }
     archive->folder = archive_path(state, stream, NULL);
-    archive->arrivals = arrivals_path(state, stream);
+    archive->arrivals = strdup(STATE_PATH(ARRIVALS_DIRECTORY, state, stream));
     if (archive->folder == NULL || archive->arrivals == NULL) {
         (void)fault_set(fault, QRES_E_MEMORY, "out of memory");
     } else {
@@ -398,7 +399,10 @@ static int note_arrival(struct archive *archive, struct fault *fault) {
     archive_day_of(wall_clock_s(), today);
     if (strcmp(archive->day, today) < 0 &&
         strcmp(archive->put_day, today) != 0) {
-        result = arrivals_add(archive->arrivals, archive->day, today, fault);
+        result =
+            state_file_mark(STATE_PATH("%s" ARRIVAL_NAME, archive->arrivals,
+                                       archive->day, today),
+                            fault);
     }
     if (result == QRES_OK) {
         memcpy(archive->put_day, today, sizeof today);

@@ -47,7 +47,7 @@ struct archive {
     bool file_quotes_strings;
     char day[ARCHIVE_DAY_SIZE];
     char put_day[ARCHIVE_DAY_SIZE]; /* when rows last went to it; or "" */
-    char *arrivals;                 /* directory, see arrivals.h */
+    char *arrivals;                 /* directory, see stream_catalog.h */
     /*
      * After some files of earlier days than this the next ones end as plain
      * rows, which archive_pack codes: history comes with hundreds. "": none do.

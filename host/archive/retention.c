@@ -7,21 +7,15 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
-#include "arrivals.h"
 #include "dir_list.h"
-#include "rollup_list.h"
 #include "row_tail.h"
-#include "segment_list.h"
 #include "series_log.h"
-#include "stream_name.h"
+#include "state_file.h"
 
-#define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
-#define DAY_S      INT64_C(86400)
+#define DAY_S INT64_C(86400)
 
 /* A disk is nearly full if its free space is below both. */
 #define FREE_SIZE_MIN (UINT64_C(256) << 20)
@@ -30,163 +24,53 @@
 /* The last readings of a wrong clock may not have been recorded. */
 #define MISDATED_MARGIN_S 3600
 
-struct day_file {
-    char *path;
-    char *arrivals; /* the directory of its stream; NULL for a segment */
-    char *stream;   /* of a segment */
-    struct segment segment;
-    size_t order; /* of listing, which is by day within a stream */
-    uint64_t size;
-    char arrived[ARCHIVE_DAY_SIZE];
-    bool is_spared;            /* by the guard */
-    char *rollups;             /* directory; NULL if the stream never has any */
-    struct rollup_file rollup; /* the current one; size 0: none */
+struct aged_file {
+    const struct stream_catalog *catalog;
+    struct catalog_file *stored;
+    struct rollup_file *rollup; /* the current one, or NULL */
+    uint64_t size;              /* of both */
+    uint32_t day;               /* from which its age counts */
+    bool is_spared;             /* by the guard */
 };
 
 struct pass {
     const char *state;
-    int64_t now_s;
-    ARRAY(struct day_file) files;
-    char today[ARCHIVE_DAY_SIZE];
-    char recent[ARCHIVE_DAY_SIZE];    /* no file from this day on is deleted */
-    char oldest[ARCHIVE_DAY_SIZE];    /* that `days` keeps; or "" */
-    uint32_t oldest_rollup_day;       /* UINT32_MAX: no rollup is retained */
-    struct rollup_list rollups;       /* of the stream that is being listed */
-    char clock_set[ARCHIVE_DAY_SIZE]; /* the day of CLOCK_SET_S */
-    char misdated_first[ARCHIVE_DAY_SIZE];
-    char misdated_last[ARCHIVE_DAY_SIZE]; /* "": there is no such period */
+    struct dir_list streams;
+    ARRAY(struct stream_catalog) catalogs; /* numbered like them */
+    ARRAY(struct aged_file) files;
+    char date[ARCHIVE_DAY_SIZE]; /* of today */
+    uint32_t today;
+    uint32_t recent_day;        /* no file from this day on is deleted */
+    uint32_t oldest_day;        /* that `days` keeps; or 0 */
+    uint32_t oldest_rollup_day; /* UINT32_MAX: no rollup is retained */
+    uint32_t misdated_first;
+    uint32_t misdated_last;     /* 0: there is no such period */
     struct segment_list locked; /* of the last segment that was changed */
     struct series_log log;      /* of that stream */
-    char *locked_stream;        /* or NULL */
+    const char *locked_stream;  /* or NULL */
 };
 
-static const char *name_of(const char *path) {
-    return strrchr(path, '/') + 1;
-}
-
-/* Whether that day of arrival was read from a clock that has since been set. */
-static bool is_misdated(const struct pass *pass, const char *arrived) {
-    if (strcmp(arrived, pass->today) >= 0) {
-        return false;
-    }
-    return (strcmp(arrived, pass->clock_set) < 0 &&
-            pass->now_s >= CLOCK_SET_S) ||
-           (strcmp(arrived, pass->misdated_first) >= 0 &&
-            strcmp(arrived, pass->misdated_last) <= 0);
-}
-
-/* NULL without memory. */
-static struct day_file *new_file(struct pass *pass) {
-    const char *rollups = pass->rollups.directory;
-    struct day_file file = {.order = pass->files.count};
-
-    if ((rollups != NULL && (file.rollups = strdup(rollups)) == NULL) ||
-        ARRAY_PUSH(&pass->files, file) != QRES_OK) {
-        free(file.rollups);
-        return NULL;
-    }
-    return &pass->files.items[file.order];
-}
-
-static void find_rollup(struct pass *pass, struct day_file *file,
-                        struct rollup_file source) {
-    const struct rollup_file *current =
-        rollup_list_match(&pass->rollups, &source);
-
-    if (current != NULL) {
-        file->rollup = *current;
-        file->size += current->size;
-    }
-}
-
-static int add_file(struct pass *pass, const char *path, const char *directory,
-                    const struct arrivals *arrivals, struct fault *fault) {
-    struct day_file *file = new_file(pass);
-    struct stat facts;
-
-    if (file != NULL) {
-        file->path = strdup(path);
-        file->arrivals = strdup(directory);
-        file->size = stat(path, &facts) == 0 ? (uint64_t)facts.st_size : 0;
-    }
-    if (file == NULL || file->path == NULL || file->arrivals == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
-    }
-    if (pass->rollups.count != 0) {
-        bool has_tail;
-
-        find_rollup(pass, file, rollup_of_day(path, &has_tail));
-    }
-    memcpy(file->arrived, arrivals_last(arrivals, name_of(path)), DAY_LENGTH);
-    if (!is_misdated(pass, file->arrived)) {
-        return QRES_OK;
-    }
-    memcpy(file->arrived, pass->today, DAY_LENGTH);
-    return arrivals_add(file->arrivals, name_of(path), pass->today, fault);
-}
-
-/* Removes entries that a later one replaces and those of deleted files. */
-static void prune_arrivals(const struct pass *pass, const char *directory,
-                           const struct arrivals *arrivals,
-                           const struct archive_list *days) {
-    size_t at = 0;
-
-    for (size_t i = 0; i < arrivals->count; i++) {
-        const struct late_day *arrival = &arrivals->items[i];
-        bool has_file;
-
-        while (at < days->count &&
-               memcmp(name_of(days->paths[at]), arrival->day, DAY_LENGTH) < 0) {
-            at++;
-        }
-        has_file = at < days->count && memcmp(name_of(days->paths[at]),
-                                              arrival->day, DAY_LENGTH) == 0;
-        if (strcmp(arrival->arrived, pass->recent) < 0 &&
-            (!has_file ||
-             arrivals_last(arrivals, arrival->day) != arrival->arrived)) {
-            arrivals_remove(directory, arrival);
-        }
-    }
-}
-
-static int add_days(struct pass *pass, const char *stream,
-                    const struct archive_list *days, struct fault *fault) {
-    char *directory = arrivals_path(pass->state, stream);
-    struct arrivals arrivals;
-    int result;
-
-    if (directory == NULL) {
-        return fault_memory(fault);
-    }
-    result = arrivals_read(&arrivals, directory, fault);
-    for (size_t i = 0; i < days->count && result == QRES_OK; i++) {
-        result = add_file(pass, days->paths[i], directory, &arrivals, fault);
-    }
-    if (result == QRES_OK) {
-        prune_arrivals(pass, directory, &arrivals, days);
-    }
-    ARRAY_FREE(&arrivals);
-    free(directory);
-    return result;
-}
-
-/* ---- segments of series ------------------------------------------------- */
+/* The record that rows of a day file have arrived today. */
+#define TODAYS_ARRIVAL(pass, file)                                             \
+    STATE_PATH(ARRIVALS_DIRECTORY ARRIVAL_NAME, (pass)->state,                 \
+               (file)->catalog->stream,                                        \
+               strrchr((file)->stored->path, '/') + 1, (pass)->date)
 
 static void unlock_stream(struct pass *pass) {
     segment_list_free(&pass->locked);
     series_log_free(&pass->log);
-    free(pass->locked_stream);
-    pass->locked_stream = NULL;
 }
 
-/* Locking lists all segments, so consecutive changes share one lock. */
+/*
+ * Locking lists all segments, so consecutive changes share one lock. While the
+ * stream is being merged, this fails, and the change is left to the next pass.
+ */
 static bool lock_stream(struct pass *pass, const char *stream) {
     struct fault ignored = {0};
 
-    if (pass->locked_stream == NULL ||
-        strcmp(pass->locked_stream, stream) != 0) {
+    if (pass->locked_stream != stream) {
         unlock_stream(pass);
-        pass->locked_stream = strdup(stream);
+        pass->locked_stream = stream;
         (void)series_log_read(&pass->log, pass->state, stream,
                               &(struct fault){0});
         if (segment_list_lock(&pass->locked, pass->state, stream, false,
@@ -197,143 +81,128 @@ static bool lock_stream(struct pass *pass, const char *stream) {
     return pass->locked.is_locked;
 }
 
-/*
- * Sets the arrival day of a segment or, if that is 0, deletes it. While its
- * stream is being merged, this fails and is left to the next pass.
- */
-static bool change_segment(struct pass *pass, const struct day_file *file,
-                           uint32_t arrival_day) {
-    struct segment_list *list = &pass->locked;
-    struct fault ignored = {0};
+/* ---- listing ------------------------------------------------------------ */
 
-    if (!lock_stream(pass, file->stream)) {
-        return false;
-    }
-    return (arrival_day != 0 ? segment_list_redate(list, &file->segment,
-                                                   arrival_day, &ignored)
-                             : segment_list_delete(list, &file->segment,
-                                                   &ignored)) == QRES_OK;
+/* Whether that day of arrival was read from a clock that has since been set. */
+static bool is_misdated(const struct pass *pass, uint32_t day) {
+    uint32_t set_day = segment_day(CLOCK_SET_S);
+
+    return day < pass->today &&
+           ((day < set_day && pass->today >= set_day) ||
+            (day >= pass->misdated_first && day <= pass->misdated_last));
 }
 
-static int add_segment(struct pass *pass, const char *stream,
-                       const struct segment_list *list,
-                       const struct segment *segment, struct fault *fault) {
-    struct day_file *file = new_file(pass);
+static int redate(struct pass *pass, const struct aged_file *file,
+                  struct fault *fault) {
+    if (!catalog_is_segment(file->stored)) {
+        return state_file_mark(TODAYS_ARRIVAL(pass, file), fault);
+    }
+    return lock_stream(pass, file->catalog->stream) &&
+                   segment_list_redate(&pass->locked, &file->stored->extent,
+                                       pass->today,
+                                       &(struct fault){0}) == QRES_OK
+               ? QRES_OK
+               : fault_set(fault, QRES_E_IO,
+                           "cannot correct the arrival date of %s",
+                           file->stored->path);
+}
 
-    if (file != NULL) {
-        file->path = segment_path(list, segment);
-        file->stream = strdup(stream);
-    }
-    if (file == NULL || file->path == NULL || file->stream == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    file->segment = *segment;
-    file->size = segment->size;
-    if (pass->rollups.count != 0) {
-        find_rollup(
-            pass, file,
-            rollup_of_segment(list, (size_t)(segment - list->segments)));
-    }
-    archive_day_of(segment_day_start(segment->arrival_day), file->arrived);
-    if (is_misdated(pass, file->arrived)) {
-        if (!change_segment(pass, file, segment_day(pass->now_s))) {
-            return fault_set(fault, QRES_E_IO,
-                             "cannot correct the arrival date of %s",
-                             file->path);
+static int add_files(struct pass *pass, struct stream_catalog *catalog,
+                     struct fault *fault) {
+    RETURN_IF_ERROR(
+        stream_catalog_read_arrivals(catalog, pass->recent_day, fault));
+    for (size_t i = 0; i < catalog->files.count; i++) {
+        struct aged_file file = {.catalog = catalog,
+                                 .stored = &catalog->files.items[i]};
+        struct segment *extent = &file.stored->extent;
+
+        if (catalog->rollups.count != 0) {
+            bool has_tail;
+            const struct rollup_file name =
+                stream_catalog_rollup(catalog, i, &has_tail);
+
+            file.rollup = rollup_list_match(&catalog->rollups, &name);
         }
-        file->segment.arrival_day = segment_day(pass->now_s);
+        if (is_misdated(pass, extent->arrival_day)) {
+            RETURN_IF_ERROR(redate(pass, &file, fault));
+            extent->arrival_day = pass->today;
+        }
+        file.size =
+            extent->size + (file.rollup != NULL ? file.rollup->size : 0);
+        file.day = segment_expiry_day(extent);
+        RETURN_IF_ERROR(fault_code(fault, ARRAY_PUSH(&pass->files, file)));
     }
-    archive_day_of(segment_day_start(segment_expiry_day(&file->segment)),
-                   file->arrived);
     return QRES_OK;
 }
 
-/* ---- all files ---------------------------------------------------------- */
+/* The segments of a stream and a day stay together, for lock_stream(). */
+static uint64_t rank_file(const struct aged_file *file) {
+    return (uint64_t)file->day << 32 |
+           (catalog_is_segment(file->stored) ? UINT32_MAX
+                                             : file->stored->extent.first_day);
+}
 
-static int compare_files(const void *a, const void *b) {
-    const struct day_file *first = a;
-    const struct day_file *second = b;
-    int order = strcmp(first->arrived, second->arrived);
+static int compare_files(const void *left, const void *right) {
+    const struct aged_file *a = left;
+    const struct aged_file *b = right;
 
-    if (order == 0) {
-        order = (first->stream != NULL) - (second->stream != NULL);
+    if (rank_file(a) != rank_file(b)) {
+        return rank_file(a) < rank_file(b) ? -1 : 1;
     }
-    /* The segments of a stream stay together, for lock_stream(). */
-    if (order == 0 && first->stream == NULL) {
-        order = memcmp(name_of(first->path), name_of(second->path), DAY_LENGTH);
-    }
-    return order != 0 ? order : first->order < second->order ? -1 : 1;
+    return a->catalog != b->catalog ? (int)(a->catalog - b->catalog)
+                                    : (int)(a->stored - b->stored);
 }
 
 /*
- * A stream that cannot be listed must not let the others fill the disk, so it
- * is skipped, with the reason in `unlisted`. Without the list of its rollups,
- * rows would be deleted whose rollups are then not retained.
+ * Lists the files of all streams, the oldest first. A stream that cannot be
+ * listed must not let the others fill the disk, so it is skipped. Without the
+ * list of its rollups, rows would be deleted whose rollups are not retained.
  */
-static int add_stream(struct pass *pass, const char *stream,
-                      struct fault *unlisted, struct fault *fault) {
-    struct fault ignored = {0};
-    struct archive_list days;
-    struct segment_list list;
-    int result = QRES_OK;
-
-    if (stream_name_is_stored(stream) && !stream_name_is_internal(stream)) {
-        (void)rollup_list_read(
-            &pass->rollups, pass->state, stream,
-            pass->oldest_rollup_day != UINT32_MAX ? unlisted : &ignored);
-    }
-    (void)archive_list(&days, pass->state, stream, "0000-00-00", "9999-99-99",
-                       unlisted);
-    (void)segment_list_read(&list, pass->state, stream, unlisted);
-    if (unlisted->result == QRES_OK) {
-        result = add_days(pass, stream, &days, fault);
-        for (size_t i = 0; i < list.count && result == QRES_OK; i++) {
-            result = add_segment(pass, stream, &list, &list.segments[i], fault);
-        }
-    }
-    segment_list_free(&list);
-    archive_list_free(&days);
-    rollup_list_free(&pass->rollups);
-    return result;
-}
-
-/* The files of all streams, the oldest first. */
 static int list_files(struct pass *pass, struct retention_result *outcome,
                       struct fault *fault) {
-    struct dir_list streams;
-    const char *stream;
-    int result = archive_open_streams(&streams, pass->state, fault);
-
-    while (result == QRES_OK && (stream = dir_list_next(&streams)) != NULL) {
+    RETURN_IF_ERROR(archive_open_streams(&pass->streams, pass->state, fault));
+    if (ARRAY_PAD(&pass->catalogs, pass->streams.names.count) != QRES_OK) {
+        return fault_memory(fault);
+    }
+    for (size_t i = 0; i < pass->catalogs.count; i++) {
+        struct stream_catalog *catalog = &pass->catalogs.items[i];
+        const char *stream = pass->streams.names.items[i];
         struct fault unlisted = {0};
+        struct fault ignored = {0};
 
-        if (stream[0] != '.') {
-            result = add_stream(pass, stream, &unlisted, fault);
+        if (stream[0] == '.') {
+            continue;
         }
-        if (unlisted.result != QRES_OK && outcome->unlisted[0] == '\0' &&
-            archive_is_stream(&streams, stream)) {
+        if (stream_catalog_read(
+                catalog, pass->state, stream,
+                pass->oldest_rollup_day != UINT32_MAX ? &unlisted : &ignored,
+                &unlisted) == QRES_OK) {
+            RETURN_IF_ERROR(add_files(pass, catalog, fault));
+        } else if (outcome->unlisted[0] == '\0' &&
+                   archive_is_stream(&pass->streams, stream)) {
             memcpy(outcome->unlisted, stream, strlen(stream) + 1);
             outcome->unlisted_fault = unlisted;
         }
     }
-    dir_list_close(&streams);
     ARRAY_SORT(&pass->files, compare_files);
-    return result;
+    return QRES_OK;
 }
+
+/* ---- deleting ----------------------------------------------------------- */
 
 /*
  * A recorder adds rows only while it holds the lock of the write-ahead log, and
  * records their arrival first. If there is no log, a new one stays untouched.
  */
-static bool delete_file(const struct pass *pass, const struct day_file *file) {
+static bool delete_file(const struct pass *pass, const struct aged_file *file) {
     struct fault ignored = {0};
     struct row_tail tail;
     bool is_deleted = false;
 
-    (void)row_tail_claim(&tail, file->path, true, &ignored);
+    (void)row_tail_claim(&tail, file->stored->path, true, &ignored);
     if ((tail.fd < 0 || tail.is_own) &&
-        !arrivals_has(file->arrivals, name_of(file->path), pass->today)) {
-        is_deleted = unlink(file->path) == 0;
+        access(TODAYS_ARRIVAL(pass, file), F_OK) != 0) {
+        is_deleted = unlink(file->stored->path) == 0;
         if (tail.is_own) {
             is_deleted |= unlink(tail.path) == 0;
         }
@@ -342,21 +211,20 @@ static bool delete_file(const struct pass *pass, const struct day_file *file) {
     return is_deleted;
 }
 
-static bool delete_rows(struct pass *pass, const struct day_file *file) {
-    return file->stream != NULL ? change_segment(pass, file, 0)
-                                : delete_file(pass, file);
+static bool delete_rows(struct pass *pass, const struct aged_file *file) {
+    return catalog_is_segment(file->stored)
+               ? segment_list_delete(&pass->locked, &file->stored->extent,
+                                     &(struct fault){0}) == QRES_OK
+               : delete_file(pass, file);
 }
 
 /* Without the segment, the values that it replaces would count again. */
-static bool has_predecessor(struct pass *pass, const struct day_file *file) {
-    const struct segment_list *list = &pass->locked;
+static bool has_predecessor(const struct segment_list *list,
+                            const struct segment *segment) {
     bool exists = false;
 
-    if (file->stream == NULL || !lock_stream(pass, file->stream)) {
-        return false;
-    }
     for (size_t i = 0; i < list->count && !exists; i++) {
-        if (rollup_is_successor(&file->segment, &list->segments[i])) {
+        if (rollup_is_successor(segment, &list->segments[i])) {
             char *path = segment_path(list, &list->segments[i]);
 
             exists = path == NULL || access(path, F_OK) == 0;
@@ -373,64 +241,71 @@ static int stop_at_row(void *context, const struct logged_row *row) {
 }
 
 /* Without the segment, a checkpoint would store those rows again. */
-static bool has_logged_rows(struct pass *pass, const struct day_file *file) {
+static bool has_logged_rows(const struct pass *pass,
+                            const struct segment *segment) {
     const struct logged_range range = {INT64_MIN, INT64_MAX,
-                                       file->segment.first_sequence,
-                                       file->segment.end_sequence - 1};
+                                       segment->first_sequence,
+                                       segment->end_sequence - 1};
 
-    return file->stream != NULL && lock_stream(pass, file->stream) &&
-           logged_stream_rows(series_log_find(&pass->log, file->stream), range,
-                              stop_at_row, NULL) == QRES_E_EXISTS;
+    return logged_stream_rows(series_log_find(&pass->log, pass->locked_stream),
+                              range, stop_at_row, NULL) == QRES_E_EXISTS;
 }
 
 /* spec/rollups.md 1. The lock of the stream keeps compaction out. */
-static bool replace_by_rollup(struct pass *pass, const struct day_file *file) {
-    struct rollup_file rollup = file->rollup;
+static bool replace_by_rollup(struct pass *pass, const struct aged_file *file) {
+    const char *directory = file->catalog->rollups.directory;
     struct fault ignored = {0};
-    int lock = file->stream == NULL || lock_stream(pass, file->stream)
-                   ? rollup_lock(file->rollups, false)
-                   : -1;
+    int lock = rollup_lock(directory, false);
     bool is_deleted;
 
     if (lock < 0) {
         return false;
     }
-    is_deleted =
-        rollup_rename(file->rollups, &rollup, archive_day_number(file->arrived),
-                      &ignored) == QRES_OK &&
-        delete_rows(pass, file);
+    is_deleted = rollup_rename(directory, file->rollup, file->day, &ignored) ==
+                     QRES_OK &&
+                 delete_rows(pass, file);
     if (!is_deleted) {
-        (void)rollup_rename(file->rollups, &rollup, 0, &ignored);
+        (void)rollup_rename(directory, file->rollup, 0, &ignored);
     }
     (void)close(lock);
     return is_deleted;
 }
 
-static bool needs_rollup(const struct pass *pass, const struct day_file *file) {
-    return file->rollups != NULL &&
-           archive_day_number(file->arrived) >= pass->oldest_rollup_day;
+static bool needs_rollup(const struct pass *pass,
+                         const struct aged_file *file) {
+    return file->catalog->rollups.directory != NULL &&
+           file->day >= pass->oldest_rollup_day;
+}
+
+static bool has_rollup(const struct aged_file *file) {
+    return file->rollup != NULL && file->rollup->size != 0;
 }
 
 /* Returns whether the file was deleted. */
-static bool expire(struct pass *pass, const struct day_file *file,
+static bool expire(struct pass *pass, const struct aged_file *file,
                    bool is_urgent) {
+    const char *directory = file->catalog->rollups.directory;
+    const struct segment *extent = &file->stored->extent;
     bool is_retained = needs_rollup(pass, file);
 
-    if (has_logged_rows(pass, file) ||
-        (is_retained && !is_urgent && has_predecessor(pass, file))) {
+    if (catalog_is_segment(file->stored) &&
+        (!lock_stream(pass, file->catalog->stream) ||
+         has_logged_rows(pass, extent) ||
+         (is_retained && !is_urgent &&
+          has_predecessor(&pass->locked, extent)))) {
         return false;
     }
-    if (is_retained && file->rollup.size != 0) {
-        if (rollup_is_intact(file->rollups, &file->rollup)) {
+    if (is_retained && has_rollup(file)) {
+        if (rollup_is_intact(directory, file->rollup)) {
             return replace_by_rollup(pass, file);
         }
-        rollup_delete(file->rollups, &file->rollup); /* to be written again */
+        rollup_delete(directory, file->rollup); /* to be written again */
     }
     if ((is_retained && !is_urgent) || !delete_rows(pass, file)) {
         return false;
     }
-    if (file->rollup.is_current) {
-        rollup_delete(file->rollups, &file->rollup);
+    if (file->rollup != NULL) {
+        rollup_delete(directory, file->rollup);
     }
     return true;
 }
@@ -442,21 +317,21 @@ static void begin_pass(struct pass *pass, const struct retention *limits) {
         now_s - retention_clock_days(clock, limits->days) * DAY_S;
     unsigned rollup_days = retention_clock_days(clock, limits->rollup_days);
 
-    archive_day_of(now_s, pass->today);
-    archive_day_of(now_s - RETENTION_GRACE_S -
-                       retention_clock_skipped_s(clock, RETENTION_GRACE_S),
-                   pass->recent);
-    archive_day_of(CLOCK_SET_S, pass->clock_set);
+    archive_day_of(now_s, pass->date);
+    pass->today = segment_day(now_s);
+    pass->recent_day =
+        segment_day(now_s - RETENTION_GRACE_S -
+                    retention_clock_skipped_s(clock, RETENTION_GRACE_S));
     pass->oldest_rollup_day = rollup_days == 0
                                   ? UINT32_MAX
                                   : segment_day(now_s - rollup_days * DAY_S);
     if (limits->days != 0 && oldest_s >= 0) {
-        archive_day_of(oldest_s, pass->oldest);
+        pass->oldest_day = segment_day(oldest_s);
     }
     if (clock->misdated.last_s != 0) {
-        archive_day_of(clock->misdated.first_s, pass->misdated_first);
-        archive_day_of(clock->misdated.last_s + MISDATED_MARGIN_S,
-                       pass->misdated_last);
+        pass->misdated_first = segment_day(clock->misdated.first_s);
+        pass->misdated_last =
+            segment_day(clock->misdated.last_s + MISDATED_MARGIN_S);
     }
 }
 
@@ -474,26 +349,26 @@ static bool is_disk_nearly_full(const char *path) {
 }
 
 static bool is_needed(const struct retention_guard *guard,
-                      const struct day_file *file) {
+                      const struct aged_file *file) {
     return guard->is_needed != NULL &&
-           guard->is_needed(guard->context, file->path,
-                            file->stream != NULL ? &file->segment : NULL);
+           guard->is_needed(guard->context, file->catalog->stream, file->stored,
+                            file->is_spared);
 }
 
 /* Returns false if the rest has to wait for maintenance. */
 static bool delete_due(struct pass *pass, const struct retention *limits,
                        struct retention_result *result) {
     for (size_t i = 0; i < pass->files.count; i++) {
-        struct day_file *file = &pass->files.items[i];
+        struct aged_file *file = &pass->files.items[i];
         bool is_urgent = is_over_size(limits, result);
 
-        if ((strcmp(file->arrived, pass->oldest) >= 0 && !is_urgent) ||
-            strcmp(file->arrived, pass->recent) >= 0) {
+        if ((file->day >= pass->oldest_day && !is_urgent) ||
+            file->day >= pass->recent_day) {
             continue;
         }
         /* Newer files must not be deleted in place of one that waits. */
         if (is_urgent && !limits->has_maintenance_run &&
-            needs_rollup(pass, file) && file->rollup.size == 0) {
+            needs_rollup(pass, file) && !has_rollup(file)) {
             return false;
         }
         file->is_spared = is_needed(&limits->guard, file);
@@ -509,17 +384,16 @@ static void delete_spared(struct pass *pass, const struct retention *limits,
                           struct retention_result *result) {
     const struct retention_guard *guard = &limits->guard;
 
-    if (guard->is_needed == NULL) {
-        return;
-    }
     for (size_t i = 0; i < pass->files.count; i++) {
-        const struct day_file *file = &pass->files.items[i];
+        const struct aged_file *file = &pass->files.items[i];
 
-        if (file->is_spared &&
-            (is_over_size(limits, result) ||
-             (strcmp(file->arrived, pass->oldest) < 0 &&
-              is_disk_nearly_full(file->path))) &&
-            is_needed(guard, file) && expire(pass, file, true)) {
+        if (!file->is_spared || !(is_over_size(limits, result) ||
+                                  (file->day < pass->oldest_day &&
+                                   is_disk_nearly_full(file->stored->path)))) {
+            continue;
+        }
+        (void)is_needed(guard, file);
+        if (expire(pass, file, true)) {
             guard->on_deleted(guard->context);
             result->bytes -= file->size;
             result->deleted++;
@@ -529,7 +403,7 @@ static void delete_spared(struct pass *pass, const struct retention *limits,
 
 int retention_apply(const char *state, const struct retention *limits,
                     struct retention_result *result, struct fault *fault) {
-    struct pass pass = {.state = state, .now_s = limits->clock->now_s};
+    struct pass pass = {.state = state};
     int error;
 
     *result = (struct retention_result){0};
@@ -544,14 +418,11 @@ int retention_apply(const char *state, const struct retention *limits,
     if (limits->guard.on_end != NULL) {
         limits->guard.on_end(limits->guard.context);
     }
-    for (size_t i = 0; i < pass.files.count; i++) {
-        const struct day_file *file = &pass.files.items[i];
-
-        free(file->path);
-        free(file->arrivals);
-        free(file->stream);
-        free(file->rollups);
+    for (size_t i = 0; i < pass.catalogs.count; i++) {
+        stream_catalog_free(&pass.catalogs.items[i]);
     }
+    ARRAY_FREE(&pass.catalogs);
+    dir_list_close(&pass.streams);
     unlock_stream(&pass);
     ARRAY_FREE(&pass.files);
     return error;

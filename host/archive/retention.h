@@ -2,14 +2,14 @@
  * retention.h: deletes the oldest files of all streams.
  *
  * Module: archive. The age of a file counts from its day, or from the last
- * arrival of a row if that is later (arrivals.h).
+ * arrival of a row if that is later (stream_catalog.h).
  */
 #ifndef QRES_ARCHIVE_RETENTION_H
 #define QRES_ARCHIVE_RETENTION_H
 
 #include "archive.h"
 #include "retention_clock.h"
-#include "segment_list.h"
+#include "stream_catalog.h"
 #include "stream_name.h"
 
 /* Rows that arrived within this time are never deleted, even after midnight. */
@@ -20,9 +20,9 @@
  * the limit of bytes or if they have expired and the disk is nearly full.
  */
 struct retention_guard {
-    /* `segment` is NULL for a day file. */
-    bool (*is_needed)(void *context, const char *path,
-                      const struct segment *segment);
+    /* `is_doomed`: it is about to be deleted even if it is needed. */
+    bool (*is_needed)(void *context, const char *stream,
+                      const struct catalog_file *file, bool is_doomed);
     /* The file of the last call was deleted although it is needed. */
     void (*on_deleted)(void *context);
     void (*on_end)(void *context); /* of each pass */

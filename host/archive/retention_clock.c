@@ -10,10 +10,9 @@
 #include <string.h>
 
 #include "archive.h"
-#include "arrivals.h"
 #include "dir_list.h"
-#include "rollup_list.h"
 #include "state_file.h"
+#include "stream_catalog.h"
 
 #define CLOCK_PATH "%s/retention-clock"
 #define DAY_S      INT64_C(86400)
@@ -192,49 +191,27 @@ static void add_file(struct retention_clock *clock, uint32_t first_day,
     }
 }
 
-static void add_days(struct retention_clock *clock, const char *state,
-                     const char *stream, struct fault *fault) {
-    char *directory = arrivals_path(state, stream);
-    struct arrivals arrivals;
-    struct archive_list days;
-
-    (void)arrivals_read(&arrivals, directory, fault);
-    (void)archive_list(&days, state, stream, "0000-00-00", "9999-99-99", fault);
-    for (size_t i = 0; i < days.count; i++) {
-        uint32_t day = archive_day_number(
-            arrivals_last(&arrivals, strrchr(days.paths[i], '/') + 1));
-
-        add_file(clock, day, day, day);
-    }
-    archive_list_free(&days);
-    ARRAY_FREE(&arrivals);
-    free(directory);
-}
-
 static void add_stream(struct retention_clock *clock, const char *state,
                        const char *stream, struct fault *fault) {
-    struct segment_list segments;
-    struct rollup_list rollups;
+    struct stream_catalog catalog;
 
-    add_days(clock, state, stream, fault);
-    (void)segment_list_read(&segments, state, stream, fault);
-    for (size_t i = 0; i < segments.count; i++) {
-        const struct segment *segment = &segments.segments[i];
+    (void)stream_catalog_read(&catalog, state, stream, fault, fault);
+    (void)stream_catalog_read_arrivals(&catalog, 0, fault);
+    for (size_t i = 0; i < catalog.files.count; i++) {
+        const struct segment *segment = &catalog.files.items[i].extent;
 
         add_file(clock, segment->first_day, segment->last_day,
                  segment_expiry_day(segment));
     }
-    segment_list_free(&segments);
-    (void)rollup_list_read(&rollups, state, stream, fault);
-    for (size_t i = 0; i < rollups.count; i++) {
-        const struct rollup_file *file = &rollups.files[i];
+    for (size_t i = 0; i < catalog.rollups.count; i++) {
+        const struct rollup_file *file = &catalog.rollups.files[i];
 
         if (file->retained_day != 0) {
             add_file(clock, file->first_day, file->last_day,
                      file->retained_day);
         }
     }
-    rollup_list_free(&rollups);
+    stream_catalog_free(&catalog);
 }
 
 static void derive_periods(struct retention_clock *clock, const char *state) {

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,11 +16,11 @@
 #include <unistd.h>
 
 #include "archive.h"
-#include "archive_paths.h"
 #include "chunks.h"
 #include "dir_list.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
+#include "state_file.h"
 
 #define NAME_SIZE     112
 #define NUMBER_COUNT  6 /* in a name */
@@ -87,18 +86,13 @@ struct rollup_file rollup_of_segment(const struct segment_list *list,
     return file;
 }
 
-/* Returns whether the file at `prefix` and `suffix` exists. */
-static bool add_file(struct qres_blake3 *hash, const char *prefix,
-                     size_t prefix_size, const char *suffix) {
+/* Returns whether the file exists. */
+static bool add_file(struct qres_blake3 *hash, const char *path) {
     uint8_t end[HASHED_SIZE];
-    char path[PATH_MAX];
     ssize_t end_size = 0;
     off_t size = 0;
-    int file;
+    int file = open(path, O_RDONLY | O_CLOEXEC);
 
-    (void)snprintf(path, sizeof path, "%.*s%s", (int)prefix_size, prefix,
-                   suffix);
-    file = open(path, O_RDONLY | O_CLOEXEC);
     if (file >= 0) {
         size = lseek(file, 0, SEEK_END);
         end_size = pread(file, end, sizeof end,
@@ -120,10 +114,11 @@ struct rollup_file rollup_of_day(const char *path, bool *has_tail) {
 
     qres_blake3_init(&hash);
     qres_blake3_push(&hash, name, strlen(name));
-    (void)add_file(&hash, path, strlen(path), "");
-    *has_tail = add_file(&hash, path, strlen(path), "-tail");
+    (void)add_file(&hash, path);
+    *has_tail = add_file(&hash, STATE_PATH("%s-tail", path));
     file.first_sequence = version_of(&hash);
-    (void)add_file(&hash, path, (size_t)(name - path), "time-zone");
+    (void)add_file(&hash,
+                   STATE_PATH("%.*stime-zone", (int)(name - path), path));
     add_modification_time(&hash, path);
     file.version = version_of(&hash);
     return file;
@@ -160,14 +155,6 @@ static bool parse_name(const char *name, struct rollup_file *file) {
     return strcmp(name, expected) == 0;
 }
 
-char *rollup_directory(const char *state, const char *stream) {
-    char *root = path_join(state, "rollups");
-    char *directory = root == NULL ? NULL : path_join(root, stream);
-
-    free(root);
-    return directory;
-}
-
 char *rollup_path(const char *directory, const struct rollup_file *file) {
     char name[NAME_SIZE];
 
@@ -200,7 +187,8 @@ int rollup_list_read(struct rollup_list *list, const char *state,
     const char *name;
     int result = QRES_OK;
 
-    *list = (struct rollup_list){.directory = rollup_directory(state, stream)};
+    *list = (struct rollup_list){
+        .directory = strdup(STATE_PATH(ROLLUP_DIRECTORY, state, stream))};
     if (!dir_list_open(&entries, list->directory) && errno != ENOENT &&
         errno != ENOTDIR) {
         return fault_system(fault, "cannot list the rollups");

@@ -8,6 +8,8 @@
 
 #include "segment_list.h"
 
+#define ROLLUP_DIRECTORY "%s/rollups/%s"
+
 /* Days are numbers such as 20261220. */
 struct rollup_file {
     uint32_t first_day;
@@ -55,8 +57,6 @@ static inline bool rollup_is_retained(const struct rollup_file *file) {
  * lock.
  */
 int rollup_lock(const char *directory, bool waits);
-/* STATE/rollups/STREAM, allocated; NULL without memory. */
-char *rollup_directory(const char *state, const char *stream);
 /* Allocated; NULL without memory. */
 char *rollup_path(const char *directory, const struct rollup_file *file);
 /* Verifies the checksums, without the memory that decoding requires. */

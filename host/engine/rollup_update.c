@@ -9,17 +9,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive.h"
 #include "dir_list.h"
 #include "folder.h"
 #include "query_time.h"
-#include "rollup_list.h"
 #include "rollup_writer.h"
+#include "state_file.h"
+#include "stream_catalog.h"
 
 struct rollup_pass {
-    struct segment_list segments;
-    struct archive_list days;
-    struct rollup_list rollups;
+    struct stream_catalog catalog;
     struct time_zone *zone;
     uint32_t today; /* 0: nothing is written */
     unsigned hour;  /* of the day */
@@ -27,40 +25,26 @@ struct rollup_pass {
     struct fault *fault;
 };
 
-static int list_files(struct rollup_pass *pass, const char *state,
-                      const char *stream) {
-    if (segment_list_read(&pass->segments, state, stream, pass->fault) !=
-            QRES_OK ||
-        archive_list(&pass->days, state, stream, "0000-00-00", "9999-99-99",
-                     pass->fault) != QRES_OK) {
-        return pass->fault->result;
-    }
-    return rollup_list_read(&pass->rollups, state, stream, pass->fault);
-}
-
 static int end_pass(struct rollup_pass *pass) {
-    segment_list_free(&pass->segments);
-    archive_list_free(&pass->days);
-    rollup_list_free(&pass->rollups);
+    stream_catalog_free(&pass->catalog);
     time_zone_close(pass->zone);
     return pass->fault->result;
 }
 
-/* `index` is that of a segment or of a daily file. */
 static void write_rollup(struct rollup_pass *pass,
                          const struct rollup_file *source, size_t index) {
-    char *path = rollup_path(pass->rollups.directory, source);
+    char *path = rollup_path(pass->catalog.rollups.directory, source);
     struct fault fault = {0};
 
-    if (path == NULL ||
-        folder_make_path(pass->rollups.directory, 2, &fault) != QRES_OK) {
+    if (path == NULL || folder_make_path(pass->catalog.rollups.directory, 2,
+                                         &fault) != QRES_OK) {
         (void)fault_code(&fault, QRES_E_MEMORY);
     } else if (source->end_sequence != 0) {
-        (void)rollup_write_segment(path, &pass->segments, index,
+        (void)rollup_write_segment(path, &pass->catalog.segments, index,
                                    pass->is_required, &fault);
     } else {
-        (void)rollup_write_day(path, pass->days.paths[index], pass->zone,
-                               pass->is_required, &fault);
+        (void)rollup_write_day(path, pass->catalog.files.items[index].path,
+                               pass->zone, pass->is_required, &fault);
     }
     if (fault.result != QRES_OK && fault.result != QRES_E_FOUND) {
         (void)fault_set(pass->fault, fault.result, "%s", fault.reason);
@@ -72,13 +56,13 @@ static void write_rollup(struct rollup_pass *pass,
 static bool is_damaged(const struct rollup_pass *pass,
                        const struct rollup_file *file) {
     return file->version % 24 == pass->hour &&
-           !rollup_is_intact(pass->rollups.directory, file);
+           !rollup_is_intact(pass->catalog.rollups.directory, file);
 }
 
 static bool needs_rollup(struct rollup_pass *pass,
                          const struct rollup_file *source) {
     const struct rollup_file *current =
-        rollup_list_match(&pass->rollups, source);
+        rollup_list_match(&pass->catalog.rollups, source);
 
     return source->last_day < pass->today &&
            (current == NULL ||
@@ -87,17 +71,10 @@ static bool needs_rollup(struct rollup_pass *pass,
 }
 
 static void visit_sources(struct rollup_pass *pass) {
-    for (size_t i = 0; i < pass->segments.count; i++) {
-        const struct rollup_file source = rollup_of_segment(&pass->segments, i);
-
-        if (needs_rollup(pass, &source)) {
-            write_rollup(pass, &source, i);
-        }
-    }
-    for (size_t i = 0; i < pass->days.count; i++) {
+    for (size_t i = 0; i < pass->catalog.files.count; i++) {
         bool has_tail;
         const struct rollup_file source =
-            rollup_of_day(pass->days.paths[i], &has_tail);
+            stream_catalog_rollup(&pass->catalog, i, &has_tail);
 
         if (needs_rollup(pass, &source) && (!has_tail || pass->is_required)) {
             write_rollup(pass, &source, i);
@@ -121,22 +98,22 @@ static void remove_leftovers(const char *directory) {
 
 int rollup_recover(const char *state, const char *stream, struct fault *fault) {
     struct rollup_pass pass = {.fault = fault};
-    char *directory = rollup_directory(state, stream);
-    int lock = directory == NULL ? -1 : rollup_lock(directory, true);
+    const char *directory = STATE_PATH(ROLLUP_DIRECTORY, state, stream);
+    int lock = rollup_lock(directory, true);
 
-    free(directory);
     if (lock < 0) {
         return QRES_OK;
     }
-    if (list_files(&pass, state, stream) == QRES_OK) {
+    if (stream_catalog_read(&pass.catalog, state, stream, fault, fault) ==
+        QRES_OK) {
         visit_sources(&pass);
-        remove_leftovers(pass.rollups.directory);
+        remove_leftovers(directory);
     }
-    for (size_t i = 0; i < pass.rollups.count; i++) {
-        struct rollup_file *file = &pass.rollups.files[i];
+    for (size_t i = 0; i < pass.catalog.rollups.count; i++) {
+        struct rollup_file *file = &pass.catalog.rollups.files[i];
 
         if (file->retained_day != 0 && file->has_source) {
-            (void)rollup_rename(pass.rollups.directory, file, 0, fault);
+            (void)rollup_rename(directory, file, 0, fault);
         }
     }
     (void)close(lock);
@@ -152,17 +129,18 @@ int rollup_update(const char *state, const char *stream, int64_t now_s,
     uint32_t oldest_day =
         keep_days == 0 ? 0 : segment_day(now_s - keep_days * QUERY_DAY_S);
 
-    if (list_files(&pass, state, stream) != QRES_OK ||
+    if (stream_catalog_read(&pass.catalog, state, stream, fault, fault) !=
+            QRES_OK ||
         query_time_zone(&pass.zone, state, stream, fault) != QRES_OK) {
         return end_pass(&pass);
     }
     visit_sources(&pass);
-    for (size_t i = 0; i < pass.rollups.count; i++) {
-        const struct rollup_file *file = &pass.rollups.files[i];
+    for (size_t i = 0; i < pass.catalog.rollups.count; i++) {
+        const struct rollup_file *file = &pass.catalog.rollups.files[i];
 
         if (file->retained_day != 0 ? file->retained_day < oldest_day
                                     : !file->is_current) {
-            rollup_delete(pass.rollups.directory, file);
+            rollup_delete(pass.catalog.rollups.directory, file);
         }
     }
     return end_pass(&pass);

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 
 #include "forwarders.h"
+#include "series_cursor.h"
 
 /* Zeroed for a queue of which nothing is known to be sent. */
 static struct queue_mark find_mark(struct forwarder *forwarder,
@@ -26,15 +27,6 @@ static struct queue_mark find_mark(struct forwarder *forwarder,
     return forward_cursor_at(&forwarder->cursor, number)->mark;
 }
 
-static uint64_t count_in_segment(struct queue_mark mark,
-                                 const struct segment *segment) {
-    uint64_t first = mark.position > segment->first_sequence
-                         ? mark.position
-                         : segment->first_sequence;
-
-    return first < segment->end_sequence ? segment->end_sequence - first : 0;
-}
-
 static uint64_t count_in_day(struct queue_mark mark, const char *path) {
     struct fault ignored = {0};
     uint64_t end = mark.end;
@@ -44,47 +36,6 @@ static uint64_t count_in_day(struct queue_mark mark, const char *path) {
         return 1; /* it may become readable again */
     }
     return end < mark.position ? end : end - mark.position;
-}
-
-/* It is kept open, so that its rows can be counted once it is deleted. */
-static void open_segment(struct forwarders *set, const char *path,
-                         const struct segment *segment) {
-    struct fault ignored = {0};
-
-    set->first_sequence = segment->first_sequence;
-    if (segment_reader_open(&set->segment, strdup(path), SEGMENT_PINNED,
-                            &ignored) != QRES_OK) {
-        segment_reader_free(&set->segment);
-    }
-}
-
-static bool is_needed(void *context, const char *path,
-                      const struct segment *segment) {
-    struct forwarders *set = context;
-    const char *name = path + strlen(set->state) + strlen("/archive/");
-    char stream[STREAM_NAME_SIZE];
-    bool has_unsent = false;
-
-    segment_reader_free(&set->segment);
-    (void)snprintf(stream, sizeof stream, "%.*s", (int)strcspn(name, "/"),
-                   name);
-    for (size_t i = 0; i < set->count && !stream_name_is_internal(stream);
-         i++) {
-        struct forwarder *forwarder = &set->list[i];
-        struct queue_mark mark = find_mark(
-            forwarder, stream,
-            segment != NULL ? FORWARD_SERIES_QUEUE : strrchr(path, '/') + 1);
-
-        forwarder->position = mark.position;
-        forwarder->unsent_count = segment != NULL
-                                      ? count_in_segment(mark, segment)
-                                      : count_in_day(mark, path);
-        has_unsent |= forwarder->unsent_count != 0;
-    }
-    if (has_unsent && segment != NULL) {
-        open_segment(set, path, segment);
-    }
-    return has_unsent;
 }
 
 static bool count_unreadable(void *context, struct segment_reader *reader,
@@ -118,32 +69,58 @@ static uint64_t count_from(struct segment_reader *segment, uint64_t position) {
 }
 
 /* The range of a segment also has the positions of other months. */
-static uint64_t count_deleted(struct forwarders *set,
-                              const struct forwarder *forwarder) {
-    uint64_t count = set->segment.summary.row_count;
+static uint64_t count_in_segment(uint64_t position,
+                                 const struct catalog_file *file,
+                                 bool is_exact) {
+    bool is_begun = position > file->extent.first_sequence;
+    uint64_t first = is_begun ? position : file->extent.first_sequence;
+    uint64_t end = file->extent.end_sequence;
+    uint64_t bound = first < end ? end - first : 0;
+    uint64_t count = bound;
+    struct segment_reader reader = {0};
 
-    if (set->segment.path == NULL || forwarder->unsent_count == 0) {
-        return forwarder->unsent_count;
+    if (is_exact && bound != 0 &&
+        segment_reader_open(&reader, strdup(file->path), SEGMENT_PINNED,
+                            &(struct fault){0}) == QRES_OK) {
+        count =
+            is_begun ? count_from(&reader, position) : reader.summary.row_count;
     }
-    if (forwarder->position > set->first_sequence) {
-        count = count_from(&set->segment, forwarder->position);
+    segment_reader_free(&reader);
+    return count < bound ? count : bound;
+}
+
+static bool is_needed(void *context, const char *stream,
+                      const struct catalog_file *file, bool is_doomed) {
+    struct forwarders *set = context;
+    bool is_segment = catalog_is_segment(file);
+    const char *queue =
+        is_segment ? FORWARD_SERIES_QUEUE : strrchr(file->path, '/') + 1;
+    bool has_unsent = false;
+
+    for (size_t i = 0; i < set->count && !stream_name_is_internal(stream);
+         i++) {
+        struct forwarder *forwarder = &set->list[i];
+        struct queue_mark mark = find_mark(forwarder, stream, queue);
+
+        forwarder->unsent_count =
+            is_segment ? count_in_segment(mark.position, file, is_doomed)
+                       : count_in_day(mark, file->path);
+        has_unsent |= forwarder->unsent_count != 0;
     }
-    return count < forwarder->unsent_count ? count : forwarder->unsent_count;
+    return has_unsent;
 }
 
 static void on_deleted(void *context) {
     struct forwarders *set = context;
 
     for (size_t i = 0; i < set->count; i++) {
-        set->list[i].deleted_count += count_deleted(set, &set->list[i]);
+        set->list[i].deleted_count += set->list[i].unsent_count;
     }
-    segment_reader_free(&set->segment);
 }
 
 static void on_end(void *context) {
     struct forwarders *set = context;
 
-    segment_reader_free(&set->segment);
     for (size_t i = 0; i < set->count; i++) {
         struct forwarder *forwarder = &set->list[i];
 

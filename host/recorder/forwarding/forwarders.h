@@ -11,7 +11,6 @@
 #include "forward_sender.h"
 #include "hook.h"
 #include "retention.h"
-#include "series_cursor.h"
 #include "settings.h"
 
 struct forwarder {
@@ -34,7 +33,6 @@ struct forwarder {
     struct forward_cursor cursor;
     bool has_cursor;
     uint64_t unsent_count; /* of the file that was examined last */
-    uint64_t position;     /* in the queue of that file */
     uint64_t deleted_count;
 };
 
@@ -46,9 +44,6 @@ struct forwarders {
     struct forwarder *list;       /* [count] */
     size_t count;
     enum forward_command command;
-    /* The needed segment that retention examined last; open, or zeroed. */
-    struct segment_reader segment;
-    uint64_t first_sequence;
 };
 
 /* Whether the targets' files can be used, before a start or a reload. */
