@@ -7,9 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "gauges.h"
 #include "rows.h"
-#include "series_monitor.h"
+#include "stream_monitor.h"
 
 #define START_S INT64_C(1797724800) /* 2026-12-20 */
 
@@ -21,7 +20,8 @@ static struct qres_cell cell_of(const char *text) {
 
 static struct fixture {
     struct series_index index;
-    struct series_monitor monitor;
+    struct stream_monitor monitor;
+    struct learner_set *learners;
     struct hook hook;
     char events[4096]; /* "KIND: TEXT", a line each */
     unsigned event_count;
@@ -40,15 +40,27 @@ static void on_event(void *context, const char *kind, const char *stream,
     own.event_count++;
 }
 
+static void on_hour(void *context, struct qres_cell row, int64_t time_s) {
+    char text[100];
+
+    assert_int_equal(time_s, START_S);
+    (void)snprintf(text, sizeof text, "%.*s", (int)row.size,
+                   (const char *)row.text);
+    on_event(context, "hour", "x", text);
+}
+
 static void begin(void) {
-    own = (struct fixture){.monitor = {.index = &own.index, .stream = "x"},
-                           .now_s = START_S,
-                           .seed = 1};
+    own = (struct fixture){
+        .monitor = {.output = {"x", &own.hook, &own.monitor.limit},
+                    .index = &own.index,
+                    .put_hour = on_hour},
+        .now_s = START_S,
+        .seed = 1};
     hook_add_listener(&own.hook, on_event, NULL);
 }
 
 static void end(void) {
-    series_monitor_free(&own.monitor);
+    monitor_free(&own.monitor);
     series_index_free(&own.index);
 }
 
@@ -66,6 +78,28 @@ static struct series_value noise(void) {
     return real((double)(200 + random_u64(&own.seed) % 10) / 10);
 }
 
+static void put_row(const struct series_row *row) {
+    struct row_check check = {.monitor = &own.monitor,
+                              .hook = &own.hook,
+                              .learners = own.learners,
+                              .now_s = own.now_s,
+                              .time_s = series_seconds(row->time_ns),
+                              .row = row};
+    struct fault fault = {0};
+    const uint32_t *numbers;
+
+    assert_int_equal(series_index_add(&own.index, NULL, row, &numbers, &fault),
+                     0);
+    monitor_put_series(&check, numbers);
+}
+
+static void put_cells(const char *header, const char *cells, int64_t time_s) {
+    struct row_check check = {
+        .monitor = &own.monitor, .learners = own.learners, .time_s = time_s};
+
+    monitor_put_cells(&check, cell_of(header), cell_of(cells));
+}
+
 static void put_at(const char *key, int64_t time_s, struct series_value value) {
     const struct series_field field = {cell_of("temp"), value};
     const struct series_row row = {.time_ns = time_s * SERIES_SECOND_NS,
@@ -73,12 +107,8 @@ static void put_at(const char *key, int64_t time_s, struct series_value value) {
                                    .has_own_time = true,
                                    .fields = &field,
                                    .field_count = 1};
-    struct fault fault = {0};
-    const uint32_t *numbers;
 
-    assert_int_equal(series_index_add(&own.index, NULL, &row, &numbers, &fault),
-                     0);
-    series_monitor_put(&own.monitor, &row, numbers, own.now_s, &own.hook);
+    put_row(&row);
 }
 
 static void put(const char *key, struct series_value value) {
@@ -86,7 +116,7 @@ static void put(const char *key, struct series_value value) {
 }
 
 static void pass(int64_t seconds) {
-    series_monitor_tick(&own.monitor, own.now_s, &own.hook);
+    monitor_tick(&own.monitor, own.now_s);
     own.now_s += seconds;
 }
 
@@ -113,11 +143,11 @@ static void stuck_series_is_named(void **state) {
         report("a", 1);
     }
     expect_events("still: series temp{d=b} is stuck at 20.5\n");
-    assert_int_equal(own.monitor.counts.stuck_series, 1);
+    assert_int_equal(own.monitor.stuck_series, 1);
     put("d=b", real(20));
     expect_events(
         "moves: series temp{d=b} is no longer stuck; new value 20.0\n");
-    assert_int_equal(own.monitor.counts.stuck_series, 0);
+    assert_int_equal(own.monitor.stuck_series, 0);
     end();
 }
 
@@ -160,7 +190,7 @@ static void storm_belongs_to_one_device(void **state) {
         report("abdefgh", 1);
     }
     expect_events("storm: anomaly detected in series temp{d=c}\n");
-    assert_int_equal(own.monitor.counts.storm_devices, 1);
+    assert_int_equal(own.monitor.storm_groups, 1);
     report("abcdefgh", 600);
     expect_events(
         "calm: anomaly ended; no series of device {d=c} is anomalous\n");
@@ -178,7 +208,7 @@ static void device_is_silent_while_others_report(void **state) {
                   "the device and its connection\n");
     report("ab", 1);
     expect_events("back: receiving data from device {d=b} again\n");
-    assert_int_equal(own.monitor.counts.silent_devices, 0);
+    assert_int_equal(own.monitor.silence.silent_count, 0);
     end();
 }
 
@@ -207,7 +237,7 @@ static void flood_raises_few_events(void **state) {
         own.now_s += i % 10000 == 9999 ? 10 : 0;
     }
     report("a", 40);
-    assert_int_equal(own.monitor.counts.silent_devices, 10000);
+    assert_int_equal(own.monitor.silence.silent_count, 10000);
     assert_int_equal(own.event_count, STREAM_EVENTS_MAX + 1);
     assert_non_null(strstr(own.events, "silent: further silent devices: 9990"));
     end();
@@ -231,11 +261,10 @@ static void many_streams_share_one_limit(void **state) {
 }
 
 static void sweep(void) {
-    uint32_t count = series_index_count(&own.index);
     uint32_t moved[3];
 
     assert_int_equal(series_index_sweep(&own.index, NULL, moved), 0);
-    series_monitor_renumber(&own.monitor, moved, count);
+    monitor_renumber(&own.monitor, moved);
 }
 
 static void detectors_follow_their_series_through_a_sweep(void **state) {
@@ -244,11 +273,11 @@ static void detectors_follow_their_series_through_a_sweep(void **state) {
     report("abc", 500);
     sweep();
     report("bc", 20);
-    assert_int_equal(own.monitor.counts.silent_devices, 1);
+    assert_int_equal(own.monitor.silence.silent_count, 1);
     own.events[0] = '\0';
     sweep();
     assert_int_equal(series_index_count(&own.index), 2);
-    assert_int_equal(own.monitor.counts.silent_devices, 0);
+    assert_int_equal(own.monitor.silence.silent_count, 0);
     for (unsigned i = 0; i < 30; i++) {
         put("d=c", real(20.5));
         report("b", 1);
@@ -276,7 +305,6 @@ static void slow_device_is_silent_after_a_sweep(void **state) {
 }
 
 static void repeated_row_does_not_revive_a_restored_device(void **state) {
-    const struct silence_output output = {"x", &own.hook, &own.monitor.limit};
     struct cadence saved;
 
     (void)state;
@@ -285,7 +313,7 @@ static void repeated_row_does_not_revive_a_restored_device(void **state) {
                                   "\t1797717600\t3\t{d=b}",
                                   &saved));
     device_silence_restore(&own.monitor.silence, "{d=b}", &saved, START_S,
-                           &output);
+                           &own.monitor.output);
     put_at("d=b", saved.newest_s, noise());
     report("a", 130);
     expect_events("silent: no data received from device {d=b} for 8410 s; "
@@ -381,19 +409,15 @@ static void node_learns_one_series(void **state) {
     (void)state;
     begin();
     attach_trainee(&set, speaks);
-    own.monitor.learners = &set;
+    own.learners = &set;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct series_row row = {.time_ns = rows[i].time_ns,
                                        .key = cell_of(rows[i].key),
                                        .has_own_time = true,
                                        .fields = fields,
                                        .field_count = 2};
-        struct fault fault = {0};
-        const uint32_t *numbers;
 
-        assert_int_equal(
-            series_index_add(&own.index, NULL, &row, &numbers, &fault), 0);
-        series_monitor_put(&own.monitor, &row, numbers, own.now_s, &own.hook);
+        put_row(&row);
         assert_int_equal(trainee.samples, rows[i].samples);
     }
     assert_int_equal(trainee.last, 215);
@@ -405,47 +429,41 @@ static void node_learns_one_series(void **state) {
 static void sparse_column_pauses_only_after_a_run(void **state) {
     char speaks[] = "x";
     struct learner_set set;
-    struct gauges gauges = {.learners = &set};
 
     (void)state;
+    begin();
+    own.learners = &set;
     attach_trainee(&set, speaks);
     for (unsigned i = 0; i < 60; i++) {
-        gauges_row(&gauges, cell_of("t,word,a,a"),
-                   cell_of(i < 20 || i % 2 != 0 ? "0,on,7,8" : "0,on,,8"),
-                   START_S, NULL, "x");
+        put_cells("t,word,a,a", i < 20 || i % 2 != 0 ? "0,on,7,8" : "0,on,,8",
+                  START_S);
     }
     assert_int_equal(trainee.samples, 40);
     assert_int_equal(trainee.pauses, 1);
     assert_int_equal(trainee.last, 7);
-    gauges_free(&gauges);
+    end();
     learner_set_close(&set);
 }
 
 /* ---- tables ------------------------------------------------------------- */
 
 static void columns_keep_their_state_by_name(void **state) {
-    struct gauges gauges = {0};
-
     (void)state;
+    begin();
     for (int64_t i = 0; i < GAUGE_FIRST; i++) {
-        gauges_row(&gauges, cell_of("t,a,b,a,gone"), cell_of("0,1,2,3,4"),
-                   START_S + i, NULL, "x");
+        put_cells("t,a,b,a,gone", "0,1,2,3,4", START_S + i);
     }
-    gauges_row(&gauges, cell_of("t,new,b,a,a"), cell_of("0,5,2,1,3"),
-               START_S + 60, NULL, "x");
-    assert_false(gauge_has_model(&gauges.columns[1].gauge));
+    put_cells("t,new,b,a,a", "0,5,2,1,3", START_S + 60);
+    assert_false(gauge_has_model(&own.monitor.columns[1].gauge));
     for (size_t i = 2; i < 5; i++) {
-        const struct column_gauge *column = &gauges.columns[i];
+        const struct column_gauge *column = &own.monitor.columns[i];
 
         assert_true(gauge_has_model(&column->gauge));
         assert_int_equal(column->summary.hour.count, GAUGE_FIRST + 1);
         assert_false(column->summary.hour.changes);
     }
-    assert_ptr_equal(memchr(gauges.past.data, '\n', gauges.past.size),
-                     gauges.past.data + gauges.past.size - 1);
-    assert_memory_equal(gauges.past.data + sizeof "1970-01-01T00:00:00Z",
-                        "gone", 4);
-    gauges_free(&gauges);
+    expect_events("hour: 2026-12-20T00:00:00Z,gone,0,16,64,4,0,15,-1,0\n");
+    end();
 }
 
 /* ---- values and names --------------------------------------------------- */

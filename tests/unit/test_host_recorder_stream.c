@@ -1,7 +1,7 @@
 /*
- * test_host_recorder_stream.c: new sources and sinks.
+ * test_host_recorder_stream.c: new sources.
  *
- * Tests: host/recorder/stream and source. The source and the sink below are all
+ * Tests: host/recorder/stream and source. The source below is all
  * that a new one requires, apart from its table entry.
  */
 #include <stdio.h>
@@ -11,12 +11,11 @@
 #include "coding.h"
 #include "group_commit.h"
 #include "rows.h"
-#include "sink.h"
 #include "source.h"
 
 #define DAY_S INT64_C(1797724800) /* 2026-12-20 */
 
-/* ---- a source of table rows, and a sink that collects them -------------- */
+/* ---- a source of table rows --------------------------------------------- */
 
 #define HEADER "time,temp,count,\"state, raw\"\n"
 #define ROW_1                                                                  \
@@ -42,21 +41,6 @@ static void poll_sample(struct source *source) {
 
 static const struct source_type sample_source = {
     .key = "sample", .has_place = true, .poll = poll_sample};
-
-static void collect_row(struct sink *sink, const struct stream_row *row) {
-    assert_int_equal(
-        qres_buffer_put(sink->state, row->cells.text, row->cells.size), 0);
-    assert_int_equal(qres_buffer_put(sink->state, "\n", 1), 0);
-}
-
-static void release_rows(struct sink *sink) {
-    qres_buffer_free(sink->state);
-}
-
-static const struct sink_type collecting_sink = {.state_size =
-                                                     sizeof(struct qres_buffer),
-                                                 .put = collect_row,
-                                                 .release = release_rows};
 
 /* ---- fixture ------------------------------------------------------------ */
 
@@ -91,8 +75,6 @@ static struct recording *start_recording(void) {
                                                          .state = own->state,
                                                          .hook = &own->hook,
                                                          .group = &own->group}),
-                     0);
-    assert_int_equal(sink_attach(&own->source.stream, &collecting_sink, NULL),
                      0);
     assert_int_equal(source_open(&own->source), 0);
     return own;
@@ -134,14 +116,14 @@ static void assert_day(const char *state, const char *day,
 
 /* ---- cases -------------------------------------------------------------- */
 
-static void rows_reach_their_days_and_the_sink(void **state) {
+static void rows_reach_their_days_and_the_monitor(void **state) {
     struct recording *own = start_recording();
     const struct stream *stream = &own->source.stream;
 
     (void)state;
     assert_string_equal(own->source.place, "one");
     source_tick(&own->source);
-    assert_text(sink_find(stream, &collecting_sink)->state, ROW_1 ROW_2 ROW_3);
+    assert_int_equal(stream->monitor.columns[1].gauge.seen, 2);
     assert_false(source_is_done(&own->source));
     assert_int_equal(uv_run(&own->loop, UV_RUN_DEFAULT), 0);
     assert_true(source_is_done(&own->source));
@@ -157,6 +139,6 @@ int main(int argc, char **argv) {
     if (argc == 5 && strcmp(argv[1], CODING_OPTION) == 0) {
         return code_here(argv[2], argv[3], argv[4]);
     }
-    ROWS_TEST(&rows, rows_reach_their_days_and_the_sink);
+    ROWS_TEST(&rows, rows_reach_their_days_and_the_monitor);
     return rows_run("recorder_stream", &rows);
 }

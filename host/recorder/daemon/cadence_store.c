@@ -14,7 +14,6 @@
 #include "cadence_scan.h"
 #include "dir_list.h"
 #include "measurement_input.h"
-#include "monitor_sink.h"
 #include "own_program.h"
 #include "state_file.h"
 #include "wall_clock.h"
@@ -48,7 +47,6 @@ static void restore_record(struct cadence_store *store, const char *stream,
     const char *subject = cadence_parse(line, &cadence);
     bool is_stream = subject != NULL && strcmp(subject, CADENCE_STREAM) == 0;
     struct device_silence *silence;
-    struct silence_output output;
     struct source *source;
 
     if (subject == NULL || !cadence_is_current(&cadence, store->start_s)) {
@@ -67,12 +65,12 @@ static void restore_record(struct cadence_store *store, const char *stream,
         stream_restore_cadence(&source->stream, &cadence, saved_s,
                                store->start_s);
     }
-    silence = monitor_sink_silence(&source->stream, &output);
+    silence = &source->stream.monitor.silence;
     if (is_stream || store->device_count < store->set->settings->max_series ||
         name_table_find(&silence->labels, qres_cell_of(subject)) != NAME_NONE) {
         store->device_count -= silence->entries.count;
         device_silence_restore(silence, subject, &cadence, store->start_s,
-                               &output);
+                               &source->stream.monitor.output);
         store->device_count += silence->entries.count;
     }
 }
@@ -137,11 +135,8 @@ static void withdraw_claimed(const struct source_set *set) {
 
         if (set->sources[i].is_dormant && stream->cadence.last_s != 0 &&
             series_store_is_claimed(set->config.state, stream->config.name)) {
-            struct silence_output output;
-            struct device_silence *silence =
-                monitor_sink_silence(stream, &output);
-
-            device_silence_withdraw(silence, wall_clock_s(), &output);
+            device_silence_withdraw(&stream->monitor.silence, wall_clock_s(),
+                                    &stream->monitor.output);
             stream_withdraw_cadence(stream);
         }
     }
@@ -232,8 +227,7 @@ static int put_record(struct qres_buffer *text, const struct cadence *cadence,
 }
 
 static int format_file(const struct stream *stream, struct qres_buffer *text) {
-    const struct device_silence *silence =
-        &monitor_sink_series(stream)->silence;
+    const struct device_silence *silence = &stream->monitor.silence;
 
     RETURN_IF_ERROR(state_file_print(text, SAVED_PREFIX "%lld\n",
                                      (long long)wall_clock_s()));

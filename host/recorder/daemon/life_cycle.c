@@ -60,7 +60,7 @@ void recorder_leave_swarm(struct recorder *recorder) {
     }
     news("leaving the swarm until the next start");
     learner_set_attach(&recorder->learners, NULL);
-    recorder->sink_context.membership = NULL;
+    recorder->joined = NULL;
     recorder->status.membership = NULL;
     membership_end(recorder->membership);
     if (recorder->settings.count == 0 && recorder->web == NULL &&
@@ -77,7 +77,7 @@ static bool join_swarm(struct recorder *recorder) {
     if (is_right && membership_learner(recorder->membership, &node)) {
         learner_set_attach(&recorder->learners, &node);
     }
-    recorder->sink_context.membership = is_right ? recorder->membership : NULL;
+    recorder->joined = is_right ? recorder->membership : NULL;
     recorder->status.membership = recorder->membership;
     return is_right;
 }
@@ -212,19 +212,16 @@ int recorder_start_timer(struct recorder *recorder) {
     return bad != 0 ? bad : uv_timer_start(&recorder->timer, is_second, 100, 0);
 }
 
-static int attach_sinks(void *context, struct stream *stream) {
-    return sink_table_attach(stream, context);
-}
-
 static bool init_sources(struct recorder *recorder) {
     recorder->set =
         (struct source_set){.settings = &recorder->settings,
                             .config = {.state = recorder->state,
                                        .hook = &recorder->hook,
                                        .group = &recorder->group,
-                                       .is_test = recorder->is_test},
-                            .attach = attach_sinks,
-                            .context = &recorder->sink_context};
+                                       .learners = &recorder->learners,
+                                       .detectors = &recorder->detectors,
+                                       .swarm = &recorder->joined,
+                                       .is_test = recorder->is_test}};
     if (source_set_init(&recorder->set) != QRES_OK) {
         news("out of memory");
         return false;
@@ -268,13 +265,10 @@ int recorder_open(struct recorder *recorder) {
         (struct hook){.loop = &recorder->loop, .exec = recorder->settings.exec};
     recorder->tending.hook = &recorder->hook;
     recorder->tending.words = recorder->words;
-    recorder->sink_context.settings = &recorder->settings;
-    recorder->sink_context.learners = &recorder->learners;
     recorder->status.learners = &recorder->learners;
     recorder->learners.settings = &recorder->settings;
     recorder->learners.state = recorder->is_test ? NULL : recorder->state;
     recorder->detectors.state = recorder->learners.state;
-    recorder->sink_context.detectors = &recorder->detectors;
     recorder->forwarders =
         (struct forwarders){.state = recorder->state, .hook = &recorder->hook};
     recorder->group = (struct group_commit){

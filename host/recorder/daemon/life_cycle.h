@@ -9,7 +9,6 @@
 #include "cadence_store.h"
 #include "forecast_sharing.h"
 #include "group_commit.h"
-#include "sink_table.h"
 #include "source_set.h"
 #include "status.h"
 #include "tending.h"
@@ -23,7 +22,7 @@ struct recorder {
     uv_timer_t timer;
     struct status status;
     struct hook hook;
-    struct sink_context sink_context;
+    struct membership *joined; /* NULL while it is in no swarm */
     struct learner_set learners;
     struct detector_saver detectors;
     struct cadence_store cadences;

@@ -163,9 +163,20 @@ void device_silence_restore(struct device_silence *silence, const char *label,
     }
 }
 
-void device_silence_sweep(struct device_silence *silence) {
+void device_silence_sweep(struct device_silence *silence,
+                          const struct name_table *keys) {
     struct device_silence old = *silence;
 
+    for (uint32_t i = 0; i < keys->count; i++) {
+        char name[SERIES_LABEL_SIZE];
+        uint32_t entry;
+
+        device_silence_name(name_table_at(keys, i), name);
+        entry = name_table_find(&silence->labels, qres_cell_of(name));
+        if (entry != NAME_NONE) {
+            silence->entries.items[entry].is_indexed = true;
+        }
+    }
     silence->labels = (struct name_table){0};
     memset(&silence->entries, 0, sizeof silence->entries);
     silence->silent_count = 0;

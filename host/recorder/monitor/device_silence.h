@@ -59,10 +59,11 @@ void device_silence_restore(struct device_silence *silence, const char *label,
                             const struct cadence *earlier, int64_t start_s,
                             const struct silence_output *output);
 /*
- * Forgets the devices that are silent or cannot become so, unless the caller
- * has set `is_indexed`. It clears that flag and renumbers the devices.
+ * Forgets the devices that are silent or cannot become so, unless they are
+ * among `keys`. It renumbers the devices.
  */
-void device_silence_sweep(struct device_silence *silence);
+void device_silence_sweep(struct device_silence *silence,
+                          const struct name_table *keys);
 /* Ends the alerts without an event, and forgets all devices. */
 void device_silence_withdraw(struct device_silence *silence, int64_t now_s,
                              const struct silence_output *output);

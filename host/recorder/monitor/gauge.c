@@ -40,12 +40,6 @@ void gauge_unbind(struct gauge *gauge, enum detector_claim claim) {
     }
 }
 
-void gauge_skip(struct gauge *gauge) {
-    if (gauge->has_learner) {
-        learner_skip(gauge->learner);
-    }
-}
-
 void gauge_set_decimals(struct gauge *gauge, uint32_t decimals) {
     if (decimals != gauge->decimals) {
         gauge->still = (struct qres_still){0};

@@ -9,8 +9,8 @@
 
 #include <stdbool.h>
 
-#include "anomaly_monitor.h"
 #include "column_learner.h"
+#include "detector_store.h"
 #include "qres/model.h"
 #include "qres/regime.h"
 #include "qres/still.h"
@@ -31,6 +31,9 @@ struct gauge {
     struct qres_still still;
     struct qres_trend trend;
     struct stored_detector *anomaly; /* or NULL */
+    struct gauge *next;              /* of its table or device */
+    int64_t last_ns;                 /* see series_is_next() */
+    uint32_t number;                 /* of its column or series */
     uint8_t seen;                    /* up to GAUGE_FIRST */
     uint8_t decimals;                /* of a sample's unit */
     bool was_still;                  /* as last reported; the caller sets it */
@@ -38,7 +41,7 @@ struct gauge {
     bool is_matched; /* the caller has looked for a learner */
     bool has_sample;
     bool has_moved;    /* two samples of this run have differed */
-    uint8_t condition; /* see gauge_alerts.h */
+    uint8_t condition; /* that its alerts show */
 };
 
 static inline bool gauge_has_model(const struct gauge *gauge) {
@@ -55,48 +58,6 @@ static inline bool gauge_is_storm(const struct gauge *gauge) {
     return gauge_regime(gauge) == QRES_REGIME_STORM;
 }
 
-/* The gauges of a table or device that have a learner and are in a storm. */
-struct learner_storms {
-    size_t count;
-    bool has_unreported;
-};
-
-static inline void learner_storms_add(struct learner_storms *storms,
-                                      const struct gauge *gauge) {
-    if (gauge->has_learner && gauge_is_storm(gauge)) {
-        storms->count++;
-        storms->has_unreported |=
-            !gauge->learner->is_reported || gauge->learner->has_new_anomaly;
-    }
-}
-
-/*
- * For each row of a table or device: whether to report a storm or, if none of
- * its `count` gauges is in one, the end. A storm begins with a quarter of the
- * gauges, or with one learner.
- *
- * A learner's storm can last for thousands of rows, and must not hide other
- * anomalies. `quiet` counts the rows since the other gauges last would have
- * started a storm. The caller clears it when it reports one.
- */
-static inline bool gauge_group_has_event(bool is_storm, uint8_t *quiet,
-                                         struct learner_storms learners,
-                                         size_t storm_count, size_t count) {
-    size_t others = storm_count - learners.count;
-    bool would_start =
-        learners.has_unreported || (others != 0 && 4 * others >= count);
-    bool is_due = *quiet == UINT8_MAX;
-
-    if (!is_storm) {
-        return would_start || learners.count != 0;
-    }
-    if (learners.count == 0) {
-        return storm_count == 0;
-    }
-    *quiet = (uint8_t)(would_start ? 0 : is_due ? *quiet : *quiet + 1);
-    return would_start && is_due;
-}
-
 /* What the HTTP API shows of a gauge that has a model. */
 struct gauge_view {
     const struct qres_detector *detector;
@@ -110,8 +71,6 @@ struct gauge_view gauge_view(const struct gauge *gauge);
 void gauge_bind(struct gauge *gauge, struct learner *learner);
 /* The gauge is about to be discarded, because its column is gone. */
 void gauge_unbind(struct gauge *gauge, enum detector_claim claim);
-/* A row has no number for the column. */
-void gauge_skip(struct gauge *gauge);
 /* Restarts the detectors if the unit of the samples has changed. */
 void gauge_set_decimals(struct gauge *gauge, uint32_t decimals);
 /* Adds a sample. Returns whether the value is stuck. */

@@ -82,12 +82,12 @@ struct node_host *membership_swarm_node(struct membership *membership) {
     return NULL;
 }
 
-void membership_row(struct membership *membership, const struct gauges *gauges,
-                    struct qres_cell head, struct qres_cell row,
-                    int64_t time_s) {
+void membership_row(struct membership *membership,
+                    const struct stream_monitor *monitor, struct qres_cell head,
+                    struct qres_cell row, int64_t time_s) {
     for (size_t i = 0; i < membership->count; i++) {
         if (membership->nodes[i].neighbours != NULL) {
-            node_host_tell_neighbours(&membership->nodes[i], gauges, head, row,
+            node_host_tell_neighbours(&membership->nodes[i], monitor, head, row,
                                       time_s);
         }
     }
@@ -266,11 +266,11 @@ bool membership_open(struct membership **membership,
     return false;
 }
 
-void membership_row(struct membership *membership, const struct gauges *gauges,
-                    struct qres_cell head, struct qres_cell row,
-                    int64_t time_s) {
+void membership_row(struct membership *membership,
+                    const struct stream_monitor *monitor, struct qres_cell head,
+                    struct qres_cell row, int64_t time_s) {
     (void)membership;
-    (void)gauges;
+    (void)monitor;
     (void)head;
     (void)row;
     (void)time_s;

@@ -8,7 +8,7 @@
 #ifndef QRESD_MEMBERSHIP_H
 #define QRESD_MEMBERSHIP_H
 
-#include "gauges.h"
+#include "stream_monitor.h"
 #include "settings.h"
 #include "json_writer.h"
 
@@ -23,11 +23,11 @@ bool membership_open(struct membership **membership,
                      struct hook *hook);
 /*
  * Passes a row of the stream that `speaks` names to a neighbourhood, after
- * `gauges` has seen it.
+ * `monitor` has seen it.
  */
-void membership_row(struct membership *membership, const struct gauges *gauges,
-                    struct qres_cell head, struct qres_cell row,
-                    int64_t time_s);
+void membership_row(struct membership *membership,
+                    const struct stream_monitor *monitor, struct qres_cell head,
+                    struct qres_cell row, int64_t time_s);
 /* The same for a row of series. */
 void membership_series(struct membership *membership,
                        const struct series_row *row);

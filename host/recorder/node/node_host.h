@@ -13,7 +13,7 @@
 #include "estimate_host.h"
 #include "event_log.h"
 #include "fleet_host.h"
-#include "gauges.h"
+#include "stream_monitor.h"
 #include "link_udp.h"
 #include "masked_rounds.h"
 #include "member_disk.h"
@@ -96,7 +96,7 @@ void node_host_free(struct node_host *host);
 
 /* node_readings.c: passes a row to a node of a neighbourhood. */
 void node_host_tell_neighbours(struct node_host *host,
-                               const struct gauges *gauges,
+                               const struct stream_monitor *monitor,
                                struct qres_cell head, struct qres_cell row,
                                int64_t time_s);
 void node_host_share_series(struct node_host *host,

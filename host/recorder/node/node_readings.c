@@ -11,7 +11,6 @@
 
 #include "lines.h"
 #include "node_host.h"
-#include "series_monitor.h"
 #include "wall_clock.h"
 
 /* The column of a name, and its cell; SIZE_MAX: there is none. */
@@ -51,7 +50,7 @@ static void share_reading(struct node_host *host, uint32_t column,
 
 /* The column that `speaks` names is the one that neighbours share, if any. */
 void node_host_tell_neighbours(struct node_host *host,
-                               const struct gauges *gauges,
+                               const struct stream_monitor *monitor,
                                struct qres_cell head, struct qres_cell row,
                                int64_t time_s) {
     const char *own = host->file.column_count == 1 ? host->column : NULL;
@@ -60,14 +59,17 @@ void node_host_tell_neighbours(struct node_host *host,
         struct qres_cell cell;
         size_t column = find_cell(
             head, row, own != NULL ? own : host->file.columns[i].name, &cell);
-        uint32_t decimals;
+        uint32_t decimals = 0;
         int64_t reading;
 
         if (column == SIZE_MAX) {
             say_once(host, i,
                      "the input has no such column; use the column names given "
                      "to `qres swarm init --neighbours`");
-        } else if (gauges_reading(gauges, column, cell, &decimals, &reading)) {
+        } else if (column < monitor->column_count &&
+                   reading_from_cell(cell, &decimals, &reading) &&
+                   !absent_is(&monitor->columns[column].absent,
+                              reading_to_real(reading, decimals))) {
             share_reading(host, i, time_s, reading, decimals);
         }
     }

@@ -7,8 +7,6 @@
 
 #include <string.h>
 
-#include "monitor_sink.h"
-
 static bool is_faulty(const struct gauge *gauge) {
     return gauge_is_storm(gauge) || gauge->was_still;
 }
@@ -17,13 +15,13 @@ struct series_listing series_listing_begin(const struct source_set *set) {
     size_t faulty = 0;
 
     for (size_t i = 0; i < set->count; i++) {
-        const struct stream *stream = &set->sources[i].stream;
-        const struct series_monitor *monitor = monitor_sink_series(stream);
+        const struct stream_monitor *monitor = &set->sources[i].stream.monitor;
 
-        for (uint32_t k = 0; k < series_index_count(&stream->series); k++) {
-            const struct gauge *gauge = series_monitor_gauge(monitor, k);
+        for (uint32_t k = 0; k < monitor->series.count; k++) {
+            const struct gauge *gauge = monitor->series.items[k].gauge;
 
-            faulty += gauge != NULL && is_faulty(gauge);
+            faulty +=
+                gauge != NULL && gauge_has_model(gauge) && is_faulty(gauge);
         }
     }
     faulty = faulty < LISTED_SERIES_MAX ? faulty : LISTED_SERIES_MAX;
@@ -37,52 +35,39 @@ static bool add_new(struct name_table *labels, const void *text, size_t size) {
     return name_table_add(labels, (struct qres_cell){text, size}) == count;
 }
 
-/* Empty without memory. */
-static struct unique_names list_column_labels(const struct gauges *gauges) {
-    struct qres_cell head = {gauges->names.data, gauges->names.size};
-    struct unique_names list = {0};
-    struct qres_cell name;
-    bool is_right = true;
-
-    while (is_right && list.count < gauges->count &&
-           qres_row_next_cell(&head, ',', &name)) {
-        is_right = unique_names_add(&list, name.text, name.size);
-    }
-    if (!is_right || !unique_names_finish(&list)) {
-        unique_names_free(&list);
-    }
-    return list;
-}
-
 void series_listing_visit(struct series_listing *listing,
-                          const struct stream *stream,
-
-                          series_listing_put *put, void *context) {
-    const struct series_monitor *monitor = monitor_sink_series(stream);
-    uint32_t count = series_index_count(&stream->series);
-    const struct gauges *gauges = monitor_sink_gauges(stream);
-    struct unique_names columns = list_column_labels(gauges);
+                          const struct stream *stream, series_listing_put *put,
+                          void *context) {
+    const struct stream_monitor *monitor = &stream->monitor;
+    struct unique_names columns = {0};
     struct name_table labels = {0};
+    bool has_names = true;
 
-    for (size_t i = 0; i < columns.count; i++) {
+    for (size_t i = 0; has_names && i < monitor->column_count; i++) {
+        struct qres_cell name = monitor->columns[i].name;
+
+        has_names = unique_names_add(&columns, name.text, name.size);
+    }
+    has_names = has_names && unique_names_finish(&columns);
+    for (size_t i = 0; has_names && i < columns.count; i++) {
         const struct qres_buffer *name = &columns.items[i];
 
         (void)add_new(&labels, name->data, name->size);
-        if (gauge_has_model(&gauges->columns[i].gauge)) {
-            put(context, name->data, name->size, &gauges->columns[i].gauge);
+        if (gauge_has_model(&monitor->columns[i].gauge)) {
+            put(context, name->data, name->size, &monitor->columns[i].gauge);
         }
     }
     unique_names_free(&columns);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct gauge *gauge = series_monitor_gauge(monitor, i);
+    for (uint32_t i = 0; i < monitor->series.count; i++) {
+        const struct gauge *gauge = monitor->series.items[i].gauge;
         char label[SERIES_LABEL_SIZE];
         size_t *left;
 
-        if (gauge == NULL) {
+        if (gauge == NULL || !gauge_has_model(gauge)) {
             continue;
         }
         left = is_faulty(gauge) ? &listing->faulty_left : &listing->others_left;
-        if (*left != 0 && series_monitor_label(monitor, i, label) &&
+        if (*left != 0 && monitor_label(monitor, i, label) &&
             add_new(&labels, label, strlen(label))) {
             --*left;
             put(context, label, strlen(label), gauge);

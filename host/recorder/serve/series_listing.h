@@ -28,8 +28,7 @@ struct series_listing series_listing_begin(const struct source_set *set);
  * series. A series whose label is too long or already taken is omitted.
  */
 void series_listing_visit(struct series_listing *listing,
-                          const struct stream *stream,
-
-                          series_listing_put *put, void *context);
+                          const struct stream *stream, series_listing_put *put,
+                          void *context);
 
 #endif

@@ -17,7 +17,6 @@
 #include "archive_paths.h"
 #include "listening.h"
 #include "measurement_input.h"
-#include "monitor_sink.h"
 #include "predictive_status.h"
 #include "status_socket.h"
 #include "uplink_status.h"
@@ -64,14 +63,15 @@ static void write_events(struct json *json, const char *lines,
 
 static void write_series(const struct source *source, struct json *json) {
     const struct stream *stream = &source->stream;
-    const struct monitor_counts *counts = &monitor_sink_series(stream)->counts;
+    const struct stream_monitor *monitor = &stream->monitor;
 
     json_count(json, "rows_rejected", stream->stats.rejected);
     json_count(json, "rows_routed", measurement_input_row_count(source));
     json_count(json, "series", series_index_count(&stream->series));
-    json_count(json, "series_stuck", counts->stuck_series);
+    json_count(json, "series_stuck", monitor->stuck_series);
     json_count(json, "devices", stream->series.keys.count);
-    json_count(json, "devices_silent", counts->silent_devices);
+    json_count(json, "devices_silent",
+               monitor->silence.silent_count + stream->stats.silent_devices);
 }
 
 static void write_stream(const struct status *status,
@@ -98,8 +98,8 @@ static void write_stream(const struct status *status,
     }
     json_bool(json, "is_silent", stream->stats.is_silent);
     json_bool(json, "is_storm",
-              monitor_sink_gauges(stream)->is_storm ||
-                  monitor_sink_series(stream)->counts.storm_devices != 0 ||
+              stream->monitor.storm_groups != 0 ||
+                  stream->stats.storm_devices != 0 ||
                   learner_set_is_storm(status->learners, stream->config.name));
     json_bool(json, "writes", !stream->is_failing);
     json_count(json, "datagrams_dropped", stream->stats.dropped);

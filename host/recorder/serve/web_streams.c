@@ -8,7 +8,6 @@
 
 #include "measurement_input.h"
 #include "metrics_text.h"
-#include "monitor_sink.h"
 #include "series_listing.h"
 #include "web_parts.h"
 
@@ -51,8 +50,8 @@ static const struct described_metric stream_metrics[] = {
 /* NAN if there is no value yet. */
 static double read_stream_metric(const struct stream *stream, size_t metric) {
     const struct stream_stats *stats = &stream->stats;
-    const struct monitor_counts *counts = &monitor_sink_series(stream)->counts;
-    double columns = (double)monitor_sink_gauges(stream)->count;
+    const struct stream_monitor *monitor = &stream->monitor;
+    double columns = (double)monitor->column_count;
     double samples = (double)stats->gain_rows * (columns - 1);
     double size = (double)stats->gain.after;
     uint32_t devices = stream->series.keys.count;
@@ -70,10 +69,11 @@ static double read_stream_metric(const struct stream *stream, size_t metric) {
         samples > 0 ? 8 * size / samples : none,
         size > 0 ? (double)stats->gain.before / size : none,
         series_index_count(&stream->series),
-        devices != 0 ? counts->stuck_series : none,
-        (double)monitor_sink_anomaly_count(stream),
+        devices != 0 ? monitor->stuck_series : none,
+        (double)monitor->anomaly_count,
         devices != 0 ? devices : none,
-        devices != 0 ? counts->silent_devices : none};
+        devices != 0 ? monitor->silence.silent_count + stats->silent_devices
+                     : none};
 
     _Static_assert(sizeof values / sizeof *values ==
                        sizeof stream_metrics / sizeof *stream_metrics,

@@ -75,7 +75,7 @@ int source_init(struct source *source, const struct stream_setting *setting,
     source->type = setting->type;
     source->place = setting->place;
     source->loop = config->hook->loop;
-    source->stream.config = *config;
+    stream_init(&source->stream, config);
     source->stream.config.on_flushed = on_flushed;
     source->stream.config.context = source;
     source->uplink_settings =

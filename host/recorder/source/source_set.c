@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "parts.h"
-#include "sink.h"
 #include "wall_clock.h"
 
 #define SWEEP_INTERVAL_S 86400
@@ -22,18 +21,22 @@ static int add_source(struct source_set *set,
                       const struct stream_setting *setting) {
     struct source *source = &set->sources[set->count];
     struct stream_config config = set->config;
-    int result;
+    char speaker[STREAM_NAME_SIZE];
 
     if (name_table_add(&set->names, qres_cell_of(setting->name)) == NAME_NONE) {
         return QRES_E_MEMORY;
     }
     config.name = setting->name;
+    config.sensitivity = settings_anomaly_sensitivity(set->settings);
     config.budget = &set->budget;
     source->set = set;
-    result = source_init(source, setting, &config);
+    if (set->settings->join_count == 0 ||
+        !settings_speaker_name(set->settings, speaker) ||
+        strcmp(speaker, setting->name) != 0) {
+        config.swarm = NULL;
+    }
     set->count++;
-    return result == QRES_OK ? set->attach(set->context, &source->stream)
-                             : result;
+    return source_init(source, setting, &config);
 }
 
 int source_set_init(struct source_set *set) {
@@ -194,12 +197,7 @@ static void sweep_series(struct stream *stream) {
         series_index_sweep(&stream->series, stream->config.budget, moved) ==
             QRES_OK) {
         stream->sweep_count++;
-        for (struct sink *sink = stream->sinks; sink != NULL;
-             sink = sink->next) {
-            if (sink->type->renumber != NULL) {
-                sink->type->renumber(sink, moved, count);
-            }
-        }
+        monitor_renumber(&stream->monitor, moved);
     }
     free(moved);
 }

@@ -9,14 +9,11 @@
 
 #include "source.h"
 
-/* The caller fills in the first five. */
+/* The caller fills in the first three. */
 struct source_set {
     const struct settings *settings;
     struct stream_config config; /* of every stream, but for name and budget */
-    /* Attaches the sinks to a new stream. Returns 0 or QRES_E_MEMORY. */
-    int (*attach)(void *context, struct stream *stream);
-    void *context;
-    bool is_closed; /* no more measurements are added */
+    bool is_closed;              /* no more measurements are added */
 
     struct source *sources; /* [count]; they never move */
     size_t count;

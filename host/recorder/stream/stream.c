@@ -1,5 +1,5 @@
 /*
- * stream.c: accepts rows, counts them and passes them to the sinks.
+ * stream.c: accepts rows, counts them and passes them to the monitor.
  *
  * Module: recorder/stream.
  */
@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "membership.h"
 #include "row_buffer.h"
-#include "sink.h"
 #include "visible.h"
 #include "wall_clock.h"
 
@@ -84,6 +84,54 @@ static void print_first_row(struct stream *stream, enum stream_content content,
     }
 }
 
+static void store_hour(void *context, struct qres_cell cells, int64_t time_s) {
+    struct stream *stream = context;
+    const struct stream_row row = {.header = qres_cell_of("time," HOURS_FIELDS),
+                                   .cells = cells,
+                                   .time_s = time_s,
+                                   .has_own_time = true};
+
+    if (stream_put_row(stream, STREAM_HOURS, &row) != QRES_OK) {
+        news("%s: an hourly summary was lost: out of memory",
+             stream->config.name);
+    }
+}
+
+void stream_init(struct stream *stream, const struct stream_config *config) {
+    stream->config = *config;
+    stream->monitor = (struct stream_monitor){
+        .output = {config->name, config->hook, &stream->monitor.limit},
+        .index = &stream->series,
+        .store = {.saver = config->detectors, .stream = config->name},
+        .sensitivity = config->sensitivity,
+        .put_hour = store_hour,
+        .context = stream};
+}
+
+static struct row_check begin_check(struct stream *stream, int64_t time_s,
+                                    int64_t now_s) {
+    const struct stream_config *config = &stream->config;
+    bool has_learners = config->learners != NULL &&
+                        learner_set_covers(config->learners, config->name);
+
+    return (struct row_check){.monitor = &stream->monitor,
+                              .hook = stream->is_history ? NULL : config->hook,
+                              .learners =
+                                  has_learners ? config->learners : NULL,
+                              .now_s = now_s,
+                              .time_s = time_s};
+}
+
+static void observe_cells(struct stream *stream, const struct stream_row *row) {
+    struct row_check check = begin_check(stream, row->time_s, wall_clock_s());
+
+    monitor_put_cells(&check, row->header, row->cells);
+    if (stream->config.swarm != NULL && *stream->config.swarm != NULL) {
+        membership_row(*stream->config.swarm, &stream->monitor, row->header,
+                       row->cells, row->time_s);
+    }
+}
+
 int stream_put_row(struct stream *stream, enum stream_content content,
                    const struct stream_row *row) {
     struct row_buffer *buffer;
@@ -110,9 +158,7 @@ int stream_put_row(struct stream *stream, enum stream_content content,
     if (stream->part_count != 0 && !count_parts(stream, buffer)) {
         return QRES_E_MEMORY;
     }
-    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
-        sink->type->put(sink, row);
-    }
+    observe_cells(stream, row);
     return QRES_OK;
 }
 
@@ -149,20 +195,25 @@ static void log_series_limit(struct stream *stream, const struct fault *fault) {
 
 static void observe_series(struct stream *stream, const struct series_row *row,
                            const uint32_t *numbers, int64_t now_s) {
+    struct row_check check =
+        begin_check(stream, series_seconds(row->time_ns), now_s);
+
     stream_note_time(stream, series_seconds(row->time_ns));
     if (row->has_own_time) {
         count_outliers(stream, series_seconds(row->time_ns), now_s);
     }
-    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
-        if (sink->type->put_series != NULL) {
-            sink->type->put_series(sink, row, numbers, now_s);
-        }
+    check.row = row;
+    check.is_predictive = stream->config.is_predictive;
+    check.approximate_fields = stream->approximate_fields;
+    monitor_put_series(&check, numbers);
+    if (stream->config.swarm != NULL && *stream->config.swarm != NULL) {
+        membership_series(*stream->config.swarm, row);
     }
 }
 
 /*
  * A replay counts the stored rows, and cannot know which ones met the limit on
- * the first reading. So a followed file's rows bypass only the index and sinks.
+ * the first reading. So a followed file's rows bypass only index and monitor.
  * So do the rows of uplinks, whose frames have already been acknowledged.
  */
 static int put_unindexed(struct stream *stream, const struct series_row *row,
@@ -282,11 +333,7 @@ bool stream_is_full(const struct stream *stream) {
 }
 
 void stream_end(struct stream *stream) {
-    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
-        if (sink->type->close != NULL) {
-            sink->type->close(sink);
-        }
-    }
+    monitor_end(&stream->monitor, wall_clock_s());
 }
 
 /* ---- events ------------------------------------------------------------- */
@@ -373,11 +420,7 @@ void stream_check_silence(struct stream *stream) {
             "no data received for %lld s; check the device and its connection",
             (long long)(now_s - cadence_seen_s(cadence)));
     }
-    for (struct sink *sink = stream->sinks; sink != NULL; sink = sink->next) {
-        if (sink->type->tick != NULL) {
-            sink->type->tick(sink);
-        }
-    }
+    monitor_tick(&stream->monitor, now_s);
 }
 
 void stream_log_format(struct stream *stream) {

@@ -18,6 +18,7 @@
 #include "series_index.h"
 #include "row_batch.h"
 #include "series_store.h"
+#include "stream_monitor.h"
 #include "stream_name.h"
 
 /* A stream has one archive for each of these. */
@@ -76,16 +77,21 @@ struct stream_checkpoint {
 };
 
 struct group_commit;
+struct membership;
 struct uplink_journal;
 
-/* The caller fills in the first six; a source may set the others. */
+/* The caller fills in the first ten; a source may set the others. */
 struct stream_config {
     const char *name;
     const char *state; /* directory */
     struct hook *hook;
     struct group_commit *group;   /* shared by all streams */
     struct series_budget *budget; /* shared by all streams; NULL: no limit */
-    bool is_test;                 /* print the first row and store nothing */
+    struct learner_set *learners; /* or NULL */
+    struct detector_saver *detectors;
+    uint32_t sensitivity;      /* of those; see stream_monitor.h */
+    struct membership **swarm; /* shares the readings; either may be NULL */
+    bool is_test;              /* print the first row and store nothing */
     bool is_ordered; /* write rows in order of arrival, also across days */
     bool is_lossy;   /* input cannot wait, so buffer more before dropping it */
     bool is_predictive; /* the source reports silence and storms itself */
@@ -116,7 +122,6 @@ struct stream_stats {
 };
 
 struct row_buffer;
-struct sink;
 
 /* An archive, and when the worker last used it. */
 struct stream_archive {
@@ -156,13 +161,13 @@ struct stream_turn {
     bool needs_checkpoint; /* the running checkpoint waits for that */
 };
 
-/* Zeroed, with its config filled in, is ready for rows. */
+/* Zeroed, and after stream_init(), it is ready for rows. It must not move. */
 struct stream {
     struct stream_config config;
     struct stream_stats stats;
     struct stream_writer writer;
     struct stream_turn turn;
-    struct sink *sinks;
+    struct stream_monitor monitor;
     struct series_index series; /* that it received in this run */
     uint32_t sweep_count;       /* of that index */
     struct row_numbering numbering;
@@ -199,17 +204,18 @@ struct stream {
     bool has_logged_series_limit;
 };
 
+void stream_init(struct stream *stream, const struct stream_config *config);
 /* ---- input -------------------------------------------------------------- */
 
 /*
- * Buffers a row and, if it is STREAM_ROWS, passes it to the sinks. Returns 0 or
+ * Buffers a row and, if it is STREAM_ROWS, monitors it. Returns 0 or
  * QRES_E_MEMORY.
  */
 int stream_put_row(struct stream *stream, enum stream_content content,
                    const struct stream_row *row);
 
 /*
- * Buffers a row with tags and typed fields, and passes it to the sinks. It
+ * Buffers a row with tags and typed fields, and passes it to the monitor. It
  * counts as one of STREAM_ROWS. Returns 0, QRES_E_LIMIT if it would exceed
  * max-series and is not from a followed file or a journal, or QRES_E_MEMORY.
  */
@@ -244,14 +250,14 @@ bool stream_is_full(const struct stream *stream);
 void stream_note_input(struct stream *stream);
 /* The timestamp of a row, also of one that is stored in another stream. */
 void stream_note_time(struct stream *stream, int64_t time_s);
-/* No more rows follow: the sinks put what they hold back. */
+/* No more rows follow: the monitor puts what it holds back. */
 void stream_end(struct stream *stream);
 
 /* ---- once a second ------------------------------------------------------ */
 
 /* Logs the number of columns, or that the input is only text, once each. */
 void stream_log_format(struct stream *stream);
-/* Raises the event `silent` after an unusually long pause; ticks the sinks. */
+/* Raises `silent` after an unusually long pause; ticks the monitor. */
 void stream_check_silence(struct stream *stream);
 /* Closes the files of past days, unless the worker is busy. */
 void stream_release_files(struct stream *stream);
@@ -278,7 +284,7 @@ bool stream_is_flushed(const struct stream *stream);
 /* The same, and the last flush succeeded. Also valid after stream_close(). */
 bool stream_is_durable(const struct stream *stream);
 /*
- * Frees the stream and its sinks. The worker must be idle. With `has_time`, it
+ * Frees the stream. The worker must be idle. With `has_time`, it
  * first compresses the days that a backlog left in write-ahead logs.
  */
 void stream_close(struct stream *stream, bool has_time);

@@ -10,7 +10,6 @@
 
 #include "retention.h"
 #include "row_buffer.h"
-#include "sink.h"
 #include "stream_writer.h"
 #include "uplink_journal.h"
 #include "wall_clock.h"
@@ -252,7 +251,7 @@ void stream_close(struct stream *stream, bool has_time) {
     row_buffer_free(stream->pending);
     row_buffer_free(stream->spare);
     writer->queue = writer->staged = stream->pending = stream->spare = NULL;
-    sink_free_all(stream);
+    monitor_free(&stream->monitor);
     series_index_free(&stream->series);
     row_numbering_reset(&stream->numbering);
     numbered_scope_reset(&writer->scope);

@@ -7,6 +7,9 @@
 
 #include <math.h>
 
+#include "row_reader.h"
+
+#define DIGITS_MOST 18
 #define READING_END 1e18
 #define EXACT_END   1e14 /* a double has no further decimal digit */
 
@@ -53,6 +56,46 @@ bool reading_from_value(const struct series_value *value, uint32_t *decimals,
     return true;
 }
 
+static bool read_decimal(struct qres_cell cell, uint32_t *decimals,
+                         int64_t *number) {
+    bool is_negative = cell.size != 0 && cell.text[0] == '-';
+    bool has_point = false;
+    uint32_t places = 0;
+    unsigned digits = 0;
+    int64_t value = 0;
+
+    for (size_t i = is_negative; i < cell.size; i++) {
+        uint8_t byte = cell.text[i];
+
+        if (byte == '.' && !has_point) {
+            has_point = true;
+        } else if (byte < '0' || byte > '9' || digits == DIGITS_MOST) {
+            return false;
+        } else if (!has_point || places < READING_DECIMALS_MAX) {
+            value = 10 * value + (byte - '0');
+            digits += value != 0;
+            places += has_point;
+        }
+    }
+    if (cell.size <= (size_t)is_negative + has_point) {
+        return false;
+    }
+    for (; places < *decimals && digits < DIGITS_MOST; places++, digits++) {
+        value *= 10;
+    }
+    *decimals = places > *decimals ? places : *decimals;
+    *number = is_negative ? -value : value;
+    return true;
+}
+
+bool reading_from_cell(struct qres_cell cell, uint32_t *decimals,
+                       int64_t *number) {
+    if (qres_row_is_quoted(cell)) {
+        cell = (struct qres_cell){cell.text + 1, cell.size - 2};
+    }
+    return read_decimal(cell, decimals, number);
+}
+
 void hour_summary_add(struct hour_summary *summary, uint32_t second,
                       int64_t reading, uint32_t decimals) {
     struct sensor_hour *hour = &summary->hour;
@@ -80,4 +123,27 @@ void hour_summary_add(struct hour_summary *summary, uint32_t second,
     hour->last_s = second;
     hour->sum += reading;
     hour->count++;
+}
+
+bool hour_summary_add_value(struct hour_summary *summary, uint32_t second,
+                            const struct series_value *value) {
+    uint32_t decimals = summary->decimals;
+    int64_t reading;
+
+    if (!reading_from_value(value, &decimals, &reading)) {
+        return false;
+    }
+    hour_summary_add(summary, second, reading, decimals);
+    return true;
+}
+
+void hour_summary_numbers(const struct hour_summary *summary,
+                          int64_t out[HOUR_NUMBER_COUNT]) {
+    const struct sensor_hour *hour = &summary->hour;
+    int64_t change_s = hour->changes ? (int64_t)hour->change_s : -1;
+    const int64_t numbers[HOUR_NUMBER_COUNT] = {
+        summary->decimals, hour->count,  hour->sum, hour->last,
+        hour->first_s,     hour->last_s, change_s,  hour->same_s};
+
+    memcpy(out, numbers, sizeof numbers);
 }

@@ -1,0 +1,782 @@
+/*
+ * stream_monitor.c: the live detectors of a stream's columns and series.
+ *
+ * Module: recorder/monitor. Without memory, a value is not checked.
+ */
+#include "stream_monitor.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+
+#include "anomaly_value.h"
+#include "csv_format.h"
+#include "lines.h"
+#include "number.h"
+#include "series_run.h"
+#include "utf8.h"
+#include "wall_clock.h"
+
+#define FUTURE_S       86400 /* a later timestamp comes from a wrong clock */
+#define EVENT_NAME_MAX 200   /* bytes, so that the reason fits */
+#define LATE_ROWS_MAX  100   /* more in a row mean that a clock was set back */
+
+/* With neither bit of a pair, a gauge leaves a restored alert alone. */
+enum { GAUGE_STUCK = 1, GAUGE_MOVING = 2, GAUGE_STORM = 4, GAUGE_CALM = 8 };
+
+/* ---- names -------------------------------------------------------------- */
+
+bool monitor_label(const struct stream_monitor *monitor, uint32_t number,
+                   char out[SERIES_LABEL_SIZE]) {
+    uint32_t key;
+    uint32_t field;
+
+    series_index_at(monitor->index, number, &key, &field);
+    return series_name_label(name_table_at(&monitor->index->fields, field),
+                             name_table_at(&monitor->index->keys, key), out);
+}
+
+static const char *name_kind(const struct row_check *check) {
+    return check->row != NULL ? "series" : "column";
+}
+
+/* For events: the label of a series, or the header cell of a column. */
+static struct qres_cell name_gauge(const struct row_check *check,
+                                   const struct gauge *gauge,
+                                   char label[SERIES_LABEL_SIZE]) {
+    if (check->row == NULL) {
+        return check->monitor->columns[gauge->number].name;
+    }
+    (void)monitor_label(check->monitor, gauge->number, label);
+    return qres_cell_of(label);
+}
+
+/* For saved state and settings. */
+static struct qres_cell name_exactly(const struct row_check *check,
+                                     struct qres_cell field,
+                                     uint8_t text[SERIES_FULL_NAME_SIZE]) {
+    return check->row != NULL ? series_name_join(field, check->row->key, text)
+                              : field;
+}
+
+static void unquote_alert_name(struct qres_cell cell,
+                               char out[ALERT_TEXT_SIZE]) {
+    size_t quote = qres_row_is_quoted(cell) ? 1 : 0;
+    size_t size = 0;
+
+    for (size_t i = quote; i + quote < cell.size && size + 1 < ALERT_TEXT_SIZE;
+         i++) {
+        out[size++] = (char)cell.text[i];
+        i += cell.text[i] == '"' ? quote : 0;
+    }
+    out[size] = '\0';
+}
+
+/* ---- gauges ------------------------------------------------------------- */
+
+static bool admit_event(const struct row_check *check, enum device_event kind) {
+    return check->row == NULL ||
+           event_limit_admit(&check->monitor->limit, check->hook, kind,
+                             check->now_s);
+}
+
+static void set_storm(struct stream_monitor *monitor, struct gauge_group *group,
+                      bool is_storm) {
+    monitor->storm_groups -= group->is_storm;
+    monitor->storm_groups += is_storm;
+    group->is_storm = is_storm;
+}
+
+static void link_gauge(struct gauge_group *group, struct gauge *gauge,
+                       size_t number) {
+    gauge->number = (uint32_t)number;
+    gauge->next = group->first;
+    group->first = gauge;
+    group->count++;
+    group->storm_count += gauge_is_storm(gauge);
+    group->has_learner |= gauge->has_learner;
+}
+
+/* Once for each gauge, at its first number. */
+static void match_learner(const struct row_check *check, struct gauge *gauge,
+                          struct qres_cell field) {
+    uint8_t text[SERIES_FULL_NAME_SIZE];
+
+    gauge_bind(gauge,
+               learner_set_bind(check->learners, check->monitor->output.stream,
+                                name_exactly(check, field, text),
+                                check->row != NULL));
+    check->group->has_learner |= gauge->has_learner;
+    if (gauge->has_learner && gauge->learner->is_reported &&
+        !check->is_predictive) {
+        set_storm(check->monitor, check->group, true);
+    }
+}
+
+bool series_is_next(int64_t *last_ns, const struct series_row *row,
+                    int64_t now_s) {
+    if (!row->has_own_time) {
+        return true;
+    }
+    if (row->time_ns == *last_ns ||
+        (row->time_ns < *last_ns &&
+         series_seconds(*last_ns) <= now_s + FUTURE_S)) {
+        return false;
+    }
+    *last_ns = row->time_ns;
+    return true;
+}
+
+static void report_anomaly(const struct row_check *check,
+                           const struct gauge *gauge, double value,
+                           const struct qres_anomaly_event *event) {
+    struct stream_monitor *monitor = check->monitor;
+    char label[SERIES_LABEL_SIZE];
+    struct qres_cell name = name_gauge(check, gauge, label);
+    char reason[ANOMALY_REASON_SIZE];
+    char series[ALERT_TEXT_SIZE];
+    char time[40];
+
+    gauge->anomaly->event_count++;
+    monitor->anomaly_count++;
+    anomaly_reason(event, value, reason);
+    unquote_alert_name(name, series);
+    alert_store_raise(
+        &check->hook->alerts,
+        (struct alert_key){ALERT_ANOMALY, monitor->output.stream, series, 0},
+        check->time_s, reason);
+    if (event_limit_admit(&monitor->anomaly_limit, check->hook, EVENT_ANOMALY,
+                          check->now_s)) {
+        (void)wall_clock_format(check->time_s, WALL_CLOCK_SECOND, time,
+                                sizeof time);
+        hook_tell(check->hook, "anomaly", monitor->output.stream,
+                  "%s %.*s at %s: %s (score %.1f)", name_kind(check),
+                  (int)utf8_prefix_size(name.text, name.size, EVENT_NAME_MAX),
+                  (const char *)name.text, time, reason,
+                  (double)event->score / QRES_ANOMALY_ONE);
+    }
+}
+
+static void check_anomaly(const struct row_check *check, struct gauge *gauge,
+                          struct qres_cell field, double value) {
+    struct stream_monitor *monitor = check->monitor;
+    const struct series_row *row = check->row;
+
+    if (!isfinite(value)) {
+        return;
+    }
+    if (gauge->anomaly == NULL) {
+        uint8_t text[SERIES_FULL_NAME_SIZE];
+
+        gauge->anomaly = detector_store_claim(
+            &monitor->store, name_exactly(check, field, text),
+            row != NULL ? CLAIM_SERIES : CLAIM_COLUMN);
+    }
+    if (gauge->anomaly != NULL &&
+        (row == NULL ||
+         series_is_next(&gauge->anomaly->last_ns, row, check->now_s))) {
+        const struct qres_anomaly_sample sample = anomaly_sample(
+            value, row != NULL ? row->time_ns / 1000000 : check->time_s * 1000);
+        struct qres_anomaly_event event;
+
+        monitor->store.has_changed = true;
+        if (qres_anomaly_step(&gauge->anomaly->state, &sample,
+                              monitor->sensitivity, &event) &&
+            check->hook != NULL) {
+            report_anomaly(check, gauge, value, &event);
+        }
+    }
+}
+
+/* Returns whether to report that it has become stuck, or no longer is. */
+static inline bool check_sample(const struct row_check *check,
+                                struct gauge *gauge, int64_t sample,
+                                uint32_t decimals) {
+    bool is_still;
+
+    check->group->storm_count -= gauge_is_storm(gauge);
+    gauge_set_decimals(gauge, decimals);
+    is_still = gauge_step(gauge, sample);
+    check->group->storm_count += gauge_is_storm(gauge);
+    return is_still != gauge->was_still && check->hook != NULL;
+}
+
+static void report_still(const struct row_check *check, struct gauge *gauge,
+                         struct qres_cell value) {
+    gauge->was_still = !gauge->was_still;
+    if (admit_event(check, gauge->was_still ? EVENT_STILL : EVENT_MOVES)) {
+        char label[SERIES_LABEL_SIZE];
+        struct qres_cell name = name_gauge(check, gauge, label);
+
+        hook_tell(check->hook, gauge->was_still ? "still" : "moves",
+                  check->monitor->output.stream, "%s %.*s is %s %.*s",
+                  name_kind(check), (int)name.size, (const char *)name.text,
+                  gauge->was_still ? "stuck at" : "no longer stuck; new value",
+                  (int)value.size, (const char *)value.text);
+    }
+}
+
+static void change_alerts(const struct row_check *check,
+                          const struct gauge *gauge, int entered) {
+    struct alert_store *store = &check->hook->alerts;
+    char label[SERIES_LABEL_SIZE];
+    char column[ALERT_TEXT_SIZE];
+    struct alert_key key = {ALERT_STILL, check->monitor->output.stream,
+                            check->row != NULL ? label : column, 0};
+
+    unquote_alert_name(name_gauge(check, gauge, label), column);
+    if ((entered & GAUGE_STUCK) != 0) {
+        char text[ALERT_TEXT_SIZE];
+
+        (void)snprintf(text, sizeof text, "the value is stuck at %.*f",
+                       (int)gauge->decimals,
+                       reading_to_real(gauge->still.last, gauge->decimals));
+        alert_store_raise(store, key, check->time_s, text);
+    } else if ((entered & GAUGE_MOVING) != 0) {
+        alert_store_end(store, key, check->time_s);
+    }
+    key.kind = ALERT_STORM;
+    if ((entered & GAUGE_STORM) != 0) {
+        alert_store_raise(store, key, check->time_s,
+                          "readings changed unusually");
+    } else if ((entered & GAUGE_CALM) != 0) {
+        alert_store_end(store, key, check->time_s);
+    }
+}
+
+/* The storm of a gauge counts only while its group is in one. */
+static inline void update_alerts(const struct row_check *check,
+                                 struct gauge *gauge) {
+    int motion = gauge->was_still   ? GAUGE_STUCK
+                 : gauge->has_moved ? GAUGE_MOVING
+                                    : 0;
+    int regime = check->group->is_storm && gauge_is_storm(gauge) ? GAUGE_STORM
+                                                                 : GAUGE_CALM;
+    int condition = motion | (gauge_has_model(gauge) ? regime : 0);
+    int entered = condition & ~gauge->condition;
+
+    gauge->condition = (uint8_t)condition;
+    /* A new series mostly has no alert to raise or to end. */
+    if (entered != 0 && (check->hook->alerts.list.active_count != 0 ||
+                         (entered & (GAUGE_STUCK | GAUGE_STORM)) != 0)) {
+        change_alerts(check, gauge, entered);
+    }
+}
+
+/* ---- storms ------------------------------------------------------------- */
+
+/* Names as many gauges as fit into the event. */
+static void report_storm(const struct row_check *check) {
+    bool is_table = check->row == NULL;
+    char names[SERIES_LABEL_SIZE + 100] = "";
+    char label[SERIES_LABEL_SIZE];
+    uint32_t left = check->group->storm_count;
+    size_t size = 0;
+
+    for (const struct gauge *gauge = check->group->first; gauge != NULL;
+         gauge = gauge->next) {
+        struct qres_cell name;
+
+        if (!gauge_is_storm(gauge)) {
+            continue;
+        }
+        name = name_gauge(check, gauge, label);
+        if (size + name.size + 2 <
+            (is_table ? EVENT_NAME_MAX - 1 : sizeof names)) {
+            size += (size_t)snprintf(names + size, sizeof names - size,
+                                     "%s%.*s", size == 0 ? "" : ", ",
+                                     (int)name.size, (const char *)name.text);
+            left--;
+        } else if (!is_table) {
+            break;
+        }
+    }
+    (void)snprintf(label, sizeof label, " and %" PRIu32 " more", left);
+    hook_tell(check->hook, "storm", check->monitor->output.stream,
+              "anomaly detected in %s%s %s%s", name_kind(check),
+              is_table && check->group->storm_count != 1 ? "s" : "", names,
+              !is_table && left != 0 ? label : "");
+}
+
+/*
+ * Whether to report a storm or, if no gauge is in one, its end. The storm of a
+ * learner can last for thousands of rows, and must not hide other anomalies.
+ */
+static bool has_storm_event(struct gauge_group *group) {
+    uint32_t others = group->has_learner ? 0 : group->storm_count;
+    uint32_t learners = 0;
+    bool is_due = group->quiet == UINT8_MAX;
+    bool would_start = false;
+
+    /* A learner's regime also changes between samples, so count again. */
+    for (const struct gauge *gauge = group->first;
+         group->has_learner && gauge != NULL; gauge = gauge->next) {
+        if (!gauge->has_learner) {
+            others += gauge_is_storm(gauge);
+        } else if (gauge_is_storm(gauge)) {
+            learners++;
+            would_start |=
+                !gauge->learner->is_reported || gauge->learner->has_new_anomaly;
+        }
+    }
+    group->storm_count = others + learners;
+    would_start |= others != 0 && 4 * others >= group->count;
+    if (!group->is_storm) {
+        return would_start || learners != 0;
+    }
+    if (learners == 0) {
+        return others == 0;
+    }
+    group->quiet = (uint8_t)(would_start ? 0 : group->quiet + !is_due);
+    return would_start && is_due;
+}
+
+static void check_storm(const struct row_check *check) {
+    const char *stream = check->monitor->output.stream;
+    struct gauge_group *group = check->group;
+
+    if (!check->is_predictive && has_storm_event(group) &&
+        check->hook != NULL) {
+        group->quiet = 0;
+        set_storm(check->monitor, group, group->storm_count != 0);
+        if (group->is_storm && admit_event(check, EVENT_STORM)) {
+            report_storm(check);
+        } else if (check->row == NULL) {
+            hook_tell(check->hook, "calm", stream,
+                      "anomaly ended; no column is anomalous");
+        } else if (!group->is_storm && admit_event(check, EVENT_CALM)) {
+            char name[SERIES_LABEL_SIZE];
+
+            device_silence_name(check->row->key, name);
+            hook_tell(check->hook, "calm", stream,
+                      "anomaly ended; no series of device %s is anomalous",
+                      name);
+        }
+    }
+    for (const struct gauge *gauge = group->first;
+         group->has_learner && gauge != NULL; gauge = gauge->next) {
+        if (gauge->has_learner && check->hook != NULL) {
+            learner_note_event(gauge->learner, group->is_storm);
+        }
+    }
+}
+
+/* ---- the table ---------------------------------------------------------- */
+
+/* Appends a header cell with only the quotes that it requires. */
+static int put_hour_name(struct qres_buffer *out, struct qres_cell name) {
+    size_t quote = name.size >= 2 && name.text[0] == '"' &&
+                   name.text[name.size - 1] == '"';
+    uint8_t *text = calloc(name.size + 1, 1);
+    size_t size = 0;
+    int result;
+
+    if (text == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = quote; i < name.size - quote; i++) {
+        text[size] = name.text[i];
+        size += name.text[i] != '\0' && name.text[i] != '\n';
+        i += quote != 0 && name.text[i] == '"' && name.text[i + 1] == '"';
+    }
+    result = csv_put_string(out, text, size);
+    free(text);
+    return result;
+}
+
+static int print_hour_row(struct qres_buffer *out, int64_t time_s,
+                          const struct column_gauge *column) {
+    int64_t numbers[HOUR_NUMBER_COUNT];
+    char text[40];
+
+    (void)wall_clock_format(time_s, WALL_CLOCK_SECOND, text, sizeof text);
+    if (time_s < CSV_SECONDS_MIN || time_s >= CSV_SECONDS_END ||
+        text[0] == '\0') {
+        return QRES_E_RANGE;
+    }
+    RETURN_IF_ERROR(qres_buffer_put(out, text, strlen(text)));
+    RETURN_IF_ERROR(qres_buffer_put(out, ",", 1));
+    RETURN_IF_ERROR(put_hour_name(out, column->name));
+    hour_summary_numbers(&column->summary, numbers);
+    for (size_t i = 0; i < HOUR_NUMBER_COUNT; i++) {
+        (void)snprintf(text, sizeof text, ",%" PRId64, numbers[i]);
+        RETURN_IF_ERROR(qres_buffer_put(out, text, strlen(text)));
+    }
+    return out->size < QRES_TABLE_LINE_MAX ? QRES_OK : QRES_E_RANGE;
+}
+
+/* A summary is lost without memory, or if a table cannot hold it. */
+static void end_table_hour(struct stream_monitor *monitor) {
+    int64_t time_s = monitor->hour * HOUR_SECONDS;
+    struct qres_buffer row = {0};
+
+    for (size_t i = 0; i < monitor->column_count; i++, row.size = 0) {
+        struct column_gauge *column = &monitor->columns[i];
+
+        if (column->summary.hour.count != 0 &&
+            print_hour_row(&row, time_s, column) == QRES_OK) {
+            monitor->put_hour(monitor->context,
+                              (struct qres_cell){row.data, row.size}, time_s);
+        }
+        column->summary = (struct hour_summary){0};
+    }
+    qres_buffer_free(&row);
+}
+
+/* Gives each new column the state of the next old one with its name. */
+static void move_columns(struct stream_monitor *monitor,
+                         struct qres_cell header, struct column_gauge *columns,
+                         size_t count) {
+    struct column_gauge *old = monitor->columns;
+    ARRAY(struct gauge *) lists = {0}; /* of the old gauges, by name */
+    struct name_table names = {0};
+    struct qres_cell name;
+
+    for (size_t i = monitor->column_count; i-- > 1;) {
+        uint32_t number = name_table_add(&names, old[i].name);
+
+        if (ARRAY_PAD(&lists, names.count) == QRES_OK && number < lists.count) {
+            old[i].gauge.next = lists.items[number];
+            lists.items[number] = &old[i].gauge;
+        }
+    }
+    for (size_t i = 0; i < count && qres_row_next_cell(&header, ',', &name);
+         i++) {
+        uint32_t number = name_table_find(&names, name);
+
+        if (i != 0 && number < lists.count && lists.items[number] != NULL) {
+            columns[i] = old[lists.items[number]->number];
+            lists.items[number] = columns[i].gauge.next;
+            memset(&old[columns[i].gauge.number], 0, sizeof *old);
+        }
+        columns[i].name = name;
+    }
+    name_table_free(&names);
+    ARRAY_FREE(&lists);
+}
+
+static bool change_header(const struct row_check *check,
+                          struct qres_cell header) {
+    struct stream_monitor *monitor = check->monitor;
+    size_t count = qres_row_count_cells(header, ',');
+    /* The names follow the columns. */
+    struct column_gauge *columns =
+        calloc(count + header.size / sizeof *columns + 1, sizeof *columns);
+
+    if (columns == NULL) {
+        return false;
+    }
+    header.text = memcpy(columns + count, header.text, header.size);
+    move_columns(monitor, header, columns, count);
+    end_table_hour(monitor); /* of the columns that are gone */
+    for (size_t i = 0; i < monitor->column_count; i++) {
+        gauge_unbind(&monitor->columns[i].gauge, CLAIM_COLUMN);
+    }
+    free(monitor->columns);
+    monitor->columns = columns;
+    monitor->column_count = count;
+    monitor->header = header;
+    monitor->table = (struct gauge_group){.is_storm = monitor->table.is_storm,
+                                          .quiet = monitor->table.quiet};
+    for (size_t i = count; i-- > 1;) {
+        link_gauge(&monitor->table, &columns[i].gauge, i);
+    }
+    if (check->learners != NULL &&
+        learner_set_note_header(check->learners, monitor->output.stream,
+                                header)) {
+        set_storm(monitor, &monitor->table, true);
+    }
+    return true;
+}
+
+/* Leaves out late rows, and codes such as -9999 as far as they are known. */
+static void summarise_sample(const struct row_check *check,
+                             struct column_gauge *column, int64_t sample,
+                             uint32_t decimals) {
+    int64_t second = check->time_s - check->monitor->hour * HOUR_SECONDS;
+    double value = reading_to_real(sample, decimals);
+
+    absent_look(&column->absent, value);
+    if (column->gauge.seen == GAUGE_FIRST &&
+        column->gauge.decimals == decimals) {
+        absent_decide(&column->absent, 1);
+    }
+    if (second >= 0 && !absent_is(&column->absent, value)) {
+        hour_summary_add(&column->summary, (uint32_t)second, sample, decimals);
+    }
+}
+
+static double parse_real(struct qres_cell cell) {
+    struct qres_number number;
+
+    if (qres_row_is_quoted(cell)) {
+        cell = (struct qres_cell){cell.text + 1, cell.size - 2};
+    }
+    return qres_number_scan(&number, cell.text, cell.size, '.')
+               ? qres_real_value(&number, cell)
+               : (double)NAN;
+}
+
+static void check_cell(const struct row_check *check,
+                       struct column_gauge *column, struct qres_cell cell) {
+    struct gauge *gauge = &column->gauge;
+    uint32_t decimals = 0;
+    int64_t sample;
+
+    if (check->learners != NULL && !gauge->is_matched &&
+        reading_from_cell(cell, &decimals, &sample)) {
+        match_learner(check, gauge, column->name);
+    }
+    decimals = gauge->decimals;
+    if (reading_from_cell(cell, &decimals, &sample)) {
+        summarise_sample(check, column, sample, decimals);
+        if (check_sample(check, gauge, sample, decimals)) {
+            report_still(check, gauge, cell);
+        }
+    } else if (gauge->has_learner) {
+        learner_skip(gauge->learner);
+    }
+    if (check->monitor->sensitivity != 0) {
+        check_anomaly(check, gauge, column->name, parse_real(cell));
+    }
+}
+
+void monitor_put_cells(struct row_check *check, struct qres_cell header,
+                       struct qres_cell cells) {
+    struct stream_monitor *monitor = check->monitor;
+    int64_t hour = hour_of_second(check->time_s);
+    bool is_first = monitor->columns == NULL;
+    struct qres_cell cell;
+
+    check->group = &monitor->table;
+    if ((is_first || !qres_cell_same(header, monitor->header)) &&
+        !change_header(check, header)) {
+        return;
+    }
+    if (is_first || hour >= monitor->hour || ++monitor->late >= LATE_ROWS_MAX) {
+        if (hour != monitor->hour) {
+            end_table_hour(monitor);
+        }
+        monitor->hour = hour;
+        monitor->late = 0;
+    }
+    (void)qres_row_next_cell(&cells, ',', &cell); /* the time */
+    for (size_t i = 1;
+         i < monitor->column_count && qres_row_next_cell(&cells, ',', &cell);
+         i++) {
+        check_cell(check, &monitor->columns[i], cell);
+    }
+    if (monitor->column_count > 1 && check->hook != NULL) {
+        check_storm(check);
+        for (size_t i = 1; i < monitor->column_count; i++) {
+            update_alerts(check, &monitor->columns[i].gauge);
+        }
+    }
+}
+
+/* ---- series ------------------------------------------------------------- */
+
+/* Adds entries for the series and keys that are new in the index. */
+static int follow_index(struct stream_monitor *monitor) {
+    while (monitor->series.count < series_index_count(monitor->index)) {
+        struct series_slot slot = {NULL, 0};
+        uint32_t field;
+
+        series_index_at(monitor->index, (uint32_t)monitor->series.count,
+                        &slot.device, &field);
+        RETURN_IF_ERROR(ARRAY_PAD(&monitor->devices, (size_t)slot.device + 1));
+        RETURN_IF_ERROR(ARRAY_PUSH(&monitor->series, slot));
+    }
+    return QRES_OK;
+}
+
+/* NULL if the series has had no number yet. */
+static struct gauge *find_gauge(const struct row_check *check, uint32_t number,
+                                const struct series_field *field) {
+    struct series_slot *slot = &check->monitor->series.items[number];
+    uint32_t decimals = 0;
+    int64_t sample;
+
+    if ((slot->gauge != NULL &&
+         (check->learners == NULL || slot->gauge->is_matched)) ||
+        !reading_from_value(&field->value, &decimals, &sample)) {
+        return slot->gauge;
+    }
+    if (slot->gauge == NULL &&
+        (slot->gauge = calloc(1, sizeof *slot->gauge)) != NULL) {
+        slot->gauge->last_ns = INT64_MIN;
+        link_gauge(check->group, slot->gauge, number);
+    }
+    if (slot->gauge != NULL && check->learners != NULL) {
+        match_learner(check, slot->gauge, field->name);
+    }
+    return slot->gauge;
+}
+
+/*
+ * The detectors of a thousand series exceed the processor's nearer caches, and
+ * a sample touches most of their bytes. Series mostly arrive in the order of
+ * their numbers, so the next one's are loaded in advance.
+ */
+#define PREFETCH(object)                                                       \
+    _Pragma("GCC unroll 16") for (size_t at = 0; at < sizeof *(object);        \
+                                  at += 64) {                                  \
+        __builtin_prefetch((const char *)(object) + at);                       \
+    }
+
+/* A learner also learns approximate values, but they cannot count as stuck. */
+static void check_value(const struct row_check *check, uint32_t number,
+                        const struct series_field *field, bool is_exact) {
+    struct stream_monitor *monitor = check->monitor;
+    struct gauge *gauge = find_gauge(check, number, field);
+    const struct gauge *next = number + 1 < monitor->series.count
+                                   ? monitor->series.items[number + 1].gauge
+                                   : NULL;
+    uint32_t decimals;
+    int64_t sample;
+
+    if (gauge == NULL || !(is_exact || gauge->has_learner)) {
+        return;
+    }
+    if (next != NULL) {
+        PREFETCH(next)
+    }
+    if (is_exact && monitor->sensitivity != 0 &&
+        value_is_number(&field->value)) {
+        check_anomaly(check, gauge, field->name, value_to_real(&field->value));
+    }
+    if (next != NULL && next->anomaly != NULL) {
+        PREFETCH(next->anomaly)
+    }
+    decimals = gauge->decimals;
+    if (!reading_from_value(&field->value, &decimals, &sample)) {
+        if (gauge->has_learner) {
+            learner_skip(gauge->learner);
+        }
+    } else if (!series_is_next(&gauge->last_ns, check->row, check->now_s)) {
+        return;
+    } else if (!is_exact) {
+        gauge_set_decimals(gauge, decimals);
+        learner_step(gauge->learner, sample, decimals);
+    } else if (check_sample(check, gauge, sample, decimals)) {
+        char text[40];
+
+        (void)snprintf(text, sizeof text, "%.*f", (int)decimals,
+                       reading_to_real(sample, decimals));
+        monitor->stuck_series -= gauge->was_still;
+        report_still(check, gauge, qres_cell_of(text));
+        monitor->stuck_series += gauge->was_still;
+    }
+}
+
+/* Rows that raise no other events still end a silence. */
+static void note_input(const struct row_check *check) {
+    struct stream_monitor *monitor = check->monitor;
+    struct gauge_group *device = check->group;
+
+    if (device->entry == 0) {
+        char name[SERIES_LABEL_SIZE];
+
+        device_silence_name(check->row->key, name);
+        device->entry = device_silence_add(&monitor->silence, name) + 1;
+    }
+    if (device->entry != 0) {
+        device_silence_note(&monitor->silence, device->entry - 1, check->time_s,
+                            check->now_s, &monitor->output);
+    }
+}
+
+void monitor_put_series(struct row_check *check, const uint32_t *numbers) {
+    struct stream_monitor *monitor = check->monitor;
+    const struct series_row *row = check->row;
+
+    if (row->field_count == 0 || follow_index(monitor) != QRES_OK) {
+        return;
+    }
+    check->group =
+        &monitor->devices.items[monitor->series.items[numbers[0]].device];
+    if (!check->is_predictive) {
+        note_input(check);
+    }
+    for (size_t i = 0; i < row->field_count; i++) {
+        bool is_exact = i >= 64 || (check->approximate_fields >> i & 1) == 0;
+
+        if (is_exact || check->learners != NULL) {
+            check_value(check, numbers[i], &row->fields[i], is_exact);
+        }
+    }
+    check_storm(check);
+    for (size_t i = 0; check->hook != NULL && i < row->field_count; i++) {
+        if (monitor->series.items[numbers[i]].gauge != NULL) {
+            update_alerts(check, monitor->series.items[numbers[i]].gauge);
+        }
+    }
+    if (check->learners != NULL) {
+        learner_set_note_series(check->learners, monitor->output.stream,
+                                check->now_s);
+    }
+}
+
+void monitor_renumber(struct stream_monitor *monitor, const uint32_t *moved) {
+    struct stream_monitor old = *monitor;
+
+    memset(&monitor->series, 0, sizeof monitor->series);
+    memset(&monitor->devices, 0, sizeof monitor->devices);
+    monitor->storm_groups = monitor->table.is_storm;
+    (void)follow_index(monitor); /* detectors without a slot restart */
+    for (size_t i = 0; i < old.series.count; i++) {
+        struct series_slot from = old.series.items[i];
+
+        if (moved[i] < monitor->series.count) {
+            struct series_slot *slot = &monitor->series.items[moved[i]];
+            struct gauge_group *device = &monitor->devices.items[slot->device];
+
+            set_storm(monitor, device, old.devices.items[from.device].is_storm);
+            slot->gauge = from.gauge;
+            if (from.gauge != NULL) {
+                link_gauge(device, from.gauge, moved[i]);
+            }
+        } else if (from.gauge != NULL) {
+            monitor->stuck_series -= from.gauge->was_still;
+            gauge_unbind(from.gauge, CLAIM_SERIES);
+            free(from.gauge);
+        }
+    }
+    ARRAY_FREE(&old.series);
+    ARRAY_FREE(&old.devices);
+    device_silence_sweep(&monitor->silence, &monitor->index->keys);
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+static void report_omitted(struct stream_monitor *monitor, int64_t now_s) {
+    const struct silence_output *to = &monitor->output;
+
+    event_limit_summarise(&monitor->limit, to->hook, to->stream, now_s);
+    event_limit_summarise(&monitor->anomaly_limit, to->hook, to->stream, now_s);
+}
+
+void monitor_tick(struct stream_monitor *monitor, int64_t now_s) {
+    device_silence_check(&monitor->silence, now_s, &monitor->output);
+    report_omitted(monitor, now_s);
+    detector_store_tick(&monitor->store, monitor->output.hook->loop);
+}
+
+void monitor_end(struct stream_monitor *monitor, int64_t now_s) {
+    end_table_hour(monitor);
+    /* There is no next minute. */
+    monitor->limit.summarised_s = monitor->anomaly_limit.summarised_s = 0;
+    report_omitted(monitor, now_s);
+}
+
+void monitor_free(struct stream_monitor *monitor) {
+    for (size_t i = 0; i < monitor->series.count; i++) {
+        free(monitor->series.items[i].gauge);
+    }
+    free(monitor->columns);
+    ARRAY_FREE(&monitor->series);
+    ARRAY_FREE(&monitor->devices);
+    device_silence_free(&monitor->silence);
+    detector_store_close(&monitor->store);
+    *monitor = (struct stream_monitor){0};
+}

@@ -1,0 +1,105 @@
+/*
+ * stream_monitor.h: the live detectors of a stream's columns and series.
+ *
+ * Module: recorder/monitor. Each column or series has a gauge. Those of the
+ * table form a group, as do those of each device (key). One gauge that leaves
+ * its past is often chance, so a group is in a storm only when a quarter of its
+ * gauges are, or one that has a learner. A device can also be silent.
+ */
+#ifndef QRESD_STREAM_MONITOR_H
+#define QRESD_STREAM_MONITOR_H
+
+#include "device_silence.h"
+#include "gauge.h"
+#include "hour_summary.h"
+#include "learner_set.h"
+#include "series_index.h"
+#include "watch_absent.h"
+
+struct gauge_group {
+    struct gauge *first;
+    uint32_t count;
+    uint32_t storm_count;
+    uint32_t entry; /* of a device in `silence`, plus 1; or 0 */
+    bool is_storm;
+    bool has_learner;
+    uint8_t quiet; /* rows since the last reason to report a storm */
+};
+
+struct column_gauge {
+    struct gauge gauge;
+    struct qres_cell name;
+    struct absent absent;
+    struct hour_summary summary; /* of this hour so far */
+};
+
+struct series_slot {
+    struct gauge *gauge; /* NULL until it has had a number */
+    uint32_t device;
+};
+
+/* Zeroed, with the members up to `context` filled in, is a start. */
+struct stream_monitor {
+    struct silence_output output; /* with the `limit` below */
+    const struct series_index *index;
+    struct detector_store store;
+    uint32_t sensitivity; /* Q8; 0: no `anomaly` events */
+    /* Receives a CSV row of STREAM.hours. */
+    void (*put_hour)(void *context, struct qres_cell row, int64_t time_s);
+    void *context;
+
+    struct column_gauge *columns; /* the first is the time */
+    size_t column_count;
+    struct qres_cell header;
+    struct gauge_group table;
+    int64_t hour;  /* of the summaries, since 1970 */
+    unsigned late; /* consecutive rows of earlier hours */
+
+    ARRAY(struct series_slot) series;  /* numbered as in `index` */
+    ARRAY(struct gauge_group) devices; /* numbered like the keys */
+    struct device_silence silence;
+    struct event_limit limit; /* for series and devices */
+    struct event_limit anomaly_limit;
+    uint32_t storm_groups;
+    uint32_t stuck_series;
+    uint64_t anomaly_count; /* including those beyond the limit */
+};
+
+/* What a row is checked with. */
+struct row_check {
+    struct stream_monitor *monitor;
+    struct hook *hook;            /* NULL: the detectors only learn */
+    struct learner_set *learners; /* NULL: no gauge has one */
+    int64_t now_s;
+    int64_t time_s;               /* of the row */
+    const struct series_row *row; /* NULL for a row of the table */
+    bool is_predictive;           /* its sender reports storms and silence */
+    uint64_t approximate_fields;  /* a bit for each; they are not checked */
+    struct gauge_group *group;    /* set by the monitor */
+};
+
+/*
+ * False for a retry or a late row; otherwise updates `last_ns`, the latest
+ * timestamp of a series. One from the far future does not make later rows late.
+ */
+bool series_is_next(int64_t *last_ns, const struct series_row *row,
+                    int64_t now_s);
+
+/* A column keeps its state, by name, when the CSV header row changes. */
+void monitor_put_cells(struct row_check *check, struct qres_cell header,
+                       struct qres_cell cells);
+/* `numbers` has the series of each field. */
+void monitor_put_series(struct row_check *check, const uint32_t *numbers);
+/* Once a second: reports silence and omitted events, and saves detectors. */
+void monitor_tick(struct stream_monitor *monitor, int64_t now_s);
+/* Call it after series_index_sweep(), with its result. */
+void monitor_renumber(struct stream_monitor *monitor, const uint32_t *moved);
+/* As series_name_label(). */
+bool monitor_label(const struct stream_monitor *monitor, uint32_t number,
+                   char out[SERIES_LABEL_SIZE]);
+/* No more rows follow: passes on the incomplete hour and omitted events. */
+void monitor_end(struct stream_monitor *monitor, int64_t now_s);
+/* Call it after the event loop has ended. */
+void monitor_free(struct stream_monitor *monitor);
+
+#endif
