@@ -56,7 +56,7 @@ static bool report_tally(const char *name, const struct tally *tally) {
 
 /* Returns whether input was lost. */
 static bool report_source(const struct source *source) {
-    unsigned long long passed = measurement_input_row_count(source);
+    unsigned long long passed = source->measurements.row_count;
     struct tally tally = {0};
     char name[STREAM_NAME_SIZE];
     bool has_loss = false;

@@ -317,6 +317,24 @@ def full_disk_is_503_until_it_has_room(node):
     server.stop()
 
 
+def bulk_writers_wait_while_live_ones_continue(node):
+    """Together they send 96 MiB, and the recorder receives 8 MiB at once."""
+    server = Influx(node, "--max-body", "4M")
+    comment = "#" * (2**18 - 100)
+
+    def send(writer):
+        text = "".join(f"m,w={writer} v=1 {T0 + i}\n{comment}\n" for i in range(16))
+        return server.ask("POST", "/write?precision=s", text.encode()).status
+
+    with ThreadPoolExecutor(24) as pool:
+        statuses = pool.map(send, range(24))
+        live = server.ask("POST", "/write", "live v=1")
+        assert live.status == 204 or "did not sync" in live.text, live.text
+        assert set(statuses) == {204}
+    assert len(table(node, "m")) == 24 * 16
+    server.stop()
+
+
 def stalled_disk_is_503(node):
     stall = node.folder / "stall"
     source = node.folder / "stall.c"
@@ -525,6 +543,7 @@ def kills_lose_and_duplicate_nothing(node):
 CASES = (
     kills_lose_and_duplicate_nothing,
     stalled_disk_is_503,
+    bulk_writers_wait_while_live_ones_continue,
     acknowledged_rows_survive_a_power_cut,
     every_precision,
     requests_of_telegraf,

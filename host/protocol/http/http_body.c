@@ -16,6 +16,9 @@
 #define INFLATER_SIZE  40960             /* zlib's window and state */
 #define SPARE_BODY_MAX ((size_t)2 << 20)
 #define PIECE_SIZE     16384
+#define SMALL_BODY_MAX ((size_t)64 << 10) /* never waits */
+#define LIVE_BODY_MAX  ((size_t)512 << 10)
+#define TAKEN_SIZE_MAX ((size_t)32 << 20)
 
 static size_t size_max(const struct http_exchange *exchange) {
     size_t limit = exchange->server->config.body_max;
@@ -58,6 +61,49 @@ static bool refuse_gzip(struct http_exchange *exchange, const char *problem) {
 /* Writes have their own memory. */
 static size_t *memory_of(struct http_exchange *exchange) {
     return &exchange->server->body_memory[exchange->flags.is_write];
+}
+
+static bool can_wait(const struct http_exchange *exchange) {
+    return exchange->flags.is_ingest && exchange->flags.is_write;
+}
+
+/*
+ * Importers do not retry. Of twice body_max, half is for the largest body,
+ * which must finish, and the rest goes preferably to small ones.
+ */
+bool http_body_waits(struct http_exchange *exchange) {
+    const struct http_server *server = exchange->server;
+    struct http_body *body = &exchange->body;
+    size_t announced = exchange->request.body_size;
+    size_t size = announced > body->bytes.size ? announced : body->bytes.size;
+    size_t limit = server->config.body_max / 4 * (size > LIVE_BODY_MAX ? 2 : 3);
+    size_t used = *memory_of(exchange);
+    const struct http_body *largest = body;
+
+    /* Equal bodies must not grow in step, so the one that is running wins. */
+    for (const struct http_exchange *each = server->exchanges;
+         each != NULL && used > limit; each = each->next) {
+        if (each->flags.is_write &&
+            each->body.charged + !each->body.is_waiting > largest->charged &&
+            each != exchange) {
+            largest = &each->body;
+        }
+    }
+    body->is_waiting =
+        exchange->phase == PHASE_BODY && can_wait(exchange) &&
+        size > SMALL_BODY_MAX &&
+        ((size > LIVE_BODY_MAX && server->taken_size > TAKEN_SIZE_MAX) ||
+         (largest != body && used - largest->charged > limit));
+    return body->is_waiting;
+}
+
+static void wake_bodies(struct http_server *server, size_t freed_size) {
+    for (struct http_exchange *each = server->exchanges;
+         each != NULL && freed_size != 0; each = each->next) {
+        if (each->body.is_waiting) {
+            http_schedule(each);
+        }
+    }
 }
 
 /* Refuses the request unless all bodies of its class may grow by `size`. */
@@ -183,8 +229,9 @@ bool http_body_begin(struct http_exchange *exchange) {
     if (!begin_encoding(exchange)) {
         return false;
     }
-    return length > received_max(exchange) ? refuse_size(exchange)
-                                           : has_room(exchange, length);
+    return length > received_max(exchange)
+               ? refuse_size(exchange)
+               : can_wait(exchange) || has_room(exchange, length);
 }
 
 bool http_body_add(struct http_exchange *exchange, const char *bytes,
@@ -220,6 +267,7 @@ struct qres_buffer http_take_body(struct http_exchange *exchange) {
     const struct qres_buffer body = exchange->body.bytes;
 
     exchange->body.bytes = (struct qres_buffer){0};
+    exchange->server->taken_size += body.size;
     return body;
 }
 
@@ -227,6 +275,8 @@ void http_return_body(struct http_exchange *exchange,
                       struct qres_buffer *body) {
     struct qres_buffer *spare = &exchange->server->spare_body;
 
+    exchange->server->taken_size -= body->size;
+    wake_bodies(exchange->server, body->size);
     if (body->capacity > spare->capacity && body->capacity <= SPARE_BODY_MAX) {
         free(spare->data);
         *spare = (struct qres_buffer){body->data, 0, body->capacity};
@@ -244,5 +294,6 @@ void http_body_free(struct http_exchange *exchange) {
     }
     qres_buffer_free(&body->bytes);
     *memory_of(exchange) -= body->charged;
+    wake_bodies(exchange->server, body->charged);
     *body = (struct http_body){0};
 }

@@ -199,10 +199,10 @@ static void continue_output(struct http_exchange *exchange) {
 static void on_ready(uv_poll_t *poll, int status, int events);
 
 static void update_poll(struct http_exchange *exchange) {
+    bool can_read = !http_body_waits(exchange) && !exchange->has_eof &&
+                    exchange->in.size < READ_SIZE;
     int events =
-        (!exchange->has_eof && exchange->in.size < READ_SIZE ? UV_READABLE
-                                                             : 0) |
-        (exchange->is_blocked ? UV_WRITABLE : 0);
+        (can_read ? UV_READABLE : 0) | (exchange->is_blocked ? UV_WRITABLE : 0);
 
     if (events != exchange->poll_events) {
         exchange->poll_events = events;

@@ -53,6 +53,7 @@ struct http_body {
     unsigned age_s;
     size_t lag; /* bytes by which it is behind BODY_RATE */
     bool is_member_complete;
+    bool is_waiting; /* for memory, so its socket is not read */
 };
 
 /* Zeroed for each request. */
@@ -132,6 +133,7 @@ struct http_server {
     unsigned deferred_count;
     char machine[256];
     struct qres_buffer spare_body; /* kept until the next tick */
+    size_t taken_size;             /* by http_take_body() */
     size_t body_memory[2];         /* by `is_write` */
     struct http_bucket admitted[HTTP_CLASS_COUNT][2]; /* by `is_read_only` */
     struct http_bucket rejected;
@@ -177,6 +179,8 @@ bool http_body_add(struct http_exchange *exchange, const char *bytes,
                    size_t size);
 bool http_body_end(struct http_exchange *exchange);
 void http_body_free(struct http_exchange *exchange);
+/* Updates and returns body.is_waiting. */
+bool http_body_waits(struct http_exchange *exchange);
 /* Counts a second of receiving. Returns whether the body is overdue. */
 bool http_body_tick(struct http_exchange *exchange);
 

@@ -70,6 +70,9 @@ static void on_tick(uv_timer_t *tick) {
     for (struct http_exchange *each = server->exchanges; each != NULL;
          each = next) {
         next = each->next;
+        if (each->body.is_waiting) {
+            continue;
+        }
         if (each->phase == PHASE_BODY && http_body_tick(each)) {
             each->seconds_left = 0;
         }

@@ -117,7 +117,7 @@ struct lines {
      */
     measurement_put *put_series;
     lines_put_raw *put_raw; /* unless NULL, it replaces all parsers */
-    lines_notify *reject;   /* a line was malformed; may be NULL */
+    lines_notify *reject;   /* a line was malformed or refused; may be NULL */
     const struct message_options *options; /* may be NULL */
     struct row_clock clock;                /* the caller keeps it up to date */
     struct qres_buffer begun;              /* a line whose end is to come */

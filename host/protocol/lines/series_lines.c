@@ -18,37 +18,22 @@ static int64_t arrival_ns(const struct lines *lines, const char *time) {
                : lines->clock.now_s * SERIES_SECOND_NS;
 }
 
-/* One line on its way to lines.put_series. */
-struct delivery {
-    struct lines *lines;
-    struct qres_cell measurement;
-    bool is_refused; /* by the receiver, which has counted that itself */
-    struct fault fault;
-};
-
 static int deliver(void *context, const struct series_row *row,
                    struct fault *fault) {
-    struct delivery *delivery = context;
-    struct lines *lines = delivery->lines;
-    int result =
-        lines->put_series(lines->context, delivery->measurement, row, fault);
+    struct lines *lines = context;
 
-    delivery->is_refused = result != QRES_OK;
-    return result;
+    return lines->put_series(lines->context, (struct qres_cell){0}, row, fault);
 }
 
 /* Keeps the line as text unless it was delivered. */
-static int finish(const struct delivery *delivery, int result,
+static int finish(struct lines *lines, int result, struct fault *fault,
                   struct qres_cell line, const char *time) {
-    struct lines *lines = delivery->lines;
-
-    if (result == QRES_OK || result == QRES_E_MEMORY) {
-        return result;
+    if (fault_code(fault, result) != QRES_OK && lines->reject != NULL) {
+        lines->reject(lines->context, fault->reason);
     }
-    if (!delivery->is_refused && lines->reject != NULL) {
-        lines->reject(lines->context, delivery->fault.reason);
-    }
-    return lines_keep_text(lines, line, time);
+    return result == QRES_OK || result == QRES_E_MEMORY
+               ? result
+               : lines_keep_text(lines, line, time);
 }
 
 static struct message_parser *prepare_parser(struct lines *lines) {
@@ -113,7 +98,7 @@ static int build_untagged(struct lines *lines, const struct named_row *named,
 }
 
 int series_lines_put_row(struct lines *lines, const struct named_row *named) {
-    struct delivery delivery = {.lines = lines};
+    struct fault fault = {0};
     struct device_message message = {.now_ns =
                                          arrival_ns(lines, named->arrival),
                                      .has_quoted_numbers = !lines->is_json};
@@ -124,13 +109,13 @@ int series_lines_put_row(struct lines *lines, const struct named_row *named) {
                              .has_own_time = has_time};
     int result = lines_has_key(lines)
                      ? device_message_from_csv(prepare_parser(lines), &message,
-                                               cells, &row, &delivery.fault)
-                     : build_untagged(lines, named, &row, &delivery.fault);
+                                               cells, &row, &fault)
+                     : build_untagged(lines, named, &row, &fault);
 
     if (result == QRES_OK) {
-        result = deliver(&delivery, &row, &delivery.fault);
+        result = deliver(lines, &row, &fault);
     }
-    return finish(&delivery, result, named->text, named->arrival);
+    return finish(lines, result, &fault, named->text, named->arrival);
 }
 
 /* ---- JSON ---------------------------------------------------------------- */
@@ -198,40 +183,20 @@ bool series_lines_split_topic(struct qres_cell line, struct topic_line *parts) {
                                ',') != 0);
 }
 
-/* A builder writes a key only for a complete row. */
-static int build_topic_key(struct series_builder *builder,
-                           struct qres_cell topic, struct qres_cell *key,
-                           struct fault *fault) {
-    struct series_row row = {0};
-    int result;
-
-    series_builder_reset(builder);
-    series_builder_tag(builder, qres_cell_of("topic"), topic);
-    series_builder_field(builder, qres_cell_of("value"),
-                         (struct series_value){.type = SERIES_NULL});
-    result = series_builder_finish(builder, &row, fault);
-    *key = row.key;
-    return result;
-}
-
-static int take_message(struct delivery *delivery,
-                        const struct topic_line *parts, const char *time) {
-    struct lines *lines = delivery->lines;
+static int take_message(struct lines *lines, const struct topic_line *parts,
+                        int64_t now_ns, struct fault *fault) {
+    struct series_builder *builder = &lines->protocol.builder;
     struct device_message message = {.payload = parts->payload,
-                                     .now_ns = arrival_ns(lines, time)};
-    int result = QRES_OK;
+                                     .now_ns = now_ns};
 
     if (parts->time.size != 0 && !lines_use_arrival(lines)) {
         (void)lines_read_time(lines, parts->time, &message.now_ns);
     }
-    if (parts->topic.size != 0) {
-        result = build_topic_key(&lines->protocol.builder, parts->topic,
-                                 &message.key, &delivery->fault);
-    }
-    return result != QRES_OK
-               ? result
-               : device_message_parse(prepare_parser(lines), &message, deliver,
-                                      delivery, &delivery->fault);
+    series_builder_reset(builder);
+    series_builder_tag(builder, qres_cell_of("topic"), parts->topic);
+    RETURN_IF_ERROR(series_builder_join(builder, &message.key, fault));
+    return device_message_parse(prepare_parser(lines), &message, deliver, lines,
+                                fault);
 }
 
 /* ---- one line ------------------------------------------------------------ */
@@ -274,25 +239,23 @@ static enum series_format detect_format(const struct lines *lines,
                : FORMAT_NONE;
 }
 
-static int take_line_protocol(struct delivery *delivery, struct qres_cell line,
-                              const char *time) {
-    struct lines *lines = delivery->lines;
+static int take_line_protocol(struct lines *lines, struct qres_cell line,
+                              int64_t now_ns, struct fault *fault) {
+    struct qres_cell measurement;
     struct series_row row;
-    int result;
 
     lines->sends_line_protocol = true;
     lines->protocol.known_max = LINE_PROTOCOL_KNOWN_MAX;
-    lines->protocol.now_ns = arrival_ns(lines, time);
+    lines->protocol.now_ns = now_ns;
     lines->protocol.uses_arrival = lines_use_arrival(lines);
-    result = line_protocol_parse(&lines->protocol, line, &delivery->measurement,
-                                 &row, &delivery->fault);
-    return result == QRES_OK ? deliver(delivery, &row, &delivery->fault)
-                             : result;
+    RETURN_IF_ERROR(
+        line_protocol_parse(&lines->protocol, line, &measurement, &row, fault));
+    return lines->put_series(lines->context, measurement, &row, fault);
 }
 
 int series_lines_take(struct lines *lines, struct qres_cell line,
                       const char *time, bool *is_taken) {
-    struct delivery delivery = {.lines = lines};
+    struct fault fault = {0};
     struct topic_line parts;
     enum series_format format = lines->put_series == NULL
                                     ? FORMAT_NONE
@@ -304,21 +267,16 @@ int series_lines_take(struct lines *lines, struct qres_cell line,
         return QRES_OK;
     }
     /* A replay starts at the first waiting line, and would repeat this one. */
-    result = lines->come_again ? lines_end_row(lines) : QRES_OK;
-    if (result == QRES_OK) {
-        result = header_lines_finish(lines, time);
-    }
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(lines->come_again ? lines_end_row(lines) : QRES_OK);
+    RETURN_IF_ERROR(header_lines_finish(lines, time));
     if (format == FORMAT_INFLUX) {
-        result = take_line_protocol(&delivery, line, time);
+        result =
+            take_line_protocol(lines, line, arrival_ns(lines, time), &fault);
     } else if (format == FORMAT_STATSD) {
         result = statsd_parse(&lines->protocol.builder, line,
-                              arrival_ns(lines, time), deliver, &delivery,
-                              &delivery.fault);
+                              arrival_ns(lines, time), deliver, lines, &fault);
     } else {
-        result = take_message(&delivery, &parts, time);
+        result = take_message(lines, &parts, arrival_ns(lines, time), &fault);
     }
-    return finish(&delivery, result, line, time);
+    return finish(lines, result, &fault, line, time);
 }

@@ -277,6 +277,13 @@ static struct qres_cell trim_payload(struct qres_cell payload) {
     return message_trim(payload);
 }
 
+bool device_message_has_objects(struct qres_cell payload) {
+    struct json_scanner scanner = {.input = trim_payload(payload)};
+
+    (void)accept_token(&scanner, JSON_TOKEN_ARRAY);
+    return accept_token(&scanner, JSON_TOKEN_OBJECT);
+}
+
 int device_message_parse(struct message_parser *parser,
                          const struct device_message *message,
                          series_row_put *put, void *context,

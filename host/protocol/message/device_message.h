@@ -57,6 +57,10 @@ int device_message_from_csv(struct message_parser *parser,
                             const struct device_message *message,
                             const struct qres_cell header_and_cells[2],
                             struct series_row *row, struct fault *fault);
+/* Whether it starts with a JSON object, or with an array of them. */
+bool device_message_has_objects(struct qres_cell payload);
+/* Without white space at either end. */
+struct qres_cell message_trim(struct qres_cell text);
 /* Removes the first name from a `key` setting, or NULL; false at its end. */
 bool message_key_next(const char **rest, struct qres_cell *name);
 /* The value of an unquoted word: a number, a Boolean, null or a string. */

@@ -626,7 +626,8 @@ static bool parse_known(struct line_protocol *parser, struct qres_cell line,
     struct known_prefix *known;
 
     parser->last_prefix = find_prefix(parser, &scan);
-    if (parser->last_prefix == NAME_NONE || line.size > SERIES_ROW_SIZE_MAX) {
+    if (parser->last_prefix == NAME_NONE ||
+        line.size > SERIES_ROW_SIZE_MAX / 2) {
         return false;
     }
     known = &parser->known.items[parser->last_prefix];
@@ -645,7 +646,7 @@ static bool parse_known(struct line_protocol *parser, struct qres_cell line,
         !read_time(&scan, parser->precision_ns, &row->time_ns)) {
         return false;
     }
-    parser->memo = scan.has_known_layout ? &known->memo : NULL;
+    parser->memo = scan.has_known_layout ? &known->memo : &parser->unsaved;
     return true;
 }
 
@@ -665,7 +666,8 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
                          "a line has %zu bytes; the limit is %d", line.size,
                          LINE_PROTOCOL_SIZE_MAX);
     }
-    parser->memo = NULL;
+    parser->unsaved = (struct row_memo){0};
+    parser->memo = &parser->unsaved;
     parser->scratch.size = 0;
     if (qres_buffer_put(&parser->scratch, NULL, line.size) != QRES_OK) {
         return fault_code(fault, QRES_E_MEMORY);
@@ -691,6 +693,10 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
     }
     if (parser->key.size != 0) {
         series_builder_key(&parser->builder, parser->key);
+    }
+    if (parser->tags_measurement) {
+        series_builder_tag(&parser->builder, qres_cell_of("measurement"),
+                           scan.measurement);
     }
     *measurement = scan.measurement;
     RETURN_IF_ERROR(series_builder_finish(&parser->builder, row, fault));

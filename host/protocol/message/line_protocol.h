@@ -16,18 +16,20 @@
 typedef int measurement_put(void *context, struct qres_cell measurement,
                             const struct series_row *row, struct fault *fault);
 
-/* Zeroed, with the first five filled in. */
+/* Zeroed, with the first six filled in. */
 struct line_protocol {
     int64_t now_ns;       /* the time of lines without a timestamp */
     int64_t precision_ns; /* unit of timestamps; 0: chosen by their magnitude */
     struct qres_cell key; /* tags that every row gets; they override its own */
     bool uses_arrival;    /* timestamps are ignored */
+    bool tags_measurement; /* rows get the tag `measurement` */
     /*
      * It remembers up to so many keys, and parses only the values of their
-     * lines. Unless this is 0, `key` must be empty and `builder` has no row.
+     * lines. Unless this is 0, `key` and the builder's prefix must be empty.
      */
     size_t known_max;
-    struct row_memo *memo; /* out: for the last row, until the next; or NULL */
+    struct row_memo *memo; /* out: for the last row, until the next */
+    struct row_memo unsaved;
     struct series_builder builder;
     struct qres_buffer scratch;
     struct name_table prefixes;       /* the text before the fields */

@@ -64,8 +64,6 @@ int message_members_from_csv(struct message_parser *parser,
 bool message_member_is(const struct message_parser *parser,
                        const struct message_member *member,
                        struct qres_cell path);
-/* Without white space at either end. */
-struct qres_cell message_trim(struct qres_cell text);
 /* Records a syntax error before the scanner's position; returns QRES_E_DATA. */
 int message_syntax_error(const struct json_scanner *scanner,
                          struct json_token found, const char *expected,

@@ -17,6 +17,14 @@
 
 #define LINE_SIZE 4096 /* a longer line is logged in pieces */
 
+bool news_is_due(int64_t *logged_s, int64_t interval_s) {
+    int64_t now_s = wall_clock_s();
+    bool is_due = *logged_s == 0 || llabs(now_s - *logged_s) >= interval_s;
+
+    *logged_s = is_due ? now_s : *logged_s;
+    return is_due;
+}
+
 void news(const char *format, ...) {
     char now[40];
     va_list arguments;

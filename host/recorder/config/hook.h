@@ -60,6 +60,8 @@ void hook_remove_listener(struct hook *hook, const void *context);
 
 /* "qresd: ..." on standard error. */
 void news(const char *format, ...) PRINTF_LIKE(1, 2);
+/* Limits a repeated message. If it is due, sets `logged_s` to the time. */
+bool news_is_due(int64_t *logged_s, int64_t interval_s);
 
 /*
  * The same for an event of a stream, and for the program of `exec`, which gets

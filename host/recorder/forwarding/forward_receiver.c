@@ -91,11 +91,8 @@ void forward_receiver_cancel(void *pending) {
 
 void forward_receiver_refuse(struct forward_receiver *receiver,
                              const char *site, const char *reason) {
-    int64_t now_s = wall_clock_s();
-
     receiver->refused_count++;
-    if (llabs(now_s - receiver->logged_s) >= LOG_INTERVAL_S) {
-        receiver->logged_s = now_s;
+    if (news_is_due(&receiver->logged_s, LOG_INTERVAL_S)) {
         news("refused a forwarding request%s%s (%" PRIu64 " so far): %s",
              site[0] != '\0' ? " from site " : "", site,
              receiver->refused_count, reason);
@@ -133,8 +130,7 @@ static void count_rows(struct forward_receiver *receiver,
         return;
     }
     if (request->session == site->sessions[1] &&
-        llabs(site->stored_s - site->warned_s) >= WARN_INTERVAL_S) {
-        site->warned_s = site->stored_s;
+        news_is_due(&site->warned_s, WARN_INTERVAL_S)) {
         hook_tell(
             receiver->set->config.hook, "duplicate-site", request->site,
             "two senders use this site name, so their rows merge if tags and "

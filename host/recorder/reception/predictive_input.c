@@ -60,16 +60,6 @@ bool predictive_input_check(const struct settings *settings, bool reads_links,
 
 /* ---- log lines and events ----------------------------------------------- */
 
-static bool may_log(int64_t *logged_s) {
-    int64_t now_s = wall_clock_s();
-
-    if (now_s >= *logged_s && now_s < *logged_s + LOG_INTERVAL_S) {
-        return false;
-    }
-    *logged_s = now_s;
-    return true;
-}
-
 static const char *describe(enum predictive_notice notice) {
     switch (notice) {
     case NOTICE_FOREIGN:
@@ -108,7 +98,7 @@ static void on_notice(void *context, enum predictive_notice notice,
     const char *stream = input->stream->config.name;
 
     input->rejected += notice < NOTICE_SHARED;
-    if (!may_log(&input->logged_s[notice])) {
+    if (!news_is_due(&input->logged_s[notice], LOG_INTERVAL_S)) {
         return;
     }
     if (notice >= NOTICE_SHARED) {
@@ -173,7 +163,8 @@ static void report_losses(struct predictive_input *input,
     const char *stream = input->stream->config.name;
     char reason[200];
 
-    if (device->has_revoked && may_log(&input->revocation_logged_s)) {
+    if (device->has_revoked &&
+        news_is_due(&input->revocation_logged_s, LOG_INTERVAL_S)) {
         news("%s: device %s: dropped the rows since the last digest, because "
              "the sender's model may differ; recording continues with a key "
              "frame",
@@ -235,15 +226,12 @@ static bool has_backlog(void *context) {
            poll(&socket, 1, 0) > 0;
 }
 
-bool predictive_input_put(struct predictive_input *input,
+void predictive_input_put(struct predictive_input *input,
                           struct qres_cell datagram,
                           const struct sockaddr *from) {
     struct predictive_device *device;
     struct net_endpoint sender;
 
-    if (stream_is_full(input->stream)) {
-        return false;
-    }
     memset(&sender, 0, sizeof sender);
     sender.size =
         from->sa_family == AF_INET6 ? sizeof sender.v6 : sizeof sender.v4;
@@ -256,7 +244,6 @@ bool predictive_input_put(struct predictive_input *input,
         report_changes(input, device);
         deliver(input, device);
     }
-    return true;
 }
 
 /* ---- life cycle --------------------------------------------------------- */

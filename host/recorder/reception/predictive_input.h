@@ -31,8 +31,7 @@ predictive_input_new(const struct stream_setting *setting,
                      struct stream *stream);
 /* Restores the devices. Returns 0 or a libuv error. */
 int predictive_input_open(struct predictive_input *input, uv_udp_t *socket);
-/* Handles a datagram. False if it was dropped because the stream is full. */
-bool predictive_input_put(struct predictive_input *input,
+void predictive_input_put(struct predictive_input *input,
                           struct qres_cell datagram,
                           const struct sockaddr *from);
 /* Once a second: repeats requests, and reports silent devices. */

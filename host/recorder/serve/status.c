@@ -66,7 +66,7 @@ static void write_series(const struct source *source, struct json *json) {
     const struct stream_monitor *monitor = &stream->monitor;
 
     json_count(json, "rows_rejected", stream->stats.rejected);
-    json_count(json, "rows_routed", measurement_input_row_count(source));
+    json_count(json, "rows_routed", source->measurements.row_count);
     json_count(json, "series", series_index_count(&stream->series));
     json_count(json, "series_stuck", monitor->stuck_series);
     json_count(json, "devices", stream->series.keys.count);

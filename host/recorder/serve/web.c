@@ -113,7 +113,6 @@ static void is_told(void *context, const char *kind, const char *stream,
 }
 
 static void has_written(void *context) {
-    web_look_at_posts(context);
     web_ingest_advance(context);
 }
 
@@ -410,7 +409,6 @@ void web_close(struct web *web) {
 void web_free(struct web *web) {
     if (web != NULL) {
         http_free(web->server);
-        web_forget_posts(web);
         line_protocol_free(&web->ingest.parser);
         web_free_submission(web);
         if (web->dashboard >= 0) {

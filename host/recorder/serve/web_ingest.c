@@ -1,14 +1,15 @@
 /*
- * web_ingest.c: stores the line protocol of /write and /api/v2/write.
+ * web_ingest.c: answers the requests that write rows, once those are durable.
  *
- * Module: recorder/serve. A body is parsed in slices, and each slice is durable
- * before the next one begins. This bounds both the rows in memory and the time
- * for which other requests wait. Writers drop a batch after a 4xx status, so
- * whatever a retry can fix is 503. Importers do not retry, so a large body
- * waits while the log is crowded.
+ * Module: recorder/serve. Line protocol is parsed in slices, and each slice is
+ * durable before the next one begins. This bounds both the rows in memory and
+ * the time for which other requests wait. Writers drop a batch after a 4xx
+ * status, so whatever a retry can fix is 503. Importers do not retry, so a
+ * large body waits while the log is crowded.
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "group_commit.h"
 #include "line_protocol.h"
@@ -23,23 +24,21 @@
 #define WAIT_MAX_S        600
 #define SYNC_TIMEOUT_MS   4000 /* Telegraf gives up after 5 s */
 #define LOG_INTERVAL_S    60
-/* Unparsed bytes, of all requests, above which large bodies are refused. */
-#define HELD_SIZE_MAX ((size_t)32 << 20)
 
-/* A slice is durable in this stream once `row_count` of its rows are. */
 struct mark {
     struct stream *stream;
-    uint64_t row_count;
+    struct stream_mark input;
 };
 
 /* A request that has not been answered. */
-struct influx_write {
-    struct influx_write *next;
+struct web_write {
+    struct web_write *next;
     struct web *web;
     struct http_exchange *exchange;
     uv_timer_t timer; /* starts the next slice, or ends the wait for the disk */
     ARRAY(struct mark) marks; /* those not reached yet */
-    struct qres_buffer body;  /* empty once it is parsed */
+    bool is_post; /* to a named stream; its one slice has `line_count` rows */
+    struct qres_buffer body; /* empty once it is parsed */
     size_t body_size;
     uint64_t sliced_ms;    /* when the last slice was parsed */
     struct qres_cell rest; /* of the body */
@@ -57,37 +56,41 @@ static void on_closed(uv_handle_t *timer) {
     free(timer->data);
 }
 
-static void release_body(struct influx_write *write) {
-    write->web->ingest.held_size -= write->body.size;
-    http_return_body(write->exchange, &write->body);
-}
-
 static void discard(void *context) {
-    struct influx_write *write = context;
+    struct web_write *write = context;
     struct web_ingest *ingest = &write->web->ingest;
-    struct influx_write **at = &ingest->writes;
+    struct web_write **at = &ingest->writes;
 
     while (*at != write) {
         at = &(*at)->next;
     }
     *at = write->next;
-    release_body(write);
+    http_return_body(write->exchange, &write->body);
     ARRAY_FREE(&write->marks);
     uv_close((uv_handle_t *)&write->timer, on_closed);
 }
 
-static void refuse(struct influx_write *write, const char *code,
+static void refuse(struct web_write *write, unsigned status, const char *code,
                    const char *reason) {
     http_wait(write->exchange, &(struct http_worker){0});
-    http_refuse(write->exchange, 503, code, reason);
+    http_refuse(write->exchange, status, code, reason);
     discard(write);
 }
 
-static void acknowledge(struct influx_write *write) {
+static void acknowledge(struct web_write *write, bool is_safe) {
     char text[sizeof write->rejection.reason + 100];
 
     http_wait(write->exchange, &(struct http_worker){0});
-    if (write->rejected_count == 0) {
+    if (write->is_post) {
+        struct json json = {.memory = text, .memory_size = sizeof text};
+
+        json_open_compact(&json, NULL, '{');
+        json_count(&json, "rows", write->line_count);
+        json_bool(&json, "safe", is_safe);
+        json_close(&json, '}');
+        http_answer(write->exchange, is_safe ? 200 : 202, HTTP_JSON, text,
+                    json.size);
+    } else if (write->rejected_count == 0) {
         http_answer(write->exchange, 204, NULL, NULL, 0);
     } else {
         (void)snprintf(
@@ -102,10 +105,9 @@ static void acknowledge(struct influx_write *write) {
 /* ---- rows --------------------------------------------------------------- */
 
 /* `stream` is NULL if the line has none. */
-static void reject(struct influx_write *write, struct stream *stream,
+static void reject(struct web_write *write, struct stream *stream,
                    const struct fault *fault) {
     struct web_ingest *ingest = &write->web->ingest;
-    int64_t now_s = series_seconds(write->now_ns);
 
     if (write->rejected_count++ == 0) {
         write->first_rejected = write->line_count;
@@ -116,53 +118,16 @@ static void reject(struct influx_write *write, struct stream *stream,
         return;
     }
     ingest->rejected_count++;
-    if (llabs(now_s - ingest->logged_s) >= LOG_INTERVAL_S) {
-        ingest->logged_s = now_s;
+    if (news_is_due(&ingest->logged_s, LOG_INTERVAL_S)) {
         news("rejected line protocol from HTTP (%llu so far): %s",
              (unsigned long long)ingest->rejected_count, fault->reason);
     }
 }
 
-/* `touched` has an entry for each source, which is 1 if it gets a row. */
-static int put_point(struct influx_write *write, struct qres_cell line,
-                     struct u32_array *touched, struct stream **into,
-                     struct fault *fault) {
-    struct source_set *set = write->web->config.status->set;
-    struct line_protocol *parser = &write->web->ingest.parser;
-    struct row_memo unsaved = {0};
-    struct row_memo *memo;
-    struct qres_cell name;
-    struct series_row row;
-    struct stream *stream;
-    size_t number;
-
-    RETURN_IF_ERROR(line_protocol_parse(parser, line, &name, &row, fault));
-    memo = parser->memo != NULL ? parser->memo : &unsaved;
-    if (memo->stream == NULL || set->is_closed) {
-        memo->stream = source_set_stream(set, NULL, name, fault);
-    }
-    *into = stream = memo->stream;
-    if (stream == NULL) {
-        return fault->result;
-    }
-    /* Such a stream would buffer the same rows again with every retry. */
-    if (stream->is_failing) {
-        return fault_set(fault, QRES_E_IO, "%s", stream->failure.reason);
-    }
-    number = (size_t)((struct source *)stream->config.context - set->sources);
-    if (number >= touched->count || touched->items[number] == 0) {
-        RETURN_IF_ERROR(fault_code(fault, ARRAY_PAD(touched, number + 1)));
-        touched->items[number] = 1;
-        stream_note_input(stream);
-    }
-    return stream_put_memoized(stream, &row, memo, stream->stats.last_input_s,
-                               fault);
-}
-
 /* Counts invalid lines. Returns an error only if a retry may succeed. */
-static int put_lines(struct influx_write *write, struct u32_array *touched,
+static int put_lines(struct web_write *write, struct measurement_input *input,
                      struct fault *fault) {
-    struct source_set *set = write->web->config.status->set;
+    const struct source_set *set = input->set;
     struct line_protocol *parser = &write->web->ingest.parser;
     size_t start = write->rest.size;
     size_t stream_count = source_set_measurement_count(set);
@@ -175,15 +140,19 @@ static int put_lines(struct influx_write *write, struct u32_array *touched,
          source_set_measurement_count(set) < stream_count + SLICE_NEW_STREAMS;
          i++) {
         struct qres_cell line = line_protocol_next(&write->rest);
-        struct stream *stream = NULL;
+        struct qres_cell name;
+        struct series_row row;
 
         if (line.size == 0) {
             break;
         }
         write->line_count++;
-        (void)put_point(write, line, touched, &stream, fault);
+        input->last = NULL;
+        if (line_protocol_parse(parser, line, &name, &row, fault) == QRES_OK) {
+            (void)measurement_input_put(input, name, &row, parser->memo, fault);
+        }
         if (fault->result == QRES_E_DATA || fault->result == QRES_E_LIMIT) {
-            reject(write, stream, fault);
+            reject(write, input->last, fault);
             fault->result = QRES_OK;
         } else if (fault->result != QRES_OK) {
             break;
@@ -197,7 +166,7 @@ static int put_lines(struct influx_write *write, struct u32_array *touched,
 static void on_slice(uv_timer_t *timer);
 
 static void on_wait(uv_timer_t *timer) {
-    struct influx_write *write = timer->data;
+    struct web_write *write = timer->data;
     const struct group_commit *group =
         write->web->config.status->set->config.group;
     uint64_t waited_ms = uv_now(timer->loop) - write->sliced_ms;
@@ -208,7 +177,7 @@ static void on_wait(uv_timer_t *timer) {
     if (waited_ms >= (is_disk_slow && write->body_size <= BULK_SIZE
                           ? SYNC_TIMEOUT_MS
                           : WAIT_MAX_S * 1000)) {
-        refuse(write, "busy",
+        refuse(write, 503, "busy",
                is_disk_slow
                    ? "the disk did not sync the rows within 4 s; retry later"
                    : "a checkpoint of the write-ahead log did not finish "
@@ -219,18 +188,24 @@ static void on_wait(uv_timer_t *timer) {
 }
 
 /* Answers the request, or schedules its next slice, if the last is durable. */
-static void advance(struct influx_write *write) {
+static void advance(struct web_write *write) {
     struct mark *marks = write->marks.items;
     size_t count = 0;
 
     for (size_t i = 0; i < write->marks.count; i++) {
         struct stream *stream = marks[i].stream;
 
-        if (stream->stats.durable[STREAM_ROWS] >= marks[i].row_count) {
+        if (stream_has_synced(stream, marks[i].input)) {
             continue;
         }
+        /* A retry would duplicate posted rows, but not the frames of uplinks. */
+        if (stream->is_failing && write->is_post &&
+            stream->config.journal == NULL) {
+            acknowledge(write, false);
+            return;
+        }
         if (stream->is_failing) {
-            refuse(write, "unwritten", stream->failure.reason);
+            refuse(write, 503, "unwritten", stream->failure.reason);
             return;
         }
         stream_flush(stream); /* it may have been busy the last time */
@@ -241,7 +216,7 @@ static void advance(struct influx_write *write) {
         return;
     }
     if (write->rest.size == 0) {
-        acknowledge(write);
+        acknowledge(write, true);
     } else {
         /* With 0 ms, libuv would not poll between slices without rows. */
         (void)uv_timer_start(&write->timer, on_slice, 1, 0);
@@ -249,9 +224,9 @@ static void advance(struct influx_write *write) {
 }
 
 static void on_slice(uv_timer_t *timer) {
-    struct influx_write *write = timer->data;
+    struct web_write *write = timer->data;
     struct source_set *set = write->web->config.status->set;
-    struct u32_array touched = {0};
+    struct measurement_input input = {.set = set, .now_s = wall_clock_s()};
     struct fault fault = {0};
 
     http_extend_timeout(write->exchange, WAIT_MAX_S);
@@ -260,21 +235,18 @@ static void on_slice(uv_timer_t *timer) {
         !set->is_closed) {
         return;
     }
-    if (put_lines(write, &touched, &fault) == QRES_OK &&
-        write->rest.size == 0) {
-        release_body(write);
+    if (put_lines(write, &input, &fault) == QRES_OK && write->rest.size == 0) {
+        http_return_body(write->exchange, &write->body);
     }
-    for (size_t i = 0; i < touched.count; i++) {
-        struct stream *stream = &set->sources[i].stream;
-        struct mark mark = {stream, stream->stats.read[STREAM_ROWS]};
+    for (size_t i = 0; i < input.targets.count; i++) {
+        struct stream *stream = &set->sources[input.targets.items[i]].stream;
+        const struct mark mark = {stream, stream_mark_input(stream)};
 
-        if (touched.items[i] != 0) {
-            (void)fault_code(&fault, ARRAY_PUSH(&write->marks, mark));
-        }
+        (void)fault_code(&fault, ARRAY_PUSH(&write->marks, mark));
     }
-    ARRAY_FREE(&touched);
+    measurement_input_free(&input);
     if (fault.result != QRES_OK) {
-        refuse(write, fault.result == QRES_E_IO ? "unwritten" : "busy",
+        refuse(write, 503, fault.result == QRES_E_IO ? "unwritten" : "busy",
                fault.reason);
         return;
     }
@@ -284,9 +256,9 @@ static void on_slice(uv_timer_t *timer) {
 }
 
 void web_ingest_advance(struct web *web) {
-    struct influx_write *next;
+    struct web_write *next;
 
-    for (struct influx_write *write = web->ingest.writes; write != NULL;
+    for (struct web_write *write = web->ingest.writes; write != NULL;
          write = next) {
         next = write->next;
         if (write->marks.count != 0) {
@@ -323,28 +295,31 @@ static int64_t find_precision_ns(const char *name) {
     return 0;
 }
 
-/* Why the recorder cannot accept this body now, or NULL. */
-static const char *find_overload(const struct web *web, size_t body_size) {
-    const struct source_set *set = web->config.status->set;
+/* NULL after refusing the request. It has room for one mark. */
+static struct web_write *begin_write(const struct web_call *call) {
+    struct web_write *write = calloc(1, sizeof *write);
 
-    if (set->is_closed) {
-        return "the recorder is stopping or reloading; retry later";
+    if (write == NULL || ARRAY_RESERVE(&write->marks, 1) != QRES_OK) {
+        http_refuse(call->exchange, 503, "busy", "out of memory");
+        free(write);
+        return NULL;
     }
-    if (body_size > SLICE_SIZE && web->ingest.held_size > HELD_SIZE_MAX) {
-        return "over 32 MiB of other requests are waiting; retry later, or "
-               "send fewer at once";
-    }
-    if (source_set_is_full(set)) {
-        return "too many rows are waiting for the disk; retry later";
-    }
-    return NULL;
+    write->web = call->web;
+    write->exchange = call->exchange;
+    write->next = call->web->ingest.writes;
+    call->web->ingest.writes = write;
+    (void)uv_timer_init(call->web->config.loop, &write->timer);
+    write->timer.data = write;
+    http_wait(call->exchange,
+              &(struct http_worker){.stop = discard, .context = write});
+    return write;
 }
 
 void web_ingest_write(const struct web_call *call) {
+    const struct source_set *set = call->web->config.status->set;
     const char *precision = web_influx_parameter(call->request, "precision");
     int64_t precision_ns = find_precision_ns(precision);
-    const char *overload = find_overload(call->web, call->request->body_size);
-    struct influx_write *write;
+    struct web_write *write;
 
     if (!web_influx_begin(call->web, call->exchange) ||
         web_forward_take(call->web, call->request, call->exchange)) {
@@ -360,34 +335,118 @@ void web_ingest_write(const struct web_call *call) {
         http_refuse(call->exchange, 400, "invalid", text);
         return;
     }
-    write = overload != NULL ? NULL : malloc(sizeof *write);
-    if (write == NULL) {
-        http_refuse(call->exchange, 503, "busy",
-                    overload != NULL ? overload : "out of memory");
+    if (set->is_closed || source_set_is_full(set)) {
+        http_refuse(
+            call->exchange, 503, "busy",
+            set->is_closed
+                ? "the recorder is stopping or reloading; retry later"
+                : "too many rows are waiting for the disk; retry later");
         return;
     }
-    *write = (struct influx_write){
-        .next = call->web->ingest.writes,
-        .web = call->web,
-        .exchange = call->exchange,
-        .body = http_take_body(call->exchange),
-        .body_size = call->request->body_size,
-        .sliced_ms = uv_now(call->web->config.loop),
-        .rest = {call->request->body, call->request->body_size},
-        .now_ns = (int64_t)wall_clock_us() * 1000,
-        .precision_ns = precision_ns};
-    call->web->ingest.writes = write;
-    call->web->ingest.held_size += write->body_size;
-    (void)uv_timer_init(call->web->config.loop, &write->timer);
-    write->timer.data = write;
-    http_wait(call->exchange,
-              &(struct http_worker){.stop = discard, .context = write});
-    on_slice(&write->timer);
+    write = begin_write(call);
+    if (write != NULL) {
+        write->body = http_take_body(call->exchange);
+        write->body_size = write->body.size;
+        write->rest = qres_buffer_view(&write->body);
+        write->sliced_ms = uv_now(call->web->config.loop);
+        write->now_ns = (int64_t)wall_clock_us() * 1000;
+        write->precision_ns = precision_ns;
+        on_slice(&write->timer);
+    }
 }
 
 void web_ingest_close(struct web *web) {
-    while (web->ingest.writes != NULL) {
-        refuse(web->ingest.writes, "busy",
-               "the rows are not durable yet; retry later");
+    struct web_write *next;
+
+    for (struct web_write *write = web->ingest.writes; write != NULL;
+         write = next) {
+        next = write->next;
+        if (!write->is_post) {
+            refuse(write, 503, "busy",
+                   "the rows are not durable yet; retry later");
+        }
+    }
+}
+
+/* ---- posts to a named stream -------------------------------------------- */
+
+/* NULL: the request is refused, and has its answer. */
+static struct source *find_source(struct web *web, const char *name,
+                                  struct http_exchange *exchange) {
+    struct source *source = source_set_find(web->config.status->set, name);
+
+    if (source == NULL) {
+        http_refuse(exchange, 404, "stream",
+                    "no such stream; GET /api/v1/streams lists them");
+    } else if (source->type->post == NULL || source->part != NULL ||
+               source->lines.by_name) {
+        /* Another table in a stream has the lines of its program as text. */
+        http_refuse(exchange, 409, "source",
+                    "this stream does not accept posted rows; start qresd "
+                    "with --post NAME, using a plain name (not NAME/PART) "
+                    "and no by-name");
+    } else if (source->stream.is_failing) {
+        http_refuse(exchange, 503, "unwritten", source->stream.failure.reason);
+    } else {
+        return source;
+    }
+    return NULL;
+}
+
+static bool is_media_type(const char *type, size_t size, const char *name) {
+    return size == strlen(name) && strncasecmp(type, name, size) == 0;
+}
+
+/*
+ * A page of another site can send text/plain without a preflight request, but
+ * not without the Origin header for which http_guard() refuses it.
+ */
+static bool find_format(const char *type, enum post_format *format) {
+    static const struct {
+        const char *name;
+        enum post_format format;
+    } types[] = {{"text/csv", POST_TABLE},
+                 {"application/x-ndjson", POST_TABLE},
+                 {"application/json", POST_JSON},
+                 {"text/plain", POST_LINE_PROTOCOL}};
+    size_t size = strcspn(type, "; \t,");
+
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        if (is_media_type(type, size, types[i].name)) {
+            *format = types[i].format;
+            return true;
+        }
+    }
+    *format = POST_JSON;
+    return size > 5 && is_media_type(type + size - 5, 5, "+json");
+}
+
+void web_post(const struct web_call *call) {
+    struct source *source = find_source(call->web, call->name, call->exchange);
+    const struct qres_cell body = {call->request->body,
+                                   call->request->body_size};
+    struct fault fault = {0};
+    enum post_format format = POST_JSON;
+    struct web_write *write = source != NULL ? begin_write(call) : NULL;
+
+    if (write == NULL) {
+        return;
+    }
+    if (!find_format(call->request->type, &format)) {
+        refuse(write, 415, "type",
+               "unsupported Content-Type: expected application/json, "
+               "application/x-ndjson, text/csv, or text/plain for line "
+               "protocol");
+    } else if (source->type->post(source, format, body, &write->line_count,
+                                  &fault) == QRES_OK) {
+        write->is_post = true;
+        write->marks.items[write->marks.count++] =
+            (struct mark){&source->stream, stream_mark_input(&source->stream)};
+        advance(write);
+    } else if (fault.result == QRES_E_DATA || fault.result == QRES_E_LIMIT) {
+        refuse(write, 400, fault.result == QRES_E_DATA ? "rows" : "limit",
+               fault.reason);
+    } else {
+        refuse(write, 503, "busy", fault.reason);
     }
 }

@@ -16,9 +16,8 @@
 
 /* The state of web_ingest.c. Zeroed is ready. */
 struct web_ingest {
-    struct influx_write *writes; /* that have not been answered */
+    struct web_write *writes; /* that have not been answered */
     struct line_protocol parser;
-    size_t held_size;        /* bytes of their bodies that they keep */
     uint64_t rejected_count; /* lines that reached no stream */
     int64_t logged_s;
 };
@@ -50,7 +49,6 @@ struct web {
     int dashboard;              /* its folder; -1: there is none */
     char token[TOKEN_MOST + 1];
     char read_token[TOKEN_MOST + 1];
-    struct post *posts;                /* web_posts.c */
     struct web_submission *submission; /* web_model.c; or NULL */
     struct web_ingest ingest;
     struct web_readers readers;
@@ -122,12 +120,6 @@ web_page web_rows;
 web_page web_forecast;
 web_page web_estimates;
 
-/* web_posts.c */
-web_page web_post;
-/* Rows were written, or cannot be. */
-void web_look_at_posts(struct web *web);
-void web_forget_posts(struct web *web);
-
 /* web_influx.c */
 web_page web_influx_ping;
 web_page web_influx_ready;
@@ -144,9 +136,10 @@ bool web_forward_take(struct web *web, const struct http_request *request,
 
 /* web_ingest.c */
 web_page web_ingest_write;
+web_page web_post;
 /* Rows were written, or cannot be. */
 void web_ingest_advance(struct web *web);
-/* Answers the remaining writes with 503. */
+/* Answers the remaining line protocol with 503. */
 void web_ingest_close(struct web *web);
 
 /* web_model.c */

@@ -60,7 +60,8 @@ static double read_stream_metric(const struct stream *stream, size_t metric) {
         (double)stats->read[STREAM_ROWS],
         (double)stats->durable[STREAM_ROWS],
         (double)stats->rejected,
-        (double)measurement_input_row_count(stream->config.context),
+        (double)((const struct source *)stream->config.context)
+            ->measurements.row_count,
         (double)stats->durable[STREAM_TEXT],
         (double)stats->dropped,
         (double)stats->time_outliers,

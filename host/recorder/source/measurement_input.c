@@ -1,34 +1,20 @@
 /*
- * measurement_input.c: stores the line protocol that a source has read.
+ * measurement_input.c: passes line protocol to the streams of its measurements.
  *
  * Module: recorder/source.
  */
 #include "measurement_input.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "source_set.h"
-#include "source_table.h"
 #include "state_file.h"
-#include "text_input.h"
 
 #define LIST_PATH(config)                                                      \
     STATE_PATH("%s/archive/%s/measurements", (config)->state, (config)->name)
 
-/* What a source knows about the stream of one measurement. */
-struct target {
-    size_t waiting_size; /* its share of the source's `upstream_size` */
-    bool is_fed;
-};
-
-struct measurement_input {
-    struct series_builder builder;
-    ARRAY(struct target) targets; /* numbered like the sources */
-    struct name_table unsaved;    /* streams that the list may lack */
-    uint64_t row_count;
-    bool has_logged_failure;
-};
+static struct stream *target_at(const struct source *source, size_t index) {
+    return &source->set->sources[source->measurements.targets.items[index]]
+                .stream;
+}
 
 /* ---- the list of measurements ------------------------------------------- */
 
@@ -48,32 +34,27 @@ static int read_list(const char *path, struct name_table *names,
     return fault->result;
 }
 
-static int extend_list(const char *path, const struct name_table *added,
+static int extend_list(const struct source *source, struct name_table *names,
                        struct fault *fault) {
-    struct name_table names = {0};
-    struct qres_buffer text = {0};
-    int result = read_list(path, &names, fault);
-    uint32_t old_count = names.count;
+    const char *path = LIST_PATH(&source->stream.config);
+    uint32_t old_count;
 
-    for (uint32_t i = 0; i < added->count && result == QRES_OK; i++) {
-        if (name_table_add(&names, name_table_at(added, i)) == NAME_NONE) {
-            result = fault_code(fault, QRES_E_MEMORY);
+    RETURN_IF_ERROR(read_list(path, names, fault));
+    old_count = names->count;
+    for (size_t i = 0; i < source->measurements.targets.count; i++) {
+        if (name_table_add(names,
+                           qres_cell_of(target_at(source, i)->config.name)) ==
+            NAME_NONE) {
+            return fault_memory(fault);
         }
     }
-    if (result == QRES_OK && names.count != old_count) {
-        for (uint32_t i = 0; i < names.count; i++) {
-            (void)fault_code(
-                fault,
-                state_file_print(&text, "%s\n", name_table_at(&names, i).text));
-        }
-        result =
-            fault->result != QRES_OK
-                ? fault->result
-                : state_file_write(path, 0, qres_buffer_view(&text), fault);
+    for (uint32_t i = 0; i < names->count; i++) {
+        names->text.data[names->ends.items[i] - 1] = '\n';
     }
-    qres_buffer_free(&text);
-    name_table_free(&names);
-    return result;
+    return names->count == old_count
+               ? QRES_OK
+               : state_file_write(path, 0, qres_buffer_view(&names->text),
+                                  fault);
 }
 
 void measurement_input_list(const struct source *source,
@@ -84,177 +65,115 @@ void measurement_input_list(const struct source *source,
 
 /* This syncs on the event loop, but only after a new measurement appeared. */
 void measurement_input_tick(struct source *source) {
-    struct measurement_input *input = source->measurements;
-    const struct stream_config *config = &source->stream.config;
+    struct measurement_input *input = &source->measurements;
+    struct name_table names = {0};
     struct fault fault = {0};
 
-    if (input == NULL || input->unsaved.count == 0) {
-        return;
-    }
-    if (extend_list(LIST_PATH(config), &input->unsaved, &fault) == QRES_OK) {
-        name_table_free(&input->unsaved);
-    }
-    if (fault.result != QRES_OK && !input->has_logged_failure) {
+    if (input->saved_count == input->targets.count ||
+        extend_list(source, &names, &fault) == QRES_OK) {
+        input->saved_count = input->targets.count;
+    } else if (!input->has_logged_failure) {
         news("%s: cannot update its list of measurements, will retry: %s",
-             config->name, fault.reason);
+             source->stream.config.name, fault.reason);
     }
     input->has_logged_failure = fault.result != QRES_OK;
+    name_table_free(&names);
 }
 
 /* ---- backpressure ------------------------------------------------------- */
 
-static size_t count_targets(const struct measurement_input *input) {
-    return input == NULL ? 0 : input->targets.count;
-}
+void measurement_input_update(struct source *source) {
+    size_t count = source->measurements.targets.count;
 
-static struct target *target_at(const struct source *source, size_t number) {
-    return source->measurements->targets.items + number;
-}
-
-static void update_waiting(struct source *source, size_t number) {
-    const struct stream *stream = &source->set->sources[number].stream;
-    struct target *target = target_at(source, number);
-
-    source->stream.upstream_size -= target->waiting_size;
-    target->waiting_size = stream->pending_size + stream->writing_size;
-    source->stream.upstream_size += target->waiting_size;
-}
-
-static void flush_targets(struct source *source) {
+    if (count == 0) {
+        return;
+    }
+    source->stream.upstream_size = 0;
+    for (size_t i = 0; i < count; i++) {
+        source->stream.upstream_size += target_at(source, i)->pending_size +
+                                        target_at(source, i)->writing_size;
+    }
+    if (!stream_is_full(&source->stream)) {
+        return;
+    }
     measurement_input_tick(source);
-    for (size_t i = 0; i < count_targets(source->measurements); i++) {
-        if (target_at(source, i)->waiting_size != 0) {
-            stream_flush(&source->set->sources[i].stream);
+    for (size_t i = 0; i < count; i++) {
+        if (!target_at(source, i)->is_failing) {
+            stream_flush(target_at(source, i));
         }
     }
 }
 
+static bool is_target(const struct measurement_input *input, size_t number) {
+    return number < input->is_target.count && input->is_target.items[number];
+}
+
 void measurement_input_resume(struct source *measurement) {
     struct source_set *set = measurement->set;
-    size_t number = (size_t)(measurement - set->sources);
 
     for (size_t i = 0; i < set->settings->count; i++) {
         struct source *source = &set->sources[i];
-        struct stream *stream = &source->stream;
 
-        if (number >= count_targets(source->measurements) ||
-            !target_at(source, number)->is_fed) {
-            continue;
+        if (is_target(&source->measurements,
+                      (size_t)(measurement - set->sources))) {
+            measurement_input_update(source);
+            source->stream.config.on_flushed(source);
         }
-        update_waiting(source, number);
-        if (stream_is_full(stream)) {
-            stream_flush(&measurement->stream);
-        }
-        stream->config.on_flushed(stream->config.context);
     }
 }
 
 /* ---- rows --------------------------------------------------------------- */
 
-static int add_target(struct source *source, size_t number) {
-    struct measurement_input *input = source->measurements;
-    const char *name = source->set->sources[number].stream.config.name;
+static int add_target(struct measurement_input *input,
+                      const struct source *target) {
+    size_t number = (size_t)(target - input->set->sources);
 
-    RETURN_IF_ERROR(ARRAY_PAD(&input->targets, number + 1));
-    if (!target_at(source, number)->is_fed &&
-        name_table_add(&input->unsaved, qres_cell_of(name)) == NAME_NONE) {
-        return QRES_E_MEMORY;
+    if (!is_target(input, number)) {
+        RETURN_IF_ERROR(ARRAY_PAD(&input->is_target, number + 1));
+        RETURN_IF_ERROR(ARRAY_PUSH(&input->targets, (uint32_t)number));
+        input->is_target.items[number] = true;
     }
-    target_at(source, number)->is_fed = true;
+    input->row_count++;
     return QRES_OK;
 }
 
-static int put_in_measurement(struct source *source,
-                              struct qres_cell measurement,
-                              const struct series_row *row,
-                              struct fault *fault) {
-    struct source_set *set = source->set;
-    bool was_full = stream_is_full(&source->stream);
-    struct stream *into = source_set_stream(set, source, measurement, fault);
-    size_t number;
+int measurement_input_put(struct measurement_input *input,
+                          struct qres_cell measurement,
+                          const struct series_row *row, struct row_memo *memo,
+                          struct fault *fault) {
+    struct stream *own = input->origin != NULL ? &input->origin->stream : NULL;
+    struct stream *into;
 
-    /* Its rows would fill the buffer that all measurements share. */
-    if (into != NULL && into->writer.unstored != NULL &&
-        source->stream.config.is_lossy) {
-        return fault_set(fault, QRES_E_IO, "%s", into->writer.unstored->reason);
+    if (memo->stream == NULL || input->set->is_closed) {
+        memo->stream =
+            source_set_stream(input->set, input->origin, measurement, fault);
     }
+    input->last = into = memo->stream;
     if (into == NULL) {
         return fault->result;
     }
-    stream_note_input(into);
-    if (into == &source->stream) {
-        return stream_put_series(into, row, fault);
+    /* Every retry of a request would buffer the same rows again. */
+    if (own == NULL && into->is_failing) {
+        return fault_set(fault, QRES_E_IO, "%s", into->failure.reason);
     }
-    stream_note_time(&source->stream, series_seconds(row->time_ns));
-    RETURN_IF_ERROR(stream_put_series(into, row, fault));
-    number = (size_t)((struct source *)into->config.context - set->sources);
-    if (add_target(source, number) != QRES_OK) {
-        return fault_code(fault, QRES_E_MEMORY);
+    /* Its rows would fill the buffer that all measurements share. */
+    if (own != NULL && own->config.is_lossy && into->writer.unstored != NULL) {
+        return fault_set(fault, QRES_E_IO, "%s", into->writer.unstored->reason);
     }
-    source->measurements->row_count++;
-    update_waiting(source, number);
-    if (!was_full && stream_is_full(&source->stream)) {
-        flush_targets(source);
+    if (into->stats.last_input_s != input->now_s || into->stats.is_silent) {
+        stream_note_input(into);
+        input->now_s = into->stats.last_input_s;
     }
-    return QRES_OK;
+    if (own != NULL && own != into) {
+        stream_note_time(own, series_seconds(row->time_ns));
+    }
+    RETURN_IF_ERROR(stream_put_memoized(into, row, memo, input->now_s, fault));
+    return into == own || add_target(input, into->config.context) == QRES_OK
+               ? QRES_OK
+               : fault_memory(fault);
 }
 
-static int put_with_tag(struct source *source, struct qres_cell measurement,
-                        const struct series_row *row, struct fault *fault) {
-    struct series_builder *builder = &source->measurements->builder;
-    struct series_row tagged = *row;
-
-    series_builder_reset(builder);
-    series_builder_key(builder, row->key);
-    series_builder_tag(builder, qres_cell_of("measurement"), measurement);
-    for (size_t i = 0; i < row->field_count; i++) {
-        series_builder_field(builder, row->fields[i].name,
-                             row->fields[i].value);
-    }
-    RETURN_IF_ERROR(series_builder_finish(builder, &tagged, fault));
-    source_time_check_row(source, &tagged, true);
-    return text_input_put_series(source, &tagged, fault);
-}
-
-static bool feeds_measurements(const struct source *source) {
-    return (source->type == &stdin_source || source->type == &udp_source) &&
-           source->part == NULL && source->set != NULL &&
-           !source->stream.config.is_test;
-}
-
-int measurement_input_put(struct source *source, struct qres_cell measurement,
-                          const struct series_row *row, struct fault *fault) {
-    int result;
-
-    if (source->measurements == NULL) {
-        source->measurements = calloc(1, sizeof *source->measurements);
-    }
-    if (source->measurements == NULL) {
-        result = fault_code(fault, QRES_E_MEMORY);
-    } else if (feeds_measurements(source)) {
-        result = put_in_measurement(source, measurement, row, fault);
-    } else {
-        result = put_with_tag(source, measurement, row, fault);
-    }
-    if (result != QRES_OK) {
-        stream_reject(&source->stream, fault->reason);
-    }
-    return result;
-}
-
-uint64_t measurement_input_row_count(const struct source *source) {
-    return source->measurements == NULL ? 0 : source->measurements->row_count;
-}
-
-void measurement_input_free(struct source *source) {
-    struct measurement_input *input = source->measurements;
-
-    if (input != NULL) {
-        measurement_input_tick(source);
-        series_builder_free(&input->builder);
-        ARRAY_FREE(&input->targets);
-        name_table_free(&input->unsaved);
-        free(input);
-        source->measurements = NULL;
-    }
+void measurement_input_free(struct measurement_input *input) {
+    ARRAY_FREE(&input->targets);
+    ARRAY_FREE(&input->is_target);
 }

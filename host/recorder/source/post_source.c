@@ -7,50 +7,61 @@
  */
 #include <string.h>
 
-#include "json_token.h"
-#include "line_protocol.h"
-#include "post_batch.h"
 #include "row_reader.h"
 #include "source.h"
 #include "source_table.h"
 #include "uplink_input.h"
 #include "wall_clock.h"
 
-#define MEASUREMENT_TAG "measurement"
-
 struct request {
     struct source *source;
     struct qres_cell body;
     int64_t now_ns;
     struct message_parser parser;
-    struct post_batch batch;
+    struct row_batch batch;
+    struct series_index added;   /* the series that the stream lacks */
+    struct series_budget budget; /* with those */
     struct fault *fault;
 };
 
-/* ---- JSON and line protocol --------------------------------------------- */
+/* An index without a budget left refuses exactly the series that it lacks. */
+static int collect_row(void *context, const struct series_row *row,
+                       struct fault *fault) {
+    struct request *request = context;
+    struct series_row one = {.key = row->key, .field_count = 1};
+    struct series_budget exhausted = {0};
+    struct fault ignored = {0};
+    const uint32_t *numbers;
 
-/* Also true for an array that starts with one. */
-static bool starts_with_object(struct qres_cell body) {
-    struct json_scanner scanner = {.input = body};
-    enum json_token_kind kind = json_token_next(&scanner).kind;
-
-    if (kind == JSON_TOKEN_ARRAY) {
-        kind = json_token_next(&scanner).kind;
+    for (size_t i = 0; i < row->field_count; i++) {
+        one.fields = &row->fields[i];
+        if (series_index_add(&request->source->stream.series, &exhausted, &one,
+                             &numbers, &ignored) != QRES_OK) {
+            RETURN_IF_ERROR(series_index_add(&request->added, &request->budget,
+                                             &one, &numbers, fault));
+        }
     }
-    return kind == JSON_TOKEN_OBJECT;
+    return row_batch_put(&request->batch, row, fault);
 }
+
+static int store_row(void *context, const struct series_row *row,
+                     struct fault *fault) {
+    return source_put_row(context, *row, true, fault);
+}
+
+/* ---- JSON and line protocol --------------------------------------------- */
 
 static int collect_json(struct request *request) {
     const struct device_message message = {.payload = request->body,
                                            .now_ns = request->now_ns};
 
-    if (!starts_with_object(request->body)) {
+    if (!device_message_has_objects(request->body)) {
         return fault_set(request->fault, QRES_E_DATA,
                          "the body contains no rows; send a JSON object or an "
                          "array of objects");
     }
-    return device_message_parse(&request->parser, &message, post_batch_add,
-                                &request->batch, request->fault);
+    return device_message_parse(&request->parser, &message, collect_row,
+                                request, request->fault);
 }
 
 static bool is_line_protocol(struct qres_cell body) {
@@ -60,8 +71,8 @@ static bool is_line_protocol(struct qres_cell body) {
 }
 
 static int collect_line_protocol(struct request *request) {
-    const struct qres_cell tag = qres_cell_of(MEASUREMENT_TAG);
     struct line_protocol parser = {.now_ns = request->now_ns,
+                                   .tags_measurement = true,
                                    .uses_arrival =
                                        request->source->options.uses_arrival};
     struct qres_cell rest = request->body;
@@ -80,12 +91,7 @@ static int collect_line_protocol(struct request *request) {
         result = line_protocol_parse(&parser, line, &measurement, &row,
                                      request->fault);
         if (result == QRES_OK) {
-            series_builder_tag(&parser.builder, tag, measurement);
-            result =
-                series_builder_finish(&parser.builder, &row, request->fault);
-        }
-        if (result == QRES_OK) {
-            result = post_batch_add(&request->batch, &row, request->fault);
+            result = collect_row(request, &row, request->fault);
         }
     }
     line_protocol_free(&parser);
@@ -122,7 +128,7 @@ static int collect_table_row(struct table_reading *reading,
     return device_message_from_csv(&request->parser, &message, table, &row,
                                    reading->fault) != QRES_OK
                ? reading->fault->result
-               : post_batch_add(&request->batch, &row, reading->fault);
+               : collect_row(request, &row, reading->fault);
 }
 
 static int on_table_row(void *context, bool is_text, struct qres_cell header,
@@ -212,7 +218,7 @@ static int put_table(struct source *source, struct qres_cell body,
                      struct fault *fault) {
     uint64_t rejected = source->stream.stats.rejected;
 
-    (void)source_put_message(source, (const char *)body.text, body.size);
+    source_force_message(source, body);
     rejected = source->stream.stats.rejected - rejected;
     return rejected == 0
                ? QRES_OK
@@ -225,21 +231,19 @@ static int put_table(struct source *source, struct qres_cell body,
 static int put_series(struct request *request, enum post_format format) {
     struct table_reading reading = {
         .request = request, .fault = request->fault, .is_collecting = true};
-    int result;
 
     if (format == POST_JSON ||
-        (format == POST_TABLE && starts_with_object(request->body))) {
-        result = collect_json(request);
+        (format == POST_TABLE && device_message_has_objects(request->body))) {
+        RETURN_IF_ERROR(collect_json(request));
     } else if (format == POST_LINE_PROTOCOL ||
                is_line_protocol(request->body)) {
-        result = collect_line_protocol(request);
+        RETURN_IF_ERROR(collect_line_protocol(request));
     } else {
-        result = read_table(&reading);
+        RETURN_IF_ERROR(read_table(&reading));
     }
-    return result != QRES_OK
-               ? result
-               : post_batch_commit(&request->batch, request->source,
-                                   request->fault);
+    stream_note_input(&request->source->stream);
+    return row_batch_visit(&request->batch, store_row, request->source,
+                           request->fault);
 }
 
 /*
@@ -276,6 +280,7 @@ static int post_body(struct source *source, enum post_format format,
                               .now_ns =
                                   (int64_t)wall_clock_us() / 1000 * 1000000,
                               .parser = {.options = source->options},
+                              .budget = *source->stream.config.budget,
                               .fault = fault};
     int result;
 
@@ -297,12 +302,13 @@ static int post_body(struct source *source, enum post_format format,
         return put_table(source, body, fault);
     }
     result = put_series(&request, format);
-    *row_count = request.batch.row_count;
+    *row_count = request.batch.block.row_count;
     if (result != QRES_OK) {
         stream_reject(&source->stream, fault->reason);
     }
     message_parser_free(&request.parser);
-    post_batch_free(&request.batch);
+    row_batch_free(&request.batch);
+    series_index_free(&request.added);
     return result;
 }
 

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "measurement_input.h"
 #include "parts.h"
 #include "predictive_input.h"
 #include "source_table.h"
@@ -149,8 +148,7 @@ static void continue_test(struct source *source) {
 static void log_format(struct source *source) {
     struct stream *stream = &source->stream;
 
-    if (!stream->has_logged_columns &&
-        measurement_input_row_count(source) != 0) {
+    if (!stream->has_logged_columns && source->measurements.row_count != 0) {
         stream->has_logged_columns = true;
         news("%s: detected line protocol; each measurement is stored as a "
              "stream",
@@ -225,7 +223,8 @@ void source_free(struct source *source, bool has_time) {
     if (source->is_open && source->type->release != NULL) {
         source->type->release(source);
     }
-    measurement_input_free(source);
+    measurement_input_tick(source);
+    measurement_input_free(&source->measurements);
     uplink_input_free(source->uplinks);
     predictive_input_free(source->predictive);
     parts_free(source->part);

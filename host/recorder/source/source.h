@@ -9,16 +9,15 @@
 
 #include "device_message.h"
 #include "lines.h"
+#include "measurement_input.h"
 #include "settings.h"
 #include "source_time.h"
 #include "stream.h"
 
 #define SOURCE_READ_SIZE 65536
 
-struct measurement_input;
 struct part;
 struct predictive_input;
-struct source_set;
 struct uplink_input;
 
 struct source {
@@ -26,8 +25,8 @@ struct source {
     void *state;       /* [type->state_size] */
     const char *place; /* the argument of its key, for messages too; or NULL */
     uv_loop_t *loop;
-    struct source_set *set;                 /* that it belongs to; or NULL */
-    struct measurement_input *measurements; /* once it reads line protocol */
+    struct source_set *set; /* that it belongs to */
+    struct measurement_input measurements;
     const struct uplink_settings *uplink_settings; /* NULL: it carries rows */
     struct uplink_input *uplinks;        /* with those, once it is open */
     struct predictive_input *predictive; /* if its stream has a link */
@@ -81,10 +80,11 @@ void source_lend(uv_handle_t *handle, size_t size, uv_buf_t *buffer);
 void source_put_text(struct source *source, const char *bytes, size_t size);
 /* Parses the last line of a message or writer, whether it has ended or not. */
 void source_end_input(struct source *source);
-/* Both, for a message of complete lines. False if the stream is full. */
-bool source_put_message(struct source *source, const char *bytes, size_t size);
-/* The same even if the stream is full. */
+/* Both, for a message of complete lines, even if the stream is full. */
 void source_force_message(struct source *source, struct qres_cell message);
+/* Checks the time of a row (see source_time.h), and stores it unless a replay has. */
+int source_put_row(struct source *source, struct series_row row,
+                   bool is_explicit, struct fault *fault);
 /* Ends an incomplete line and row, so that the next bytes begin new ones. */
 void source_end_line(struct source *source);
 /* Makes the parser start with the columns of the stream's latest file. */

@@ -148,14 +148,12 @@ static void save_repeats(struct source *source) {
 
 static void log_repeat(struct source *source, const struct series_row *row,
                        enum time_repeat repeat) {
-    int64_t *logged_s = &source->time.repeat_logged_s[repeat];
     const char *name = source->stream.config.name;
     char time[40];
 
-    if (*logged_s != 0 && llabs(wall_clock_s() - *logged_s) < REPEAT_LOG_S) {
+    if (!news_is_due(&source->time.repeat_logged_s[repeat], REPEAT_LOG_S)) {
         return;
     }
-    *logged_s = wall_clock_s();
     (void)wall_clock_format(series_seconds(row->time_ns), WALL_CLOCK_SECOND,
                             time, sizeof time);
     news("%s: warning: %.*s repeats the timestamp %s with other values, %s; if "

@@ -7,9 +7,9 @@
 
 #include <string.h>
 
-#include "measurement_input.h"
 #include "parts.h"
 #include "source_set.h"
+#include "source_table.h"
 #include "uplink_input.h"
 #include "uplink_message.h"
 #include "wall_clock.h"
@@ -47,33 +47,28 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
     return stream_put_row(&source->stream, content, &row);
 }
 
-int text_input_put_series(struct source *source, const struct series_row *row,
-                          struct fault *fault) {
+int source_put_row(struct source *source, struct series_row row,
+                   bool is_explicit, struct fault *fault) {
+    source_time_check_row(source, &row, is_explicit);
     if (source->skip[STREAM_ROWS] != 0) {
         source->skip[STREAM_ROWS]--;
         return QRES_OK;
     }
-    return stream_put_series(&source->stream, row, fault);
+    return stream_put_series(&source->stream, &row, fault);
 }
 
 static int on_series(void *context, struct qres_cell measurement,
                      const struct series_row *row, struct fault *fault) {
     struct source *source = context;
-    struct series_row checked = *row;
-    int result;
+    const struct line_protocol *parser = &source->lines.protocol;
 
     if (source->stream.stats.columns == 0) {
         source->stream.stats.columns = row->field_count;
     }
-    if (measurement.size != 0) {
-        return measurement_input_put(source, measurement, row, fault);
-    }
-    source_time_check_row(source, &checked, false);
-    result = text_input_put_series(source, &checked, fault);
-    if (result != QRES_OK) {
-        stream_reject(&source->stream, fault->reason);
-    }
-    return result;
+    return measurement.size != 0 && !parser->tags_measurement
+               ? measurement_input_put(&source->measurements, measurement, row,
+                                       parser->memo, fault)
+               : source_put_row(source, *row, measurement.size != 0, fault);
 }
 
 static void on_malformed(void *context, const char *reason) {
@@ -141,8 +136,15 @@ static void suggest_uplinks(struct source *source, const char *bytes,
 
 bool source_is_full(const struct source *source) {
     return stream_is_full(&source->stream) ||
-           (measurement_input_row_count(source) != 0 &&
+           (source->measurements.row_count != 0 &&
             source_set_is_full(source->set));
+}
+
+static void finish_parsing(struct source *source, int result) {
+    if (result != QRES_OK) {
+        news("%s: out of memory: lines were lost", source->stream.config.name);
+    }
+    measurement_input_update(source);
 }
 
 void source_put_text(struct source *source, const char *bytes, size_t size) {
@@ -153,11 +155,9 @@ void source_put_text(struct source *source, const char *bytes, size_t size) {
     }
     suggest_uplinks(source, bytes, size);
     wall_clock_text(now);
-    source->lines.clock.now_s = wall_clock_s();
+    source->measurements.now_s = source->lines.clock.now_s = wall_clock_s();
     stream_note_input(&source->stream);
-    if (lines_take(&source->lines, bytes, size, now) != QRES_OK) {
-        news("%s: out of memory: lines were lost", source->stream.config.name);
-    }
+    finish_parsing(source, lines_take(&source->lines, bytes, size, now));
     note_columns(source);
 }
 
@@ -165,18 +165,9 @@ void source_end_input(struct source *source) {
     char now[40];
 
     wall_clock_text(now);
-    if (!source->is_over && lines_end_input(&source->lines, now) != QRES_OK) {
-        news("%s: out of memory: lines were lost", source->stream.config.name);
+    if (!source->is_over) {
+        finish_parsing(source, lines_end_input(&source->lines, now));
     }
-}
-
-bool source_put_message(struct source *source, const char *bytes, size_t size) {
-    if (source_is_full(source)) {
-        return false;
-    }
-    source_force_message(source,
-                         (struct qres_cell){(const uint8_t *)bytes, size});
-    return true;
 }
 
 void source_force_message(struct source *source, struct qres_cell message) {
@@ -195,8 +186,8 @@ void source_end_line(struct source *source) {
     char now[40];
 
     wall_clock_text(now);
-    if (!source->is_over && lines_end_file(&source->lines, now) != QRES_OK) {
-        news("%s: out of memory: lines were lost", source->stream.config.name);
+    if (!source->is_over) {
+        finish_parsing(source, lines_end_file(&source->lines, now));
     }
     /* The offsets of its rows are of one file. */
     if (source->part != NULL && source->lines.read != 0) {
@@ -208,10 +199,7 @@ void text_input_settle(struct source *source, bool is_end) {
     char now[40];
 
     wall_clock_text(now);
-    if (lines_settle(&source->lines, is_end, now) != QRES_OK) {
-        news("%s: out of memory%s", source->stream.config.name,
-             source->is_over ? ": the last line was lost" : "");
-    }
+    finish_parsing(source, lines_settle(&source->lines, is_end, now));
 }
 
 /* Otherwise each column would start another file when it first appears. */
@@ -278,6 +266,11 @@ void text_input_init(struct source *source, bool by_name, bool is_part) {
     source->lines.options = &source->options;
     source->lines.by_name = by_name;
     source->lines.is_part = is_part;
+    source->lines.protocol.tags_measurement =
+        source->stream.config.is_test ||
+        (source->type != &stdin_source && source->type != &udp_source);
+    source->measurements.set = source->set;
+    source->measurements.origin = source;
 }
 
 void text_input_open(struct source *source) {

@@ -13,8 +13,5 @@ void text_input_init(struct source *source, bool by_name, bool is_part);
 void text_input_open(struct source *source);
 /* Once a second, and with `is_end` after the last input. */
 void text_input_settle(struct source *source, bool is_end);
-/* Calls stream_put_series(), unless a replay has reached a stored row. */
-int text_input_put_series(struct source *source, const struct series_row *row,
-                          struct fault *fault);
 
 #endif

@@ -8,37 +8,28 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "csv_output.h"
 #include "line_protocol.h"
-#include "measurement_input.h"
 #include "setting_keys.h"
 #include "settings_mqtt.h"
 #include "source_set.h"
 #include "source_table.h"
 #include "uplink_input.h"
-#include "utf8.h"
 #include "wall_clock.h"
 
 #define PAYLOAD_SIZE_MAX ((size_t)1 << 20)
-/* Of one line of STREAM.text, before escaping multiplies them by up to 4. */
-#define TEXT_PAYLOAD_SIZE_MAX 8192
-#define TEXT_TOPIC_SIZE_MAX   4096
 
 struct topic_reader {
     char *patterns; /* each ends with a NUL byte, and the list with another */
     bool has_several;
     bool is_telegraf;
     struct mqtt_client *const *client;
-    uint64_t awaited[STREAM_INPUT_COUNT]; /* values for stats.durable */
-    uint64_t awaited_journal_size;
+    struct stream_mark awaited;
 
     struct message_parser parser;
     struct line_protocol line_parser;
     struct series_builder envelope; /* the tags of the topic */
-    struct series_builder renamed;
-    struct qres_buffer field; /* the name that the topic selects */
-    struct qres_buffer text;
-    struct qres_buffer cells;
+    struct qres_buffer
+        field; /* the name that the topic selects, and a separator */
 };
 
 /* One message on its way into a stream. */
@@ -49,76 +40,45 @@ struct delivery {
     struct qres_cell key;
     int64_t now_ns;
     bool has_names; /* the payload names its own fields */
+    bool has_lines; /* as line protocol */
     bool has_rows;
     bool is_lost;
 };
 
 /* ---- rejected messages -------------------------------------------------- */
 
-static int put_text_line(const struct delivery *delivery,
-                         struct qres_cell *rest) {
-    struct topic_reader *reader = delivery->reader;
-    struct qres_cell topic = qres_cell_of(delivery->message->topic);
-    struct stream_row row = {.header = qres_cell_of("time,line"),
-                             .time_s = wall_clock_s()};
-    char now[40];
-
-    wall_clock_text(now);
-    reader->text.size = 0;
-    reader->cells.size = 0;
-    if (utf8_escape(&reader->text, &topic, TEXT_TOPIC_SIZE_MAX) != QRES_OK ||
-        qres_buffer_put(&reader->text, " ", 1) != QRES_OK ||
-        utf8_escape(&reader->text, rest, TEXT_PAYLOAD_SIZE_MAX) != QRES_OK ||
-        csv_output_plain(&reader->cells, now) != QRES_OK ||
-        csv_output_plain(&reader->cells, ",") != QRES_OK ||
-        csv_output_string(&reader->cells, qres_buffer_view(&reader->text)) !=
-            QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    row.cells = qres_buffer_view(&reader->cells);
-    return stream_put_row(&delivery->source->stream, STREAM_TEXT, &row);
-}
-
-/* Keeps `text` in STREAM.text, in several lines if it is long. */
 static void keep_text(struct delivery *delivery, struct qres_cell text,
                       const struct fault *fault) {
-    delivery->is_lost |= fault->result == QRES_E_MEMORY;
-    while (text.size != 0 && !delivery->is_lost) {
-        delivery->is_lost = put_text_line(delivery, &text) != QRES_OK;
-    }
-}
-
-static void reject(struct delivery *delivery, struct qres_cell text,
-                   const struct fault *fault) {
+    struct stream *stream = &delivery->source->stream;
+    const char *topic = delivery->message->topic;
     char reason[400];
 
-    if (delivery->message->is_retained && fault->result != QRES_E_MEMORY) {
-        return; /* text would get the time of arrival */
+    (void)snprintf(reason, sizeof reason, "topic %.150s: %s", topic,
+                   fault->reason);
+    stream_reject(stream, reason);
+    delivery->is_lost |= fault->result == QRES_E_MEMORY ||
+                         stream_put_text(stream, topic, text) != QRES_OK;
+}
+
+/* The text of a retained message would get the time of arrival. */
+static void reject(struct delivery *delivery, struct qres_cell text,
+                   const struct fault *fault) {
+    if (!delivery->message->is_retained || fault->result == QRES_E_MEMORY) {
+        keep_text(delivery, text, fault);
     }
-    (void)snprintf(reason, sizeof reason, "topic %.150s: %s",
-                   delivery->message->topic, fault->reason);
-    stream_reject(&delivery->source->stream, reason);
-    keep_text(delivery, text, fault);
 }
 
 /* ---- tags and field names from the topic -------------------------------- */
 
 static int append_level(struct qres_buffer *name, struct qres_cell level,
                         char separator) {
-    size_t start = name->size;
+    for (size_t i = 0; i < level.size; i++) {
+        uint8_t byte =
+            level.text[i] == '/' ? (uint8_t)separator : level.text[i];
 
-    if (level.size == 0) {
-        return QRES_OK;
+        RETURN_IF_ERROR(qres_buffer_put(name, &byte, 1));
     }
-    if ((start != 0 && qres_buffer_put(name, &separator, 1) != QRES_OK) ||
-        qres_buffer_put(name, level.text, level.size) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    for (size_t i = start; i < name->size; i++) {
-        name->data[i] =
-            name->data[i] == '/' ? (uint8_t)separator : name->data[i];
-    }
-    return QRES_OK;
+    return qres_buffer_put(name, &separator, level.size != 0);
 }
 
 static char separator_of(const struct topic_reader *reader) {
@@ -132,7 +92,6 @@ static int read_topic(struct delivery *delivery, const struct mqtt_match *match,
     struct series_builder *builder = &reader->envelope;
     bool needs_topic = reader->is_telegraf;
     bool has_tags = false;
-    struct series_row row = {0};
 
     series_builder_reset(builder);
     reader->field.size = 0;
@@ -158,57 +117,18 @@ static int read_topic(struct delivery *delivery, const struct mqtt_match *match,
         series_builder_tag(builder, qres_cell_of("topic"),
                            qres_cell_of(delivery->message->topic));
     }
-    /* Only the key is used, but a row must have a field. */
-    series_builder_field(builder, qres_cell_of("value"),
-                         (struct series_value){0});
-    (void)series_builder_finish(builder, &row, fault);
-    delivery->key = row.key;
-    return fault->result;
-}
-
-/* Puts the name that the topic selects before those of the payload. */
-static int prefix_fields(const struct delivery *delivery,
-                         struct series_row *row, struct fault *fault) {
-    struct topic_reader *reader = delivery->reader;
-    struct qres_buffer *name = &reader->field;
-    size_t prefix_size = name->size;
-    char separator = separator_of(reader);
-
-    if (prefix_size == 0 || !delivery->has_names) {
-        return QRES_OK;
-    }
-    series_builder_reset(&reader->renamed);
-    series_builder_key(&reader->renamed, row->key);
-    for (size_t i = 0; i < row->field_count; i++) {
-        const struct series_field *field = &row->fields[i];
-
-        if (qres_buffer_put(name, &separator, 1) != QRES_OK ||
-            qres_buffer_put(name, field->name.text, field->name.size) !=
-                QRES_OK) {
-            return fault_code(fault, QRES_E_MEMORY);
-        }
-        series_builder_field(&reader->renamed, qres_buffer_view(name),
-                             field->value);
-        name->size = prefix_size;
-    }
-    return series_builder_finish(&reader->renamed, row, fault);
+    return series_builder_join(builder, &delivery->key, fault);
 }
 
 /* ---- payloads ----------------------------------------------------------- */
-
-static bool is_timely(const struct delivery *delivery,
-                      const struct series_row *row) {
-    return row->has_own_time || !delivery->message->is_retained;
-}
 
 static int on_row(void *context, const struct series_row *parsed,
                   struct fault *fault) {
     struct delivery *delivery = context;
     struct series_row row = *parsed;
 
-    RETURN_IF_ERROR(prefix_fields(delivery, &row, fault));
-    source_time_check_row(delivery->source, &row, false);
-    if (!is_timely(delivery, &row)) {
+    source_time_check_row(delivery->source, &row, delivery->has_lines);
+    if (!row.has_own_time && delivery->message->is_retained) {
         return QRES_OK;
     }
     delivery->has_rows = true;
@@ -216,17 +136,18 @@ static int on_row(void *context, const struct series_row *parsed,
 }
 
 static void put_device_message(struct delivery *delivery) {
-    struct topic_reader *reader = delivery->reader;
-    struct device_message message = {.payload = delivery->message->payload,
-                                     .key = delivery->key,
-                                     .now_ns = delivery->now_ns};
+    struct message_parser *parser = &delivery->reader->parser;
+    struct qres_cell field = qres_buffer_view(&delivery->reader->field);
+    const struct device_message message = {
+        .payload = delivery->message->payload,
+        .key = delivery->key,
+        .name = {field.text, field.size - (field.size != 0)},
+        .now_ns = delivery->now_ns};
     struct fault fault = {0};
 
-    if (!delivery->has_names) {
-        message.name = qres_buffer_view(&reader->field);
-    }
-    if (device_message_parse(&reader->parser, &message, on_row, delivery,
-                             &fault) != QRES_OK) {
+    parser->builder.prefix = delivery->has_names ? field : qres_cell_of("");
+    if (device_message_parse(parser, &message, on_row, delivery, &fault) !=
+        QRES_OK) {
         reject(delivery, message.payload, &fault);
     }
 }
@@ -237,6 +158,7 @@ static void put_lines(struct delivery *delivery) {
 
     parser->now_ns = delivery->now_ns;
     parser->key = delivery->key;
+    parser->builder.prefix = qres_buffer_view(&delivery->reader->field);
     for (struct qres_cell line = line_protocol_next(&rest);
          line.size != 0 && !delivery->is_lost;
          line = line_protocol_next(&rest)) {
@@ -245,37 +167,13 @@ static void put_lines(struct delivery *delivery) {
         struct series_row row;
 
         if (line_protocol_parse(parser, line, &measurement, &row, &fault) !=
-                QRES_OK ||
-            prefix_fields(delivery, &row, &fault) != QRES_OK) {
+            QRES_OK) {
             reject(delivery, line, &fault);
-        } else if (is_timely(delivery, &row)) {
-            delivery->has_rows = true;
-            if (measurement_input_put(delivery->source, measurement, &row,
-                                      &fault) != QRES_OK) {
-                keep_text(delivery, line, &fault);
-            }
+        } else if (on_row(delivery, &row, &fault) != QRES_OK) {
+            keep_text(delivery, line, &fault);
         }
     }
-}
-
-static size_t skip_blanks(struct qres_cell text, size_t at) {
-    while (at < text.size && text.text[at] != '\0' &&
-           strchr(" \t\r\n", text.text[at]) != NULL) {
-        at++;
-    }
-    return at;
-}
-
-/* An object, or an array of objects. */
-static bool is_json_object(struct qres_cell payload) {
-    bool has_mark =
-        payload.size >= 3 && memcmp(payload.text, "\xef\xbb\xbf", 3) == 0;
-    size_t at = skip_blanks(payload, has_mark ? 3 : 0);
-
-    if (at < payload.size && payload.text[at] == '[') {
-        at = skip_blanks(payload, at + 1);
-    }
-    return at < payload.size && payload.text[at] == '{';
+    parser->key = parser->builder.prefix = qres_cell_of("");
 }
 
 /* The first line may be as plain as "room temp=21.5", or be the bad one. */
@@ -290,7 +188,6 @@ static bool is_line_protocol(struct topic_reader *reader,
         return false;
     }
     line = line_protocol_next(&rest);
-    reader->line_parser.key = (struct qres_cell){0};
     if (line.size != 0 &&
         line_protocol_parse(&reader->line_parser, line, &measurement, &row,
                             &ignored) == QRES_OK) {
@@ -317,14 +214,14 @@ static void put_uplink(struct delivery *delivery) {
 static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
     struct qres_cell payload = delivery->message->payload;
     struct fault fault = {0};
-    bool is_object = is_json_object(payload);
+    bool is_object = device_message_has_objects(payload);
 
     if (payload.size > PAYLOAD_SIZE_MAX) {
         (void)fault_set(&fault, QRES_E_LIMIT,
                         "the message has %zu bytes, and the limit is %zu; "
                         "only its first %d are kept",
-                        payload.size, PAYLOAD_SIZE_MAX, TEXT_PAYLOAD_SIZE_MAX);
-        payload.size = TEXT_PAYLOAD_SIZE_MAX;
+                        payload.size, PAYLOAD_SIZE_MAX, STREAM_TEXT_SIZE_MAX);
+        payload.size = STREAM_TEXT_SIZE_MAX;
         reject(delivery, payload, &fault);
         return;
     }
@@ -332,11 +229,12 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
         put_uplink(delivery);
         return;
     }
-    delivery->has_names =
-        is_object || is_line_protocol(delivery->reader, payload);
+    delivery->has_lines =
+        !is_object && is_line_protocol(delivery->reader, payload);
+    delivery->has_names = is_object || delivery->has_lines;
     if (read_topic(delivery, match, &fault) != QRES_OK) {
         reject(delivery, payload, &fault);
-    } else if (delivery->has_names && !is_object) {
+    } else if (delivery->has_lines) {
         put_lines(delivery);
     } else {
         put_device_message(delivery);
@@ -358,7 +256,7 @@ enum topic_outcome topic_source_put(struct source *source,
     if (*pattern == '\0') {
         return TOPIC_NO_MATCH;
     }
-    if (skip_blanks(message->payload, 0) == message->payload.size) {
+    if (message_trim(message->payload).size == 0) {
         return TOPIC_EMPTY;
     }
     if (!message->is_retained) {
@@ -367,9 +265,7 @@ enum topic_outcome topic_source_put(struct source *source,
     delivery.now_ns = (int64_t)(wall_clock_us() / 1000) * 1000000;
     deliver(&delivery, &match);
     if (message->needs_acknowledgement && !source->stream.config.is_test) {
-        memcpy(reader->awaited, source->stream.stats.read,
-               sizeof reader->awaited);
-        reader->awaited_journal_size = source->stream.stats.journal_size;
+        reader->awaited = stream_mark_input(&source->stream);
     }
     if (delivery.is_lost) {
         return TOPIC_LOST;
@@ -379,12 +275,8 @@ enum topic_outcome topic_source_put(struct source *source,
 
 bool topic_source_is_durable(const struct source *source) {
     const struct topic_reader *reader = source->state;
-    const uint64_t *durable = source->stream.stats.durable;
 
-    return durable[STREAM_ROWS] >= reader->awaited[STREAM_ROWS] &&
-           durable[STREAM_TEXT] >= reader->awaited[STREAM_TEXT] &&
-           source->stream.stats.durable_journal_size >=
-               reader->awaited_journal_size;
+    return stream_has_synced(&source->stream, reader->awaited);
 }
 
 /* ---- life cycle --------------------------------------------------------- */
@@ -414,6 +306,7 @@ static int open_topics(struct source *source) {
     reader->is_telegraf =
         strcmp(source->set->settings->mqtt.naming, "telegraf") == 0;
     reader->parser.options = source->options;
+    reader->line_parser.tags_measurement = true;
     reader->line_parser.uses_arrival = source->options.uses_arrival;
     reader->parser.options.separator = separator_of(reader);
     return 0;
@@ -454,10 +347,7 @@ static void release_topics(struct source *source) {
     message_parser_free(&reader->parser);
     line_protocol_free(&reader->line_parser);
     series_builder_free(&reader->envelope);
-    series_builder_free(&reader->renamed);
     qres_buffer_free(&reader->field);
-    qres_buffer_free(&reader->text);
-    qres_buffer_free(&reader->cells);
 }
 
 const struct source_type topic_source = {

@@ -43,14 +43,14 @@ static bool resolve_address(const char *place, char reason[REASON_SIZE]) {
 
 static void take_datagram(struct source *source, const char *bytes, size_t size,
                           const struct sockaddr *from) {
-    if (source->predictive != NULL) {
-        source->stream.stats.dropped += !predictive_input_put(
-            source->predictive,
-            (struct qres_cell){(const uint8_t *)bytes, size}, from);
-        return;
-    }
-    if (size != 0 && !source_put_message(source, bytes, size)) {
-        source->stream.stats.dropped++;
+    const struct qres_cell datagram = {(const uint8_t *)bytes, size};
+
+    if (source_is_full(source)) {
+        source->stream.stats.dropped += size != 0;
+    } else if (source->predictive != NULL) {
+        predictive_input_put(source->predictive, datagram, from);
+    } else if (size != 0) {
+        source_force_message(source, datagram);
     }
 }
 

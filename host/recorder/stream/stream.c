@@ -8,8 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "csv_output.h"
 #include "membership.h"
 #include "row_buffer.h"
+#include "utf8.h"
 #include "visible.h"
 #include "wall_clock.h"
 
@@ -305,19 +307,58 @@ int stream_put_batch(struct stream *stream, const struct row_batch *batch,
     return QRES_OK;
 }
 
-void stream_reject(struct stream *stream, const char *reason) {
-    int64_t now_s = wall_clock_s();
+int stream_put_text(struct stream *stream, const char *label,
+                    struct qres_cell text) {
+    struct stream_row row = {.header = qres_cell_of("time,line"),
+                             .time_s = wall_clock_s()};
+    struct qres_buffer line = {0};
+    struct qres_buffer cells = {0};
+    bool is_kept = true;
+    char now[40];
 
+    wall_clock_text(now);
+    while (text.size != 0 && is_kept) {
+        struct qres_cell start = qres_cell_of(label != NULL ? label : "");
+
+        line.size = cells.size = 0;
+        is_kept =
+            utf8_escape(&line, &start, STREAM_TEXT_SIZE_MAX / 2) == QRES_OK &&
+            qres_buffer_put(&line, " ", label != NULL) == QRES_OK &&
+            utf8_escape(&line, &text, STREAM_TEXT_SIZE_MAX) == QRES_OK &&
+            csv_output_plain(&cells, now) == QRES_OK &&
+            csv_output_plain(&cells, ",") == QRES_OK &&
+            csv_output_string(&cells, qres_buffer_view(&line)) == QRES_OK;
+        row.cells = qres_buffer_view(&cells);
+        is_kept =
+            is_kept && stream_put_row(stream, STREAM_TEXT, &row) == QRES_OK;
+    }
+    qres_buffer_free(&line);
+    qres_buffer_free(&cells);
+    return is_kept ? QRES_OK : QRES_E_MEMORY;
+}
+
+void stream_reject(struct stream *stream, const char *reason) {
     stream->stats.rejected++;
-    if (now_s < stream->reject_logged_s ||
-        now_s >= stream->reject_logged_s + REJECT_LOG_INTERVAL_S) {
-        stream->reject_logged_s = now_s;
+    if (news_is_due(&stream->reject_logged_s, REJECT_LOG_INTERVAL_S)) {
         news("%s: rejected a row (%llu so far): %s", stream->config.name,
              (unsigned long long)stream->stats.rejected, reason);
     }
 }
 
 /* ---- flow --------------------------------------------------------------- */
+
+struct stream_mark stream_mark_input(const struct stream *stream) {
+    const struct stream_stats *stats = &stream->stats;
+
+    return (struct stream_mark){{stats->read[0], stats->read[1]},
+                                stats->journal_size};
+}
+
+bool stream_has_synced(const struct stream *stream, struct stream_mark mark) {
+    return stream->stats.durable[STREAM_ROWS] >= mark.read[STREAM_ROWS] &&
+           stream->stats.durable[STREAM_TEXT] >= mark.read[STREAM_TEXT] &&
+           stream->stats.durable_journal_size >= mark.journal_size;
+}
 
 bool stream_is_full(const struct stream *stream) {
     const struct stream *table = stream->table;

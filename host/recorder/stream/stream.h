@@ -31,6 +31,8 @@ enum stream_content {
 };
 
 #define STREAM_INPUT_COUNT 2 /* rows and text, which come from a source */
+/* Of a line of stream_put_text(), before escaping multiplies it by up to 4. */
+#define STREAM_TEXT_SIZE_MAX 8192
 
 /* The name of an archive: "oven", "oven.text" or "oven.hours". */
 void stream_archive_name(const char *stream, enum stream_content content,
@@ -119,6 +121,11 @@ struct stream_stats {
     bool is_silent;
     uint32_t silent_devices; /* these two only if the stream is predictive */
     uint32_t storm_devices;
+};
+
+struct stream_mark {
+    uint64_t read[STREAM_INPUT_COUNT];
+    uint64_t journal_size;
 };
 
 struct row_buffer;
@@ -232,6 +239,9 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
  */
 int stream_put_batch(struct stream *stream, const struct row_batch *batch,
                      struct qres_cell note);
+/* Keeps any bytes in STREAM.text, each line after `label` unless it is NULL. */
+int stream_put_text(struct stream *stream, const char *label,
+                    struct qres_cell text);
 /* Counts a row that was refused, and logs the reason at most once a minute. */
 void stream_reject(struct stream *stream, const char *reason);
 
@@ -279,6 +289,9 @@ size_t stream_open_files(const struct stream *stream,
                          struct stream_file files[STREAM_FILE_COUNT_MAX]);
 /* Reports that rows cannot be written, until a flush succeeds. */
 void stream_fail(struct stream *stream, const struct fault *fault);
+/* Marks all input so far, and tells whether that has become durable. */
+struct stream_mark stream_mark_input(const struct stream *stream);
+bool stream_has_synced(const struct stream *stream, struct stream_mark mark);
 /* Whether no row is buffered and the worker is idle. */
 bool stream_is_flushed(const struct stream *stream);
 /* The same, and the last flush succeeded. Also valid after stream_close(). */

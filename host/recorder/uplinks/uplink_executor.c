@@ -9,14 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "csv_output.h"
 #include "uplink_message.h"
-#include "utf8.h"
-#include "wall_clock.h"
-
-#define TEXT_HEADER "time,line"
-/* Of one line of STREAM.text, before escaping multiplies it by up to 4. */
-#define TEXT_SIZE_MAX 8192
 
 /* ---- output ------------------------------------------------------------- */
 
@@ -42,39 +35,13 @@ static int on_row(void *context, const struct series_row *row,
     return result;
 }
 
-/* Takes the start of `rest` as one line of STREAM.text. */
-static int put_text_line(struct uplink_executor *executor,
-                         struct qres_cell *rest) {
-    struct stream_row row = {
-        .header = {(const uint8_t *)TEXT_HEADER, sizeof TEXT_HEADER - 1},
-        .time_s = wall_clock_s()};
-    struct qres_buffer *cells = &executor->cells;
-    char now[40];
-
-    wall_clock_text(now);
-    executor->escaped.size = cells->size = 0;
-    if (utf8_escape(&executor->escaped, rest, TEXT_SIZE_MAX) != QRES_OK ||
-        csv_output_plain(cells, now) != QRES_OK ||
-        csv_output_plain(cells, ",") != QRES_OK ||
-        csv_output_string(cells, qres_buffer_view(&executor->escaped)) !=
-            QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    row.cells = qres_buffer_view(cells);
-    return stream_put_row(executor->stream, STREAM_TEXT, &row);
-}
-
 static int reject(struct uplink_executor *executor, struct qres_cell text,
                   const char *reason) {
-    int result = QRES_OK;
-
     if (!executor->is_replaying) {
         stream_reject(executor->stream, reason);
     }
-    while (text.size != 0 && result == QRES_OK && !is_stored(executor)) {
-        result = put_text_line(executor, &text);
-    }
-    return result;
+    return is_stored(executor) ? QRES_OK
+                               : stream_put_text(executor->stream, NULL, text);
 }
 
 static void on_discard(void *context, const struct uplink_frame *frame,
@@ -193,6 +160,4 @@ void uplink_executor_free(struct uplink_executor *executor) {
         uplink_receiver_destroy(executor->receiver);
     }
     qres_buffer_free(&executor->line);
-    qres_buffer_free(&executor->escaped);
-    qres_buffer_free(&executor->cells);
 }

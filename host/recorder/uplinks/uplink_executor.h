@@ -23,8 +23,6 @@ struct uplink_executor {
     uint64_t flushed_count; /* records up to the last flush */
     bool is_replaying;      /* rejections were counted by an earlier run */
     struct qres_buffer line;
-    struct qres_buffer escaped;
-    struct qres_buffer cells;
 };
 
 /* Starts again with a new receiver. Returns 0 or QRES_E_MEMORY. */

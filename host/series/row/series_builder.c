@@ -46,14 +46,14 @@ static struct qres_cell copy_text(struct series_builder *builder,
 }
 
 static bool check_name(struct series_builder *builder, const char *kind,
-                       struct qres_cell name) {
+                       struct qres_cell name, size_t size) {
     if (name.size == 0 || memchr(name.text, 0, name.size) != NULL) {
         (void)fault_set(&builder->fault, QRES_E_DATA,
                         "a %s name is empty or contains a NUL byte", kind);
-    } else if (name.size > SERIES_NAME_MAX) {
+    } else if (size > SERIES_NAME_MAX) {
         (void)fault_set(&builder->fault, QRES_E_LIMIT,
-                        "a %s name has %zu bytes; the limit is %d", kind,
-                        name.size, SERIES_NAME_MAX);
+                        "a %s name has %zu bytes; the limit is %d", kind, size,
+                        SERIES_NAME_MAX);
     }
     return builder->fault.result == QRES_OK;
 }
@@ -65,7 +65,7 @@ void series_builder_tag(struct series_builder *builder, struct qres_cell name,
     size_t count = builder->tags.count;
     size_t at = count;
 
-    if (value.size == 0 || !check_name(builder, "tag", name)) {
+    if (value.size == 0 || !check_name(builder, "tag", name, name.size)) {
         return;
     }
     if (memchr(value.text, 0, value.size) != NULL) {
@@ -136,10 +136,17 @@ void series_builder_field(struct series_builder *builder, struct qres_cell name,
     struct series_field *fields = builder->fields.items;
     size_t count = builder->fields.count;
     struct series_field field = {.value = value};
+    const struct qres_cell prefix = builder->prefix;
+    uint8_t joined[SERIES_NAME_MAX];
     size_t at;
 
-    if (!check_name(builder, "field", name)) {
+    if (!check_name(builder, "field", name, prefix.size + name.size)) {
         return;
+    }
+    if (prefix.size != 0) {
+        memcpy(joined, prefix.text, prefix.size);
+        memcpy(joined + prefix.size, name.text, name.size);
+        name = (struct qres_cell){joined, prefix.size + name.size};
     }
     if (value.type == SERIES_STRING) {
         field.value.text = copy_text(builder, value.text);
@@ -184,16 +191,22 @@ static int join_tags(struct series_builder *builder) {
                            "the tags of a row exceed %d bytes", SERIES_KEY_MAX);
 }
 
+int series_builder_join(struct series_builder *builder, struct qres_cell *key,
+                        struct fault *fault) {
+    if (builder->fault.result != QRES_OK || join_tags(builder) != QRES_OK) {
+        return fault_set(fault, builder->fault.result, "%s",
+                         builder->fault.reason);
+    }
+    *key = qres_buffer_view(&builder->key);
+    return QRES_OK;
+}
+
 int series_builder_finish(struct series_builder *builder,
                           struct series_row *row, struct fault *fault) {
     if (builder->fields.count == 0) {
         (void)fault_set(&builder->fault, QRES_E_DATA, "a row has no field");
     }
-    if (builder->fault.result != QRES_OK || join_tags(builder) != QRES_OK) {
-        return fault_set(fault, builder->fault.result, "%s",
-                         builder->fault.reason);
-    }
-    row->key = (struct qres_cell){builder->key.data, builder->key.size};
+    RETURN_IF_ERROR(series_builder_join(builder, &row->key, fault));
     row->fields = builder->fields.items;
     row->field_count = builder->fields.count;
     return QRES_OK;

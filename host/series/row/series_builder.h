@@ -12,6 +12,7 @@
 
 /* Zeroed is empty. */
 struct series_builder {
+    struct qres_cell prefix; /* the caller may set it for all field names */
     struct qres_buffer text; /* names, tag values and strings */
     ARRAY(struct series_tag) tags;
     ARRAY(struct series_field) fields;
@@ -30,6 +31,9 @@ void series_builder_key(struct series_builder *builder, struct qres_cell key);
 /* The last value of a name applies. NaN is null. */
 void series_builder_field(struct series_builder *builder, struct qres_cell name,
                           struct series_value value);
+/* Joins the tags alone. Returns as series_builder_finish(). */
+int series_builder_join(struct series_builder *builder, struct qres_cell *key,
+                        struct fault *fault);
 /*
  * Sets the key and fields of `row`, which are valid until the next reset. The
  * caller sets its time.
