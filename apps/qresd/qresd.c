@@ -14,7 +14,7 @@
 
 #include "cadence_scan.h"
 #include "child_process.h"
-#include "coding.h"
+#include "log_checkpoint.h"
 #include "estimates_child.h"
 #include "fit_child.h"
 #include "forward_child.h"
@@ -245,12 +245,8 @@ int main(int argc, char **argv) {
     int code = QRESD_EXIT_USAGE;
 
     child_bind_to_parent();
-    if (argc == 3 && strcmp(argv[1], CHECKPOINT_OPTION) == 0) {
-        (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
-        return checkpoint_here(argv[2]);
-    }
-    if (argc == 5 && strcmp(argv[1], CODING_OPTION) == 0) {
-        return code_here(argv[2], argv[3], argv[4]);
+    if (checkpoint_run_child(argc, argv)) {
+        return 0;
     }
     if (argc >= 4 && strcmp(argv[1], ROWS_OPTION) == 0) {
         return rows_print(argv + 2);

@@ -78,15 +78,17 @@ int archive_open(struct archive *archive, const char *state, const char *stream,
 static const struct pack_job by_day = {.level = QRES_LEVEL_DEFAULT,
                                        .record_min = PACK_NO_RECORD};
 
-static void leave_file(struct archive *archive) {
-    if (archive->link != 0 && archive->logged.size == 0) {
+void archive_leave(struct archive *archive) {
+    if (archive->link != 0 && archive->logged_size == 0) {
         row_tail_unlink_log(archive->tail);
+    } else if (archive->logged_size != 0 && !row_tail_has_name(archive->tail)) {
+        /* A checkpoint would not find the tail. */
+        (void)row_tail_restore(archive->tail, &(struct fault){0});
     }
     if (archive->tail != NULL) {
         row_tail_close(archive->tail);
     }
-    archive->link = 0;
-    qres_buffer_free(&archive->logged);
+    archive->link = archive->logged_size = 0;
     free(archive->tail);
     archive->tail = NULL;
     free(archive->path);
@@ -108,8 +110,14 @@ int archive_code(const char *path, int tail, uint64_t size, const char *names,
     struct row_tail rows;
     struct row_text text;
     struct qres_buffer named = {0};
-    int result = row_tail_borrow(&rows, path, tail, size, fault);
+    int result = row_tail_borrow(&rows, path, tail, fault);
 
+    if (result == QRES_OK && rows.saved != size) {
+        result = fault_set(
+            fault, QRES_E_DATA,
+            "the write-ahead log differs from the data written to it, so rows "
+            "may be lost; check whether another program modified it");
+    }
     text = rows.rows;
     if (result == QRES_OK && text.kind == ROWS_ONLY &&
         access(path, F_OK) != 0) {
@@ -123,11 +131,8 @@ int archive_code(const char *path, int tail, uint64_t size, const char *names,
     if (result == QRES_OK) {
         result = fold_rows(path, &rows, &text, &by_day, fault);
     }
-    if (rows.is_in_doubt) {
-        result = fault->result = QRES_E_STATE;
-    }
     qres_buffer_free(&named);
-    row_tail_give_back(&rows);
+    row_tail_close(&rows);
     return result;
 }
 
@@ -137,47 +142,28 @@ static uint64_t size_of(const char *path) {
     return stat(path, &facts) == 0 ? (uint64_t)facts.st_size : 0;
 }
 
-int archive_checkpoint(struct archive *archive, struct fault *fault) {
-    const struct row_text rows = {archive->logged.data, archive->logged.size,
-                                  ROWS_ONLY, 0, 0};
-    int result =
-        rows.size == 0 ? QRES_OK : row_tail_add(archive->tail, &rows, 1, fault);
-
-    if (result == QRES_OK) {
-        qres_buffer_free(&archive->logged);
-    }
-    return result;
-}
-
 int archive_fold(struct archive *archive, struct fault *fault) {
     struct row_tail *tail = archive->tail;
+    uint64_t text_size = tail->saved + archive->logged_size;
     uint64_t size = size_of(archive->path);
-    archive_coder *code =
-        archive->coder != NULL ? archive->coder : archive_code;
-    int result = archive_checkpoint(archive, fault);
 
-    if (result == QRES_OK) {
-        result = row_tail_repair(tail, fault);
+    RETURN_IF_ERROR(row_tail_repair(tail, fault));
+    archive->link = archive->logged_size = 0; /* the coder removes the link */
+    if (archive->coder(archive->path, tail->fd, text_size,
+                       (const char *)archive->head.data, fault) != QRES_OK) {
+        archive_leave(archive);
+        return fault->result;
     }
-    if (result == QRES_OK) {
-        archive->link = 0; /* the coder replaces the header */
-        result = code(archive->path, tail->fd, tail->saved,
-                      (const char *)archive->head.data, fault);
-    }
-    if (result == QRES_OK) {
-        archive->gain.before += tail->saved;
-        /* A group that was small may have been coded anew with these. */
-        archive->gain.after += size_of(archive->path) - size;
-        archive->gain_rows += archive->waiting;
-        tail->saved = 0;
-        tail->has_excess = true; /* the coder may have failed to empty it */
-        archive->coded += archive->waiting;
-        archive->waiting = 0;
-        archive->is_begun = true;
-    } else if (result == QRES_E_STATE) {
-        leave_file(archive); /* whoever opens it finds out */
-    }
-    return result;
+    archive->gain.before += text_size;
+    /* A group that was small may have been coded anew with these. */
+    archive->gain.after += size_of(archive->path) - size;
+    archive->gain_rows += archive->waiting;
+    tail->saved = 0;
+    tail->has_excess = true; /* the coder may have failed to empty it */
+    archive->coded += archive->waiting;
+    archive->waiting = 0;
+    archive->is_begun = true;
+    return QRES_OK;
 }
 
 bool archive_has_left(const struct archive *archive) {
@@ -185,13 +171,9 @@ bool archive_has_left(const struct archive *archive) {
 }
 
 /* The day is over, or the table: its last rows are coded as well. */
-int archive_end(struct archive *archive, struct fault *fault) {
+void archive_end(struct archive *archive) {
     struct fault ignored = {0};
-    int result = archive_checkpoint(archive, fault);
 
-    if (result != QRES_OK) {
-        return result;
-    }
     /* Where that fails they stay in the tail, which readers know. */
     if (archive->tail != NULL && archive->tail->saved != 0) {
         archive->old_files += strcmp(archive->day, archive->coded_since) < 0;
@@ -200,8 +182,7 @@ int archive_end(struct archive *archive, struct fault *fault) {
             (void)archive_fold(archive, &ignored);
         }
     }
-    leave_file(archive);
-    return QRES_OK;
+    archive_leave(archive);
 }
 
 /* Whether the next file may do, where this one did not. */
@@ -301,7 +282,7 @@ static int try_file(struct archive *archive, const char *day, unsigned number,
         result = look_at_file(archive, fault);
     }
     if (result != QRES_OK) {
-        leave_file(archive);
+        archive_leave(archive);
     }
     return result;
 }
@@ -310,6 +291,9 @@ static int begin_file(struct archive *archive, const char *day,
                       struct qres_cell head, struct fault *fault) {
     int result;
 
+    if (access(archive->folder, F_OK) != 0) {
+        RETURN_IF_ERROR(archive_make_folder(archive->folder, fault));
+    }
     archive->file_quotes_strings = archive->quotes_strings;
     archive->head.size = 0;
     if (qres_buffer_put(&archive->head, head.text, head.size) != QRES_OK ||
@@ -344,51 +328,37 @@ static int add_rows(struct archive *archive, struct qres_cell rows,
                     struct fault *fault) {
     uint8_t kind = archive->is_begun ? ROWS_ONLY : head_kind(archive);
     bool is_first = archive->tail->saved == 0;
-    /* Rows are logged only after the first ones. */
-    const struct qres_buffer *before =
-        is_first && !archive->is_begun ? &archive->head : &archive->logged;
+    size_t head_size = is_first && !archive->is_begun ? archive->head.size : 0;
     uint8_t head_lines =
         archive->is_begun ? 0 : count_head_lines(archive->head.size);
     const struct row_text pieces[] = {
-        {before->data, before->size, kind, head_lines, 0},
+        {archive->head.data, head_size, kind, head_lines, 0},
         {rows.text, rows.size, kind, 0, 0}};
-    int result;
 
     if (is_first && archive->uses_log) {
         archive->tail->new_link = tail_link_make();
     }
-    result = row_tail_add(archive->tail, pieces, 2, fault);
-    if (result != QRES_OK) {
-        return result;
-    }
-    archive->link = is_first ? archive->tail->new_link : archive->link;
+    RETURN_IF_ERROR(row_tail_add(archive->tail, pieces, 2, fault));
+    archive->link = archive->tail->new_link;
     archive->waiting += rows_count(rows.text, rows.size);
-    qres_buffer_free(&archive->logged);
     return QRES_OK;
 }
 
-bool archive_can_log(const struct archive *archive, size_t size,
-                     const char *today) {
-    return archive->link != 0 && size != 0 && size <= LOGGED_SIZE_MAX &&
-           strcmp(archive->put_day, today) == 0;
+/* A pending truncation would remove the rows that a checkpoint has added. */
+bool archive_can_log(const struct archive *archive, size_t size) {
+    return archive->link != 0 && !archive->tail->has_excess && size != 0 &&
+           size <= (archive->logged_size == 0 ? LOGGED_SIZE_MAX
+                                              : SHARED_LOG_PAYLOAD_MAX);
 }
 
 int archive_log(struct archive *archive, struct qres_cell rows, uint64_t count,
                 struct shared_log_writer *log, struct fault *fault) {
-    size_t before = archive->logged.size;
-    int result = fault_code(
-        fault, qres_buffer_put(&archive->logged, rows.text, rows.size));
-
-    if (result == QRES_OK) {
-        result = tail_link_log(log, archive->tail->path, archive->link,
-                               archive->tail->saved + before, rows, fault);
-    }
-    if (result == QRES_OK) {
-        archive->waiting += count;
-    } else {
-        archive->logged.size = before;
-    }
-    return result;
+    RETURN_IF_ERROR(tail_link_log(log, archive->tail->path, archive->link,
+                                  archive->tail->saved + archive->logged_size,
+                                  rows, fault));
+    archive->logged_size += rows.size;
+    archive->waiting += count;
+    return QRES_OK;
 }
 
 /* Retention must know of late rows before they are acknowledged. */
@@ -418,44 +388,39 @@ bool archive_is_at(const struct archive *archive, const char *day,
            memcmp(archive->head.data, head.text, head.size) == 0;
 }
 
-int archive_turn(struct archive *archive, const char *day,
-                 struct qres_cell head, struct fault *fault) {
-    int result = QRES_OK;
-
-    QRES_ASSERT(archive->folder != NULL && strlen(day) < ARCHIVE_DAY_SIZE);
+void archive_leave_if_moved(struct archive *archive) {
     if (is_open(archive) && !row_tail_has_name(archive->tail)) {
-        struct fault ignored = {0};
-
-        (void)archive_checkpoint(archive, &ignored); /* if it was moved */
         (void)fault_set(&archive->passed, QRES_E_FOUND,
                         "its write-ahead log was deleted or moved");
-        leave_file(archive);
-        result = archive_make_folder(archive->folder, fault);
-        if (result != QRES_OK) {
-            return result;
-        }
+        archive_leave(archive);
     }
-    if (archive_is_at(archive, day, head)) {
-        return QRES_OK;
+}
+
+int archive_turn(struct archive *archive, const char *day,
+                 struct qres_cell head, struct fault *fault) {
+    QRES_ASSERT(archive->folder != NULL && strlen(day) < ARCHIVE_DAY_SIZE);
+    archive_leave_if_moved(archive);
+    if (!archive_is_at(archive, day, head)) {
+        archive_end(archive);
+        RETURN_IF_ERROR(begin_file(archive, day, head, fault));
     }
-    result = archive_end(archive, fault);
-    return result == QRES_OK ? begin_file(archive, day, head, fault) : result;
+    return note_arrival(archive, fault);
 }
 
 int archive_put(struct archive *archive, const char *day, struct qres_cell head,
                 struct qres_cell rows, struct fault *fault) {
-    int result = archive_turn(archive, day, head, fault);
-
-    if (result == QRES_OK) {
-        result = note_arrival(archive, fault);
+    RETURN_IF_ERROR(archive_turn(archive, day, head, fault));
+    /* Only checkpoints write to a tail that continues in the log. */
+    if (archive->logged_size != 0) {
+        RETURN_IF_ERROR(archive_fold(archive, fault));
     }
-    return result == QRES_OK ? add_rows(archive, rows, fault) : result;
+    return add_rows(archive, rows, fault);
 }
 
 void archive_release(struct archive *archive, const char *day) {
     if (is_open(archive) && !archive->tail->has_excess &&
-        archive->logged.size == 0 && strcmp(archive->put_day, day) < 0) {
-        leave_file(archive);
+        strcmp(archive->put_day, day) < 0) {
+        archive_leave(archive);
     }
 }
 
@@ -467,14 +432,14 @@ bool archive_is_due(const struct archive *archive) {
                                    : enough;
     if (archive->is_behind) {
         return archive->waiting != 0 &&
-               archive->tail->saved + archive->logged.size >= BEHIND_SIZE;
+               archive->tail->saved + archive->logged_size >= BEHIND_SIZE;
     }
     /* The sooner there is a file, the sooner others find it. */
     return archive->waiting >= (archive->coded == 0 ? TELLING_ROWS : enough);
 }
 
 void archive_close(struct archive *archive) {
-    leave_file(archive);
+    archive_leave(archive);
     qres_buffer_free(&archive->head);
     free(archive->folder);
     free(archive->arrivals);

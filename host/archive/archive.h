@@ -19,9 +19,9 @@ struct shared_log_writer;
 #define ARCHIVE_DAY_SIZE 11 /* "2026-12-20" */
 
 /*
- * Codes the first `size` bytes of rows of an open tail into the file beside it,
- * and empties the tail. If somebody took the file away, `names` is the first
- * line of another. QRES_E_STATE: nobody knows how far that came.
+ * Compresses the rows of a locked tail, `size` bytes with the logged ones, into
+ * the file beside it, and empties the tail. If that file was deleted, `names` is
+ * the header row of a new one.
  */
 typedef int archive_coder(const char *path, int tail, uint64_t size,
                           const char *names, struct fault *fault);
@@ -33,7 +33,7 @@ struct archive_gain {
 };
 
 struct archive {
-    archive_coder *coder;    /* what does that; NULL: archive_code */
+    archive_coder *coder;    /* the caller sets it */
     char *folder;            /* of the stream */
     char *path;              /* of the file that grows; NULL: none does */
     struct row_tail *tail;   /* beside it */
@@ -57,9 +57,9 @@ struct archive {
     bool is_behind;           /* more rows come at once: larger groups */
     struct archive_gain gain; /* of the rows that were coded since it opened */
     uint64_t gain_rows;
-    bool uses_log;             /* the caller sets it; see archive_log() */
-    uint64_t link;             /* of the tail, see tail_link.h; or 0 */
-    struct qres_buffer logged; /* rows that follow those in the tail */
+    bool uses_log;        /* the caller sets it; see archive_log() */
+    uint64_t link;        /* of the tail, see tail_link.h; or 0 */
+    uint64_t logged_size; /* of the rows that follow tail->saved */
 };
 
 /* Makes the folder. Names have letters, digits, '-', '_' and '.'. */
@@ -84,22 +84,21 @@ bool archive_is_at(const struct archive *archive, const char *day,
                    struct qres_cell head);
 /*
  * Whether the open file can take so many bytes of rows through a recorder's
- * log. Its first rows, the first of each day and large amounts need
- * archive_put().
+ * log. Its first rows and large amounts need archive_put().
  */
-bool archive_can_log(const struct archive *archive, size_t size,
-                     const char *today);
+bool archive_can_log(const struct archive *archive, size_t size);
 /*
- * Adds `count` rows to the next commit of the log, and keeps a copy. The caller
- * commits them before any call that writes to the archive. Returns as
- * shared_log_add().
+ * Adds `count` rows to the next commit of the log. The caller commits them
+ * before any call that writes or closes the file. Returns as shared_log_add().
  */
 int archive_log(struct archive *archive, struct qres_cell rows, uint64_t count,
                 struct shared_log_writer *log, struct fault *fault);
-/* Makes the logged rows durable in the tail, so that the log may drop them. */
-int archive_checkpoint(struct archive *archive, struct fault *fault);
-/* Checkpoints, compresses and closes the open file, if there is one. */
-int archive_end(struct archive *archive, struct fault *fault);
+/* Closes the open file, if there is one. Its logged rows stay in the log. */
+void archive_leave(struct archive *archive);
+/* The same, if its tail was deleted or moved. Its logged rows follow it. */
+void archive_leave_if_moved(struct archive *archive);
+/* Compresses and closes the open file, if there is one. */
+void archive_end(struct archive *archive);
 /* Rows in a file and its tail; 0 if it is not there. */
 int archive_count(const char *path, uint64_t *rows, struct fault *fault);
 /*
@@ -112,10 +111,10 @@ void archive_release(struct archive *archive, const char *day);
  * memory for some thousand of them: several archives do it in turn.
  */
 bool archive_is_due(const struct archive *archive);
+/* After an error the file is closed, and opening it again recovers it. */
 int archive_fold(struct archive *archive, struct fault *fault);
 /* Whether files ended as plain rows. */
 bool archive_has_left(const struct archive *archive);
-/* Logged rows that were not checkpointed remain only in the log. */
 void archive_close(struct archive *archive);
 
 /*

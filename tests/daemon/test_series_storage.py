@@ -131,6 +131,25 @@ def unwritable_stream_fails_alone(node):
     assert column(node, "m", "v") == [str(i) for i in range(75)]
 
 
+def unwritable_table_fails_alone(node):
+    server = Influx(node, "--stdin", "bad")
+    for i in range(2):  # the second row is only in the log
+        server.process.write("v\n" * (i == 0) + f"{i}\n")
+        node.wait_for(lambda i=i: node.has_safe("bad", i + 1))
+    (tail,) = node.state.glob("archive/bad/*-tail")
+    content = tail.read_bytes()
+    tail.write_bytes(b"?" + content)  # permissions would not stop root
+    fill_log(server, 0, 30)
+    assert "cannot checkpoint the write-ahead log: bad/" in node.log, node.log
+    tail.write_bytes(content)
+    assert column(node, "bad", "v") == ["0", "1"]
+    server.process.write("2\n")
+    node.wait_for(lambda: node.has_safe("bad", 3))
+    server.stop()
+    assert not list(node.state.glob("wal/*"))
+    assert column(node, "bad", "v") == ["0", "1", "2"]
+
+
 def retention_waits_for_rows_in_a_kept_log(node):
     """Otherwise each checkpoint stores them again, and rollups count them twice."""
     obstacle = node.state / "archive/bad/series/write.lock"
@@ -178,6 +197,7 @@ def damaged_definition_loses_no_other_record(node):
 CASES = (
     bulk_writer_waits_while_live_writer_continues,
     unwritable_stream_fails_alone,
+    unwritable_table_fails_alone,
     retention_waits_for_rows_in_a_kept_log,
     no_write_is_refused_at_100000_series,
     damaged_definition_loses_no_other_record,

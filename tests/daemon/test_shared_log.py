@@ -18,16 +18,21 @@ def send(node, process, text, rows):
     node.wait_for(lambda: node.has_safe("x", rows))
 
 
-def crash_with_logged_rows(node):
+def log_rows(node):
     """Leaves the first of four rows in the tail and three in a commit each."""
     process = node.start("--stdin", "x", "--sync", "10ms")
     rows = [f"{HOUR}:00:0{i}Z,{7000 + i}" for i in range(4)]
     for i, row in enumerate(rows):
         send(node, process, "time,v\n" * (i == 0) + row + "\n", i + 1)
+    assert "7001" not in (node.state / "archive/x/2026-03-01.qres-tail").read_text()
+    return process, ["time,v", *rows]
+
+
+def crash_with_logged_rows(node):
+    process, rows = log_rows(node)
     process.kill()
     node.end(process)
-    assert "7001" not in (node.state / "archive/x/2026-03-01.qres-tail").read_text()
-    return ["time,v", *rows]
+    return rows
 
 
 def qres(*words, **options):
@@ -59,6 +64,16 @@ def damage_is_reported_and_later_rows_survive(node):
     assert "wal/0.wal is damaged" in node.said, node.said
     assert [path.name for path in log.parent.iterdir()] == ["0.wal.damaged"]
     assert node.query("x") == rows
+
+
+def rows_survive_a_deleted_log_and_a_moved_stream(node):
+    process, rows = log_rows(node)
+    (node.state / "wal/0.wal").unlink()
+    rows.append(f"{HOUR}:00:09Z,9")
+    send(node, process, rows[-1] + "\n", 5)
+    (node.state / "archive/x").rename(node.state / "archive/y")
+    assert node.end(process) == 0
+    assert node.query("y") == rows
 
 
 def rows_wait_for_the_sync_interval(node):
@@ -126,6 +141,7 @@ def a_thousand_streams_start(node):
 CASES = (
     file_commands_include_logged_rows,
     damage_is_reported_and_later_rows_survive,
+    rows_survive_a_deleted_log_and_a_moved_stream,
     rows_wait_for_the_sync_interval,
     alternating_days_share_their_syncs,
     claimed_stream_fails_alone,

@@ -120,8 +120,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     FUZZ_REQUIRE(total <= size);
     (void)snprintf(tail, sizeof tail, "%s/archive/s/f", state);
     FUZZ_REQUIRE(tail_link_collect(tail, LINK, &records, &fault) == result);
-    FUZZ_REQUIRE(tail_link_apply(&records, &text) == QRES_OK);
-    FUZZ_REQUIRE(text.size <= size);
+    FUZZ_REQUIRE(tail_link_apply(&records, &text, &total) != QRES_E_MEMORY);
+    FUZZ_REQUIRE(total <= text.size && text.size <= size);
     qres_buffer_free(&records);
     qres_buffer_free(&text);
     return 0;

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "coding.h"
 #include "group_commit.h"
 #include "rows.h"
 #include "source.h"
@@ -136,8 +135,8 @@ static void rows_reach_their_days_and_the_monitor(void **state) {
 int main(int argc, char **argv) {
     static struct rows rows;
 
-    if (argc == 5 && strcmp(argv[1], CODING_OPTION) == 0) {
-        return code_here(argv[2], argv[3], argv[4]);
+    if (checkpoint_run_child(argc, argv)) {
+        return 0;
     }
     ROWS_TEST(&rows, rows_reach_their_days_and_the_monitor);
     return rows_run("recorder_stream", &rows);

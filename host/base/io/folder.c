@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -42,27 +43,66 @@ int folder_sync_file(int file) {
     return 0;
 }
 
-int folder_sync(const char *path) {
+static int open_parent(const char *path) {
     char *folder = folder_of(path);
-    int file = -1;
+    int file =
+        folder != NULL ? open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    int error = errno;
+
+    free(folder);
+    errno = error;
+    return file;
+}
+
+int folder_sync(const char *path) {
+    int file = open_parent(path);
     int result;
     int error;
 
-    if (folder != NULL) {
-        file = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    }
     if (file < 0) {
-        error = errno;
-        free(folder);
-        errno = error;
-        return error == EACCES ? 0 : -1;
+        return errno == EACCES ? 0 : -1;
     }
     result = folder_sync_file(file);
     error = errno;
     (void)close(file);
-    free(folder);
     errno = error;
     return result;
+}
+
+int folder_lock(const char *path) {
+    int lock = open_parent(path);
+
+    while (lock >= 0 && flock(lock, LOCK_EX) != 0) {
+        if (errno != EINTR) {
+            (void)close(lock);
+            return -1;
+        }
+    }
+    return lock;
+}
+
+bool folder_has_file(int fd, const char *path) {
+    struct stat own;
+    struct stat named;
+
+    return fstat(fd, &own) == 0 && stat(path, &named) == 0 &&
+           own.st_ino == named.st_ino && own.st_dev == named.st_dev;
+}
+
+bool file_write_at(int fd, const uint8_t *bytes, size_t size, uint64_t offset) {
+    while (size != 0) {
+        ssize_t count = pwrite(fd, bytes, size, (off_t)offset);
+
+        if (count < 0 && errno != EINTR) {
+            return false;
+        }
+        if (count > 0) {
+            bytes += count;
+            offset += (size_t)count;
+            size -= (size_t)count;
+        }
+    }
+    return true;
 }
 
 int folder_make(const char *path, mode_t mode) {

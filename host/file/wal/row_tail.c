@@ -24,9 +24,7 @@
 #include "tail_link.h"
 #include "writeback.h"
 
-#define LINE_SIZE      64
-#define PIECE_SIZE     ((size_t)1 << 16)
-#define LOOK_COUNT_MAX 100
+#define LINE_SIZE 64
 
 /* ---- the line ----------------------------------------------------------- */
 
@@ -40,6 +38,21 @@ static void write_line(const struct row_text *rows,
 
     memset(line + size, ' ', (size_t)(LINE_SIZE - size));
     line[LINE_SIZE - 1] = '\n';
+}
+
+static int write_at(const struct row_tail *tail, const void *bytes, size_t size,
+                    uint64_t offset, struct fault *fault) {
+    return file_write_at(tail->fd, bytes, size, offset)
+               ? QRES_OK
+               : fault_system(fault, "cannot write the write-ahead log");
+}
+
+static int write_head(const struct row_tail *tail, const struct row_text *rows,
+                      const struct tail_fold *fold, struct fault *fault) {
+    char line[LINE_SIZE + 1];
+
+    write_line(rows, fold, line);
+    return write_at(tail, line, LINE_SIZE, 0, fault);
 }
 
 /* Places are fixed; what is not as it would be written is no such line. */
@@ -59,28 +72,6 @@ static bool read_line(struct row_tail *tail, const char *line) {
 
 /* ---- reading ------------------------------------------------------------ */
 
-static int read_text(struct row_tail *tail, struct fault *fault) {
-    struct input in = {0};
-    uint8_t *piece = malloc(PIECE_SIZE);
-    size_t got = PIECE_SIZE;
-    int result = QRES_OK;
-
-    if (piece == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
-    }
-    in.fd = tail->fd;
-    in.can_seek = true;
-    while (got == PIECE_SIZE && result == QRES_OK) {
-        result = input_read(&in, piece, PIECE_SIZE, &got, fault);
-        if (result == QRES_OK &&
-            qres_buffer_put(&tail->text, piece, got) != QRES_OK) {
-            result = fault_set(fault, QRES_E_MEMORY, "out of memory");
-        }
-    }
-    free(piece);
-    return result;
-}
-
 /*
  * What was not synced when the power went may be zeros, or a part of a row.
  */
@@ -97,11 +88,17 @@ static bool is_incomplete(const uint8_t line[LINE_SIZE]) {
                 0);
 }
 
-static int take_rows(struct row_tail *tail, struct fault *fault) {
+static int read_tail_rows(struct row_tail *tail, struct fault *fault) {
+    struct input in = {.fd = tail->fd, .can_seek = true};
     struct qres_buffer *text = &tail->text;
     char line[LINE_SIZE + 1] = "";
     const uint8_t *zero;
 
+    qres_buffer_free(text);
+    tail->rows = (struct row_text){0};
+    tail->fold = (struct tail_fold){0};
+    RETURN_IF_ERROR(input_take_all(&in, &text->data, &text->size, fault));
+    text->capacity = text->size;
     if (text->size < LINE_SIZE || is_incomplete(text->data)) {
         text->size = 0;
         return QRES_OK;
@@ -137,57 +134,146 @@ static int prepare(struct row_tail *tail, const char *path,
     return QRES_OK;
 }
 
-bool row_tail_has_name(const struct row_tail *tail) {
-    struct stat own;
-    struct stat named;
-
-    return fstat(tail->fd, &own) == 0 && stat(tail->path, &named) == 0 &&
-           own.st_ino == named.st_ino && own.st_dev == named.st_dev;
+static int open_failed(struct fault *fault) {
+    return fault_system(fault, "cannot open the write-ahead log (-tail)");
 }
 
-uint64_t row_tail_link(const struct row_tail *tail) {
+/* The descriptor stays -1 if there is no tail. */
+static int open_existing(struct row_tail *tail, const char *path, int mode,
+                         struct fault *fault) {
+    RETURN_IF_ERROR(prepare(tail, path, fault));
+    tail->fd = open(tail->path, mode | O_CLOEXEC);
+    /* A file whose name leaves no room for the suffix has no log. */
+    return tail->fd >= 0 || errno == ENOENT || errno == ENOTDIR ||
+                   (errno == ENAMETOOLONG && strlen(tail->path) < PATH_MAX)
+               ? QRES_OK
+               : open_failed(fault);
+}
+
+int row_tail_peek(struct row_tail *tail, const char *path,
+                  struct fault *fault) {
+    RETURN_IF_ERROR(open_existing(tail, path, O_RDONLY, fault));
+    return tail->fd < 0 ? QRES_OK : read_tail_rows(tail, fault);
+}
+
+bool row_tail_has_name(const struct row_tail *tail) {
+    return folder_has_file(tail->fd, tail->path);
+}
+
+/* ---- rows in a recorder's log (spec/wal.md 7) --------------------------- */
+
+enum tail_role { TAIL_READER, TAIL_CHECKPOINT, TAIL_OWNER };
+
+static uint64_t link_of(const struct row_tail *tail) {
     return tail->fold.size == 0 ? tail->fold.offset : 0;
 }
 
-static int apply_records(struct row_tail *tail,
-                         const struct qres_buffer *records,
+/*
+ * The tail is read after the log, because rows move that way. Logged rows that
+ * it has are written again, as they need not be durable. Closing the gap of a
+ * lost record moves rows, so it requires the owner: a checkpoint gets
+ * QRES_E_STATE without a fault.
+ */
+static int merge_records(struct row_tail *tail, enum tail_role role,
+                         uint64_t link, const struct qres_buffer *records,
                          struct fault *fault) {
-    int result = fault_code(fault, tail_link_apply(records, &tail->text));
+    struct qres_buffer *text = &tail->text;
+    size_t begin;
+    int result;
 
-    tail->rows.bytes = tail->text.data;
-    tail->rows.size = tail->text.size;
+    RETURN_IF_ERROR(read_tail_rows(tail, fault));
+    if (link_of(tail) != link) {
+        return QRES_OK;
+    }
+    result = tail_link_apply(records, text, &begin);
+    tail->rows.bytes = text->data;
+    tail->rows.size = text->size;
+    if (result == QRES_E_MEMORY) {
+        return fault_memory(fault);
+    }
+    if (role == TAIL_CHECKPOINT && result == QRES_E_DATA) {
+        return QRES_E_STATE;
+    }
+    if (role != TAIL_READER && begin != text->size) {
+        RETURN_IF_ERROR(write_at(tail, text->data + begin, text->size - begin,
+                                 LINE_SIZE + begin, fault));
+        RETURN_IF_ERROR(row_tail_sync(tail, fault));
+        tail->saved = text->size;
+    }
+    if (role != TAIL_OWNER) {
+        return QRES_OK;
+    }
+    tail->fold = (struct tail_fold){0};
+    RETURN_IF_ERROR(write_head(tail, &tail->rows, &tail->fold, fault));
+    return result == QRES_E_DATA ? row_tail_sync(tail, fault) : QRES_OK;
+}
+
+/* The lock keeps a checkpoint from writing after the link has been removed. */
+static int merge_locked(struct row_tail *tail, enum tail_role role,
+                        uint64_t link, const struct qres_buffer *records,
+                        struct fault *fault) {
+    int lock = folder_lock(tail->path);
+    int result;
+
+    tail->has_name = true; /* it was synced before the link was written */
+    result = lock >= 0 || errno == ENOENT
+                 ? merge_records(tail, role, link, records, fault)
+                 : fault_system(fault, "cannot lock the directory");
+    if (lock >= 0) {
+        (void)close(lock);
+    }
     return result;
 }
 
-static int write_at(const struct row_tail *tail, const void *bytes, size_t size,
-                    uint64_t offset, struct fault *fault);
-
-/* All rows are written again: those that can be read need not be durable. */
-static int restore_logged_rows(struct row_tail *tail, struct fault *fault) {
-    static const struct tail_fold none;
+/* A link that replaces this one meanwhile has only rows that came later. */
+static int follow_link(struct row_tail *tail, enum tail_role role,
+                       struct fault *fault) {
     struct qres_buffer records = {0};
-    int result =
-        tail_link_collect(tail->path, row_tail_link(tail), &records, fault);
-    bool has_records = records.size != 0;
+    uint64_t link = link_of(tail);
+    int result;
 
+    if (link == 0) {
+        return QRES_OK;
+    }
+    result = tail_link_collect(tail->path, link, &records, fault);
     if (result == QRES_OK) {
-        result = apply_records(tail, &records, fault);
+        result = role == TAIL_READER
+                     ? merge_records(tail, role, link, &records, fault)
+                     : merge_locked(tail, role, link, &records, fault);
     }
     qres_buffer_free(&records);
-    if (result != QRES_OK || !has_records) {
-        return result;
-    }
-    result = write_at(tail, tail->text.data, tail->text.size, LINE_SIZE, fault);
-    if (result == QRES_OK) {
-        result = row_tail_sync(tail, fault);
-    }
-    if (result != QRES_OK) {
-        return result;
-    }
-    tail->saved = tail->text.size;
-    tail->fold = none;
-    return row_tail_mark(tail, &none, fault);
+    return result;
 }
+
+int row_tail_look(struct row_tail *tail, const char *path,
+                  struct fault *fault) {
+    RETURN_IF_ERROR(row_tail_peek(tail, path, fault));
+    return follow_link(tail, TAIL_READER, fault);
+}
+
+int row_tail_restore(struct row_tail *tail, struct fault *fault) {
+    RETURN_IF_ERROR(read_tail_rows(tail, fault));
+    return follow_link(tail, TAIL_OWNER, fault);
+}
+
+int row_tail_checkpoint(const char *path, uint64_t link,
+                        const struct qres_buffer *records,
+                        struct fault *fault) {
+    struct row_tail tail;
+    int result = open_existing(&tail, path, O_RDWR, fault);
+
+    if (tail.fd >= 0) {
+        result = merge_locked(&tail, TAIL_CHECKPOINT, link, records, fault);
+    }
+    if (result == QRES_E_STATE) {
+        row_tail_close(&tail);
+        result = row_tail_claim(&tail, path, true, fault);
+    }
+    row_tail_close(&tail);
+    return result;
+}
+
+/* ---- locking ------------------------------------------------------------ */
 
 int row_tail_open(struct row_tail *tail, const char *path,
                   struct fault *fault) {
@@ -196,8 +282,7 @@ int row_tail_open(struct row_tail *tail, const char *path,
     while (result == QRES_OK && tail->fd < 0) {
         tail->fd = open(tail->path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
         if (tail->fd < 0) {
-            return fault_system(fault,
-                                "cannot open the write-ahead log (-tail)");
+            return open_failed(fault);
         }
         if (flock(tail->fd, LOCK_EX | LOCK_NB) != 0) {
             return fault_set(fault, QRES_E_IO,
@@ -211,96 +296,15 @@ int row_tail_open(struct row_tail *tail, const char *path,
         }
     }
     tail->is_own = result == QRES_OK;
-    if (result == QRES_OK) {
-        result = row_tail_read(tail, fault);
-    }
-    return result == QRES_OK && row_tail_link(tail) != 0
-               ? restore_logged_rows(tail, fault)
-               : result;
-}
-
-int row_tail_read(struct row_tail *tail, struct fault *fault) {
-    int result;
-
-    tail->text.size = 0;
-    tail->rows.size = 0;
-    tail->fold = (struct tail_fold){0};
-    result = read_text(tail, fault);
-    return result == QRES_OK ? take_rows(tail, fault) : result;
+    return result == QRES_OK ? row_tail_restore(tail, fault) : result;
 }
 
 int row_tail_borrow(struct row_tail *tail, const char *path, int fd,
-                    uint64_t size, struct fault *fault) {
-    int result = prepare(tail, path, fault);
-
-    tail->fd = fd;
+                    struct fault *fault) {
+    RETURN_IF_ERROR(prepare(tail, path, fault));
+    tail->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     tail->has_name = true;
-    if (result == QRES_OK) {
-        result = row_tail_read(tail, fault);
-    }
-    if (result == QRES_OK && tail->saved < size) {
-        result = fault_set(
-            fault, QRES_E_DATA,
-            "the write-ahead log (-tail) is shorter than the data written to "
-            "it, so rows were lost; check whether another program modified it");
-    }
-    tail->saved = size;
-    tail->rows.size = (size_t)size;
-    return result;
-}
-
-void row_tail_give_back(struct row_tail *tail) {
-    tail->fd = -1;
-    row_tail_close(tail);
-}
-
-int row_tail_peek(struct row_tail *tail, const char *path,
-                  struct fault *fault) {
-    int result = prepare(tail, path, fault);
-
-    if (result != QRES_OK) {
-        return result;
-    }
-    tail->fd = open(tail->path, O_RDONLY | O_CLOEXEC);
-    if (tail->fd < 0) {
-        /* A file whose name leaves no room for the suffix has no log. */
-        return errno == ENOENT || errno == ENOTDIR ||
-                       (errno == ENAMETOOLONG && strlen(tail->path) < PATH_MAX)
-                   ? QRES_OK
-                   : fault_system(fault,
-                                  "cannot open the write-ahead log (-tail)");
-    }
-    return row_tail_read(tail, fault);
-}
-
-/* The tail is read after the log, because a checkpoint moves rows that way. */
-int row_tail_look(struct row_tail *tail, const char *path,
-                  struct fault *fault) {
-    int result = row_tail_peek(tail, path, fault);
-    uint64_t link = 0;
-
-    for (unsigned i = 0; result == QRES_OK && row_tail_link(tail) != link;
-         i++) {
-        struct qres_buffer records = {0};
-
-        link = row_tail_link(tail);
-        if (link == 0) {
-            break;
-        }
-        result = i < LOOK_COUNT_MAX
-                     ? tail_link_collect(tail->path, link, &records, fault)
-                     : fault_set(fault, QRES_E_IO,
-                                 "cannot get a consistent snapshot because the "
-                                 "file keeps changing; try again");
-        if (result == QRES_OK) {
-            result = row_tail_read(tail, fault);
-        }
-        if (result == QRES_OK && row_tail_link(tail) == link) {
-            result = apply_records(tail, &records, fault);
-        }
-        qres_buffer_free(&records);
-    }
-    return result;
+    return tail->fd < 0 ? open_failed(fault) : row_tail_restore(tail, fault);
 }
 
 int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
@@ -321,31 +325,6 @@ int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
 }
 
 /* ---- writing ------------------------------------------------------------ */
-
-static int write_at(const struct row_tail *tail, const void *bytes, size_t size,
-                    uint64_t offset, struct fault *fault) {
-    const uint8_t *at = bytes;
-
-    while (size != 0) {
-        ssize_t count = pwrite(tail->fd, at, size, (off_t)offset);
-
-        if (count < 0 && errno != EINTR) {
-            return fault_system(fault, "cannot write the write-ahead log");
-        }
-        at += count > 0 ? count : 0;
-        offset += count > 0 ? (uint64_t)count : 0;
-        size -= count > 0 ? (size_t)count : 0;
-    }
-    return QRES_OK;
-}
-
-static int write_head(const struct row_tail *tail, const struct row_text *rows,
-                      const struct tail_fold *fold, struct fault *fault) {
-    char line[LINE_SIZE + 1];
-
-    write_line(rows, fold, line);
-    return write_at(tail, line, LINE_SIZE, 0, fault);
-}
 
 int row_tail_repair(struct row_tail *tail, struct fault *fault) {
     off_t size = tail->saved == 0 ? 0 : (off_t)(LINE_SIZE + tail->saved);

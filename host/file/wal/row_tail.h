@@ -34,7 +34,7 @@ struct row_tail {
 
 /*
  * Makes it if need be; QRES_E_IO if another recorder has it. Rows that a
- * crashed recorder left in its log (tail_link.h) are copied into it.
+ * recorder left in its log (tail_link.h) are copied into it.
  */
 int row_tail_open(struct row_tail *tail, const char *path, struct fault *fault);
 /* Whether its name still leads to it: somebody may have taken it away. */
@@ -43,8 +43,12 @@ bool row_tail_has_name(const struct row_tail *tail);
 int row_tail_look(struct row_tail *tail, const char *path, struct fault *fault);
 /* The same without the rows in a recorder's log, which follow the others. */
 int row_tail_peek(struct row_tail *tail, const char *path, struct fault *fault);
-/* The link in the header that was read, or 0. */
-uint64_t row_tail_link(const struct row_tail *tail);
+/*
+ * Makes the collected records of a link durable in the tail, unless they are
+ * obsolete. A recorder may hold the tail's lock and log further rows meanwhile.
+ */
+int row_tail_checkpoint(const char *path, uint64_t link,
+                        const struct qres_buffer *records, struct fault *fault);
 /* Removes the link, so that readers skip the log. No row may depend on it. */
 void row_tail_unlink_log(struct row_tail *tail);
 /*
@@ -54,15 +58,11 @@ void row_tail_unlink_log(struct row_tail *tail);
  */
 int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
                    struct fault *fault);
-/* Its rows again, as they are there; `text` has them until it is freed. */
-int row_tail_read(struct row_tail *tail, struct fault *fault);
-/*
- * The first `size` bytes of rows of a recorder's tail, which is lent: `fd` goes
- * back with row_tail_give_back.
- */
+/* Reads a locked tail again, adds its logged rows and removes its link. */
+int row_tail_restore(struct row_tail *tail, struct fault *fault);
+/* As row_tail_open(), with a copy of the descriptor that a recorder locked. */
 int row_tail_borrow(struct row_tail *tail, const char *path, int fd,
-                    uint64_t size, struct fault *fault);
-void row_tail_give_back(struct row_tail *tail);
+                    struct fault *fault);
 /*
  * Appends `count` pieces of text and syncs them. On an error nothing is added
  * and the caller must pass the text again: after a failed sync the kernel

@@ -307,7 +307,9 @@ static int read_log(void *context, const char *file, struct fault *fault) {
     if (path == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    snapshot.file.fd = open(path, O_RDONLY | O_CLOEXEC);
+    snapshot.file.fd = reading->selection->fd != NULL
+                           ? fcntl(*reading->selection->fd, F_DUPFD_CLOEXEC, 0)
+                           : open(path, O_RDONLY | O_CLOEXEC);
     snapshot.file.can_seek = true;
     if (snapshot.file.fd < 0) {
         /* A log is removed only after its checkpoint. */

@@ -36,6 +36,7 @@ struct shared_log_selection {
     uint8_t kind;        /* or 0 */
     const char *name;    /* or NULL */
     const char *file;    /* only this log, such as "0.wal"; or NULL */
+    const int *fd;       /* of that log, if it is open; or NULL */
     struct fault damage; /* out: QRES_E_DATA if durable records are missing */
 };
 

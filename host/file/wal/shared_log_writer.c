@@ -13,7 +13,6 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "folder.h"
@@ -28,22 +27,6 @@
 #define EXTENT_STEP    ((size_t)1 << 16)
 #define FIRST_SIZE_MAX ((size_t)4 << 20)
 #define COMMIT_MAX     ((size_t)1 << 20) /* bounds the memory */
-
-static bool write_at(int fd, const uint8_t *bytes, size_t size, size_t offset) {
-    while (size != 0) {
-        ssize_t count = pwrite(fd, bytes, size, (off_t)offset);
-
-        if (count < 0 && errno != EINTR) {
-            return false;
-        }
-        if (count > 0) {
-            bytes += count;
-            offset += (size_t)count;
-            size -= (size_t)count;
-        }
-    }
-    return true;
-}
 
 static int write_failed(struct fault *fault) {
     return fault_system(fault, "cannot write the write-ahead log");
@@ -62,7 +45,7 @@ static bool extend(struct shared_log_writer *log, size_t size) {
     int error;
 
     for (size_t at = log->size; at < size && is_written; at += PAGE) {
-        is_written = write_at(log->fd, zeros, PAGE, at);
+        is_written = file_write_at(log->fd, zeros, PAGE, at);
     }
     if (is_written && writeback_sync_data(log->fd) == 0) {
         log->size = size;
@@ -93,24 +76,16 @@ static bool write_header(const struct shared_log_writer *log, uint64_t first,
     uint8_t bytes[SHARED_LOG_HEADER_SIZE];
 
     shared_log_header_put(&header, bytes);
-    return write_at(log->fd, bytes, sizeof bytes, copy * PAGE);
-}
-
-static bool has_name(int fd, const char *path) {
-    struct stat own;
-    struct stat named;
-
-    return fstat(fd, &own) == 0 && stat(path, &named) == 0 &&
-           own.st_ino == named.st_ino && own.st_dev == named.st_dev;
+    return file_write_at(log->fd, bytes, sizeof bytes, copy * PAGE);
 }
 
 bool shared_log_has_name(const struct shared_log_writer *log) {
-    return has_name(log->fd, log->path);
+    return folder_has_file(log->fd, log->path);
 }
 
 /* Recovery in another process may have removed the file before the lock. */
 static bool lock_file(int fd, const char *path) {
-    return flock(fd, LOCK_EX | LOCK_NB) == 0 && has_name(fd, path);
+    return flock(fd, LOCK_EX | LOCK_NB) == 0 && folder_has_file(fd, path);
 }
 
 int shared_log_lock(const char *path) {
@@ -292,7 +267,7 @@ static bool write_extent(struct shared_log_writer *log, size_t end,
     }
     log->extent_end = extent.end;
     shared_log_extent_put(extent, bytes);
-    return write_at(log->fd, bytes, sizeof bytes, SHARED_LOG_HEADER_SIZE);
+    return file_write_at(log->fd, bytes, sizeof bytes, SHARED_LOG_HEADER_SIZE);
 }
 
 int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
@@ -308,7 +283,7 @@ int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
     offset = log->staged_offset;
     QRES_ASSERT(offset != 0);
     /* After a failed sync the kernel considers the pages clean. */
-    if (!write_at(log->fd, log->staged.data, size, offset) ||
+    if (!file_write_at(log->fd, log->staged.data, size, offset) ||
         !write_extent(log, offset + size, offset < log->begin.offset) ||
         writeback_sync_data(log->fd) != 0) {
         log->extent_end = 0;

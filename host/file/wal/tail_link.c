@@ -8,6 +8,7 @@
 
 #include "tail_link.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,11 +56,10 @@ int tail_link_log(struct shared_log_writer *log, const char *path,
     return shared_log_add(log, &record, fault);
 }
 
-uint64_t tail_link_of(const struct shared_log_record *record) {
-    const char *space = strrchr(record->name, ' ');
+uint64_t tail_link_of(const char *name) {
+    const char *space = strrchr(name, ' ');
 
-    return record->kind == SHARED_LOG_TABLE && space != NULL &&
-                   strlen(space + 1) == LINK_SIZE
+    return space != NULL && strlen(space + 1) == LINK_SIZE
                ? strtoull(space + 1, NULL, 16)
                : 0;
 }
@@ -72,8 +72,8 @@ struct extent {
     size_t size;
 };
 
-static int collect_record(void *context, const struct shared_log_record *record,
-                          struct fault *fault) {
+int tail_link_keep(void *context, const struct shared_log_record *record,
+                   struct fault *fault) {
     const struct extent extent = {record->position, record->payload.size};
     int result = qres_buffer_put(context, &extent, sizeof extent);
 
@@ -83,53 +83,41 @@ static int collect_record(void *context, const struct shared_log_record *record,
     return fault_code(fault, result);
 }
 
-static int collect_below(const char *path, const char *below, uint64_t link,
-                         struct qres_buffer *records, struct fault *fault) {
-    size_t size = (size_t)(below - path) - strlen(ARCHIVE);
-    char *state = size == 0 ? strdup(".") : strndup(path, size);
+/* The path as it is given comes first: archive/ may be a symbolic link. */
+int tail_link_collect(const char *path, uint64_t link,
+                      struct qres_buffer *records, struct fault *fault) {
+    char *state =
+        below_archive(path) != NULL ? strdup(path) : realpath(path, NULL);
+    const char *below = state != NULL ? below_archive(state) : NULL;
     char name[NAME_SIZE];
     struct shared_log_selection selection = {.kind = SHARED_LOG_TABLE,
                                              .name = name};
-    int result;
+    int result =
+        state == NULL && errno == ENOMEM ? fault_memory(fault) : QRES_OK;
 
-    if (state == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
+    if (below != NULL) {
+        make_name(below, link, name);
+        memcpy(state + (below - state) - strlen(ARCHIVE), ".", sizeof ".");
+        result = shared_log_select(state, &selection, tail_link_keep, records,
+                                   fault);
     }
-    make_name(below, link, name);
-    result =
-        shared_log_select(state, &selection, collect_record, records, fault);
     free(state);
     return result;
 }
 
-/* The path as it is given comes first: archive/ may be a symbolic link. */
-int tail_link_collect(const char *path, uint64_t link,
-                      struct qres_buffer *records, struct fault *fault) {
-    const char *below = below_archive(path);
-    int result = below != NULL
-                     ? collect_below(path, below, link, records, fault)
-                     : QRES_OK;
-    char *real = below == NULL ? realpath(path, NULL) : NULL;
-
-    below = real != NULL ? below_archive(real) : NULL;
-    if (below != NULL) {
-        result = collect_below(real, below, link, records, fault);
-    }
-    free(real);
-    return result;
-}
-
 /* A record has whole rows, so those after a damaged one can follow directly. */
-int tail_link_apply(const struct qres_buffer *records,
-                    struct qres_buffer *text) {
+int tail_link_apply(const struct qres_buffer *records, struct qres_buffer *text,
+                    size_t *begin) {
     uint64_t end = text->size;
     struct extent extent;
 
+    *begin = text->size;
     for (size_t at = 0; at < records->size; at += extent.size) {
         uint64_t known;
 
         memcpy(&extent, records->data + at, sizeof extent);
         at += sizeof extent;
+        *begin = extent.offset < *begin ? (size_t)extent.offset : *begin;
         known = end > extent.offset ? end - extent.offset : 0;
         if (known >= extent.size) {
             continue;
@@ -140,5 +128,5 @@ int tail_link_apply(const struct qres_buffer *records,
         }
         end = extent.offset + extent.size;
     }
-    return QRES_OK;
+    return end == text->size ? QRES_OK : QRES_E_DATA;
 }

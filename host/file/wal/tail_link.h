@@ -20,14 +20,20 @@ uint64_t tail_link_make(void);
 int tail_link_log(struct shared_log_writer *log, const char *path,
                   uint64_t link, uint64_t offset, struct qres_cell rows,
                   struct fault *fault);
-/* The link of a record, or 0. Its name is "STREAM/FILE-tail LINK". */
-uint64_t tail_link_of(const struct shared_log_record *record);
+/* The link in the name of a record, "STREAM/FILE-tail LINK"; or 0. */
+uint64_t tail_link_of(const char *name);
 
+/* Adds a record to the collected ones, which are its context. */
+shared_log_visit tail_link_keep;
 /* Collects the records of a tail. A path outside an archive has none. */
 int tail_link_collect(const char *path, uint64_t link,
                       struct qres_buffer *records, struct fault *fault);
-/* Appends to `text` what it lacks of them. Returns 0 or QRES_E_MEMORY. */
-int tail_link_apply(const struct qres_buffer *records,
-                    struct qres_buffer *text);
+/*
+ * Appends to `text` what it lacks of them, and sets `begin` to the first byte
+ * that they cover. Returns 0, QRES_E_MEMORY, or QRES_E_DATA if it completed the
+ * text although rows were missing.
+ */
+int tail_link_apply(const struct qres_buffer *records, struct qres_buffer *text,
+                    size_t *begin);
 
 #endif

@@ -13,7 +13,7 @@
 #include "archive.h"
 #include "archive_paths.h"
 #include "dir_list.h"
-#include "log_recovery.h"
+#include "log_checkpoint.h"
 #include "own_program.h"
 #include "retention.h"
 #include "review.h"
@@ -279,17 +279,6 @@ static void visit_streams(const struct upkeep *upkeep,
     dir_list_close(&streams);
 }
 
-static void recover_logs(const char *state) {
-    struct fault fault = {0};
-
-    if (log_recovery_is_needed(state) &&
-        log_recovery_run(state, NULL, &fault) != QRES_OK) {
-        news("cannot recover the write-ahead log of an earlier run: %s; its "
-             "rows stay readable, and recovery will be retried",
-             fault.reason);
-    }
-}
-
 static void load_clock(struct retention_clock *clock,
                        const struct settings *settings, const char *state,
                        int64_t now_s) {
@@ -357,7 +346,7 @@ int tend(const struct settings *settings, const char *state) {
 
     (void)uv_os_setpriority(0, UV_PRIORITY_LOW);
     visit_streams(&upkeep, recover_rollups);
-    recover_logs(state);
+    checkpoint_unlocked_logs(state, NULL);
     result = review(settings, state);
     if (result == QRES_OK) {
         (void)putchar(REVIEWED);

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "coding.h"
+#include "log_checkpoint.h"
 #include "wall_clock.h"
 
 enum { TEXT = 200 };
@@ -302,7 +302,7 @@ static int put_rows(struct neighbour_news *own, struct fault *fault) {
     if (own->archive.folder == NULL) {
         result =
             archive_open(&own->archive, own->state, own->file->name, fault);
-        own->archive.coder = code_apart;
+        own->archive.coder = checkpoint_compress;
     }
     while (rows->size != 0 && result == QRES_OK) {
         char day[ARCHIVE_DAY_SIZE];

@@ -9,10 +9,9 @@
 #include <string.h>
 
 #include "archive_paths.h"
-#include "coding.h"
 #include "fold.h"
 #include "follow.h"
-#include "log_recovery.h"
+#include "log_checkpoint.h"
 #include "parts.h"
 #include "uplink_journal.h"
 #include "wall_clock.h"
@@ -48,14 +47,11 @@ static uint64_t count_file(const struct source *source,
         return config->journal != NULL ? config->journal->message_count : 0;
     }
     if (strcmp(file->name, STREAM_SERIES_FILE) == 0) {
-        struct unstored_streams unstored = {0};
-        struct fault own = {0};
+        struct checkpoint_report report;
 
-        if (log_recovery_is_needed(config->state) &&
-            checkpoint_apart(config->state, &unstored, &own) != QRES_OK &&
-            (unstored.count == 0 ||
-             unstored_streams_find(&unstored, config->name) != NULL)) {
-            *fault = own;
+        checkpoint_unlocked_logs(config->state, &report);
+        if (checkpoint_failure(&report, config->name) != NULL) {
+            *fault = report.fault;
             return 0;
         }
         (void)series_store_count(config->state, config->name, &rows, of_count);

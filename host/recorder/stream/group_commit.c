@@ -6,10 +6,6 @@
  */
 #include "group_commit.h"
 
-#include <string.h>
-
-#include "coding.h"
-#include "log_recovery.h"
 #include "row_buffer.h"
 #include "stream_writer.h"
 #include "wall_clock.h"
@@ -53,39 +49,15 @@ void stream_fail(struct stream *stream, const struct fault *fault) {
     hook_tell_written(stream->config.hook);
 }
 
-static void collect_archive(struct stream *stream, struct archive *archive,
-                            bool has_rows) {
-    if (archive->passed.result != QRES_OK) {
-        /* A remedy after the semicolon is for users of `qres append`. */
-        hook_tell(stream->config.hook, "new-file", stream->config.name,
-                  "closed this day's file, and recording continues in a new "
-                  "one: %.*s",
-                  (int)strcspn(archive->passed.reason, ";"),
-                  archive->passed.reason);
-        archive->passed = (struct fault){0};
-    }
-    if (has_rows) {
-        stream->stats.gain.before += archive->gain.before;
-        stream->stats.gain.after += archive->gain.after;
-        stream->stats.gain_rows += archive->gain_rows;
-        archive->gain = (struct archive_gain){0, 0};
-        archive->gain_rows = 0;
-    }
-}
-
 /* Takes over what a worker has left, whether it succeeded or not. */
 static void collect(struct stream *stream) {
-    struct stream_archive *slot;
-
     stream->is_busy = false;
     for (struct stream *each = stream; each != NULL; each = each->next_part) {
         row_buffer_recycle(each, each->writer.spent);
         each->writer.spent = NULL;
-        for (size_t i = 0; (slot = stream_archive_at(each, i)) != NULL; i++) {
-            collect_archive(each, &slot->archive,
-                            i != STREAM_TEXT && i != STREAM_HOURS);
-        }
     }
+    stream->turn.needs_compression =
+        stream_collect_archives(stream, now_ms(stream->config.group));
 }
 
 static void resume(struct stream *stream) {
@@ -98,23 +70,21 @@ static void resume(struct stream *stream) {
             wall_clock_s());
         stream->is_failing = false;
     }
-    stream->turn.has_failed_upkeep = false;
 }
 
 /* ---- checkpoints -------------------------------------------------------- */
 
-static void on_series_work(uv_work_t *work) {
+static void on_checkpoint_work(uv_work_t *work) {
     struct group_commit *group = work->data;
 
-    (void)checkpoint_apart(group->state, &group->checkpoint.unstored,
-                           &group->checkpoint.of_series);
+    checkpoint_logs(group->state, &group->checkpoint.report);
 }
 
-static void on_series_done(uv_work_t *work, int status) {
+static void on_checkpoint_done(uv_work_t *work, int status) {
     struct group_commit *group = work->data;
 
     (void)status;
-    group->checkpoint.is_storing_series = false;
+    group->checkpoint.is_storing = false;
     schedule(group);
 }
 
@@ -142,9 +112,13 @@ static bool is_checkpoint_due(const struct group_commit *group) {
     const struct commit_batch *batch = &group->batch;
     uint64_t passed_ms = now_ms(group) - group->checkpoint.ended_ms;
 
-    if (group->checkpoint.reported.result != QRES_OK) {
-        return (batch->unstored.count != 0 &&
-                batch->failure.result == QRES_OK && is_log_large(group)) ||
+    /* A failed commit must be repeated and the ring freed first. */
+    if (batch->log.staged_count != 0 || batch->must_release) {
+        return false;
+    }
+    if (batch->report.fault.result != QRES_OK) {
+        return (batch->report.count != 0 && batch->failure.result == QRES_OK &&
+                is_log_large(group)) ||
                (passed_ms >= RETRY_MIN_MS &&
                 (batch->needs_room ||
                  passed_ms >= RETRY_MS / wall_clock_speed()));
@@ -160,32 +134,25 @@ static void start_checkpoint(struct group_commit *group) {
     struct commit_batch *batch = &group->batch;
 
     checkpoint->is_running = true;
-    checkpoint->failure = (struct fault){0};
-    checkpoint->of_series = (struct fault){0};
-    checkpoint->unstored.count = 0;
-    checkpoint->seals = checkpoint->is_pinned && is_log_large(group) &&
-                        batch->log.staged_count == 0;
-    /* The records of a failed commit need the definitions before them. */
-    checkpoint->mark =
-        batch->log.staged_count == 0 ? batch->log.end : batch->log.begin;
+    checkpoint->seals = checkpoint->is_pinned && is_log_large(group);
+    checkpoint->mark = batch->log.end;
     checkpoint->salt = batch->log.salt;
-    checkpoint->has_series = batch->has_series;
-    /* Records of a failed commit come after the mark. */
-    batch->has_series &= batch->log.staged_count != 0;
     batch->needs_room = false;
     batch->row_count = batch->key_count = 0;
     batch->epoch++;
-    for (struct stream *stream = group->streams; stream != NULL;
+    for (const struct stream *stream = group->streams; stream != NULL;
          stream = stream->turn.next) {
-        stream->turn.needs_checkpoint =
-            stream->is_busy || stream_has_logged_rows(stream);
-        checkpoint->stream_count += stream->turn.needs_checkpoint;
+        for (struct stream_archive *slot = stream->writer.archives;
+             slot != NULL && !stream->is_busy; slot = slot->next) {
+            archive_leave_if_moved(&slot->archive);
+        }
     }
     checkpoint->work.data = group;
-    checkpoint->is_storing_series =
-        checkpoint->has_series &&
-        uv_queue_work(group->hook->loop, &checkpoint->work, on_series_work,
-                      on_series_done) == 0;
+    checkpoint->is_storing =
+        (batch->log.end.number != batch->log.begin.number ||
+         batch->report.fault.result != QRES_OK) &&
+        uv_queue_work(group->hook->loop, &checkpoint->work, on_checkpoint_work,
+                      on_checkpoint_done) == 0;
 }
 
 /*
@@ -193,14 +160,15 @@ static void start_checkpoint(struct group_commit *group) {
  * whether any failing stream may have rows in the current log.
  */
 static bool exclude_unstored(struct group_commit *group, bool is_sealed) {
+    const struct checkpoint_report *report = &group->batch.report;
     bool is_pinned = false;
 
     for (struct stream *stream = group->streams; stream != NULL;
          stream = stream->turn.next) {
         for (struct stream *each = stream; each != NULL;
              each = each->next_part) {
-            const struct fault *fault = unstored_streams_find(
-                &group->batch.unstored, each->config.name);
+            const struct fault *fault =
+                checkpoint_failure(report, each->config.name);
 
             if (is_sealed || each->writer.unstored != NULL) {
                 each->writer.unstored = fault;
@@ -212,55 +180,31 @@ static bool exclude_unstored(struct group_commit *group, bool is_sealed) {
     return is_pinned;
 }
 
-/* Returns whether the records before the mark are no longer needed. */
-static bool isolate_failure(struct group_commit *group) {
-    struct log_checkpoint *checkpoint = &group->checkpoint;
-    struct commit_batch *batch = &group->batch;
-    bool is_sealed;
-
-    batch->unstored = checkpoint->unstored;
-    if (checkpoint->failure.result != QRES_OK) {
-        batch->unstored.count = 0;
-    } else {
-        checkpoint->failure = checkpoint->of_series;
-    }
-    is_sealed = checkpoint->seals && batch->unstored.count != 0 &&
-                ARRAY_PUSH(&group->sealed, batch->log) == QRES_OK;
-    if (is_sealed) {
-        batch->log = (struct shared_log_writer){0};
-    }
-    checkpoint->seals = false;
-    checkpoint->is_pinned = exclude_unstored(group, is_sealed);
-    return checkpoint->failure.result == QRES_OK ||
-           (batch->unstored.count != 0 && !checkpoint->is_pinned);
-}
-
-static void close_sealed(struct group_commit *group, bool is_checkpointed) {
-    for (size_t i = 0; i < group->sealed.count; i++) {
-        shared_log_close(&group->sealed.items[i], is_checkpointed);
-    }
-    ARRAY_FREE(&group->sealed);
-}
-
 /* No commit may be running. The next one frees the ring. */
 static void end_checkpoint(struct group_commit *group) {
     struct log_checkpoint *checkpoint = &group->checkpoint;
+    const struct checkpoint_report *report = &checkpoint->report;
     struct commit_batch *batch = &group->batch;
-    bool can_release = isolate_failure(group);
-    bool has_failed = checkpoint->failure.result != QRES_OK;
+    bool has_failed = report->fault.result != QRES_OK;
+    bool is_sealed = checkpoint->seals && report->count != 0;
+    bool can_release;
 
-    if (has_failed && checkpoint->reported.result == QRES_OK) {
+    if (has_failed && batch->report.fault.result == QRES_OK) {
         news("cannot checkpoint the write-ahead log: %s; its rows are kept, "
              "and the checkpoint will be retried",
-             checkpoint->failure.reason);
-    } else if (!has_failed && checkpoint->reported.result != QRES_OK) {
+             report->fault.reason);
+    } else if (!has_failed && batch->report.fault.result != QRES_OK) {
         news("checkpoints of the write-ahead log resumed");
-        close_sealed(group, true);
     }
-    checkpoint->is_running = false;
-    checkpoint->reported = checkpoint->failure;
+    if (is_sealed) {
+        shared_log_close(&batch->log, false);
+    }
+    batch->report = *report;
+    checkpoint->is_pinned =
+        exclude_unstored(group, is_sealed) && report->count != 0;
+    checkpoint->is_running = checkpoint->seals = false;
     checkpoint->ended_ms = now_ms(group);
-    batch->has_series |= has_failed && checkpoint->has_series;
+    can_release = !has_failed || (report->count != 0 && !checkpoint->is_pinned);
     batch->release = checkpoint->mark;
     batch->must_release = can_release && batch->log.path != NULL &&
                           batch->log.salt == checkpoint->salt;
@@ -268,61 +212,38 @@ static void end_checkpoint(struct group_commit *group) {
     group->has_checkpoint_ended = true;
 }
 
-/* ---- upkeep ------------------------------------------------------------- */
+/* ---- compression -------------------------------------------------------- */
 
-static void on_upkeep_work(uv_work_t *work) {
-    struct group_commit *group = work->data;
-
-    group->upkeep_fault = (struct fault){0};
-    (void)stream_upkeep(group->upkeep_stream, group->upkeep_ms,
-                        group->upkeep_checkpoints, &group->upkeep_fault);
+static void on_compression_work(uv_work_t *work) {
+    stream_compress(work->data);
 }
 
-static void on_upkeep_done(uv_work_t *work, int status) {
-    struct group_commit *group = work->data;
-    struct stream *stream = group->upkeep_stream;
+static void on_compression_done(uv_work_t *work, int status) {
+    struct stream *stream = work->data;
 
     (void)status;
-    group->upkeep_stream = NULL;
+    work->data = NULL;
     collect(stream);
-    if (group->upkeep_checkpoints) {
-        group->checkpoint.stream_count--;
-        if (stream_has_logged_rows(stream)) {
-            group->checkpoint.failure = group->upkeep_fault;
-        }
+    stream->turn.needs_compression = false; /* a retry follows a commit */
+    if (stream->writer.fault.result != QRES_OK) {
+        stream_fail(stream, &stream->writer.fault);
     }
-    if (group->upkeep_fault.result != QRES_OK) {
-        stream->turn.has_failed_upkeep = true;
-        stream->writer.fault = group->upkeep_fault;
-        stream_fail(stream, &group->upkeep_fault);
-    } else if (stream->writer.fault.result == QRES_OK &&
-               stream->turn.has_failed_upkeep) {
-        resume(stream);
-    }
-    schedule(group);
+    schedule(stream->config.group);
 }
 
-/* One stream at a time, to bound the memory of compression. */
-static void start_upkeep(struct group_commit *group) {
-    struct stream *stream = group->streams;
-
-    while (stream != NULL &&
-           (stream->is_busy ||
-            !(stream->turn.needs_upkeep || stream->turn.needs_checkpoint) ||
-            stream_writer_has_staged(stream))) {
-        stream = stream->turn.next;
+/* One stream at a time, to bound the memory. */
+static void start_compression(struct group_commit *group) {
+    for (struct stream *stream = group->streams;
+         stream != NULL && group->compression.data == NULL;
+         stream = stream->turn.next) {
+        if (stream->turn.needs_compression && !stream->is_busy &&
+            !stream_writer_has_staged(stream)) {
+            stream->is_busy = true;
+            group->compression.data = stream;
+            (void)uv_queue_work(group->hook->loop, &group->compression,
+                                on_compression_work, on_compression_done);
+        }
     }
-    if (stream == NULL) {
-        return;
-    }
-    group->upkeep_stream = stream;
-    group->upkeep_ms = now_ms(group);
-    group->upkeep_checkpoints = stream->turn.needs_checkpoint;
-    stream->turn.needs_upkeep = stream->turn.needs_checkpoint = false;
-    stream->is_busy = true;
-    group->upkeep_work.data = group;
-    (void)uv_queue_work(group->hook->loop, &group->upkeep_work, on_upkeep_work,
-                        on_upkeep_done);
 }
 
 /* ---- commits ------------------------------------------------------------ */
@@ -330,13 +251,11 @@ static void start_upkeep(struct group_commit *group) {
 static void on_commit_work(uv_work_t *work) {
     struct group_commit *group = work->data;
 
-    stream_writer_commit(&group->batch);
+    stream_writer_commit(&group->batch, group->state);
 }
 
-static void finish_stream(struct group_commit *group, struct stream *stream) {
+static void finish_stream(struct stream *stream) {
     collect(stream);
-    /* Also after a failure: compression makes room on a full disk. */
-    stream->turn.needs_upkeep = stream_needs_upkeep(stream, now_ms(group));
     if (stream->writer.fault.result != QRES_OK) {
         mark_failing(stream, &stream->writer.fault);
         return;
@@ -352,9 +271,7 @@ static void finish_stream(struct group_commit *group, struct stream *stream) {
         each->stats.durable_journal_size = each->writer.appended_journal_size;
         each->writing_size = 0;
     }
-    if (!stream->turn.has_failed_upkeep || !stream->turn.needs_upkeep) {
-        resume(stream);
-    }
+    resume(stream);
 }
 
 static void on_commit_done(uv_work_t *work, int status) {
@@ -364,7 +281,7 @@ static void on_commit_done(uv_work_t *work, int status) {
     (void)status;
     for (struct stream *stream = first; stream != NULL;
          stream = stream->turn.next_in_batch) {
-        finish_stream(group, stream);
+        finish_stream(stream);
     }
     hook_tell_written(group->hook);
     for (struct stream *stream = first; stream != NULL;
@@ -457,8 +374,6 @@ static void start_commit(struct group_commit *group) {
         batch->streams = stream;
     }
     batch->now_ms = group->started_ms = now_ms(group);
-    batch->blocked = batch->unstored.count == 0 ? group->checkpoint.reported
-                                                : (struct fault){0};
     group->due_ms = 0;
     group->pending_size = 0;
     group->has_checkpoint_ended = false;
@@ -495,12 +410,10 @@ static void advance_checkpoint(struct group_commit *group) {
     size_t size = 2 * count_logged_keys(&group->batch) * LOGGED_SIZE_PER_KEY;
 
     log->size_max = size > log->size_max ? size : log->size_max;
-    if (!checkpoint->is_running && !group->batch.must_release &&
-        is_checkpoint_due(group)) {
+    if (!checkpoint->is_running && is_checkpoint_due(group)) {
         start_checkpoint(group);
     }
-    if (checkpoint->is_running && checkpoint->stream_count == 0 &&
-        !checkpoint->is_storing_series) {
+    if (checkpoint->is_running && !checkpoint->is_storing) {
         end_checkpoint(group);
     }
     group->is_crowded =
@@ -519,9 +432,7 @@ static void schedule(struct group_commit *group) {
     if (!group->is_committing) {
         advance_checkpoint(group);
     }
-    if (group->upkeep_stream == NULL) {
-        start_upkeep(group);
-    }
+    start_compression(group);
     if (!group->is_committing && is_commit_due(group)) {
         start_commit(group);
     }
@@ -594,17 +505,10 @@ bool stream_is_durable(const struct stream *stream) {
 /* ---- life cycle --------------------------------------------------------- */
 
 void group_commit_open(struct group_commit *group) {
-    struct fault fault = {0};
-
     (void)uv_timer_init(group->hook->loop, &group->timer);
     group->timer.data = group;
     group->checkpoint.ended_ms = now_ms(group);
-    if (log_recovery_is_needed(group->state) &&
-        checkpoint_apart(group->state, NULL, &fault) != QRES_OK) {
-        news("cannot recover the write-ahead log of an earlier run: %s; its "
-             "rows stay readable, and recovery will be retried",
-             fault.reason);
-    }
+    checkpoint_unlocked_logs(group->state, NULL);
 }
 
 void group_commit_tick(struct group_commit *group) {
@@ -625,18 +529,13 @@ void group_commit_stop(struct group_commit *group) {
 }
 
 void group_commit_close(struct group_commit *group) {
-    struct commit_batch *batch = &group->batch;
-    const struct log_checkpoint *checkpoint = &group->checkpoint;
-    struct fault fault = {0};
+    struct shared_log_writer *log = &group->batch.log;
 
-    if ((batch->has_series ||
-         (checkpoint->is_running && checkpoint->has_series)) &&
-        checkpoint_apart(group->state, NULL, &fault) != QRES_OK) {
-        news("cannot checkpoint the write-ahead log: %s; its rows stay "
-             "readable, and the next start will recover them",
-             fault.reason);
+    if (log->path != NULL && !shared_log_has_name(log)) {
+        checkpoint_deleted_log(group->state, log);
     }
-    close_sealed(group, fault.result == QRES_OK);
-    shared_log_close(&batch->log,
-                     fault.result == QRES_OK && !group->has_unsaved_rows);
+    shared_log_close(log, log->begin.number == log->end.number);
+    if (group->streams != NULL) {
+        checkpoint_unlocked_logs(group->state, NULL);
+    }
 }

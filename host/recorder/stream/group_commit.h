@@ -2,13 +2,13 @@
  * group_commit.h: syncs the rows of all streams of a recorder together.
  *
  * Module: recorder/stream. Three kinds of work run on worker threads, each at
- * most once at a time: a commit of the write-ahead log, the upkeep of one
- * stream's day files, and the checkpoint of the series rows.
+ * most once at a time: a commit of the write-ahead log, its checkpoint, and the
+ * compression of one stream's day files.
  */
 #ifndef QRESD_GROUP_COMMIT_H
 #define QRESD_GROUP_COMMIT_H
 
-#include "log_recovery.h"
+#include "log_checkpoint.h"
 #include "shared_log_writer.h"
 #include "stream.h"
 
@@ -18,14 +18,11 @@ struct commit_batch {
     struct shared_log_writer log;
     uint64_t number;
     uint64_t now_ms;
-    char today[ARCHIVE_DAY_SIZE];
-    struct fault blocked; /* why a full log does not get room; or 0 */
     struct fault failure; /* of the log; it is not retried in this batch */
-    bool has_series;      /* were logged since the last checkpoint began */
-    uint64_t row_count;   /* of those */
+    uint64_t row_count;   /* of series, since the last checkpoint began */
     uint64_t key_count;
     uint64_t epoch; /* changes when keys must be defined again */
-    struct unstored_streams unstored; /* by the last checkpoint */
+    struct checkpoint_report report; /* of the last checkpoint */
     bool needs_room;
     bool must_release; /* the records before `release` */
     struct shared_log_mark release;
@@ -34,17 +31,12 @@ struct commit_batch {
 struct log_checkpoint {
     uv_work_t work;
     bool is_running;
-    bool has_series;
-    bool is_storing_series;
+    bool is_storing;
     bool is_pinned; /* only a few failing streams keep the log from reuse */
     bool seals;     /* commits wait for it, so that the log can be set aside */
-    struct unstored_streams unstored; /* the worker's */
-    size_t stream_count;              /* whose upkeep it waits for */
+    struct checkpoint_report report; /* the worker's */
     struct shared_log_mark mark;
-    uint32_t salt;          /* of the log that the mark belongs to */
-    struct fault of_series; /* the worker's */
-    struct fault failure;   /* of the running one */
-    struct fault reported;  /* of the last one */
+    uint32_t salt; /* of the log that the mark belongs to */
     uint64_t ended_ms;
 };
 
@@ -60,22 +52,16 @@ struct group_commit {
     uint64_t started_ms; /* of the last commit */
     size_t pending_size; /* bytes since then */
     bool is_stopped;
-    bool has_unsaved_rows; /* a closed stream left rows in the log only */
 
     uv_work_t commit_work;
     struct commit_batch batch;
     bool is_committing;
 
-    uv_work_t upkeep_work;
-    struct stream *upkeep_stream; /* or NULL */
-    uint64_t upkeep_ms;
-    bool upkeep_checkpoints;
-    struct fault upkeep_fault;
+    uv_work_t compression; /* its data is the stream, or NULL */
 
     struct log_checkpoint checkpoint;
     bool has_checkpoint_ended; /* since the last commit started */
     bool is_crowded; /* bulk input must wait for the running checkpoint */
-    ARRAY(struct shared_log_writer) sealed; /* with rows of failing streams */
 };
 
 /* Recovers the logs of recorders that crashed. The log is created on demand. */

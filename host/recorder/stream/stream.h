@@ -129,24 +129,16 @@ struct stream_mark {
 };
 
 struct row_buffer;
-
-/* An archive, and when the worker last used it. */
-struct stream_archive {
-    struct archive archive;
-    uint64_t commit_number;
-    uint64_t used_ms;
-};
+struct stream_archive;
 
 /* The worker owns this while the stream, or its table, is busy. */
 struct stream_writer {
-    struct stream_archive archives[STREAM_CONTENT_COUNT];
-    struct stream_archive *more_days; /* [STREAM_DAY_COUNT_MAX - 1]; or NULL */
-    struct stream_archive *latest;    /* of STREAM_ROWS; or NULL */
+    struct stream_archive *archives; /* a table has those of its parts */
     struct series_claim claim;
     bool has_claim;
     struct numbered_scope scope;
     uint64_t epoch; /* of the commit batch, when the scope began */
-    const struct fault *unstored; /* why it may not log series; or NULL */
+    const struct fault *unstored; /* why it may not use the log; or NULL */
     struct row_buffer *queue;     /* oldest first */
     struct row_buffer *staged;    /* in the log, but not committed yet */
     struct row_buffer *spent;
@@ -162,10 +154,8 @@ struct stream_turn {
     struct stream *next;          /* of all that ever had rows */
     struct stream *next_in_batch; /* of the running commit */
     bool is_listed;
-    bool is_urgent;    /* it does not wait for the sync interval */
-    bool needs_upkeep; /* see stream_upkeep() */
-    bool has_failed_upkeep;
-    bool needs_checkpoint; /* the running checkpoint waits for that */
+    bool is_urgent; /* it does not wait for the sync interval */
+    bool needs_compression;
 };
 
 /* Zeroed, and after stream_init(), it is ready for rows. It must not move. */

@@ -9,7 +9,6 @@
 
 #include <string.h>
 
-#include "coding.h"
 #include "row_buffer.h"
 #include "uplink_journal.h"
 #include "wall_clock.h"
@@ -142,7 +141,6 @@ static int add_record(struct stream *stream, struct archive *archive,
     if (result == QRES_OK) {
         stream->writer.claim.next_sequence += buffer->count;
         batch->row_count += buffer->count;
-        batch->has_series = true;
     }
     return result;
 }
@@ -176,9 +174,10 @@ static int stage(struct stream *stream, struct archive *archive,
         return QRES_OK;
     }
     batch->needs_room = true;
-    if (fault->result == QRES_OK && batch->blocked.result != QRES_OK) {
+    if (fault->result == QRES_OK && batch->report.fault.result != QRES_OK &&
+        batch->report.count == 0) {
         (void)fault_set(fault, QRES_E_IO, "the write-ahead log is full: %s",
-                        batch->blocked.reason);
+                        batch->report.fault.reason);
     }
     return fault->result != QRES_OK ? fault->result : result;
 }
@@ -244,7 +243,7 @@ static int open_day(struct stream *stream, struct stream_archive *slot,
         stream_archive_name(stream->config.name, buffer->content, name);
         RETURN_IF_ERROR(
             archive_open(archive, stream->config.state, name, fault));
-        archive->coder = code_apart;
+        archive->coder = checkpoint_compress;
         archive->uses_log = true;
     }
     archive->quotes_strings = buffer->quotes_strings;
@@ -252,9 +251,9 @@ static int open_day(struct stream *stream, struct stream_archive *slot,
     if (is_at && slot->commit_number == batch->number) {
         return QRES_OK;
     }
-    if (!is_at && archive->logged.size != 0 &&
-        commit_log(batch, fault) != QRES_OK) {
-        return fault->result;
+    if (archive->logged_size != 0 &&
+        (!is_at || batch->failure.result != QRES_OK)) {
+        RETURN_IF_ERROR(commit_log(batch, fault));
     }
     slot->commit_number = batch->number;
     slot->used_ms = batch->now_ms;
@@ -270,38 +269,38 @@ static int append_table(struct stream *stream, struct fault *fault) {
     const struct row_buffer *buffer = stream->writer.queue;
     struct stream_archive *slot =
         stream_archive_for(stream, buffer->content, buffer->day);
-    struct archive *archive = &slot->archive;
-    struct qres_cell header = {buffer->header.data, buffer->header.size};
-    struct qres_cell rows = {buffer->rows.data, buffer->rows.size};
-    int result = open_day(stream, slot, fault);
+    struct qres_cell rows = qres_buffer_view(&buffer->rows);
+    struct archive *archive;
 
-    for (struct stream *each = stream; each != NULL && result == QRES_OK;
+    if (slot == NULL) {
+        return fault_memory(fault);
+    }
+    archive = &slot->archive;
+    RETURN_IF_ERROR(open_day(stream, slot, fault));
+    for (struct stream *each = stream; each != NULL;
          each = stream->table == NULL ? each->next_part : NULL) {
         const struct stream_file file = {strrchr(archive->path, '/') + 1,
                                          archive->coded + archive->waiting};
 
-        result = before_append(each, buffer->content, &file, fault);
+        RETURN_IF_ERROR(before_append(each, buffer->content, &file, fault));
     }
-    if (result == QRES_OK &&
-        archive_can_log(archive, rows.size, batch->today)) {
+    if (stream->writer.unstored == NULL &&
+        archive_can_log(archive, rows.size)) {
         struct fault of_log = {0};
+        int result = stage(stream, archive, &of_log);
 
-        result = stage(stream, archive, &of_log);
+        /* Otherwise the day file may work although the log does not. */
         if (of_log.result == QRES_OK) {
             return result;
         }
-        result = QRES_OK; /* the day file may work although the log does not */
     }
-    if (result == QRES_OK && stream_writer_has_staged(stream_owner(stream))) {
-        result = commit_log(batch, fault);
+    if (stream_writer_has_staged(stream_owner(stream))) {
+        RETURN_IF_ERROR(commit_log(batch, fault));
     }
-    if (result == QRES_OK) {
-        result = archive_put(archive, buffer->day, header, rows, fault);
-    }
-    if (result == QRES_OK) {
-        spend(stream, &stream->writer.queue);
-    }
-    return result;
+    RETURN_IF_ERROR(archive_put(
+        archive, buffer->day, qres_buffer_view(&buffer->header), rows, fault));
+    spend(stream, &stream->writer.queue);
+    return QRES_OK;
 }
 
 /* ---- the batch ---------------------------------------------------------- */
@@ -356,32 +355,27 @@ static void save_positions(struct stream *stream) {
     }
 }
 
-static void prepare_log(struct commit_batch *batch) {
+static void prepare_log(struct commit_batch *batch, const char *state) {
     struct fault ignored = {0}; /* batch->failure has it */
 
     batch->number++;
     batch->failure = (struct fault){0};
-    archive_day_of(wall_clock_s(), batch->today);
     if (commit_log(batch, &ignored) != QRES_OK || batch->log.path == NULL) {
         return;
     }
     if (!shared_log_has_name(&batch->log)) {
-        news("the write-ahead log %s was deleted or moved, so its series rows "
-             "may be lost; recording continues in a new log",
-             batch->log.path);
-        shared_log_close(&batch->log, false);
+        checkpoint_deleted_log(state, &batch->log);
         batch->epoch++;
-        batch->needs_room = true; /* a checkpoint saves the table rows */
     } else if (batch->must_release) {
         (void)shared_log_release(&batch->log, &batch->release, &batch->failure);
     }
     batch->must_release &= batch->failure.result != QRES_OK;
 }
 
-void stream_writer_commit(struct commit_batch *batch) {
+void stream_writer_commit(struct commit_batch *batch, const char *state) {
     struct fault ignored = {0}; /* batch->failure has it */
 
-    prepare_log(batch);
+    prepare_log(batch, state);
     for (struct stream *stream = batch->streams; stream != NULL;
          stream = stream->turn.next_in_batch) {
         stream->writer.fault = (struct fault){0};

@@ -12,24 +12,30 @@
 /* ---- stream_writer.c ---------------------------------------------------- */
 
 /* Worker: makes the queues of the batch durable, or sets writer.fault. */
-void stream_writer_commit(struct commit_batch *batch);
+void stream_writer_commit(struct commit_batch *batch, const char *state);
 /* Whether rows wait for a commit of the log that has failed. */
 bool stream_writer_has_staged(const struct stream *stream);
 
 /* ---- stream_archives.c -------------------------------------------------- */
 
-/* The archive for rows of a day, of this stream alone. It may be closed. */
+struct stream_archive {
+    struct stream_archive *next;
+    struct stream *stream;
+    enum stream_content content;
+    bool is_other_day;      /* the latest rows of that content went elsewhere */
+    bool is_idle;           /* for so long that it is to be closed */
+    uint64_t commit_number; /* in which it was last used */
+    uint64_t used_ms;
+    struct archive archive;
+};
+
+/* The archive for rows of a day, which may be closed; NULL without memory. */
 struct stream_archive *stream_archive_for(struct stream *stream,
                                           enum stream_content content,
                                           const char *day);
-/* The archives of this stream alone, from 0; NULL after the last. */
-struct stream_archive *stream_archive_at(struct stream *stream, size_t index);
-/* Whether it has rows to compress or files to close. */
-bool stream_needs_upkeep(struct stream *stream, uint64_t now_ms);
-/* Whether it has table rows that are only in the log. */
-bool stream_has_logged_rows(struct stream *stream);
-/* Worker: does the upkeep, and with `checkpoints` saves the logged rows too. */
-int stream_upkeep(struct stream *stream, uint64_t now_ms, bool checkpoints,
-                  struct fault *fault);
+/* Reports what a worker did to the files. Returns whether rows are due. */
+bool stream_collect_archives(struct stream *stream, uint64_t now_ms);
+/* Worker: compresses the rows that are due, or sets writer.fault. */
+void stream_compress(struct stream *stream);
 
 #endif
