@@ -15,7 +15,6 @@
 #include "cadence_scan.h"
 #include "child_process.h"
 #include "log_checkpoint.h"
-#include "estimates_child.h"
 #include "fit_child.h"
 #include "forward_child.h"
 #include "heap.h"
@@ -228,9 +227,20 @@ static int run_forwarder(char **arguments) {
     for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++) {
         (void)signal(ignored[i], SIG_IGN);
     }
-    (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
     return forward_child_run(arguments);
 }
+
+/* The processes that a recorder starts to read its store. */
+static const struct {
+    const char *option;
+    int word_count; /* at least */
+    int (*run)(char **words);
+} children[] = {
+    {STREAM_QUERY_OPTION, 3, stream_query_print},
+    {INFLUXQL_OPTION, INFLUXQL_ARGUMENT_COUNT, influxql_print},
+    {CADENCE_SCAN_OPTION, 4, cadence_scan_print},
+    {FIT_OPTION, 3, fit_child_run},
+    {FORWARD_CHILD_OPTION, FORWARD_CHILD_ARGUMENT_COUNT, run_forwarder}};
 
 static int print_help_topic(const char *topic) {
     if (!qresd_print_help(topic)) {
@@ -248,31 +258,12 @@ int main(int argc, char **argv) {
     if (checkpoint_run_child(argc, argv)) {
         return 0;
     }
-    if (argc >= 4 && strcmp(argv[1], ROWS_OPTION) == 0) {
-        return rows_print(argv + 2);
-    }
-    if (argc == 2 + INFLUXQL_ARGUMENT_COUNT &&
-        strcmp(argv[1], INFLUXQL_OPTION) == 0) {
-        (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
-        return influxql_print(argv + 2);
-    }
-    if (argc >= 6 && strcmp(argv[1], CADENCE_SCAN_OPTION) == 0) {
-        return cadence_scan_print(argv + 2);
-    }
-    if (argc >= 4 && strcmp(argv[1], ESTIMATES_OPTION) == 0) {
-        return estimates_print(argv + 2);
-    }
-    if (argc == 6 && strcmp(argv[1], FORECAST_OPTION) == 0) {
-        (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
-        return forecast_print(argv + 2);
-    }
-    if (argc == 5 && strcmp(argv[1], FIT_OPTION) == 0) {
-        (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
-        return fit_child_run(argv + 2);
-    }
-    if (argc == 2 + FORWARD_CHILD_ARGUMENT_COUNT &&
-        strcmp(argv[1], FORWARD_CHILD_OPTION) == 0) {
-        return run_forwarder(argv + 2);
+    for (size_t i = 0; i < sizeof children / sizeof *children; i++) {
+        if (argc >= 2 + children[i].word_count &&
+            strcmp(argv[1], children[i].option) == 0) {
+            (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
+            return children[i].run(argv + 2);
+        }
     }
     if ((argc == 2 || argc == 3) && strcmp(argv[1], "help") == 0) {
         return print_help_topic(argv[2]);

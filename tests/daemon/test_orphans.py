@@ -59,7 +59,7 @@ def maintenance_ends(node):
 
 def query_ends(node):
     assert node.record(count(0, 100)) == 0
-    process = start(node, "--rows", "--stdin", "x", "--http", "0")
+    process = start(node, "--stream-query", "--stdin", "x", "--http", "0")
     with closing(send_request(node.port, "GET", "/api/v1/streams/x/samples")):
         assert not survives_a_kill(node, process)
 

@@ -13,7 +13,6 @@
 #include "archive.h"
 #include "day_reader.h"
 #include "device_silence.h"
-#include "segment_list.h"
 #include "series_scan.h"
 
 #define ALL_ROW_COUNT        20000000 /* shared by the streams with series */
@@ -43,17 +42,15 @@ static void note_row(struct cadence *cadence, int64_t time_s) {
 /* ---- series ------------------------------------------------------------- */
 
 /* The time that has about `row_count` rows, if they arrived evenly. */
-static int64_t choose_window(const struct survey *survey) {
+static int64_t choose_window(const struct survey *survey,
+                             const struct segment_list *list) {
     int64_t from_s = survey->start_s - ALERT_EXPIRY_S;
-    struct segment_list list;
-    struct fault ignored = {0};
     int64_t first_s = INT64_MAX;
     int64_t end_s = 0;
     double rows = 0;
 
-    (void)segment_list_read(&list, survey->state, survey->stream, &ignored);
-    for (size_t i = 0; i < list.count; i++) {
-        const struct segment *segment = &list.segments[i];
+    for (size_t i = 0; i < list->count; i++) {
+        const struct segment *segment = &list->segments[i];
         int64_t begins_s = segment_day_start(segment->first_day);
         int64_t ends_s = segment_day_start(segment->last_day) + QUERY_DAY_S;
 
@@ -63,7 +60,6 @@ static int64_t choose_window(const struct survey *survey) {
             end_s = ends_s > end_s ? ends_s : end_s;
         }
     }
-    segment_list_free(&list);
     if (rows <= (double)survey->row_count) {
         return ALERT_EXPIRY_S;
     }
@@ -98,24 +94,22 @@ static void survey_series(struct survey *survey) {
         .fields = &no_fields,
         .on_damage = skip_damage,
         .memory_max = SCAN_MEMORY_SIZE};
-    int64_t window_s = choose_window(survey);
     const struct series_row *row;
     struct fault fault = {0};
     struct series_scan *scan;
-    int result =
-        series_scan_open(&scan, survey->state, survey->stream, &filter, &fault);
+    int64_t window_s;
 
-    if (result == QRES_OK && window_s < ALERT_EXPIRY_S) {
+    if (series_scan_open(&scan, survey->state, survey->stream, &filter,
+                         &fault) != QRES_OK) {
+        return;
+    }
+    window_s = choose_window(survey, &scan->snapshot.list);
+    if (window_s < ALERT_EXPIRY_S) {
         int64_t last_ns = scan->schema.last_ns;
 
-        filter.from_ns = (last_ns < filter.to_ns ? last_ns : filter.to_ns) -
-                         window_s * SERIES_SECOND_NS;
-        series_scan_close(scan);
-        result = series_scan_open(&scan, survey->state, survey->stream, &filter,
-                                  &fault);
-    }
-    if (result != QRES_OK) {
-        return;
+        scan->filter.from_ns =
+            ns_add(last_ns < filter.to_ns ? last_ns : filter.to_ns,
+                   -window_s * SERIES_SECOND_NS);
     }
     while (series_scan_next(scan, &row, &fault) == QRES_OK && row != NULL) {
         note_row(&survey->all, series_seconds(row->time_ns));

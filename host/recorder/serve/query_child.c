@@ -13,17 +13,23 @@
 #include <unistd.h>
 
 #include "archive_query.h"
+#include "event_words.h"
 #include "forecast_report.h"
 #include "heap.h"
 #include "influxql.h"
+#include "json_writer.h"
+#include "neighbour_estimates.h"
 #include "wall_clock.h"
 
-#define PIECE_SIZE 65536
+#define PIECE_SIZE  65536
+#define DAY_MS      INT64_C(86400000)
+#define TIME_MAX_MS INT64_C(9000000000000) /* fits 64 bits as nanoseconds */
 
 /* The client gets either rows or one refusal. */
 struct answer {
     bool is_begun;
     bool is_refused;
+    struct fault fault;
 };
 
 static int send_rows(void *context, const void *bytes, size_t size) {
@@ -36,9 +42,14 @@ static int send_rows(void *context, const void *bytes, size_t size) {
     return fwrite(bytes, 1, size, stdout) == size ? QRES_OK : QRES_E_IO;
 }
 
-static void refuse(const char *code, const char *reason) {
-    (void)printf("n%s %s", code, reason);
+static void prepare_output(void) {
+    static char piece[PIECE_SIZE];
+
+    (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
+    (void)setvbuf(stdout, piece, _IOFBF, sizeof piece);
 }
+
+/* ---- routes of a stream, which return the status and code of a refusal -- */
 
 /*
  * Before the first row the client can still get an error status. After it, the
@@ -48,118 +59,270 @@ static bool on_damage(void *context, const struct qres_error *error) {
     struct answer *answer = context;
 
     if (!answer->is_begun && !answer->is_refused) {
-        refuse("damaged", error->text);
+        (void)printf("n500 damaged %s", error->text);
         answer->is_refused = true;
     }
     return answer->is_begun;
 }
 
-static const char *value_of(const char *word, const char *name) {
-    return strncmp(word, name, strlen(name)) == 0 ? word + strlen(name) : NULL;
-}
+/* Whether a word starts with `name`. `*value` is the rest, or NULL if empty. */
+static bool take_parameter(const char *word, const char *name,
+                           const char **value) {
+    size_t size = strlen(name);
 
-bool rows_parameter(struct query_request *request, const char *word,
-                    const char *where[QUERY_WHERE_MAX]) {
-    const char *value;
-
-    if ((value = value_of(word, "from=")) != NULL) {
-        request->from = value[0] != '\0' ? value : NULL;
-    } else if ((value = value_of(word, "to=")) != NULL) {
-        request->to = value[0] != '\0' ? value : NULL;
-    } else if ((value = value_of(word, "columns=")) != NULL) {
-        request->columns = value[0] != '\0' ? value : NULL;
-    } else if ((value = value_of(word, "where=")) != NULL &&
-               request->where_count < QUERY_WHERE_MAX) {
-        where[request->where_count++] = value;
-        request->where = where;
-    } else if (strcmp(word, "form=csv") == 0 ||
-               strcmp(word, "form=spreadsheet") == 0) {
-        request->form = QRES_CSV;
-        request->escapes_formulas = strcmp(word, "form=csv") != 0;
-    } else if (strcmp(word, "form=jsonl") == 0) {
-        request->form = QRES_JSONL;
-    } else {
+    if (strncmp(word, name, size) != 0) {
         return false;
     }
+    *value = word[size] != '\0' ? word + size : NULL;
     return true;
 }
 
-static const char *error_code(int result, const char *parameter) {
-    if (result != QRES_E_ARG) {
-        return result == QRES_E_FOUND ? "stream" : "damaged";
-    }
-    return strcmp(parameter, "columns") == 0 ? "column"
-           : strcmp(parameter, "where") == 0 ? "query"
-                                             : "time";
-}
-
-int rows_print(char **words) {
-    static char piece[PIECE_SIZE];
-    struct answer answer = {0};
+static const char *answer_samples(struct answer *answer, char **words) {
+    const char *where[QUERY_WHERE_MAX];
     struct query_request request = {.state = words[0],
-                                    .stream = words[1],
+                                    .stream = words[2],
+                                    .where = where,
                                     .form = QRES_CSV,
                                     .prefix = "",
                                     .write = send_rows,
                                     .on_damage = on_damage,
-                                    .context = &answer};
-    const char *where[QUERY_WHERE_MAX];
+                                    .context = answer};
     struct archive_query *query = NULL;
     const char *parameter = "";
     struct query_counts counts;
-    struct fault fault = {0};
     int result;
 
-    (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
-    (void)setvbuf(stdout, piece, _IOFBF, sizeof piece);
-    for (size_t i = 2; words[i] != NULL; i++) {
-        (void)rows_parameter(&request, words[i], where); /* checked before */
+    for (words += 3; *words != NULL; words++) {
+        if (strncmp(*words, "where=", strlen("where=")) == 0 &&
+            request.where_count < QUERY_WHERE_MAX) {
+            where[request.where_count++] = *words + strlen("where=");
+        } else if (strcmp(*words, "form=csv") == 0 ||
+                   strcmp(*words, "form=spreadsheet") == 0) {
+            request.form = QRES_CSV;
+            request.escapes_formulas = strcmp(*words, "form=csv") != 0;
+        } else if (strcmp(*words, "form=jsonl") == 0) {
+            request.form = QRES_JSONL;
+        } else if (!take_parameter(*words, "from=", &request.from) &&
+                   !take_parameter(*words, "to=", &request.to) &&
+                   !take_parameter(*words, "columns=", &request.columns)) {
+            (void)fault_set(&answer->fault, QRES_E_ARG,
+                            "invalid query parameter: expected from=TIME, "
+                            "to=TIME, columns=A,B, form=csv, form=spreadsheet, "
+                            "form=jsonl, or at most 16 times where=TAG=VALUE");
+            return "400 word";
+        }
     }
-    result = archive_query_open(&query, &request, &parameter, &fault);
+    result = archive_query_open(&query, &request, &parameter, &answer->fault);
     if (result == QRES_OK) {
-        result = archive_query_run(query, &counts, &fault);
-    }
-    if (result == QRES_OK) {
-        result = send_rows(&answer, "", 0);
-    } else if (!answer.is_begun && !answer.is_refused) {
-        refuse(error_code(result, parameter), fault.reason);
+        result = archive_query_run(query, &counts, &answer->fault);
     }
     archive_query_close(query);
-    return fflush(stdout) != 0 || result != QRES_OK;
+    if (result == QRES_OK) {
+        return NULL;
+    }
+    return result == QRES_E_FOUND              ? "404 stream"
+           : result != QRES_E_ARG              ? "500 damaged"
+           : strcmp(parameter, "columns") == 0 ? "400 column"
+           : strcmp(parameter, "where") == 0   ? "400 query"
+                                               : "400 time";
 }
 
-int forecast_print(char **words) {
+static const char *explain_result(struct answer *answer, int result) {
+    if (result != QRES_E_FOUND) {
+        return result == QRES_OK ? NULL : "500 damaged";
+    }
+    answer->fault = (struct fault){.result = result, .reason = NO_STREAM_TEXT};
+    return "404 stream";
+}
+
+static const char *answer_forecast(struct answer *answer, char **words) {
     static struct forecast_report report;
-    const struct hourly_request request = {
-        .state = words[0],
-        .source = words[1],
-        .column = words[2][0] == '\0' ? NULL : words[2],
-        .now_s = wall_clock_s()};
-    unsigned long hours = strtoul(words[3], NULL, 10);
-    struct fault fault = {0};
+    struct hourly_request request = {
+        .state = words[0], .source = words[2], .now_s = wall_clock_s()};
+    const char *text = "24";
+    unsigned long hours;
     int result;
 
-    (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
-    if (words[3][strspn(words[3], "0123456789")] != '\0' || hours < 1 ||
+    for (words += 3; *words != NULL; words++) {
+        if (!take_parameter(*words, "column=", &request.column) &&
+            !take_parameter(*words, "hours=", &text)) {
+            (void)fault_set(
+                &answer->fault, QRES_E_ARG,
+                "invalid query parameter: expected column=NAME or hours=N");
+            return "400 query";
+        }
+    }
+    text = text != NULL ? text : "";
+    hours = strtoul(text, NULL, 10);
+    if (text[strspn(text, "0123456789")] != '\0' || hours < 1 ||
         hours > FORECAST_HOURS_MAX) {
-        (void)printf("nquery invalid hours value '%.20s': expected 1 to %d",
-                     words[3], FORECAST_HOURS_MAX);
-        return 1;
+        (void)fault_set(&answer->fault, QRES_E_ARG,
+                        "invalid hours value '%.20s': expected 1 to %d", text,
+                        FORECAST_HOURS_MAX);
+        return "400 query";
     }
-    result = forecast_report_make(&report, &request, (unsigned)hours, &fault);
+    result = forecast_report_make(&report, &request, (unsigned)hours,
+                                  &answer->fault);
     if (result == QRES_OK) {
-        (void)putchar('y');
+        (void)send_rows(answer, "", 0);
         forecast_report_write(&report, &(struct json){0});
-    } else if (result == QRES_E_FOUND) {
-        refuse("stream", "no such stream; GET /api/v1/streams lists them");
-    } else {
-        refuse(result == QRES_E_ARG     ? "column"
-               : result == QRES_E_STATE ? "history"
-                                        : "damaged",
-               fault.reason);
     }
-    return fflush(stdout) != 0 || result != QRES_OK;
+    return result == QRES_E_ARG     ? "400 column"
+           : result == QRES_E_STATE ? "409 history"
+                                    : explain_result(answer, result);
 }
+
+struct response {
+    struct estimate_request request;
+    struct json json;
+    struct answer *answer;
+};
+
+static void write_estimates(struct response *response,
+                            const struct watcher *watcher, size_t sensor) {
+    const struct sensor_clock *clock = &watcher->clock;
+    /* The mean of several readings belongs to the middle of its hour. */
+    int64_t offset_s = watcher->posts[sensor].is_fine ? clock->hour_s / 2 : 0;
+    struct json *json = &response->json;
+
+    for (int64_t hour_s =
+             response->request.from_s / clock->hour_s * clock->hour_s;
+         hour_s < response->request.to_s; hour_s += clock->hour_s) {
+        struct watch_estimate estimate;
+
+        if (watcher_expect(watcher, sensor, hour_s + offset_s, &estimate)) {
+            json_open_compact(json, NULL, '[');
+            json_integer(json, NULL, (hour_s + offset_s) * 1000);
+            json_exact(json, NULL, estimate.value);
+            json_exact(json, NULL, estimate.low);
+            json_exact(json, NULL, estimate.high);
+            json_close(json, ']');
+        }
+    }
+}
+
+static void write_faults(struct response *response,
+                         const struct watcher *watcher, size_t sensor) {
+    static const char *const kinds[] = {[WATCH_MISSING] = "missing",
+                                        [WATCH_STILL] = "frozen",
+                                        [WATCH_SUSPECT] = "suspect"};
+    struct json *json = &response->json;
+
+    for (size_t i = 0; i < watcher->events.count; i++) {
+        const struct watch_event *event = &watcher->events.items[i];
+        char text[WATCH_WORDS_SIZE];
+
+        if (event->sensor != sensor || event->to_s < response->request.from_s) {
+            continue;
+        }
+        watch_event_words(watcher, event, text);
+        json_open_compact(json, NULL, '{');
+        json_text(json, "kind", kinds[event->kind]);
+        json_integer(json, "start_ms", event->from_s * 1000);
+        if (event->to_s == WATCH_LASTS) {
+            json_null(json, "end_ms");
+        } else {
+            json_integer(json, "end_ms", event->to_s * 1000);
+        }
+        json_text(json, "text", text);
+        json_close(json, '}');
+    }
+}
+
+/* Without a watcher, the lists are empty. */
+static void write_response(void *context, const struct watcher *watcher,
+                           size_t sensor) {
+    struct response *response = context;
+    struct json *json = &response->json;
+
+    (void)send_rows(response->answer, "", 0);
+    json_open(json, NULL, '{');
+    json_open_compact(json, "neighbours", '[');
+    if (watcher != NULL) {
+        const struct watch_post *post = &watcher->posts[sensor];
+
+        for (size_t i = 0; i < post->neighbour_count; i++) {
+            json_text(json, NULL, watcher->sensors[post->neighbours[i]].name);
+        }
+    }
+    json_close(json, ']');
+    json_open(json, "estimates", '[');
+    if (watcher != NULL) {
+        write_estimates(response, watcher, sensor);
+    }
+    json_close(json, ']');
+    json_open(json, "faults", '[');
+    if (watcher != NULL) {
+        write_faults(response, watcher, sensor);
+    }
+    json_close(json, ']');
+    json_close(json, '}');
+}
+
+/* Returns a negative number if the text is not a time. */
+static int64_t read_ms(const char *text) {
+    char *end;
+    long long value = strtoll(text, &end, 10);
+
+    return end == text || *end != '\0' || value > TIME_MAX_MS ? -1 : value;
+}
+
+static const char *answer_estimates(struct answer *answer, char **words) {
+    struct response response = {.request = {.state = words[0],
+                                            .stream = words[2],
+                                            .put = write_response,
+                                            .context = &response},
+                                .answer = answer};
+    int64_t from_ms = -1;
+    int64_t to_ms = -1;
+    int result;
+
+    for (words += 3; *words != NULL; words++) {
+        if (strncmp(*words, "column=", strlen("column=")) == 0) {
+            response.request.column = *words + strlen("column=");
+        } else if (strncmp(*words, "from=", strlen("from=")) == 0) {
+            from_ms = read_ms(*words + strlen("from="));
+        } else if (strncmp(*words, "to=", strlen("to=")) == 0) {
+            to_ms = read_ms(*words + strlen("to="));
+        } else {
+            break;
+        }
+    }
+    if (*words != NULL || response.request.column == NULL || from_ms < 0 ||
+        from_ms >= to_ms || to_ms - from_ms > ESTIMATE_DAYS_MAX * DAY_MS) {
+        (void)fault_set(&answer->fault, QRES_E_ARG,
+                        "invalid query parameters: expected column=NAME, "
+                        "from=MS and a later to=MS, at most %d days apart",
+                        ESTIMATE_DAYS_MAX);
+        return "400 query";
+    }
+    response.request.from_s = from_ms / 1000;
+    response.request.to_s = (to_ms + 999) / 1000;
+    result = neighbour_estimates_run(&response.request, &answer->fault);
+    if (result == QRES_OK && !answer->is_begun) {
+        write_response(&response, NULL, 0);
+    }
+    return answer->is_begun ? NULL : explain_result(answer, result);
+}
+
+int stream_query_print(char **words) {
+    struct answer answer = {0};
+    const char *refusal;
+
+    prepare_output();
+    refusal = strcmp(words[1], "samples") == 0 ? answer_samples(&answer, words)
+              : strcmp(words[1], "forecast") == 0
+                  ? answer_forecast(&answer, words)
+                  : answer_estimates(&answer, words);
+    if (refusal == NULL) {
+        (void)send_rows(&answer, "", 0);
+    } else if (!answer.is_begun && !answer.is_refused) {
+        (void)printf("n%s %s", refusal, answer.fault.reason);
+    }
+    return fflush(stdout) != 0 || refusal != NULL;
+}
+
+/* ---- InfluxQL ----------------------------------------------------------- */
 
 static bool answer_influxql(char **words) {
     struct answer answer = {0};
@@ -183,22 +346,21 @@ static bool answer_influxql(char **words) {
     (void)setitimer(ITIMER_PROF, &cpu_time, NULL); /* SIGPROF is fatal */
     result = influxql_run(&request, &fault);
     if (!answer.is_begun) {
-        refuse(result == QRES_E_ARG     ? "invalid"
-               : result == QRES_E_STATE ? "read-only"
-                                        : "memory",
-               fault.reason);
+        (void)printf("n%s %s",
+                     result == QRES_E_ARG     ? "400 invalid"
+                     : result == QRES_E_STATE ? "403 read-only"
+                                              : "500 memory",
+                     fault.reason);
     }
     return putchar('\0') != EOF && fflush(stdout) == 0;
 }
 
 int influxql_print(char **words) {
-    static char piece[PIECE_SIZE];
     char *next[1 + INFLUXQL_ARGUMENT_COUNT] = {NULL};
     size_t sizes[1 + INFLUXQL_ARGUMENT_COUNT] = {0};
     bool has_query = dup2(STDIN_FILENO, STDOUT_FILENO) >= 0;
 
-    (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
-    (void)setvbuf(stdout, piece, _IOFBF, sizeof piece);
+    prepare_output();
     heap_retain();
     for (; has_query && answer_influxql(words); words = next + 1) {
         for (size_t i = 0; has_query && i <= INFLUXQL_ARGUMENT_COUNT; i++) {

@@ -54,26 +54,15 @@ static void unlink_reader(struct reader **link, const struct reader *reader) {
     *link = reader->next;
 }
 
-static unsigned status_of(const char *code) {
-    if (strcmp(code, "time") == 0 || strcmp(code, "query") == 0 ||
-        strcmp(code, "column") == 0 || strcmp(code, "invalid") == 0) {
-        return 400;
-    }
-    return strcmp(code, "stream") == 0      ? 404
-           : strcmp(code, "read-only") == 0 ? 403
-           : strcmp(code, "history") == 0   ? 409
-                                            : 500;
-}
-
-/* The process printed nothing, or a refusal: "nCODE MESSAGE". */
+/* The process printed nothing, or a refusal: "nSTATUS CODE MESSAGE". */
 static void refuse(struct http_exchange *exchange, char *output, size_t size) {
     http_wait(exchange, &(struct http_worker){0});
-    if (size < 2) {
+    if (size < sizeof "n400 ") {
         http_refuse(exchange, 500, "damaged",
                     "the query process exited unexpectedly; retry, and report "
                     "this bug if it happens again");
     } else {
-        char *code = output + 1;
+        char *code = output + strlen("n400 ");
         char *message;
 
         output[size < REFUSAL_SIZE ? size : REFUSAL_SIZE - 1] = '\0';
@@ -81,7 +70,8 @@ static void refuse(struct http_exchange *exchange, char *output, size_t size) {
         if (*message != '\0') {
             *message++ = '\0';
         }
-        http_refuse(exchange, status_of(code), code, message);
+        http_refuse(exchange, (unsigned)strtoul(output + 1, NULL, 10), code,
+                    message);
     }
 }
 

@@ -114,11 +114,7 @@ void web_run_child(struct web *web, const struct http_request *request,
 void web_refuse_long_query(struct http_exchange *exchange);
 web_page web_query;
 web_page web_influx_query;
-
-/* web_samples.c */
-web_page web_rows;
-web_page web_forecast;
-web_page web_estimates;
+web_page web_stream_query;
 
 /* web_influx.c */
 web_page web_influx_ping;

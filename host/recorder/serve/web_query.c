@@ -1,8 +1,8 @@
 /*
- * web_query.c: the routes that run InfluxQL.
+ * web_query.c: the routes that read stored rows.
  *
  * Module: recorder/serve. The recorder only copies the parameters; a child
- * process parses and runs the statements.
+ * process parses and runs the query.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +10,7 @@
 #include "http_target.h"
 #include "influxql.h"
 #include "query_child.h"
+#include "stream_name.h"
 #include "web_parts.h"
 
 #define FORM_TYPE    "application/x-www-form-urlencoded"
@@ -95,5 +96,32 @@ void web_query(const struct web_call *call) {
 void web_influx_query(const struct web_call *call) {
     if (web_influx_begin(call->web, call->exchange)) {
         web_query(call);
+    }
+}
+
+void web_stream_query(const struct web_call *call) {
+    const struct http_request *request = call->request;
+    const char *route = strrchr(request->path, '/') + 1;
+    char stream[STREAM_NAME_SIZE];
+    const char *words[HTTP_WORDS_MOST + 5] = {
+        STREAM_QUERY_OPTION, call->web->config.status->state, route, stream};
+    struct web_child child = {
+        .words = words,
+        .type = strcmp(route, "samples") == 0 ? "text/csv" : HTTP_JSON};
+
+    for (unsigned i = 0; i < request->word_count; i++) {
+        const char *word = request->words[i];
+
+        words[4 + i] = word;
+        if (strncmp(word, "form=", strlen("form=")) == 0) {
+            child.type = strcmp(word, "form=jsonl") == 0
+                             ? "application/x-ndjson"
+                             : "text/csv";
+        }
+    }
+    if (stream_name_resolve(call->name, stream)) {
+        web_run_child(call->web, request, &child, call->exchange);
+    } else {
+        http_refuse(call->exchange, 404, "stream", NO_STREAM_TEXT);
     }
 }
