@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -22,10 +21,7 @@
 #include "qres/hash.h"
 #include "state_file.h"
 
-#define NAME_SIZE     112
-#define NUMBER_COUNT  6 /* in a name */
-#define VERSION_INDEX 4
-#define HASHED_SIZE   4096 /* at the end of a file; part of the format */
+#define HASHED_SIZE 4096 /* at the end of a file; part of the format */
 
 /* ---- sources ------------------------------------------------------------ */
 
@@ -126,40 +122,28 @@ struct rollup_file rollup_of_day(const char *path, bool *has_tail) {
 
 /* ---- names -------------------------------------------------------------- */
 
-static void format_name(const struct rollup_file *file, char name[NAME_SIZE]) {
-    (void)snprintf(name, NAME_SIZE,
-                   "%08" PRIu32 "-%08" PRIu32 "_%" PRIu64 "-%" PRIu64
-                   "_%08" PRIx32 "_%" PRIu32 ".rollup",
-                   file->first_day, file->last_day, file->first_sequence,
-                   file->end_sequence, file->version, file->retained_day);
-}
+#define ROLLUP_PATH(directory, file)                                           \
+    STATE_PATH("%s/%08" PRIu32 "-%08" PRIu32 "_%" PRIu64 "-%" PRIu64           \
+               "_%08" PRIx32 "_%" PRIu32 ".rollup",                            \
+               directory, (file)->first_day, (file)->last_day,                 \
+               (file)->first_sequence, (file)->end_sequence, (file)->version,  \
+               (file)->retained_day)
 
 static bool parse_name(const char *name, struct rollup_file *file) {
-    uint64_t numbers[NUMBER_COUNT] = {0};
-    char expected[NAME_SIZE];
-    const char *at = name;
+    uint64_t numbers[6];
 
-    for (size_t i = 0; i < NUMBER_COUNT && *at != '\0'; i++) {
-        char *end;
-
-        numbers[i] = strtoull(at, &end, i == VERSION_INDEX ? 16 : 10);
-        at = end + (*end != '\0');
-    }
+    segment_name_split(name, 16, numbers);
     *file = (struct rollup_file){.first_day = (uint32_t)numbers[0],
                                  .last_day = (uint32_t)numbers[1],
                                  .first_sequence = numbers[2],
                                  .end_sequence = numbers[3],
-                                 .version = (uint32_t)numbers[VERSION_INDEX],
+                                 .version = (uint32_t)numbers[4],
                                  .retained_day = (uint32_t)numbers[5]};
-    format_name(file, expected);
-    return strcmp(name, expected) == 0;
+    return strcmp(name, ROLLUP_PATH("", file) + 1) == 0;
 }
 
 char *rollup_path(const char *directory, const struct rollup_file *file) {
-    char name[NAME_SIZE];
-
-    format_name(file, name);
-    return path_join(directory, name);
+    return strdup(ROLLUP_PATH(directory, file));
 }
 
 /* ---- the list ----------------------------------------------------------- */
@@ -240,13 +224,13 @@ void rollup_list_free(struct rollup_list *list) {
 }
 
 bool rollup_is_intact(const char *directory, const struct rollup_file *file) {
-    char *path = rollup_path(directory, file);
+    const char *path = ROLLUP_PATH(directory, file);
     struct fault fault = {0};
     struct chunk_head head = {0};
     uint8_t magic[QRES_MAGIC_SIZE] = {0};
     struct input in;
     size_t size;
-    bool is_open = path != NULL && input_open(&in, path, &fault) == QRES_OK;
+    bool is_open = input_open(&in, path, &fault) == QRES_OK;
     bool is_intact =
         is_open &&
         input_read_at(&in, 0, magic, sizeof magic, &size, &fault) == QRES_OK &&
@@ -263,10 +247,7 @@ bool rollup_is_intact(const char *directory, const struct rollup_file *file) {
         is_intact = chunk != NULL;
         free(chunk);
     }
-    if (is_open) {
-        input_close(&in);
-    }
-    free(path);
+    input_close(&in);
     return is_intact && head.type == QRES_CHUNK_END;
 }
 
@@ -282,17 +263,12 @@ int rollup_lock(const char *directory, bool waits) {
 
 int rollup_rename(const char *directory, struct rollup_file *file,
                   uint32_t retained_day, struct fault *fault) {
-    char *from = rollup_path(directory, file);
+    const char *from = ROLLUP_PATH(directory, file);
 
     file->retained_day = retained_day;
-    return segment_rename(from, rollup_path(directory, file), fault);
+    return state_file_rename(from, ROLLUP_PATH(directory, file), fault);
 }
 
 void rollup_delete(const char *directory, const struct rollup_file *file) {
-    char *path = rollup_path(directory, file);
-
-    if (path != NULL) {
-        (void)unlink(path);
-    }
-    free(path);
+    (void)unlink(ROLLUP_PATH(directory, file));
 }

@@ -153,6 +153,12 @@ int state_file_mark(const char *path, struct fault *fault) {
     return blame_state_file(path, &cause, fault);
 }
 
+int state_file_rename(const char *from, const char *to, struct fault *fault) {
+    return rename(from, to) == 0
+               ? folder_keep(to, fault)
+               : fault_system(fault, STATE_PATH("%.120s: cannot rename", from));
+}
+
 int state_file_lock(const char *path, const char *busy, struct fault *fault) {
     struct fault cause = {0};
     int lock = create_state_file(path, &cause);

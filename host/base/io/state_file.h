@@ -44,6 +44,8 @@ int state_file_cache(const char *path, struct qres_cell bytes, unsigned mode,
                      struct fault *fault);
 /* Durably creates an empty file, unless it exists. */
 int state_file_mark(const char *path, struct fault *fault);
+/* Durably renames a file within its directory. */
+int state_file_rename(const char *from, const char *to, struct fault *fault);
 /*
  * Creates and locks a file. Returns the descriptor or an error. If another
  * process has the lock, that is QRES_E_STATE with the reason `busy`; without a

@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -24,35 +23,33 @@
 #define SYNCED_LEVELS 4 /* STATE, archive, STREAM and series */
 #define WRITER_LOCK   "write.lock"
 
-static void format_name(const struct segment *segment,
-                        char name[SEGMENT_NAME_SIZE]) {
-    (void)snprintf(name, SEGMENT_NAME_SIZE,
-                   "%08" PRIu32 "-%08" PRIu32 "_%" PRIu64 "-%" PRIu64
-                   "_%08" PRIu32 ".qres",
-                   segment->first_day, segment->last_day,
-                   segment->first_sequence, segment->end_sequence,
-                   segment->arrival_day);
-}
+#define SEGMENT_PATH(directory, segment)                                       \
+    STATE_PATH("%s/%08" PRIu32 "-%08" PRIu32 "_%" PRIu64 "-%" PRIu64           \
+               "_%08" PRIu32 ".qres",                                          \
+               directory, (segment)->first_day, (segment)->last_day,           \
+               (segment)->first_sequence, (segment)->end_sequence,             \
+               (segment)->arrival_day)
 
-/* Only the name that format_name() gives is that of a segment. */
-static bool parse_name(const char *name, struct segment *segment) {
-    char again[SEGMENT_NAME_SIZE];
-    uint64_t numbers[5] = {0};
-    const char *at = name;
-
-    for (size_t i = 0; i < 5 && *at != '\0'; i++) {
+void segment_name_split(const char *name, int base, uint64_t numbers[6]) {
+    for (size_t i = 0; i < 6; i++) {
         char *end;
 
-        numbers[i] = strtoull(at, &end, 10);
-        at = end + (*end != '\0');
+        numbers[i] = strtoull(name, &end, i == 4 ? base : 10);
+        name = end + (*end != '\0');
     }
+}
+
+/* Only the name that SEGMENT_PATH() gives is that of a segment. */
+static bool parse_name(const char *name, struct segment *segment) {
+    uint64_t numbers[6];
+
+    segment_name_split(name, 10, numbers);
     *segment = (struct segment){.first_day = (uint32_t)numbers[0],
                                 .last_day = (uint32_t)numbers[1],
                                 .first_sequence = numbers[2],
                                 .end_sequence = numbers[3],
                                 .arrival_day = (uint32_t)numbers[4]};
-    format_name(segment, again);
-    return strcmp(name, again) == 0 &&
+    return strcmp(name, SEGMENT_PATH("", segment) + 1) == 0 &&
            segment->first_sequence < segment->end_sequence &&
            segment->first_day <= segment->last_day &&
            segment_month(segment->first_day) <=
@@ -62,10 +59,7 @@ static bool parse_name(const char *name, struct segment *segment) {
 
 char *segment_path(const struct segment_list *list,
                    const struct segment *segment) {
-    char name[SEGMENT_NAME_SIZE];
-
-    format_name(segment, name);
-    return path_join(list->directory, name);
+    return strdup(SEGMENT_PATH(list->directory, segment));
 }
 
 uint32_t segment_day(int64_t time_s) {
@@ -361,32 +355,13 @@ static int put_marker(const struct segment_list *list, struct fault *fault) {
 
 int segment_list_delete(struct segment_list *list,
                         const struct segment *segment, struct fault *fault) {
-    char *path = segment_path(list, segment);
-    int result = QRES_OK;
-
-    if (path == NULL) {
-        return fault_memory(fault);
-    }
     if (!list->has_marker && segment->end_sequence == list->end_sequence) {
-        result = put_marker(list, fault);
-        list->has_marker = result == QRES_OK;
+        RETURN_IF_ERROR(put_marker(list, fault));
+        list->has_marker = true;
     }
-    if (result == QRES_OK && unlink(path) != 0) {
-        result = fault_system(fault, "cannot delete a series file");
-    }
-    free(path);
-    return result;
-}
-
-int segment_rename(char *from, char *to, struct fault *fault) {
-    int result = from == NULL || to == NULL ? fault_memory(fault)
-                 : rename(from, to) != 0
-                     ? fault_system(fault, "cannot rename a series file")
-                     : folder_keep(to, fault);
-
-    free(from);
-    free(to);
-    return result;
+    return unlink(SEGMENT_PATH(list->directory, segment)) == 0
+               ? QRES_OK
+               : fault_system(fault, "cannot delete a series file");
 }
 
 int segment_list_redate(const struct segment_list *list,
@@ -395,6 +370,6 @@ int segment_list_redate(const struct segment_list *list,
     struct segment redated = *segment;
 
     redated.arrival_day = arrival_day;
-    return segment_rename(segment_path(list, segment),
-                          segment_path(list, &redated), fault);
+    return state_file_rename(SEGMENT_PATH(list->directory, segment),
+                             SEGMENT_PATH(list->directory, &redated), fault);
 }

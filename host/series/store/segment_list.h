@@ -9,7 +9,6 @@
 
 #include "time_ranges.h"
 
-#define SEGMENT_NAME_SIZE  96
 #define SEGMENT_DIRECTORY  "%s/archive/%s/series"
 #define SEGMENT_CLAIM_LOCK "record.lock"
 
@@ -38,6 +37,8 @@ struct segment_list {
 /* Allocated; NULL without memory. */
 char *segment_path(const struct segment_list *list,
                    const struct segment *segment);
+/* The numbers in a segment's or rollup's name; the fifth has that base. */
+void segment_name_split(const char *name, int base, uint64_t numbers[6]);
 uint32_t segment_day(int64_t time_s);
 /* The first second of a day. */
 int64_t segment_day_start(uint32_t day);
@@ -102,8 +103,6 @@ int segment_list_delete(struct segment_list *list,
 int segment_list_redate(const struct segment_list *list,
                         const struct segment *segment, uint32_t arrival_day,
                         struct fault *fault);
-/* Durably renames a file, and frees both paths. NULL: there was no memory. */
-int segment_rename(char *from, char *to, struct fault *fault);
 void segment_list_free(struct segment_list *list);
 
 #endif
