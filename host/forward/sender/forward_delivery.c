@@ -29,7 +29,7 @@ _Static_assert(ROW_COUNT_MAX <= FORWARD_BATCH_ROWS_MAX &&
 struct batch {
     struct forward_delivery *delivery;
     struct forward_source *source;
-    struct forward_rows rows;
+    struct forward_rows rows; /* borrows the window's field names */
     size_t taken_count; /* rows, with those that were rejected beforehand */
     size_t size;        /* about that of a receiver's record */
     uint64_t end;       /* the position after it */
@@ -312,9 +312,7 @@ static size_t copy_row(struct batch *batch, size_t index) {
                 &from->set.values.items[rows[index].first_value + i];
             const struct series_value value = row_set_value(&from->set, stored);
 
-            result = forward_rows_add_value(
-                &batch->rows, name_table_at(&from->fields, stored->field),
-                &value);
+            result = row_set_add_value(&batch->rows.set, stored->field, &value);
         }
     }
     if (fault_code(&batch->fault, result) == QRES_OK) {
@@ -394,16 +392,21 @@ static void visit_part(struct batch *batch, struct batch_part *part,
                        enum value_fate fate) {
     const char *reason = batch->delivery->answer.text;
     struct batch_part found = {part->first, part->count, UINT32_MAX, 0, 0};
+    struct series_row row = {0};
+    uint32_t key = NAME_NONE; /* that `row` has, with its site */
 
     for (size_t i = part->first;
          i < part->first + part->count && batch->fault.result == QRES_OK; i++) {
-        struct series_row row;
+        const struct set_row *stored = &batch->rows.set.rows.items[i];
 
         select_values(batch, part, i, fate, &found);
         if (batch->fields.count == 0 || fate == VALUE_ACCEPTED ||
-            build_row(batch, i, &row, &batch->fault) != QRES_OK) {
+            (stored->key != key &&
+             build_row(batch, i, &row, &batch->fault) != QRES_OK)) {
             continue;
         }
+        key = stored->key;
+        row.time_ns = stored->time_ns;
         row.fields = batch->fields.items;
         row.field_count = batch->fields.count;
         found.line_count++;
@@ -651,12 +654,13 @@ static struct batch make_batch(struct forward_delivery *delivery,
                                struct forward_source *source) {
     return (struct batch){.delivery = delivery,
                           .source = source,
+                          .rows.fields = source->window->rows.fields,
                           .rejects = {.kind = delivery->report.kind,
                                       .measurement = source->measurement}};
 }
 
 static void free_batch(struct batch *batch) {
-    forward_rows_free(&batch->rows);
+    row_set_free(&batch->rows.set);
     qres_buffer_free(&batch->rejects.text);
     qres_buffer_free(&batch->bytes);
     qres_buffer_free(&batch->held);

@@ -71,9 +71,8 @@ static int append(const char *path, struct qres_cell text,
     }
     if (facts.st_size != 0 &&
         (uint64_t)facts.st_size + text.size > FILE_SIZE_MAX) {
-        if (rename(path, STATE_PATH("%s.old", path)) != 0) {
-            return fault_system(fault, "cannot rename " FORWARD_REJECTED_FILE);
-        }
+        RETURN_IF_ERROR(
+            state_file_rename(path, STATE_PATH("%s.old", path), fault));
         facts.st_size = 0;
     }
     return state_file_write(path, (uint64_t)facts.st_size, text, fault);

@@ -27,9 +27,8 @@ struct value_column {
 struct layout {
     size_t row_count;
     size_t key_count;
-    size_t column_count;
     size_t string_count;
-    struct value_column *columns;
+    ARRAY(struct value_column) columns;
     struct forward_group keys;
     struct forward_group rows;
 };
@@ -39,28 +38,22 @@ static enum qres_type page_type_of(uint8_t type) {
 }
 
 static int allocate_layout(struct layout *layout) {
-    size_t width = layout->column_count + ROW_VALUES;
-    int result;
+    size_t width = layout->columns.count + ROW_VALUES;
 
-    if (layout->column_count == 0 ||
+    if (layout->columns.count == 0 ||
         layout->row_count > FORWARD_BATCH_ROWS_MAX ||
         width > QRES_COLUMNS_MAX ||
         layout->row_count * width > CELL_COUNT_MAX) {
         return QRES_E_LIMIT;
     }
-    layout->columns = calloc(layout->column_count, sizeof *layout->columns);
-    result = layout->columns == NULL
-                 ? QRES_E_MEMORY
-                 : forward_group_init(&layout->keys, layout->key_count,
-                                      KEY_COLUMN_COUNT);
-    return result == QRES_OK
-               ? forward_group_init(&layout->rows, layout->row_count,
-                                    (uint32_t)width)
-               : result;
+    RETURN_IF_ERROR(
+        forward_group_init(&layout->keys, layout->key_count, KEY_COLUMN_COUNT));
+    return forward_group_init(&layout->rows, layout->row_count,
+                              (uint32_t)width);
 }
 
 static void free_layout(struct layout *layout) {
-    free(layout->columns);
+    ARRAY_FREE(&layout->columns);
     forward_group_free(&layout->keys);
     forward_group_free(&layout->rows);
 }
@@ -70,43 +63,58 @@ static void free_layout(struct layout *layout) {
 struct encoder {
     const struct forward_rows *source;
     struct layout layout;
-    uint32_t (*numbers)[SERIES_TYPE_COUNT]; /* by field: 1 + its column, or 0 */
-    bool *is_present;                       /* column after column */
+    struct u32_array numbers; /* by field and type: 1 + its column, or 0 */
+    ARRAY(bool) is_present;   /* column after column */
     struct name_table strings;
+    struct cell_array texts; /* the keys, field names and strings */
+    struct qres_buffer page; /* of those */
 };
 
 static bool starts_key(const struct set_row *rows, size_t index) {
     return index == 0 || rows[index].key != rows[index - 1].key;
 }
 
+static uint32_t *number_of(const struct encoder *encoder,
+                           const struct set_value *value) {
+    return &encoder->numbers
+                .items[(size_t)value->field * SERIES_TYPE_COUNT + value->type];
+}
+
 static int plan_columns(struct encoder *encoder) {
+    const struct name_table *fields = &encoder->source->fields;
     const struct row_set *set = &encoder->source->set;
     const struct set_row *rows = set->rows.items;
     struct layout *layout = &encoder->layout;
 
-    encoder->numbers = calloc((size_t)encoder->source->fields.count + 1,
-                              sizeof *encoder->numbers);
-    if (encoder->numbers == NULL) {
-        return QRES_E_MEMORY;
+    RETURN_IF_ERROR(ARRAY_PAD(&encoder->numbers,
+                              (size_t)fields->count * SERIES_TYPE_COUNT));
+    RETURN_IF_ERROR(ARRAY_RESERVE(&encoder->texts, set->rows.count));
+    for (size_t i = 0; i < set->rows.count; i++) {
+        if (starts_key(rows, i)) {
+            encoder->texts.items[encoder->texts.count++] =
+                name_table_at(&set->keys, rows[i].key);
+        }
+        for (uint32_t k = 0; k < rows[i].value_count; k++) {
+            *number_of(encoder, &set->values.items[rows[i].first_value + k]) =
+                1;
+        }
     }
     layout->row_count = set->rows.count;
-    for (size_t i = 0; i < layout->row_count; i++) {
-        layout->key_count += starts_key(rows, i);
-        for (uint32_t k = 0; k < rows[i].value_count; k++) {
-            const struct set_value *value =
-                &set->values.items[rows[i].first_value + k];
+    layout->key_count = encoder->texts.count;
+    for (uint32_t i = 0; i < encoder->numbers.count; i++) {
+        const struct value_column column = {
+            i / SERIES_TYPE_COUNT, (uint8_t)(i % SERIES_TYPE_COUNT), 0};
 
-            encoder->numbers[value->field][value->type] = 1;
+        if (encoder->numbers.items[i] != 0) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&layout->columns, column));
+            RETURN_IF_ERROR(ARRAY_PUSH(&encoder->texts,
+                                       name_table_at(fields, column.field)));
+            encoder->numbers.items[i] = (uint32_t)layout->columns.count;
         }
     }
-    for (uint32_t i = 0; i < encoder->source->fields.count; i++) {
-        for (unsigned type = SERIES_FLOAT; type < SERIES_TYPE_COUNT; type++) {
-            if (encoder->numbers[i][type] != 0) {
-                encoder->numbers[i][type] = (uint32_t)++layout->column_count;
-            }
-        }
-    }
-    return allocate_layout(layout);
+    RETURN_IF_ERROR(allocate_layout(layout));
+    return ARRAY_PAD(&encoder->is_present,
+                     layout->row_count * layout->columns.count);
 }
 
 static void fill_times(struct layout *layout, const struct set_row *rows) {
@@ -137,7 +145,7 @@ static int fill_row(struct encoder *encoder, size_t index) {
     for (uint32_t i = 0; i < row->value_count; i++) {
         const struct set_value *value =
             &set->values.items[row->first_value + i];
-        uint32_t column = encoder->numbers[value->field][value->type] - 1;
+        uint32_t column = *number_of(encoder, value) - 1;
         int64_t cell = qres_int64(value->bits);
 
         if (value->type == SERIES_STRING) {
@@ -147,10 +155,8 @@ static int fill_row(struct encoder *encoder, size_t index) {
                 return QRES_E_MEMORY;
             }
         }
-        layout->columns[column] =
-            (struct value_column){value->field, value->type, 0};
         forward_group_cells(&layout->rows, ROW_VALUES + column)[index] = cell;
-        encoder->is_present[column * layout->row_count + index] = true;
+        encoder->is_present.items[column * layout->row_count + index] = true;
     }
     return QRES_OK;
 }
@@ -158,7 +164,7 @@ static int fill_row(struct encoder *encoder, size_t index) {
 /* The null is the first cell from the codec's missing one on that is unused. */
 static void fill_nulls(struct encoder *encoder, uint32_t index) {
     struct layout *layout = &encoder->layout;
-    struct value_column *column = &layout->columns[index];
+    struct value_column *column = &layout->columns.items[index];
     enum qres_type type = page_type_of(column->type);
     int64_t *cells = forward_group_cells(&layout->rows, ROW_VALUES + index);
 
@@ -171,106 +177,54 @@ static void fill_nulls(struct encoder *encoder, uint32_t index) {
         }
     }
     for (size_t i = 0; i < layout->row_count; i++) {
-        if (!encoder->is_present[index * layout->row_count + i]) {
+        if (!encoder->is_present.items[index * layout->row_count + i]) {
             cells[i] = column->null;
         }
     }
 }
 
-static int fill_groups(struct encoder *encoder) {
-    struct layout *layout = &encoder->layout;
-
-    encoder->is_present =
-        calloc(layout->row_count * layout->column_count + 1, sizeof(bool));
-    if (encoder->is_present == NULL) {
-        return QRES_E_MEMORY;
-    }
-    fill_times(layout, encoder->source->set.rows.items);
-    for (size_t i = 0; i < layout->row_count; i++) {
-        if (fill_row(encoder, i) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-    }
-    for (uint32_t i = 0; i < layout->column_count; i++) {
-        fill_nulls(encoder, i);
-    }
-    layout->string_count = encoder->strings.count;
-    return QRES_OK;
-}
-
-static int write_texts(const struct encoder *encoder, struct qres_buffer *out) {
-    const struct row_set *set = &encoder->source->set;
-    const struct layout *layout = &encoder->layout;
-    struct qres_cell *texts =
-        calloc(layout->key_count + layout->column_count + layout->string_count,
-               sizeof *texts);
-    struct qres_buffer page = {0};
-    size_t count = 0;
-    int result;
-
-    if (texts == NULL) {
-        return QRES_E_MEMORY;
-    }
-    for (size_t i = 0; i < layout->row_count; i++) {
-        if (starts_key(set->rows.items, i)) {
-            texts[count++] = name_table_at(&set->keys, set->rows.items[i].key);
-        }
-    }
-    for (size_t i = 0; i < layout->column_count; i++) {
-        texts[count++] =
-            name_table_at(&encoder->source->fields, layout->columns[i].field);
-    }
-    for (uint32_t i = 0; i < layout->string_count; i++) {
-        texts[count++] = name_table_at(&encoder->strings, i);
-    }
-    result = qres_text_pack(texts, count, &page);
-    if (result == QRES_OK) {
-        result = qres_buffer_put_sized(out, page.data, page.size);
-    }
-    qres_buffer_free(&page);
-    free(texts);
-    return result;
-}
-
 static int write_batch(struct encoder *encoder, struct qres_buffer *out) {
     struct layout *layout = &encoder->layout;
-    int result;
+    struct cell_array *texts = &encoder->texts;
+    struct qres_buffer *page = &encoder->page;
 
-    if (qres_buffer_varint(out, layout->row_count) != QRES_OK ||
-        qres_buffer_varint(out, layout->key_count) != QRES_OK ||
-        qres_buffer_varint(out, layout->column_count) != QRES_OK ||
-        qres_buffer_varint(out, layout->string_count) != QRES_OK ||
-        write_texts(encoder, out) != QRES_OK) {
-        return QRES_E_MEMORY;
+    RETURN_IF_ERROR(plan_columns(encoder));
+    fill_times(layout, encoder->source->set.rows.items);
+    for (size_t i = 0; i < layout->row_count; i++) {
+        RETURN_IF_ERROR(fill_row(encoder, i));
     }
-    for (size_t i = 0; i < layout->column_count; i++) {
-        const struct value_column *column = &layout->columns[i];
+    for (uint32_t i = 0; i < encoder->strings.count; i++) {
+        RETURN_IF_ERROR(ARRAY_PUSH(texts, name_table_at(&encoder->strings, i)));
+    }
+    RETURN_IF_ERROR(qres_buffer_varint(out, layout->row_count));
+    RETURN_IF_ERROR(qres_buffer_varint(out, layout->key_count));
+    RETURN_IF_ERROR(qres_buffer_varint(out, layout->columns.count));
+    RETURN_IF_ERROR(qres_buffer_varint(out, encoder->strings.count));
+    RETURN_IF_ERROR(qres_text_pack(texts->items, texts->count, page));
+    RETURN_IF_ERROR(qres_buffer_put_sized(out, page->data, page->size));
+    for (uint32_t i = 0; i < layout->columns.count; i++) {
+        const struct value_column *column = &layout->columns.items[i];
         int64_t missing = qres_type_missing(page_type_of(column->type));
 
-        if (qres_buffer_put(out, &column->type, 1) != QRES_OK ||
-            qres_buffer_varint(out, (uint64_t)(column->null ^ missing)) !=
-                QRES_OK) {
-            return QRES_E_MEMORY;
-        }
+        fill_nulls(encoder, i);
+        RETURN_IF_ERROR(qres_buffer_put(out, &column->type, 1));
+        RETURN_IF_ERROR(
+            qres_buffer_varint(out, (uint64_t)(column->null ^ missing)));
     }
-    result = forward_group_write(&layout->keys, out);
-    return result == QRES_OK ? forward_group_write(&layout->rows, out) : result;
+    RETURN_IF_ERROR(forward_group_write(&layout->keys, out));
+    return forward_group_write(&layout->rows, out);
 }
 
 int forward_batch_encode(const struct forward_rows *rows,
                          struct qres_buffer *out) {
     struct encoder encoder = {.source = rows};
-    int result = plan_columns(&encoder);
+    int result = write_batch(&encoder, out);
 
-    if (result == QRES_OK) {
-        result = fill_groups(&encoder);
-    }
-    if (result == QRES_OK) {
-        result = write_batch(&encoder, out);
-    }
     free_layout(&encoder.layout);
-    free(encoder.numbers);
-    free(encoder.is_present);
+    ARRAY_FREE(&encoder.numbers);
+    ARRAY_FREE(&encoder.is_present);
+    ARRAY_FREE(&encoder.texts);
+    qres_buffer_free(&encoder.page);
     name_table_free(&encoder.strings);
     return result;
 }
@@ -297,12 +251,12 @@ static int read_columns(struct decoder *decoder, struct qres_reader *in) {
     struct layout *layout = &decoder->layout;
     const struct qres_cell page = forward_take_text(in);
     int result = qres_text_unpack(page.text, page.size,
-                                  layout->key_count + layout->column_count +
+                                  layout->key_count + layout->columns.count +
                                       layout->string_count,
                                   &decoder->text, &decoder->ends);
 
-    for (size_t i = 0; i < layout->column_count && result == QRES_OK; i++) {
-        struct value_column *column = &layout->columns[i];
+    for (size_t i = 0; i < layout->columns.count && result == QRES_OK; i++) {
+        struct value_column *column = &layout->columns.items[i];
 
         column->type = qres_reader_u8(in);
         column->null = qres_int64(qres_reader_varint(in)) ^
@@ -321,12 +275,14 @@ static int read_columns(struct decoder *decoder, struct qres_reader *in) {
 
 static int read_batch(struct decoder *decoder, struct qres_reader *in) {
     struct layout *layout = &decoder->layout;
+    size_t column_count;
 
     layout->row_count = qres_reader_size(in, FORWARD_BATCH_ROWS_MAX);
     layout->key_count = qres_reader_size(in, layout->row_count);
-    layout->column_count = qres_reader_size(in, QRES_COLUMNS_MAX);
+    column_count = qres_reader_size(in, QRES_COLUMNS_MAX);
+    RETURN_IF_ERROR(ARRAY_PAD(&layout->columns, column_count));
     layout->string_count =
-        qres_reader_size(in, layout->row_count * layout->column_count);
+        qres_reader_size(in, layout->row_count * layout->columns.count);
     if (in->error != QRES_OK) {
         return QRES_E_DATA;
     }
@@ -354,8 +310,8 @@ static int add_value(struct decoder *decoder, const struct value_column *column,
         return QRES_E_DATA;
     }
     if (value.type == SERIES_STRING) {
-        value.text = text_at(decoder, layout->key_count + layout->column_count +
-                                          (size_t)cell);
+        value.text = text_at(decoder, layout->key_count +
+                                          layout->columns.count + (size_t)cell);
     }
     return row_set_add_value(set, column->field, &value);
 }
@@ -383,9 +339,9 @@ static int add_rows_of_key(struct decoder *decoder, size_t key) {
         result = head.time_ns == INT64_MIN
                      ? QRES_E_DATA
                      : row_set_add(&decoder->target->set, &head);
-        for (uint32_t k = 0; k < layout->column_count && result == QRES_OK;
+        for (uint32_t k = 0; k < layout->columns.count && result == QRES_OK;
              k++) {
-            result = add_value(decoder, &layout->columns[k],
+            result = add_value(decoder, &layout->columns.items[k],
                                forward_group_cells(rows, ROW_VALUES + k)[i]);
         }
     }

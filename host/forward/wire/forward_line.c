@@ -123,12 +123,13 @@ static void put(struct line *line, const void *bytes, size_t size) {
     }
 }
 
+/* No special byte sorts after the backslash. */
 static void put_escaped(struct line *line, struct qres_cell text,
                         const char *special) {
     size_t start = 0;
 
     for (size_t i = 0; i < text.size; i++) {
-        if (is_byte_in(text.text[i], special) ||
+        if ((text.text[i] <= '\\' && is_byte_in(text.text[i], special)) ||
             (text.text[i] == '\\' &&
              line->kind == FORWARD_TO_VICTORIAMETRICS)) {
             put(line, text.text + start, i - start);
