@@ -30,21 +30,6 @@ char *archive_path(const char *state, const char *stream, const char *name) {
                       : STATE_PATH("%s/archive/%s", state, stream));
 }
 
-int archive_read_text(const char *state, const char *stream, const char *name,
-                      struct qres_buffer *text, struct fault *fault) {
-    char *path = archive_path(state, stream, name);
-    struct fault cause = {0};
-    int result = path == NULL
-                     ? fault_memory(&cause)
-                     : input_read_all(path, &text->data, &text->size, &cause);
-
-    free(path);
-    text->capacity = text->size;
-    return result == QRES_OK || result == QRES_E_FOUND
-               ? fault_code(fault, qres_buffer_put(text, "", 1))
-               : fault_set(fault, result, "%s: %s", name, cause.reason);
-}
-
 bool archive_list_streams(struct dir_list *streams, const char *state) {
     return dir_list_open(streams, STATE_PATH("%s/archive", state));
 }
@@ -124,7 +109,7 @@ uint32_t archive_day_number(const char *day) {
 int archive_list(struct archive_list *list, const char *state,
                  const char *stream, const char *first_day,
                  const char *last_day, struct fault *fault) {
-    char *folder = archive_path(state, stream, NULL);
+    const char *folder = STATE_PATH("%s/archive/%s", state, stream);
     struct string_array paths = {0};
     struct dir_list files;
     char previous[64] = "";
@@ -151,7 +136,6 @@ int archive_list(struct archive_list *list, const char *state,
         }
     }
     dir_list_close(&files);
-    free(folder);
     if (result != QRES_OK) {
         string_array_free(&paths);
     }

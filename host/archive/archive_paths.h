@@ -12,9 +12,6 @@
 
 /* STATE/archive/STREAM or STATE/archive/STREAM/NAME, allocated. */
 char *archive_path(const char *state, const char *stream, const char *name);
-/* Fills an empty buffer with such a file, if it exists, and a NUL byte. */
-int archive_read_text(const char *state, const char *stream, const char *name,
-                      struct qres_buffer *text, struct fault *fault);
 /* Creates a directory and its parents, durably. `path` is restored. */
 int archive_make_folder(char *path, struct fault *fault);
 

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "archive_paths.h"
 #include "query_state.h"
 #include "series_store.h"
+#include "state_file.h"
 
 #define FIRST_DAY "0000-00-00"
 #define LAST_DAY  "9999-99-99"
@@ -41,17 +41,16 @@ static int add_part(struct archive_query *query, const char *stream) {
 
 static int add_measurements(struct archive_query *query, const char *stream) {
     struct qres_buffer text = {0};
-    int result = archive_read_text(query->request.state, stream, "measurements",
-                                   &text, query->fault);
+    int result = state_file_read(
+        STATE_PATH("%s/archive/%s/measurements", query->request.state, stream),
+        &text, query->fault);
+    const char *name;
+    size_t at = 0;
 
-    for (size_t at = 0; at < text.size && result == QRES_OK;) {
-        char *name = (char *)text.data + at;
-
-        name[strcspn(name, "\n")] = '\0';
+    while (result == QRES_OK && (name = state_file_line(&text, &at)) != NULL) {
         if (stream_name_is_stored(name) && !has_part(query, name)) {
             result = add_part(query, name);
         }
-        at += strlen(name) + 1;
     }
     qres_buffer_free(&text);
     return result;

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "archive.h"
-#include "archive_paths.h"
 #include "series_row.h"
+#include "state_file.h"
 #include "wall_clock.h"
 
 #define EPOCH_DIGITS_MIN 9 /* shorter numbers are more likely years or dates */
@@ -129,16 +129,14 @@ int query_time_zone(struct time_zone **zone, const char *state,
                     const char *stream, struct fault *fault) {
     struct qres_buffer text = {0};
     struct fault problem = {0};
-    int result = archive_read_text(state, stream, "time-zone", &text, &problem);
-    char *name = (char *)text.data;
+    int result = state_file_read(
+        STATE_PATH("%s/archive/%s/time-zone", state, stream), &text, &problem);
+    const char *name = state_file_line(&text, &(size_t){0});
 
     *zone = NULL;
-    if (result == QRES_OK) {
-        name[strcspn(name, "\n")] = '\0';
-        if (name[0] != '\0' &&
-            time_zone_open(zone, name, &problem) != QRES_OK) {
-            result = QRES_E_DATA;
-        }
+    if (name != NULL && name[0] != '\0' &&
+        time_zone_open(zone, name, &problem) != QRES_OK) {
+        result = QRES_E_DATA;
     }
     qres_buffer_free(&text);
     return result == QRES_OK
