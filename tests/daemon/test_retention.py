@@ -69,6 +69,18 @@ def late_rows_are_kept_from_their_arrival(node):
     assert not list(node.state.glob("arrivals/*/*"))
 
 
+def foreign_files_neither_expire_nor_hide_arrivals(node):
+    run_at(node, NOON, f"time,v\n{stamp(NOON - 400 * DAY_S)},1\n")
+    [late] = (node.state / "archive/x").glob("*.qres")
+    foreign = ["1234567890", "3dprinter1"]
+    for name in foreign:
+        shutil.copy(late, late.with_name(f"{name}.qres"))
+    run_at(node, NOON + 10 * DAY_S, "", "--keep-days", "10")
+    assert late.exists()
+    run_at(node, NOON + 21 * DAY_S, "", "--keep-days", "10")
+    assert days(node) == foreign
+
+
 def keep_size_deletes_by_arrival(node):
     run_at(node, NOON - 5 * DAY_S, "time,v\n" + f"{stamp(NOON - 5 * DAY_S)},1\n" * 30)
     run_at(node, NOON, "time,v\n" + f"{stamp(12)},1\n" * 30)
@@ -178,6 +190,7 @@ CASES = (
     named_or_current_number_is_a_timestamp,
     backlog_of_unnamed_timestamps,
     late_rows_are_kept_from_their_arrival,
+    foreign_files_neither_expire_nor_hide_arrivals,
     keep_size_deletes_by_arrival,
     outliers_are_counted,
     gateway_that_starts_in_1970,
