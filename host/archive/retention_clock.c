@@ -321,7 +321,7 @@ int retention_clock_save(const struct retention_clock *clock, const char *state,
                                   period.first_s, period.last_s);
     }
     if (result == QRES_OK) {
-        /* Anyone may read it, so a run as root does not lock the service out. */
+        /* Readable by all, so a run as root does not lock the service out. */
         result = state_file_cache(path, qres_buffer_view(&text), 0644, fault);
     }
     qres_buffer_free(&text);

@@ -71,12 +71,12 @@ def late_rows_are_kept_from_their_arrival(node):
 
 def foreign_files_neither_expire_nor_hide_arrivals(node):
     run_at(node, NOON, f"time,v\n{stamp(NOON - 400 * DAY_S)},1\n")
-    [late] = (node.state / "archive/x").glob("*.qres")
+    [late] = days(node)
     foreign = ["1234567890", "3dprinter1"]
     for name in foreign:
-        shutil.copy(late, late.with_name(f"{name}.qres"))
+        (node.state / f"archive/x/{name}.qres").touch()
     run_at(node, NOON + 10 * DAY_S, "", "--keep-days", "10")
-    assert late.exists()
+    assert late in days(node)
     run_at(node, NOON + 21 * DAY_S, "", "--keep-days", "10")
     assert days(node) == foreign
 

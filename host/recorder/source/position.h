@@ -63,10 +63,10 @@ struct position {
 
 /*
  * A recorder that ends may still write what another that begins should know:
- * only who has the lock reads and keeps positions. Returns as state_file_lock().
+ * only who has the lock reads and keeps positions. See state_file_lock().
  */
 int position_lock(const char *state, const char *stream);
-/* 1; 0 if there is none or it is damaged; or an error, which may be temporary. */
+/* 1; 0 if there is none or it is damaged; or an error of reading. */
 int position_load(struct position *position, const char *state,
                   const char *stream, struct fault *fault);
 /* Durable on success. */
