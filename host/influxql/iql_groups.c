@@ -9,18 +9,6 @@
 
 /* ---- keys --------------------------------------------------------------- */
 
-struct qres_cell iql_tag_value(struct series_key_reader *reader,
-                               struct qres_cell key, struct qres_cell name) {
-    struct series_tag tag;
-
-    for (reader->rest = key; series_key_next(reader, &tag);) {
-        if (qres_cell_compare(tag.name, name) == 0) {
-            return tag.value;
-        }
-    }
-    return qres_cell_of("");
-}
-
 uint32_t *iql_order_series(const struct iql_plan *plan,
                            const struct name_table *keys) {
     struct iql_query *query = plan->query;
@@ -38,8 +26,8 @@ uint32_t *iql_order_series(const struct iql_plan *plan,
             struct qres_cell part =
                 k == plan->dimensions.count
                     ? key
-                    : iql_tag_value(&reader, key,
-                                    name_table_at(&plan->dimensions, k));
+                    : series_key_value(&reader, key,
+                                       name_table_at(&plan->dimensions, k));
 
             (void)iql_check(query,
                             qres_buffer_put(&label, part.text, part.size));
@@ -143,7 +131,7 @@ static const struct series_value *read_tags(const struct iql_plan *plan,
 
     for (uint32_t i = 0; tags != NULL && i < plan->tags.count; i++) {
         struct qres_cell value =
-            iql_tag_value(&reader, key, name_table_at(&plan->tags, i));
+            series_key_value(&reader, key, name_table_at(&plan->tags, i));
 
         value.text = memcpy((uint8_t *)(tags + plan->tags.count) + size,
                             value.text, value.size);

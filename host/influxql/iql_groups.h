@@ -72,9 +72,6 @@ uint8_t *iql_group_bucket(const struct iql_plan *plan, struct iql_group *group,
 void iql_group_sort(const struct iql_plan *plan, struct iql_group *group);
 void iql_groups_free(struct iql_groups *groups);
 
-/* The value of a tag, in the reader's memory; empty if the key lacks it. */
-struct qres_cell iql_tag_value(struct series_key_reader *reader,
-                               struct qres_cell key, struct qres_cell name);
 /* The numbers of some keys in the order of the result's series; or NULL. */
 uint32_t *iql_order_series(const struct iql_plan *plan,
                            const struct name_table *keys);

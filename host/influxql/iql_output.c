@@ -142,8 +142,8 @@ static struct qres_cell tag_name(const struct iql_output *output,
 static void put_tag_value(struct iql_output *output, uint32_t index) {
     struct series_key_reader reader;
 
-    put_string(output, iql_tag_value(&reader, iql_buffer_text(&output->key),
-                                     tag_name(output, index)));
+    put_string(output, series_key_value(&reader, iql_buffer_text(&output->key),
+                                        tag_name(output, index)));
 }
 
 static void put_series_head(struct iql_output *output) {

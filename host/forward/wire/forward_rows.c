@@ -24,23 +24,10 @@ bool forward_site_is_valid(struct qres_cell site) {
     return strlen(text) == site.size && archive_is_name(text);
 }
 
-/* The value is in `reader`, and empty if the key has no such tag. */
-static struct qres_cell find_site_tag(struct qres_cell key,
-                                      struct series_key_reader *reader) {
-    struct series_tag tag;
-
-    reader->rest = key;
-    while (series_key_next(reader, &tag)) {
-        if (qres_cell_compare(tag.name, qres_cell_of(SITE_TAG)) == 0) {
-            return tag.value;
-        }
-    }
-    return qres_cell_of("");
-}
-
 unsigned forward_site_count(struct qres_cell key, const char *site) {
     struct series_key_reader reader;
-    const struct qres_cell path = find_site_tag(key, &reader);
+    const struct qres_cell path =
+        series_key_value(&reader, key, qres_cell_of(SITE_TAG));
     unsigned count = 0;
 
     for (size_t start = 0, end = 0; start < path.size; start = ++end) {
@@ -78,7 +65,8 @@ int forward_rows_add(struct forward_rows *rows, const struct series_row *row) {
 static void add_site_tag(struct series_builder *builder, struct qres_cell key,
                          struct qres_cell site) {
     struct series_key_reader reader;
-    const struct qres_cell previous = find_site_tag(key, &reader);
+    const struct qres_cell previous =
+        series_key_value(&reader, key, qres_cell_of(SITE_TAG));
     uint8_t path[FORWARD_SITE_SIZE + SERIES_KEY_MAX];
     size_t size = site.size;
 

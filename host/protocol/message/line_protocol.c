@@ -49,6 +49,7 @@ struct scan {
     size_t field_count;
     unsigned multi_line_count;
     bool has_integer;
+    bool has_odd_name; /* of a field, which cannot be compared as it is */
     bool has_known_layout;
 };
 
@@ -269,6 +270,8 @@ static struct qres_cell read_name(struct scan *scan, enum name_kind kind) {
         }
     }
     name.size = (size_t)(at - name.text);
+    scan->has_odd_name |=
+        kind == NAME_OF_FIELD && (has_escape || qres_cell_byte(name, 0) < ' ');
     scan->at = at;
     return has_escape
                ? unescape(scan, name, kind == NAME_IN_TAG ? ", =" : ", =\"")
@@ -494,8 +497,8 @@ static bool read_time(struct scan *scan, int64_t precision_ns,
 struct known_prefix {
     uint32_t measurement;
     uint32_t key;
-    uint32_t names; /* of fields, each after two bytes with its size and type */
-    uint32_t next;  /* the prefix that followed it last time */
+    uint32_t names;       /* of fields; see numbered_layout() */
+    uint32_t next;        /* the prefix that followed it last time */
     struct row_memo memo; /* for lines with all these fields and a timestamp */
 };
 
@@ -503,28 +506,6 @@ static void forget_prefixes(struct line_protocol *parser) {
     name_table_free(&parser->prefixes);
     name_table_free(&parser->texts);
     ARRAY_FREE(&parser->known);
-}
-
-/* Omits names with escapes, because lines are compared as they are. */
-static int list_plain_names(const struct series_row *row,
-                            struct qres_buffer *names) {
-    for (size_t i = 0; i < row->field_count; i++) {
-        const struct qres_cell name = row->fields[i].name;
-        uint8_t size = 0;
-
-        while (size < name.size && name.text[size] > '"' &&
-               name.text[size] != ',' && name.text[size] != '=' &&
-               name.text[size] != '\\') {
-            size++;
-        }
-        if (size == name.size) {
-            const uint8_t head[] = {size, (uint8_t)row->fields[i].value.type};
-
-            RETURN_IF_ERROR(qres_buffer_put(names, head, sizeof head));
-            RETURN_IF_ERROR(qres_buffer_put(names, name.text, size));
-        }
-    }
-    return QRES_OK;
 }
 
 /* Without memory, the next such line is parsed in full again. */
@@ -543,7 +524,7 @@ static void remember_prefix(struct line_protocol *parser,
     }
     known.measurement = name_table_add(texts, measurement);
     known.key = name_table_add(texts, row->key);
-    if (list_plain_names(row, &names) == QRES_OK) {
+    if (numbered_layout(row, &names) == QRES_OK) {
         known.names = name_table_add(texts, qres_buffer_view(&names));
     }
     qres_buffer_free(&names);
@@ -587,8 +568,8 @@ static size_t read_known_fields(struct scan *scan, struct qres_cell names,
     size_t count = 0;
     bool is_same = true;
 
-    for (size_t at = 0; at < names.size; at += 2u + names.text[at]) {
-        const struct qres_cell name = {names.text + at + 2, names.text[at]};
+    for (size_t at = 1; at < names.size; at += 2u + names.text[at + 1]) {
+        const struct qres_cell name = {names.text + at + 2, names.text[at + 1]};
         struct series_field *field = &fields[count];
 
         if ((size_t)(scan->end - scan->at) <= name.size ||
@@ -604,7 +585,7 @@ static size_t read_known_fields(struct scan *scan, struct qres_cell names,
             return 0;
         }
         count++;
-        is_same &= field->value.type == names.text[at + 1];
+        is_same &= field->value.type == names.text[at];
         if (!skip_byte(scan, ',')) {
             scan->has_known_layout =
                 is_same && at + 2 + name.size == names.size;
@@ -700,7 +681,7 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
     }
     *measurement = scan.measurement;
     RETURN_IF_ERROR(series_builder_finish(&parser->builder, row, fault));
-    if (parser->known_max != 0 && *scan.tags_end == ' ') {
+    if (parser->known_max != 0 && *scan.tags_end == ' ' && !scan.has_odd_name) {
         line.size = (size_t)(scan.tags_end - line.text);
         remember_prefix(parser, line, *measurement, row);
     }

@@ -196,7 +196,7 @@ static void sweep_series(struct stream *stream) {
     if (moved != NULL &&
         series_index_sweep(&stream->series, stream->config.budget, moved) ==
             QRES_OK) {
-        stream->sweep_count++;
+        row_numbering_reset(&stream->numbering);
         monitor_renumber(&stream->monitor, moved);
     }
     free(moved);

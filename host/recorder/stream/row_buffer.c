@@ -133,6 +133,7 @@ struct row_buffer *row_buffer_add(struct stream *stream,
 static void limit_numbering(struct stream *stream) {
     struct row_numbering *numbering = &stream->numbering;
 
+    numbering->indexed = &stream->series.keys;
     if (numbering->keys.count >
             stream->series.keys.count + UNUSED_KEY_COUNT_MAX ||
         numbering->keys.count > LABEL_MAX / 4 ||

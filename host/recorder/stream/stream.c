@@ -186,15 +186,6 @@ static void print_first_series(const struct stream *stream,
     (void)putchar('\n');
 }
 
-static void log_series_limit(struct stream *stream, const struct fault *fault) {
-    if (!stream->has_logged_series_limit) {
-        stream->has_logged_series_limit = true;
-        news("%s: rows of further series are stored without sensor checks or "
-             "hourly rollups: %s",
-             stream->config.name, fault->reason);
-    }
-}
-
 static void observe_series(struct stream *stream, const struct series_row *row,
                            const uint32_t *numbers, int64_t now_s) {
     struct row_check check =
@@ -213,43 +204,41 @@ static void observe_series(struct stream *stream, const struct series_row *row,
     }
 }
 
-/*
- * A replay counts the stored rows, and cannot know which ones met the limit on
- * the first reading. So a followed file's rows bypass only index and monitor.
- * So do the rows of uplinks, whose frames have already been acknowledged.
- */
-static int put_unindexed(struct stream *stream, const struct series_row *row,
-                         struct fault *fault) {
-    log_series_limit(stream, fault);
-    *fault = (struct fault){0};
-    if (fault_code(fault, row_buffer_add_series(
-                              stream, row, &(struct row_memo){0})) == QRES_OK) {
-        stream->stats.read[STREAM_ROWS]++;
-    }
-    return fault->result;
-}
-
-/* Leaves the series of the fields in stream->series.numbers. */
+/* Sets `numbers` to the series of the fields, or to NULL beyond the limit. */
 static int index_row(struct stream *stream, const struct series_row *row,
-                     struct row_memo *memo, struct fault *fault) {
-    const uint32_t *numbers;
+                     struct row_memo *memo, bool may_exceed,
+                     const uint32_t **numbers, struct fault *fault) {
+    uint32_t i = 0;
 
-    if (memo->sweep == stream->sweep_count + 1) {
-        for (uint32_t i = 0; i < row->field_count; i++) {
+    if (memo->generation == stream->numbering.generation + 1 &&
+        memo->first_series != NAME_NONE) {
+        for (; i < row->field_count; i++) {
             stream->series.numbers.items[i] = memo->first_series + i;
         }
+        *numbers = stream->series.numbers.items;
         return QRES_OK;
     }
-    RETURN_IF_ERROR(series_index_add(&stream->series, stream->config.budget,
-                                     row, &numbers, fault));
-    for (uint32_t i = 0; i < row->field_count; i++) {
-        if (numbers[i] != numbers[0] + i) {
-            return QRES_OK;
+    memo->first_series = NAME_NONE;
+    if (series_index_add(&stream->series, stream->config.budget, row, numbers,
+                         fault) == QRES_OK) {
+        while (i < row->field_count && (*numbers)[i] == **numbers + i) {
+            i++;
         }
-        memo->first_series = numbers[0];
+        memo->first_series =
+            i != 0 && i == row->field_count ? **numbers : NAME_NONE;
+        return QRES_OK;
     }
-    memo->sweep = stream->sweep_count + 1;
-    return QRES_OK;
+    *numbers = NULL;
+    if (may_exceed && fault->result == QRES_E_LIMIT) {
+        if (!stream->has_logged_series_limit) {
+            news("%s: rows of further series are stored without sensor checks "
+                 "or hourly rollups: %s",
+                 stream->config.name, fault->reason);
+        }
+        stream->has_logged_series_limit = true;
+        *fault = (struct fault){0};
+    }
+    return fault->result;
 }
 
 int stream_put_series(struct stream *stream, const struct series_row *row,
@@ -261,37 +250,38 @@ int stream_put_series(struct stream *stream, const struct series_row *row,
 int stream_put_memoized(struct stream *stream, const struct series_row *row,
                         struct row_memo *memo, int64_t now_s,
                         struct fault *fault) {
+    /*
+ * A replay counts the stored rows, and cannot know which ones met the limit
+ * on the first reading. The frames of uplinks are acknowledged already.
+ */
+    bool may_exceed =
+        stream->config.checkpoint != NULL || stream->config.journal != NULL;
+    const uint32_t *numbers;
+
     if (stream->config.is_test) {
         if (stream->stats.read[STREAM_ROWS]++ == 0) {
             print_first_series(stream, row);
         }
         return QRES_OK;
     }
-    if (index_row(stream, row, memo, fault) != QRES_OK) {
-        return fault->result == QRES_E_LIMIT &&
-                       (stream->config.checkpoint != NULL ||
-                        stream->config.journal != NULL)
-                   ? put_unindexed(stream, row, fault)
-                   : fault->result;
-    }
+    RETURN_IF_ERROR(index_row(stream, row, memo, may_exceed, &numbers, fault));
     RETURN_IF_ERROR(
         fault_code(fault, row_buffer_add_series(stream, row, memo)));
     stream->stats.read[STREAM_ROWS]++;
-    observe_series(stream, row, stream->series.numbers.items, now_s);
+    if (numbers != NULL) {
+        observe_series(stream, row, numbers, now_s);
+    }
     return QRES_OK;
 }
 
 static int index_buffered(void *context, const struct series_row *row,
                           struct fault *fault) {
-    struct stream *stream = context;
     const uint32_t *numbers;
 
-    if (series_index_add(&stream->series, stream->config.budget, row, &numbers,
-                         fault) == QRES_OK) {
-        observe_series(stream, row, numbers, wall_clock_s());
-    } else {
-        log_series_limit(stream, fault);
-        *fault = (struct fault){0};
+    RETURN_IF_ERROR(
+        index_row(context, row, &(struct row_memo){0}, true, &numbers, fault));
+    if (numbers != NULL) {
+        observe_series(context, row, numbers, wall_clock_s());
     }
     return QRES_OK;
 }

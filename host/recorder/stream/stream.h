@@ -166,7 +166,6 @@ struct stream {
     struct stream_turn turn;
     struct stream_monitor monitor;
     struct series_index series; /* that it received in this run */
-    uint32_t sweep_count;       /* of that index */
     struct row_numbering numbering;
 
     struct row_buffer *pending;      /* oldest first */

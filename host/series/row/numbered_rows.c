@@ -139,8 +139,7 @@ static bool has_layout(const struct series_row *row, struct qres_cell layout) {
     return at == layout.size && layout.text[0] == row->has_own_time;
 }
 
-static int describe_layout(const struct series_row *row,
-                           struct qres_buffer *text) {
+int numbered_layout(const struct series_row *row, struct qres_buffer *text) {
     RETURN_IF_ERROR(qres_buffer_varint(text, row->has_own_time));
     for (size_t i = 0; i < row->field_count; i++) {
         const struct qres_cell name = row->fields[i].name;
@@ -163,26 +162,41 @@ static uint32_t number_layout(struct name_table *layouts,
         has_layout(row, name_table_at(layouts, guess))) {
         return guess;
     }
-    if (describe_layout(row, &text) == QRES_OK) {
+    if (numbered_layout(row, &text) == QRES_OK) {
         number = name_table_add(layouts, qres_buffer_view(&text));
     }
     qres_buffer_free(&text);
     return number;
 }
 
-/* Devices mostly report in turn, and each with the same fields as before. */
+/* Devices mostly report in turn. */
+static uint32_t number_key(struct row_numbering *numbering,
+                           struct qres_cell key) {
+    const struct name_table *indexed = numbering->indexed;
+    uint32_t number =
+        indexed == NULL
+            ? NAME_NONE
+            : name_table_guess(indexed, key, numbering->last_key + 1);
+
+    if (indexed != NULL && numbering->keys.count == 0 &&
+        indexed->count < LABEL_MAX / 8) {
+        numbering->indexed_count = indexed->count;
+    }
+    if (number < numbering->indexed_count) {
+        return number;
+    }
+    number = name_table_add(&numbering->keys, key);
+    return number == NAME_NONE ? number : numbering->indexed_count + number;
+}
+
+/* A device mostly has the same fields as before. */
 static int number_row(struct row_numbering *numbering,
                       const struct series_row *row, uint32_t *key,
                       uint32_t *layout) {
     struct u32_array *last = &numbering->last_layouts;
 
-    *key =
-        name_table_guess(&numbering->keys, row->key, numbering->last_key + 1);
-    if (*key == NAME_NONE) {
-        RETURN_IF_ERROR(ARRAY_PAD(last, (size_t)numbering->keys.count + 1));
-        *key = name_table_add(&numbering->keys, row->key);
-    }
-    if (*key == NAME_NONE) {
+    *key = number_key(numbering, row->key);
+    if (*key == NAME_NONE || ARRAY_PAD(last, (size_t)*key + 1) != QRES_OK) {
         return QRES_E_MEMORY;
     }
     numbering->last_key = *key;
@@ -198,12 +212,14 @@ void row_numbering_reset(struct row_numbering *numbering) {
     ARRAY_FREE(&numbering->blocks);
     numbering->block_count++;
     numbering->generation++;
+    numbering->indexed_count = 0;
 }
 
 /* ---- blocks ------------------------------------------------------------- */
 
 static int define_label(struct numbered_block *block,
-                        struct row_numbering *numbering, uint32_t label) {
+                        struct row_numbering *numbering, uint32_t label,
+                        const struct series_row *row) {
     struct qres_buffer *out = &block->definitions;
     size_t before = out->size;
     struct qres_cell text;
@@ -215,8 +231,8 @@ static int define_label(struct numbered_block *block,
     if (label > LABEL_MAX) {
         return QRES_E_LIMIT;
     }
-    text = name_table_at(
-        label % 2 == 0 ? &numbering->keys : &numbering->layouts, label / 2);
+    text = label % 2 == 0 ? row->key
+                          : name_table_at(&numbering->layouts, label / 2);
     if (ARRAY_PAD(&numbering->blocks, (size_t)label + 1) != QRES_OK ||
         qres_buffer_varint(out, label) != QRES_OK ||
         qres_buffer_put_sized(out, text.text, text.size) != QRES_OK) {
@@ -266,8 +282,9 @@ int numbered_block_put(struct numbered_block *block,
         RETURN_IF_ERROR(number_row(numbering, row, &memo->key, &memo->layout));
         memo->generation = numbering->generation + 1;
     }
-    RETURN_IF_ERROR(define_label(block, numbering, KEY_LABEL(memo->key)));
-    RETURN_IF_ERROR(define_label(block, numbering, LAYOUT_LABEL(memo->layout)));
+    RETURN_IF_ERROR(define_label(block, numbering, KEY_LABEL(memo->key), row));
+    RETURN_IF_ERROR(
+        define_label(block, numbering, LAYOUT_LABEL(memo->layout), row));
     RETURN_IF_ERROR(qres_buffer_put(&block->rows, NULL, bound));
     for (; unit < 3 && step != 0 && step % 1000 == 0; unit++) {
         step /= 1000;

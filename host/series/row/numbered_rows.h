@@ -26,7 +26,9 @@
 
 /* The numbers of a stream's keys and layouts. Zeroed is empty. */
 struct row_numbering {
-    struct name_table keys;
+    const struct name_table *indexed; /* or NULL; it only grows until a reset */
+    uint32_t indexed_count; /* so many keys have their number in that table */
+    struct name_table keys; /* the others count on */
     struct name_table layouts;
     uint32_t last_key;
     struct u32_array last_layouts; /* by key */
@@ -37,13 +39,12 @@ struct row_numbering {
 
 /* Saves the lookups for rows with the same key and layout. Zeroed is empty. */
 struct row_memo {
-    uint64_t generation; /* 1 + that of the numbering of the next two */
+    uint64_t generation; /* 1 + that of the numbering of the numbers */
     uint32_t key;
     uint32_t layout;
     /* These belong to recorder/stream. */
     void *stream;
-    uint32_t sweep; /* 1 + the number of sweeps before `first_series` was set */
-    uint32_t first_series;
+    uint32_t first_series; /* NAME_NONE unless the others follow it */
 };
 
 /* The rows of one record. Zeroed is empty. */
@@ -66,6 +67,8 @@ struct numbered_scope {
     uint32_t key_count;
 };
 
+/* Appends the layout of a row. Returns 0 or QRES_E_MEMORY. */
+int numbered_layout(const struct series_row *row, struct qres_buffer *text);
 /* Frees the memory. The next row must begin a block. */
 void row_numbering_reset(struct row_numbering *numbering);
 

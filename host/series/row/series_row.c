@@ -56,23 +56,25 @@ size_t series_tag_print(const struct series_tag *tag, uint8_t *out) {
     return (size_t)(put_escaped(value, tag->value, ',') - out);
 }
 
-static bool has_tag(struct qres_cell key, const struct series_tag *wanted) {
-    struct series_key_reader reader;
+struct qres_cell series_key_value(struct series_key_reader *reader,
+                                  struct qres_cell key, struct qres_cell name) {
     struct series_tag tag;
 
-    reader.rest = key;
-    while (series_key_next(&reader, &tag)) {
-        if (qres_cell_compare(tag.name, wanted->name) == 0) {
-            return qres_cell_compare(tag.value, wanted->value) == 0;
+    for (reader->rest = key; series_key_next(reader, &tag);) {
+        if (qres_cell_same(tag.name, name)) {
+            return tag.value;
         }
     }
-    return wanted->value.size == 0;
+    return qres_cell_of("");
 }
 
 bool series_key_matches(struct qres_cell key, const struct series_tag *tags,
                         size_t tag_count) {
+    struct series_key_reader reader;
+
     for (size_t i = 0; i < tag_count; i++) {
-        if (!has_tag(key, &tags[i])) {
+        if (!qres_cell_same(series_key_value(&reader, key, tags[i].name),
+                            tags[i].value)) {
             return false;
         }
     }

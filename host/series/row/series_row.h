@@ -86,6 +86,9 @@ struct series_key_reader {
 
 /* The next tag, without escapes, valid until the next call; false: the end. */
 bool series_key_next(struct series_key_reader *reader, struct series_tag *tag);
+/* The value of a tag, in the reader's memory; empty if the key lacks it. */
+struct qres_cell series_key_value(struct series_key_reader *reader,
+                                  struct qres_cell key, struct qres_cell name);
 /* Writes `NAME=VALUE,` with escapes, which can double it. Returns the size. */
 size_t series_tag_print(const struct series_tag *tag, uint8_t *out);
 /* Whether the key has all `tags`. An empty value selects keys without it. */
