@@ -217,24 +217,21 @@ static int begin_row(struct lines *lines, const struct named_line *named,
 
 static int add_value(struct lines *lines, struct qres_cell cell) {
     struct pairs *pairs = &lines->pairs;
-    const char *comma = lines->gathered.names.count != 0 ? "," : "";
+    const struct qres_cell name = qres_buffer_view(&lines->row);
+    bool is_first = lines->gathered.names.count == 0;
 
-    if (name_table_add(&lines->gathered.names, qres_buffer_view(&lines->row)) ==
-            NAME_NONE ||
-        csv_output_plain(&pairs->names, comma) != QRES_OK ||
-        qres_buffer_put(&pairs->names, lines->row.data, lines->row.size) !=
+    if (name_table_add(&lines->gathered.names, name) == NAME_NONE ||
+        csv_output_next(&pairs->names, is_first, csv_output_raw, name) !=
             QRES_OK ||
-        csv_output_plain(&pairs->values, comma) != QRES_OK ||
         /* An empty buffer would have no cell, not an empty one. */
         qres_buffer_put(&pairs->values, NULL, 1) != QRES_OK) {
         return QRES_E_MEMORY;
     }
     pairs->values.size--;
-    if (device_message_value(cell).type == SERIES_NULL) {
-        return QRES_OK;
-    }
-    return lines->has_commas ? csv_output_number(&pairs->values, cell)
-                             : csv_output_cell(&pairs->values, cell);
+    cell.size = device_message_value(cell).type == SERIES_NULL ? 0 : cell.size;
+    return csv_output_next(
+        &pairs->values, is_first,
+        lines->has_commas ? csv_output_number : csv_output_cell, cell);
 }
 
 static int add_line(struct lines *lines, struct named_line *named,

@@ -51,11 +51,8 @@ static size_t find_time(struct lines *lines, struct qres_cell row) {
 
 static int add_column(struct column_order *order, size_t position,
                       struct qres_cell name) {
-    if (csv_output_plain(&order->head,
-                         order->positions.count != 0 ? "," : "") != QRES_OK ||
-        qres_buffer_put(&order->head, name.text, name.size) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
+    RETURN_IF_ERROR(csv_output_next(&order->head, order->positions.count == 0,
+                                    csv_output_raw, name));
     return ARRAY_PUSH(&order->positions, position);
 }
 
@@ -193,10 +190,7 @@ int column_order_apply(struct column_order *order, struct qres_cell *row,
             cell = lines_trim(cell);
             cell = cell.size != 0 ? cell : qres_cell_of(time);
         }
-        result = csv_output_plain(&order->row, i != 0 ? "," : "");
-        if (result == QRES_OK) {
-            result = qres_buffer_put(&order->row, cell.text, cell.size);
-        }
+        result = csv_output_next(&order->row, i == 0, csv_output_raw, cell);
     }
     *row = qres_buffer_view(&order->row);
     return result;

@@ -15,6 +15,17 @@ int csv_output_plain(struct qres_buffer *out, const char *text) {
     return qres_buffer_put(out, text, strlen(text));
 }
 
+int csv_output_raw(struct qres_buffer *out, struct qres_cell cell) {
+    return qres_buffer_put(out, cell.text, cell.size);
+}
+
+int csv_output_next(struct qres_buffer *out, bool is_first,
+                    int (*put)(struct qres_buffer *, struct qres_cell),
+                    struct qres_cell cell) {
+    return qres_buffer_put(out, ",", !is_first) == QRES_OK ? put(out, cell)
+                                                           : QRES_E_MEMORY;
+}
+
 static bool needs_quotes(struct qres_cell string) {
     for (size_t i = 0; i < string.size; i++) {
         uint8_t byte = string.text[i];

@@ -13,6 +13,12 @@
 
 /* Text that needs no quotes. */
 int csv_output_plain(struct qres_buffer *out, const char *text);
+/* A cell that is CSV already. */
+int csv_output_raw(struct qres_buffer *out, struct qres_cell cell);
+/* Adds a cell to a row with one of these functions, after a comma if needed. */
+int csv_output_next(struct qres_buffer *out, bool is_first,
+                    int (*put)(struct qres_buffer *, struct qres_cell),
+                    struct qres_cell cell);
 /* A string in quotes. */
 int csv_output_quoted(struct qres_buffer *out, struct qres_cell string);
 /* A string, in quotes if it needs them. */

@@ -96,55 +96,42 @@ static int write_cells(struct lines *lines, struct qres_cell line,
     struct qres_buffer *row = &lines->row;
     bool is_first = lines->leads_with_time;
     struct qres_cell cell;
-    int result;
 
     lines->has_commas |= csv_output_has_decimal_commas(line, lines->separator);
     row->size = 0;
-    result = is_first ? QRES_OK : csv_output_plain(row, time);
-    while (result == QRES_OK &&
-           qres_row_next_cell(&line, lines->separator, &cell)) {
-        result = is_first ? QRES_OK : csv_output_plain(row, ",");
-        if (result == QRES_OK) { /* the first is a time */
-            result = lines->has_commas && !is_first
-                         ? csv_output_number(row, cell)
-                         : csv_output_cell(row, cell);
-        }
-        is_first = false;
+    RETURN_IF_ERROR(csv_output_plain(row, is_first ? "" : time));
+    for (; qres_row_next_cell(&line, lines->separator, &cell);
+         is_first = false) {
+        bool has_commas = lines->has_commas && !is_first; /* that is a time */
+
+        RETURN_IF_ERROR(csv_output_next(
+            row, is_first, has_commas ? csv_output_number : csv_output_cell,
+            cell));
     }
-    return result;
+    return QRES_OK;
 }
 
-/* The time of arrival is not passed on as if it were the row's own. */
-static int put_keyed_row(struct lines *lines, struct qres_cell row,
-                         struct qres_cell line, const char *time) {
+static int put_series_row(struct lines *lines, struct qres_cell row,
+                          struct qres_cell line, const char *time) {
     struct named_row named = {.names = qres_buffer_view(&lines->order.head),
                               .values = row,
                               .text = line,
                               .arrival = time};
     struct qres_cell name;
+    int64_t time_ns;
 
     (void)qres_row_next_cell(&row, ',', &named.time);
-    if (!lines->has_time || qres_cell_same(named.time, qres_cell_of(time))) {
+    if (!lines_has_key(lines)) {
+        /* A first cell that is not a valid timestamp remains a field. */
+        if (lines->has_time && !lines_read_time(lines, named.time, &time_ns)) {
+            named.dropped = SIZE_MAX;
+        }
+    } else if (!lines->has_time || qres_cell_is(named.time, time)) {
+        /* The time of arrival is not passed on as if it were the row's own. */
         named.names = qres_buffer_view(&lines->head);
         named.values = qres_buffer_view(&lines->row);
         (void)qres_row_next_cell(&named.names, ',', &name);
         (void)qres_row_next_cell(&named.values, ',', &name);
-    }
-    return series_lines_put_row(lines, &named);
-}
-
-/* A first cell that is not a valid timestamp remains a field. */
-static int put_untagged_row(struct lines *lines, struct qres_cell row,
-                            struct qres_cell line, const char *time) {
-    struct named_row named = {.names = qres_buffer_view(&lines->order.head),
-                              .values = row,
-                              .text = line,
-                              .arrival = time};
-    int64_t time_ns;
-
-    (void)qres_row_next_cell(&row, ',', &named.time);
-    if (lines->has_time && !lines_read_time(lines, named.time, &time_ns)) {
-        named.dropped = SIZE_MAX;
     }
     return series_lines_put_row(lines, &named);
 }
@@ -169,13 +156,10 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
     lines->has_time = lines->order.has_time;
     memcpy(lines->time_format, lines->order.time_format,
            sizeof lines->time_format);
-    if (lines_has_key(lines)) {
-        return put_keyed_row(lines, row, line, time);
-    }
-    return column_sets_admit_header(lines)
+    return !lines_has_key(lines) && column_sets_admit_header(lines)
                ? lines->put(lines->context, false,
                             qres_buffer_view(&lines->order.head), row)
-               : put_untagged_row(lines, row, line, time);
+               : put_series_row(lines, row, line, time);
 }
 
 /* The index of the header line that names the row; their count if none does. */

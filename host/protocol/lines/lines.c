@@ -9,28 +9,14 @@
 #include "csv_output.h"
 #include "line_parsers.h"
 
-#define TEXT_HEAD "time,line"
-
 int lines_keep_text(struct lines *lines, struct qres_cell line,
                     const char *time) {
-    static const char head[] = TEXT_HEAD;
-    int result;
-
     lines->texts += lines->by_name;
     lines->row.size = 0;
-    result = csv_output_plain(&lines->row, time);
-    if (result == QRES_OK) {
-        result = csv_output_plain(&lines->row, ",");
-    }
-    if (result == QRES_OK) {
-        result = csv_output_cell(&lines->row, line);
-    }
-    return result != QRES_OK
-               ? result
-               : lines->put(
-                     lines->context, true,
-                     (struct qres_cell){(const uint8_t *)head, sizeof head - 1},
-                     qres_buffer_view(&lines->row));
+    RETURN_IF_ERROR(csv_output_plain(&lines->row, time));
+    RETURN_IF_ERROR(csv_output_next(&lines->row, false, csv_output_cell, line));
+    return lines->put(lines->context, true, qres_cell_of("time,line"),
+                      qres_buffer_view(&lines->row));
 }
 
 int lines_put_tick(struct lines *lines) {
@@ -222,8 +208,6 @@ void lines_free(struct lines *lines) {
     qres_buffer_free(&lines->gathered.text);
     name_table_free(&lines->gathered.names);
     name_table_free(&lines->sets.headers);
-    qres_buffer_free(&lines->field_name);
-    qres_buffer_free(&lines->field_text);
     column_order_free(&lines->order);
     line_protocol_free(&lines->protocol);
     message_parser_free(&lines->messages);

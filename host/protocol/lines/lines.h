@@ -178,8 +178,6 @@ struct lines {
 
     struct line_protocol protocol;
     struct message_parser messages;
-    struct qres_buffer field_name; /* without its CSV quotes */
-    struct qres_buffer field_text;
     bool sends_line_protocol; /* so lines of no other format are malformed */
 };
 
@@ -216,6 +214,8 @@ QRES_MUST_CHECK int lines_know_stored(struct lines *lines,
                                       struct qres_cell head,
                                       struct qres_cell numeric,
                                       const char *part);
+/* The size of "part." in the CSV name of its column, with any quote; else 0. */
+size_t lines_part_prefix(struct qres_cell name, const char *part);
 /*
  * Appends the header line and the state that lines_resume needs to continue
  * before the waiting bytes. The result has no line break, and may be empty.

@@ -74,8 +74,8 @@ static bool put_name(struct scan *scan, struct qres_cell name) {
     size_t before = scan->names->size;
 
     return name.size != 0 &&
-           (before == 0 || csv_output_plain(scan->names, ",") == QRES_OK) &&
-           csv_output_name(scan->names, name) == QRES_OK &&
+           csv_output_next(scan->names, before == 0, csv_output_name, name) ==
+               QRES_OK &&
            !is_repeated(scan, before);
 }
 
@@ -85,9 +85,8 @@ static bool put_value(struct scan *scan, struct qres_cell value,
     size_t sign = value.size > 1 && value.text[0] == '-';
 
     scan->has_reading |= value.size != 0 && isdigit(value.text[sign]) != 0;
-    return (scan->count++ == 0 ||
-            csv_output_plain(scan->values, ",") == QRES_OK) &&
-           put(scan->values, value) == QRES_OK;
+    return csv_output_next(scan->values, scan->count++ == 0, put, value) ==
+           QRES_OK;
 }
 
 static bool is_switch_state(struct qres_cell value) {

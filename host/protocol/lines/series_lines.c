@@ -45,54 +45,35 @@ static struct message_parser *prepare_parser(struct lines *lines) {
 
 /* ---- rows that the other parsers have split ------------------------------ */
 
-/* `scratch` has room for the cell. */
-static struct qres_cell unquote(struct qres_cell cell,
-                                struct qres_buffer *scratch) {
-    size_t size = 0;
-
-    if (!qres_row_is_quoted(cell)) {
-        return cell;
-    }
-    for (size_t i = 1; i + 1 < cell.size; i++) {
-        scratch->data[size++] = cell.text[i];
-        i += cell.text[i] == '"';
-    }
-    return (struct qres_cell){scratch->data, size};
-}
-
-/* Quotes make a string only in JSON. */
-static struct series_value read_cell(struct lines *lines,
-                                     struct qres_cell cell) {
-    struct qres_cell text = unquote(cell, &lines->field_text);
-
-    return lines->is_json && qres_row_is_quoted(cell)
-               ? (struct series_value){.type = SERIES_STRING, .text = text}
-               : device_message_value(lines_trim(text));
-}
-
 /* The fields have the names that the columns of a table would have. */
 static int build_untagged(struct lines *lines, const struct named_row *named,
                           struct series_row *row, struct fault *fault) {
     struct series_builder *builder = &lines->messages.builder;
+    struct qres_buffer *scratch = &lines->messages.scratch;
     struct qres_cell names = named->names;
     struct qres_cell values = named->values;
     struct qres_cell name;
     struct qres_cell cell;
 
-    lines->field_text.size = 0;
-    lines->field_name.size = 0;
-    if (qres_buffer_put(&lines->field_name, NULL, names.size + 1) != QRES_OK ||
-        qres_buffer_put(&lines->field_text, NULL, values.size + 1) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
     series_builder_reset(builder);
     for (size_t i = 0; qres_row_next_cell(&names, ',', &name) &&
                        qres_row_next_cell(&values, ',', &cell);
          i++) {
-        if (named_row_column(named, i, &name)) {
-            series_builder_field(builder, unquote(name, &lines->field_name),
-                                 read_cell(lines, cell));
+        struct series_value value = {.type = SERIES_STRING};
+
+        if (!named_row_column(named, i, &name)) {
+            continue;
         }
+        scratch->size = 0;
+        RETURN_IF_ERROR(
+            qres_buffer_put(scratch, NULL, name.size + cell.size + 1));
+        value.text = message_unquote(cell, scratch->data + name.size);
+        /* Quotes make a string only in JSON. */
+        if (!lines->is_json || !qres_row_is_quoted(cell)) {
+            value = device_message_value(lines_trim(value.text));
+        }
+        series_builder_field(builder, message_unquote(name, scratch->data),
+                             value);
     }
     return series_builder_finish(builder, row, fault);
 }

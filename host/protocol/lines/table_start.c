@@ -27,44 +27,25 @@ struct table_reading {
     bool ignores_time;      /* the first cell is never the row's time */
 };
 
-static int put_numbered_names(struct lines *lines) {
-    char name[32];
-    int result = csv_output_plain(&lines->head, "time");
-
-    for (size_t i = 1;
-         i <= lines->columns - lines->leads_with_time && result == QRES_OK;
-         i++) {
-        (void)snprintf(name, sizeof name, ",c%zu", i);
-        result = csv_output_plain(&lines->head, name);
-    }
-    return result;
-}
-
 /* The names may have an empty last cell more or fewer than the rows. */
-static int put_given_names(struct lines *lines, struct qres_cell names,
-                           size_t extra) {
+static int put_names(struct lines *lines, struct qres_cell names,
+                     size_t extra) {
+    size_t first = !lines->leads_with_time;
     char number[32];
-    int result = lines->leads_with_time
-                     ? QRES_OK
-                     : csv_output_plain(&lines->head, "time");
 
-    for (size_t i = 0; i < lines->columns && result == QRES_OK; i++) {
+    RETURN_IF_ERROR(csv_output_plain(&lines->head, first != 0 ? "time" : ""));
+    for (size_t i = 0; i < lines->columns; i++) {
         struct qres_cell name = {NULL, 0};
 
         (void)qres_row_next_cell(&names, lines->separator, &name);
         if (i + extra >= lines->columns) {
-            (void)snprintf(number, sizeof number, "c%zu",
-                           i + !lines->leads_with_time);
-            name = qres_cell_of(number);
+            (void)snprintf(number, sizeof number, "c%zu", first + i);
+            name = qres_cell_of(first + i == 0 ? "time" : number);
         }
-        if (i != 0 || !lines->leads_with_time) {
-            result = csv_output_plain(&lines->head, ",");
-        }
-        if (result == QRES_OK) {
-            result = csv_output_name(&lines->head, name);
-        }
+        RETURN_IF_ERROR(csv_output_next(&lines->head, first + i == 0,
+                                        csv_output_name, name));
     }
-    return result;
+    return QRES_OK;
 }
 
 static int apply_reading(struct lines *lines, struct table_reading reading) {
@@ -80,9 +61,8 @@ static int apply_reading(struct lines *lines, struct table_reading reading) {
         !reading.ignores_time && lines_detect_time(lines, name, first) &&
         (name.size == 0 || lines_rank_time(lines, name, true) != 0);
     lines->head.size = 0;
-    return reading.names.size != 0
-               ? put_given_names(lines, reading.names, reading.extra)
-               : put_numbered_names(lines);
+    return put_names(lines, reading.names,
+                     reading.names.size != 0 ? reading.extra : lines->columns);
 }
 
 static int finish_start(struct lines *lines, const struct table_start *start) {
@@ -129,34 +109,38 @@ static bool has_stored_names(const struct lines *lines) {
                           qres_buffer_view(&lines->stored));
 }
 
+size_t lines_part_prefix(struct qres_cell name, const char *part) {
+    size_t quote = qres_cell_byte(name, 0) == '"';
+    size_t size = strlen(part);
+
+    return qres_cell_byte(name, quote + size) == '.' &&
+                   memcmp(name.text + quote, part, size) == 0
+               ? quote + size + 1
+               : 0;
+}
+
 /* Keeps the names that belong to the part, without its prefix. */
 static int keep_own_names(struct qres_buffer *stored, struct qres_cell head,
                           const char *part) {
-    size_t size = part != NULL ? strlen(part) : 0;
     struct qres_cell name;
-    int result = QRES_OK;
 
     stored->size = 0;
     if (part == NULL) {
-        return qres_buffer_put(stored, head.text, head.size);
+        return csv_output_raw(stored, head);
     }
-    while (result == QRES_OK && qres_row_next_cell(&head, ',', &name)) {
-        size_t quote = name.size != 0 && name.text[0] == '"';
-        size_t own = quote + size + 1;
+    while (qres_row_next_cell(&head, ',', &name)) {
+        size_t prefix = lines_part_prefix(name, part);
 
-        if (name.size < own || memcmp(name.text + quote, part, size) != 0 ||
-            name.text[own - 1] != '.') {
-            continue;
-        }
-        result = csv_output_plain(stored, stored->size == 0 ? "time," : ",");
-        if (result == QRES_OK) {
-            result = qres_buffer_put(stored, "\"", quote);
-        }
-        if (result == QRES_OK) {
-            result = qres_buffer_put(stored, name.text + own, name.size - own);
+        if (prefix != 0 &&
+            (csv_output_plain(stored, stored->size == 0 ? "time," : ",") !=
+                 QRES_OK ||
+             qres_buffer_put(stored, "\"", name.text[0] == '"') != QRES_OK ||
+             csv_output_raw(stored, qres_cell_after(name, prefix)) !=
+                 QRES_OK)) {
+            return QRES_E_MEMORY;
         }
     }
-    return result;
+    return QRES_OK;
 }
 
 int lines_know_stored(struct lines *lines, struct qres_cell head,

@@ -9,31 +9,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fault.h"
+#include "csv_output.h"
 #include "row_reader.h"
 
-static struct tick_column *find(const struct tick *tick,
-                                struct qres_cell name) {
-    uint32_t number = name_table_find(&tick->names, name);
+/* Adds the column if it is new. NULL without memory. */
+static struct qres_buffer *find_cell(struct tick *tick, struct qres_cell name) {
+    uint32_t number = ARRAY_RESERVE(&tick->columns, 1) == QRES_OK
+                          ? name_table_add(&tick->names, name)
+                          : NAME_NONE;
 
-    return number != NAME_NONE ? &tick->columns.items[number] : NULL;
-}
-
-static int add(struct tick *tick, struct qres_cell name) {
-    RETURN_IF_ERROR(ARRAY_RESERVE(&tick->columns, 1));
-    return name_table_add(&tick->names, name) == NAME_NONE
-               ? QRES_E_MEMORY
-               : ARRAY_PUSH(&tick->columns,
-                            (struct tick_column){.is_there = false});
+    return number != NAME_NONE &&
+                   ARRAY_PAD(&tick->columns, tick->names.count) == QRES_OK
+               ? &tick->columns.items[number]
+               : NULL;
 }
 
 bool tick_is_begun(const struct tick *tick) {
-    bool is_begun = tick->time.size != 0;
-
-    for (size_t i = 0; i < tick->columns.count && !is_begun; i++) {
-        is_begun = tick->columns.items[i].is_there;
-    }
-    return is_begun;
+    return tick->time.size != 0 || tick->has_cells;
 }
 
 int tick_number_name(struct qres_buffer *out, struct qres_cell name,
@@ -51,35 +43,29 @@ int tick_number_name(struct qres_buffer *out, struct qres_cell name,
 }
 
 bool tick_knows(const struct tick *tick, struct qres_cell name) {
-    return find(tick, name) != NULL;
+    return name_table_find(&tick->names, name) != NAME_NONE;
 }
 
 int tick_put(struct tick *tick, struct qres_cell name, struct qres_cell value) {
-    struct tick_column *column = find(tick, name);
+    struct qres_buffer *cell = find_cell(tick, name);
 
-    if (column == NULL) {
-        if (add(tick, name) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-        column = &tick->columns.items[tick->columns.count - 1];
+    if (cell == NULL) {
+        return QRES_E_MEMORY;
     }
-    column->cell.size = 0;
-    column->is_there = true;
-    return qres_buffer_put(&column->cell, value.text, value.size);
+    cell->size = 0;
+    tick->has_cells = true;
+    return csv_output_raw(cell, value);
 }
 
 int tick_know(struct tick *tick, struct qres_cell head) {
     struct qres_cell name;
-    int result = QRES_OK;
-    bool is_time = true;
 
-    while (result == QRES_OK && qres_row_next_cell(&head, ',', &name)) {
-        if (!is_time && find(tick, name) == NULL) {
-            result = add(tick, name);
+    for (size_t i = 0; qres_row_next_cell(&head, ',', &name); i++) {
+        if (i != 0 && find_cell(tick, name) == NULL) {
+            return QRES_E_MEMORY;
         }
-        is_time = false;
     }
-    return result;
+    return QRES_OK;
 }
 
 int tick_end(struct tick *tick, struct qres_buffer *head,
@@ -88,33 +74,28 @@ int tick_end(struct tick *tick, struct qres_buffer *head,
 
     head->size = 0;
     row->size = 0;
-    result = qres_buffer_put(head, "time", 4);
-    if (result == QRES_OK) {
-        result = qres_buffer_put(row, tick->time.data, tick->time.size);
-    }
-    for (size_t i = 0; i < tick->columns.count && result == QRES_OK; i++) {
-        struct tick_column *column = &tick->columns.items[i];
-        struct qres_cell name = name_table_at(&tick->names, (uint32_t)i);
+    result = csv_output_plain(head, "time") == QRES_OK
+                 ? csv_output_raw(row, qres_buffer_view(&tick->time))
+                 : QRES_E_MEMORY;
+    for (uint32_t i = 0; i < tick->columns.count; i++) {
+        struct qres_buffer *cell = &tick->columns.items[i];
 
-        result = qres_buffer_put(head, ",", 1);
-        if (result == QRES_OK) {
-            result = qres_buffer_put(head, name.text, name.size);
+        if (csv_output_next(head, false, csv_output_raw,
+                            name_table_at(&tick->names, i)) != QRES_OK ||
+            csv_output_next(row, false, csv_output_raw,
+                            qres_buffer_view(cell)) != QRES_OK) {
+            result = QRES_E_MEMORY;
         }
-        if (result == QRES_OK) {
-            result = qres_buffer_put(row, ",", 1);
-        }
-        if (result == QRES_OK && column->is_there) {
-            result = qres_buffer_put(row, column->cell.data, column->cell.size);
-        }
-        column->is_there = false;
+        cell->size = 0;
     }
     tick->time.size = 0;
+    tick->has_cells = false;
     return result;
 }
 
 void tick_free(struct tick *tick) {
     for (size_t i = 0; i < tick->columns.count; i++) {
-        qres_buffer_free(&tick->columns.items[i].cell);
+        qres_buffer_free(&tick->columns.items[i]);
     }
     ARRAY_FREE(&tick->columns);
     qres_buffer_free(&tick->time);

@@ -12,15 +12,11 @@
 
 #define TICK_COLUMNS_MOST 1000 /* a sender may be wild */
 
-struct tick_column {
-    struct qres_buffer cell;
-    bool is_there; /* said in this row */
-};
-
 /* Zeroed is a start. */
 struct tick {
-    struct name_table names; /* as in CSV */
-    ARRAY(struct tick_column) columns;
+    struct name_table names;           /* as in CSV */
+    ARRAY(struct qres_buffer) columns; /* the cells of the row */
+    bool has_cells;
     struct qres_buffer time; /* of the row */
 };
 

@@ -37,7 +37,8 @@ static void add_tags(struct message_parser *parser) {
         for (size_t i = 0; i < count; i++) {
             struct qres_cell text = message_member_text(parser, &members[i]);
 
-            if (!message_member_is(parser, &members[i], path)) {
+            if (!message_name_is(message_member_name(parser, &members[i]), path,
+                                 parser->options.separator)) {
                 continue;
             }
             members[i].is_tag = true;

@@ -61,6 +61,11 @@ int device_message_from_csv(struct message_parser *parser,
 bool device_message_has_objects(struct qres_cell payload);
 /* Without white space at either end. */
 struct qres_cell message_trim(struct qres_cell text);
+/* Copies a CSV cell without its quotes; `out` may overlap it. */
+struct qres_cell message_unquote(struct qres_cell cell, uint8_t *out);
+/* Whether a path from the settings, in which dots join levels, is this name. */
+bool message_name_is(struct qres_cell name, struct qres_cell path,
+                     char separator);
 /* Removes the first name from a `key` setting, or NULL; false at its end. */
 bool message_key_next(const char **rest, struct qres_cell *name);
 /* The value of an unquoted word: a number, a Boolean, null or a string. */

@@ -92,7 +92,7 @@ static void skip_blanks(struct scan *scan) {
 
 /* ---- numbers ------------------------------------------------------------ */
 
-static bool read_unsigned(struct qres_cell text, uint64_t *value) {
+bool line_protocol_unsigned(struct qres_cell text, uint64_t *value) {
     uint64_t sum = 0;
     size_t i = 0;
 
@@ -120,12 +120,12 @@ static bool read_unsigned(struct qres_cell text, uint64_t *value) {
     return text.size != 0;
 }
 
-static bool read_signed(struct qres_cell text, int64_t *value) {
+bool line_protocol_signed(struct qres_cell text, int64_t *value) {
     size_t sign = text.size != 0 && text.text[0] == '-';
     uint64_t size;
 
-    if (!read_unsigned((struct qres_cell){text.text + sign, text.size - sign},
-                       &size) ||
+    if (!line_protocol_unsigned(
+            (struct qres_cell){text.text + sign, text.size - sign}, &size) ||
         size > (uint64_t)INT64_MAX + sign) {
         return false;
     }
@@ -215,11 +215,11 @@ static bool read_value(struct qres_cell text, struct series_value *value) {
 
     if (text.text[digits.size] == 'i') {
         value->type = SERIES_INTEGER;
-        return read_signed(digits, &value->integer);
+        return line_protocol_signed(digits, &value->integer);
     }
     if (text.text[digits.size] == 'u') {
         value->type = SERIES_UNSIGNED;
-        return read_unsigned(digits, &value->natural);
+        return line_protocol_unsigned(digits, &value->natural);
     }
     if (text.text[0] > '9') {
         value->type = SERIES_BOOLEAN;
@@ -427,7 +427,8 @@ static size_t measure_line(struct qres_cell text, size_t first_size) {
     /* A line with an unbalanced quote fails, and ends at its line feed. */
     if (first_size == text.size || memchr(text.text, '"', first_size) == NULL ||
         !scan_line(&scan) ||
-        (scan.timestamp.size != 0 && !read_signed(scan.timestamp, &time))) {
+        (scan.timestamp.size != 0 &&
+         !line_protocol_signed(scan.timestamp, &time))) {
         return first_size;
     }
     return (size_t)(scan.at - text.text);
@@ -475,7 +476,7 @@ static bool read_time(struct scan *scan, int64_t precision_ns,
     int64_t time;
     int64_t limit;
 
-    if (!read_signed(scan->timestamp, &time)) {
+    if (!line_protocol_signed(scan->timestamp, &time)) {
         return fail(scan, "invalid timestamp", scan->timestamp,
                     "expected a 64-bit integer, and commas between fields");
     }
@@ -716,7 +717,8 @@ bool line_protocol_detect(struct qres_cell line) {
     scan.at = line.text;
     scan.end = line.text + line.size;
     if (!scan_line(&scan) || !is_plausible_name(scan.measurement) ||
-        (scan.timestamp.size != 0 && !read_signed(scan.timestamp, &time))) {
+        (scan.timestamp.size != 0 &&
+         !line_protocol_signed(scan.timestamp, &time))) {
         return false;
     }
     return scan.tag_count != 0 || scan.field_count > 1 || scan.has_integer ||

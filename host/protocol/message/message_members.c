@@ -32,17 +32,15 @@ static uint8_t level_separator(const struct message_parser *parser) {
                                           : (uint8_t)parser->options.separator;
 }
 
-bool message_member_is(const struct message_parser *parser,
-                       const struct message_member *member,
-                       struct qres_cell path) {
-    struct qres_cell name = message_member_name(parser, member);
-
+bool message_name_is(struct qres_cell name, struct qres_cell path,
+                     char separator) {
     if (name.size != path.size) {
         return false;
     }
     for (size_t i = 0; i < name.size; i++) {
         if (name.text[i] != path.text[i] &&
-            (path.text[i] != '.' || name.text[i] != level_separator(parser))) {
+            (path.text[i] != '.' ||
+             name.text[i] != (separator == 0 ? '.' : (uint8_t)separator))) {
             return false;
         }
     }
@@ -297,19 +295,18 @@ int message_members_from_json(struct message_parser *parser,
 
 /* ---- CSV ---------------------------------------------------------------- */
 
-/* Removes the quotes of a cell; `out` may overlap it. Returns the new size. */
-static size_t unquote_cell(struct qres_cell cell, uint8_t *out) {
+struct qres_cell message_unquote(struct qres_cell cell, uint8_t *out) {
     size_t size = 0;
 
     if (!qres_row_is_quoted(cell)) {
         memmove(out, cell.text, cell.size);
-        return cell.size;
+        return (struct qres_cell){out, cell.size};
     }
     for (size_t i = 1; i + 1 < cell.size; i++) {
         i += cell.text[i] == '"';
         out[size++] = cell.text[i];
     }
-    return size;
+    return (struct qres_cell){out, size};
 }
 
 int message_members_from_csv(struct message_parser *parser,
@@ -337,8 +334,9 @@ int message_members_from_csv(struct message_parser *parser,
             return fault->result;
         }
         member->name_size =
-            unquote_cell(name, parser->scratch.data + member->name_at);
-        member->text_size = unquote_cell(cell, writable_text(parser, member));
+            message_unquote(name, parser->scratch.data + member->name_at).size;
+        member->text_size =
+            message_unquote(cell, writable_text(parser, member)).size;
         member->is_time = i == 0 && message->is_time_first;
         member->is_string = !has_quoted_numbers && qres_row_is_quoted(cell);
     }

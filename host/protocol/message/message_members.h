@@ -58,12 +58,6 @@ int message_members_from_csv(struct message_parser *parser,
                              const struct qres_cell header_and_cells[2],
                              struct fault *fault);
 
-/*
- * Whether a name from the settings, in which dots join levels, is a member's.
- */
-bool message_member_is(const struct message_parser *parser,
-                       const struct message_member *member,
-                       struct qres_cell path);
 /* Records a syntax error before the scanner's position; returns QRES_E_DATA. */
 int message_syntax_error(const struct json_scanner *scanner,
                          struct json_token found, const char *expected,

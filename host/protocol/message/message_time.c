@@ -234,7 +234,8 @@ static unsigned score_member(const struct message_parser *parser,
                                         name.size - member->parent_size},
                      unit);
     if (setting != NULL) {
-        return message_member_is(parser, member, qres_cell_of(setting));
+        return message_name_is(name, qres_cell_of(setting),
+                               parser->options.separator);
     }
     if (member->is_time && !member->is_tag) {
         return 2 * RANK_STRONG;

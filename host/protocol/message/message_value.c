@@ -10,6 +10,7 @@
 
 #include "device_message.h"
 #include "json_text.h"
+#include "line_protocol.h"
 #include "meaning.h"
 #include "number.h"
 
@@ -22,29 +23,12 @@ static bool is_word(struct qres_cell text, const char *word) {
 }
 
 /* Integers that need more than 64 bits are identifiers, such as an ICCID. */
-static bool read_large_integer(struct qres_cell digits, bool is_negative,
+static bool read_large_integer(struct qres_cell text,
                                struct series_value *value) {
-    uint64_t sum = 0;
+    bool is_signed = line_protocol_signed(text, &value->integer);
 
-    for (size_t i = 0; i < digits.size; i++) {
-        unsigned digit = (unsigned)digits.text[i] - '0';
-
-        if (sum > (UINT64_MAX - digit) / 10) {
-            return false;
-        }
-        sum = sum * 10 + digit;
-    }
-    if (is_negative && sum - 1 > INT64_MAX) {
-        return false;
-    }
-    if (is_negative || sum <= INT64_MAX) {
-        value->type = SERIES_INTEGER;
-        value->integer = is_negative ? -(int64_t)(sum - 1) - 1 : (int64_t)sum;
-    } else {
-        value->type = SERIES_UNSIGNED;
-        value->natural = sum;
-    }
-    return true;
+    value->type = is_signed ? SERIES_INTEGER : SERIES_UNSIGNED;
+    return is_signed || line_protocol_unsigned(text, &value->natural);
 }
 
 static bool is_all_digits(struct qres_cell text) {
@@ -69,7 +53,7 @@ static bool read_number(struct qres_cell word, struct series_value *value) {
             return false;
         }
         if (!is_short || number.mantissa > EXACT_MAX) {
-            return read_large_integer(rest, is_negative, value);
+            return read_large_integer(is_negative ? word : rest, value);
         }
     }
     value->type = SERIES_FLOAT;

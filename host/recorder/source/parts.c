@@ -71,18 +71,6 @@ static int put_name(struct qres_buffer *out, const char *part,
                : result;
 }
 
-static bool has_name(struct qres_cell names, struct qres_cell wanted) {
-    struct qres_cell name;
-
-    while (qres_row_next_cell(&names, ',', &name)) {
-        if (name.size == wanted.size &&
-            memcmp(name.text, wanted.text, name.size) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The table has one column of a name: the part's second one is "temp.2". */
 static int add_name(struct part *part, struct qres_cell name) {
     struct qres_buffer *names = &part->names;
@@ -98,9 +86,9 @@ static int add_name(struct part *part, struct qres_cell name) {
             result = tick_number_name(names, qres_buffer_view(&own), number);
         }
         is_free = result == QRES_OK &&
-                  !has_name((struct qres_cell){names->data, before},
-                            (struct qres_cell){names->data + before + 1,
-                                               names->size - before - 1});
+                  !pairs_has_name((struct qres_cell){names->data, before},
+                                  (struct qres_cell){names->data + before + 1,
+                                                     names->size - before - 1});
     }
     qres_buffer_free(&own);
     return result;
@@ -366,7 +354,6 @@ void parts_free(struct part *part) {
 static int open_table(struct source *table) {
     table->stream.config.is_ordered = true; /* a position counts rows */
     table->stream.is_history = true;
-    source_recall_columns(table);
     return 0;
 }
 
@@ -444,17 +431,12 @@ static int take_text(void *context, const void *bytes, size_t size) {
 /* Whether one of the part's cells has something. */
 static bool speaks(struct qres_cell names, struct qres_cell row,
                    const char *part) {
-    size_t size = strlen(part);
     struct qres_cell name;
     struct qres_cell cell;
 
     while (qres_row_next_cell(&names, ',', &name) &&
            qres_row_next_cell(&row, ',', &cell)) {
-        size_t quote = name.size != 0 && name.text[0] == '"';
-
-        if (cell.size != 0 && name.size > size + quote &&
-            memcmp(name.text + quote, part, size) == 0 &&
-            name.text[quote + size] == '.') {
+        if (cell.size != 0 && lines_part_prefix(name, part) != 0) {
             return true;
         }
     }

@@ -87,8 +87,6 @@ int source_put_row(struct source *source, struct series_row row,
                    bool is_explicit, struct fault *fault);
 /* Ends an incomplete line and row, so that the next bytes begin new ones. */
 void source_end_line(struct source *source);
-/* Makes the parser start with the columns of the stream's latest file. */
-void source_recall_columns(struct source *source);
 /* Whether it must pause or drop input, also for the measurements it feeds. */
 bool source_is_full(const struct source *source);
 /* Pauses the source if its stream is full, and resumes it otherwise. */

@@ -222,16 +222,6 @@ static void check_field(struct source *source) {
 /* ---- the key ------------------------------------------------------------ */
 
 /* With mqtt-naming = telegraf, the dots of a path are underscores. */
-static bool is_tag_of(struct qres_cell tag, struct qres_cell path) {
-    bool is_same = tag.size == path.size;
-
-    for (size_t i = 0; i < tag.size && is_same; i++) {
-        is_same = tag.text[i] == path.text[i] ||
-                  (tag.text[i] == '_' && path.text[i] == '.');
-    }
-    return is_same;
-}
-
 static bool has_tag_from(struct qres_cell key, const char *setting) {
     struct series_key_reader reader;
     struct series_tag tag;
@@ -240,7 +230,7 @@ static bool has_tag_from(struct qres_cell key, const char *setting) {
     reader.rest = key;
     while (series_key_next(&reader, &tag)) {
         for (const char *rest = setting; message_key_next(&rest, &path);) {
-            if (is_tag_of(tag.name, path)) {
+            if (message_name_is(tag.name, path, '_')) {
                 return true;
             }
         }

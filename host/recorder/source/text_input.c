@@ -202,40 +202,33 @@ void text_input_settle(struct source *source, bool is_end) {
     finish_parsing(source, lines_settle(&source->lines, is_end, now));
 }
 
-/* Otherwise each column would start another file when it first appears. */
-void source_recall_columns(struct source *source) {
-    struct archive_columns last = {0};
-
-    if (stream_last_columns(&source->stream, 1, &last) &&
-        tick_know(&source->lines.tick, qres_buffer_view(&last.head)) !=
-            QRES_OK) {
-        news("%s: cannot restore all recorded column names; new rows may start "
-             "another file; no rows are lost, and no action is needed",
-             source->stream.config.name);
-    }
-    source->lines.has_quoted_strings = last.quotes_strings;
-    archive_columns_free(&last);
-}
-
 static void on_names_notice(void *context, const char *message) {
     const struct source *source = context;
 
     news("%s: %s", source->stream.config.name, message);
 }
 
-/* Lets the parser keep the stream's column names and numeric columns. */
-static void recall_header(struct source *source) {
+/*
+ * Lets the parser keep the stream's column names and numeric columns. Named
+ * and joined columns would each start another file when they first appear.
+ */
+static void recall_columns(struct source *source) {
     const char *part = source->part != NULL ? parts_name(source->part) : NULL;
+    struct lines *lines = &source->lines;
+    bool is_gathered = lines->by_name || source->type->is_joined;
     struct archive_columns last = {0};
 
-    source->lines.notify = on_names_notice;
-    if (stream_last_columns(&source->stream, RECALLED_FILES, &last) &&
-        lines_know_stored(&source->lines, qres_buffer_view(&last.head),
-                          qres_buffer_view(&last.numeric), part) != QRES_OK) {
+    lines->notify = lines->by_name ? NULL : on_names_notice;
+    if (stream_last_columns(&source->stream, is_gathered ? 1 : RECALLED_FILES,
+                            &last) &&
+        (is_gathered ? tick_know(&lines->tick, qres_buffer_view(&last.head))
+                     : lines_know_stored(lines, qres_buffer_view(&last.head),
+                                         qres_buffer_view(&last.numeric),
+                                         part)) != QRES_OK) {
         news("%s: out of memory: column names may change",
              source->stream.config.name);
     }
-    source->lines.has_quoted_strings = last.quotes_strings;
+    lines->has_quoted_strings = last.quotes_strings;
     archive_columns_free(&last);
 }
 
@@ -277,9 +270,5 @@ void text_input_open(struct source *source) {
     source->lines.clock.now_s = wall_clock_s();
     (void)stream_last_day(&source->stream, &source->lines.clock.recorded_s);
     count_column_sets(source);
-    if (source->lines.by_name) {
-        source_recall_columns(source);
-    } else {
-        recall_header(source);
-    }
+    recall_columns(source);
 }
