@@ -13,6 +13,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
+from itertools import islice
 from pathlib import Path
 
 from ingest_servers import Qres, Usage
@@ -37,7 +38,8 @@ devices are offline.
 | Process | CPU time, s | Peak RSS, MB |
 |---|---:|---:|
 | Recorder, with live detectors, {samples:,} samples | {live_s:.1f} | {live_mb:.1f} |
-| Hourly check (`qresd --tend`, after compaction) | {check_s:.1f} | {check_mb:.1f} |
+| First check of a day (`qresd --tend`) | {check_s:.1f} | {check_mb:.1f} |
+| Later check, with another hour of readings | {later_s:.1f} | {later_mb:.1f} |
 
 The check reported {found} of the {planted} planted faults, and {false} others.
 """
@@ -46,7 +48,7 @@ The check reported {found} of the {planted} planted faults, and {false} others.
 def make_batches(start_s: int) -> Iterator[bytes]:
     draws = random.Random(1)
     walks = [0.0] * FIELDS
-    for hour in range(HOURS):
+    for hour in range(HOURS + 1):
         walks = [walk + draws.gauss(0, 0.3) for walk in walks]
         faulty = max(0, hour - (HOURS - FAULT_HOURS))
         cycle = 4 * math.sin(hour * math.tau / 24)
@@ -81,16 +83,20 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
     build = parser.parse_args().build.resolve()
-    live, check, samples = Usage(), Usage(), 0
+    live, check, later, samples = Usage(), Usage(), Usage(), 0
     with tempfile.TemporaryDirectory() as directory:
         server = Qres(Path(directory), build)
+        batches = make_batches(int(time.time()) - HOURS * 3600)
         with server.running(live):
-            for batch in make_batches(int(time.time()) - HOURS * 3600):
+            for batch in islice(batches, HOURS):
                 server.request("POST", "/write?db=bench&precision=s", batch)
                 samples += (batch.count(b"\n") + 1) * FIELDS
         command = [*server.command(), "--tend"]
         subprocess.run([*command, "--watch-days", "0"], check=True, capture_output=True)
         server.compact_offline(check)
+        with server.running(Usage()):
+            server.request("POST", "/write?db=bench&precision=s", next(batches))
+        server.compact_offline(later)
         found = set((server.state / "watched/fleet").read_text().splitlines())
     planted = planted_faults()
     page = PAGE.format(
@@ -102,13 +108,15 @@ def main() -> int:
         live_mb=live.rss / 1e6,
         check_s=check.cpu_s,
         check_mb=check.rss / 1e6,
+        later_s=later.cpu_s,
+        later_mb=later.rss / 1e6,
         found=len(found & planted),
         planted=len(planted),
         false=len(found - planted),
     )
     (Path(__file__).resolve().parent / "results/sensor_check.md").write_text(page)
     print(page, *sorted(found ^ planted)[:50], sep="\n")
-    return int(found != planted or max(live.rss, check.rss) > RSS_TARGET)
+    return int(found != planted or max(live.rss, check.rss, later.rss) > RSS_TARGET)
 
 
 if __name__ == "__main__":

@@ -71,6 +71,7 @@ struct row_request {
     size_t tag_count;
     unsigned rollup_parts; /* bits 1 << enum rollup_part; 0: rows only */
     uint64_t key_limit; /* the rows per key that a sorted read needs; 0: all */
+    struct fault *damage; /* why unreadable series were skipped; NULL: fail */
 };
 
 /* Passes on the rows that have a value. `values` is scratch for one row. */

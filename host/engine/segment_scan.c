@@ -60,14 +60,25 @@ static int pass_key(const struct stage_scan *scan,
     }
 }
 
+static bool skip_damage(void *context, struct segment_reader *reader,
+                        const struct fault *damage, uint64_t row_count) {
+    (void)reader;
+    (void)row_count;
+    (void)fault_set(context, damage->result, "%s", damage->reason);
+    return true;
+}
+
 int segment_scan(const struct series_sources *sources,
                  const struct time_ranges *times, bool is_newest_first,
                  const struct row_request *request) {
     struct fault *fault = &request->control->fault;
-    struct series_selection selection = {.sources = *sources,
-                                         .fields = request->fields,
-                                         .tags = request->tags,
-                                         .tag_count = request->tag_count};
+    struct series_selection selection = {
+        .sources = *sources,
+        .fields = request->fields,
+        .tags = request->tags,
+        .tag_count = request->tag_count,
+        .on_damage = request->damage != NULL ? skip_damage : NULL,
+        .context = request->damage};
     struct stage_scan scan = {
         .request = request,
         .times = times,

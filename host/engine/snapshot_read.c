@@ -169,7 +169,7 @@ int stream_snapshot_read(struct stream_snapshot *snapshot,
          i < snapshot->files.count && needs_oldest && result == QRES_OK; i++) {
         result = read_source(snapshot, &snapshot->files.items[i], plan);
     }
-    if (result == QRES_E_FOUND) {
+    if (result == QRES_E_FOUND && request->damage == NULL) {
         request->control->fault = (struct fault){0};
         return fault_set(&request->control->fault, QRES_E_IO,
                          "compaction or retention replaced a file during the "

@@ -117,6 +117,27 @@ static void add_logged_hours(struct stream_snapshot *snapshot) {
         hours, true);
 }
 
+static int add_snapshot_series(struct snapshot_opening *opening) {
+    struct stream_snapshot *snapshot = opening->snapshot;
+
+    add_logged_hours(snapshot);
+    for (size_t i = snapshot->series.sources.count; i-- > 0;) {
+        RETURN_IF_ERROR(add_snapshot_segment(opening, i));
+    }
+    return QRES_OK;
+}
+
+void stream_snapshot_add_rollups(struct stream_snapshot *snapshot,
+                                 const char *state, const char *stream) {
+    struct query_control control = {0};
+    struct snapshot_opening opening = {.snapshot = snapshot,
+                                       .control = &control};
+
+    (void)rollup_list_read(&opening.rollups, state, stream, &control.fault);
+    (void)add_snapshot_series(&opening); /* it has no time limit */
+    rollup_list_free(&opening.rollups);
+}
+
 static int list_files(struct snapshot_opening *opening, const char *state,
                       const char *stream, struct ns_range range) {
     struct stream_snapshot *snapshot = opening->snapshot;
@@ -149,10 +170,7 @@ static int list_files(struct snapshot_opening *opening, const char *state,
 static int open_files(struct snapshot_opening *opening, struct ns_range range) {
     struct stream_snapshot *snapshot = opening->snapshot;
 
-    add_logged_hours(snapshot);
-    for (size_t i = snapshot->series.sources.count; i-- > 0;) {
-        RETURN_IF_ERROR(add_snapshot_segment(opening, i));
-    }
+    RETURN_IF_ERROR(add_snapshot_series(opening));
     snapshot->span = time_ranges_span(&snapshot->times);
     for (size_t i = 0; i < snapshot->paths.count; i++) {
         RETURN_IF_ERROR(

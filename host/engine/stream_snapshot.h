@@ -41,6 +41,12 @@ struct stream_snapshot {
 int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
                          const char *stream, struct ns_range range,
                          struct query_control *control);
+/*
+ * A zeroed snapshot whose `series` the caller has opened can be read unordered.
+ * This allows those reads to request rollups.
+ */
+void stream_snapshot_add_rollups(struct stream_snapshot *snapshot,
+                                 const char *state, const char *stream);
 /* Reads all or part of that range. Only ROWS_UNORDERED can use rollups. */
 int stream_snapshot_read(struct stream_snapshot *snapshot,
                          struct ns_range range, enum read_order order,

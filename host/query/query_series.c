@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "row_reader.h"
 #include "query_state.h"
 #include "series_hours.h"
 #include "series_store.h"
@@ -18,12 +19,11 @@ static bool note_damage(void *context, const char *reason) {
 }
 
 static int name_hour_fields(struct segment_summary *schema) {
-    static const char *const names[] = {"column", "decimals", "readings",
-                                        "sum",    "last",     "first_s",
-                                        "last_s", "change_s", "same_s"};
+    struct qres_cell names = qres_cell_of(HOURS_FIELDS);
+    struct qres_cell name;
 
-    for (uint32_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (summary_add_field(schema, qres_cell_of(names[i])) == NAME_NONE) {
+    for (uint32_t i = 0; qres_row_next_cell(&names, ',', &name); i++) {
+        if (summary_add_field(schema, name) == NAME_NONE) {
             return QRES_E_MEMORY;
         }
         summary_field(schema, i)

@@ -1,7 +1,7 @@
 /*
  * test_host_recorder_review.c: the hourly sensor check of stored series.
  *
- * Tests: host/recorder/monitor, series/hours and engine/hour_scan.c.
+ * Tests: host/recorder/monitor and series/hours.
  */
 #include <math.h>
 #include <stdio.h>
@@ -91,7 +91,7 @@ static void put(unsigned device, const char *name, int64_t time_s,
 #define HOUR_COUNT   (20 * 24)
 #define DEVICE_COUNT (REVIEW_GROUP_MAX + 2)
 
-/* Device 3 drifts, 20 is stuck, 9 has stopped, and 77 only passed by. */
+/* Device 3 drifts, 20 is stuck, 19 has stopped, and 77 only passed by. */
 static void put_fleet(void) {
     uint64_t seed = 1;
     double weather = 10;
@@ -106,34 +106,31 @@ static void put_fleet(void) {
                            (double)(random_u64(&seed) % 5 + i) / 10;
 
             value += i == 3 && left < 120 ? (double)(120 - left) / 20 : 0;
-            if (i != 9 || left > 30) {
-                bool is_stuck = i == 20 && left < 50;
-
-                put(i, "temp", time_s, is_stuck ? 11.1 : value);
-                put(i, "temp", time_s + (left == 31 ? 1900 : 1800),
-                    is_stuck ? 11.1 : value + 0.1);
+            for (int k = 0; k < 5 && (i != 19 || left > 30); k++) {
+                put(i, "temp", time_s + 720 * k + (left == 31 ? 100 : 0),
+                    i == 20 && left < 50 ? 11.1 : value + 0.1 * (k % 2));
             }
         }
     }
-    put(77, "temp", START_S, 1);
+    for (int k = 0; k < 4; k++) {
+        put(77, "temp", START_S + k, 1);
+    }
     checkpoint();
 }
 
 #define END_S       (START_S + HOUR_COUNT * 3600)
-#define FAULTS      "suspect temp{d=03};missing temp{d=09};frozen temp{d=20};"
+#define FAULTS      "suspect temp{d=03};missing temp{d=19};frozen temp{d=20};"
 #define LATE_FAULTS "suspect temp{d=03};frozen temp{d=20};"
 
-/* Returns the start of the second finding. */
-static int64_t assert_findings(struct review_request request,
-                               const char *expected) {
+/* Returns the start of the second finding. `now_s` counts from the end. */
+static int64_t list_findings(struct review_request request, char found[1000]) {
     static const char *const kinds[] = {"missing", "frozen", "suspect"};
     static const struct series_log log;
     struct findings findings = {.clock = {START_S, 3600}};
-    char found[1000] = "";
     int64_t from_s = 0;
 
     request.state = own.state;
-    request.now_s = END_S;
+    request.now_s += END_S;
     request.log = &log;
     request.series_max = 100;
     assert_int_equal(sensor_review_series(&request, "x", &findings, &own.fault),
@@ -141,11 +138,19 @@ static int64_t assert_findings(struct review_request request,
     for (size_t i = 0; i < findings.list.count; i++) {
         const struct finding *finding = &findings.list.items[i];
 
-        (void)snprintf(found + strlen(found), sizeof found - strlen(found),
-                       "%s %s;", kinds[finding->kind], finding->name);
+        (void)snprintf(found + strlen(found), 1000 - strlen(found), "%s %s;",
+                       kinds[finding->kind], finding->name);
         from_s = i == 1 ? finding->from_s : from_s;
     }
     findings_free(&findings);
+    return from_s;
+}
+
+static int64_t assert_findings(struct review_request request,
+                               const char *expected) {
+    char found[1000] = "";
+    int64_t from_s = list_findings(request, found);
+
     assert_string_equal(found, expected);
     return from_s;
 }
@@ -167,7 +172,7 @@ static void finds_the_same_faults_in_passes_and_in_rollups(void **state) {
     end();
 }
 
-static void keeps_findings_until_the_rows_change(void **state) {
+static void keeps_completed_days_until_they_change(void **state) {
     char path[300];
     const struct review_request request = {.saved_path = path};
     struct segment_list list;
@@ -180,11 +185,14 @@ static void keeps_findings_until_the_rows_change(void **state) {
     put_fleet();
     from_s = assert_findings(request, FAULTS);
     assert_int_equal(rollup_update(own.state, "x", END_S, 1, &own.fault), 0);
+    put(0, "temp", END_S, 10);
+    checkpoint();
+    /* Reading the past days again would now give the time of a rollup. */
     assert_int_equal(assert_findings(request, FAULTS), from_s);
     assert_int_equal(truncate(path, 9), 0);
     assert_int_not_equal(assert_findings(request, FAULTS), from_s);
 
-    put(9, "temp", END_S - 7200, 10); /* a late row */
+    put(19, "temp", END_S - 7200, 10); /* a late row */
     checkpoint();
     (void)assert_findings(request, LATE_FAULTS);
 
@@ -197,10 +205,30 @@ static void keeps_findings_until_the_rows_change(void **state) {
     end();
 }
 
+static void saved_results_delay_no_finding(void **state) {
+    char path[300];
+
+    (void)state;
+    begin();
+    (void)snprintf(path, sizeof path, "%s/saved", own.state);
+    put_fleet();
+    for (int64_t left = 96; left > 0; left -= 3 * THINNED) {
+        struct review_request request = {.now_s = -3600 * left,
+                                         .memory_size = REVIEW_MEMORY_SIZE};
+        char found[1000] = "";
+        int64_t from_s = list_findings(request, found);
+
+        request.saved_path = path;
+        assert_int_equal(assert_findings(request, found), from_s);
+    }
+    end();
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, finds_the_same_faults_in_passes_and_in_rollups);
-    ROWS_TEST(&rows, keeps_findings_until_the_rows_change);
+    ROWS_TEST(&rows, keeps_completed_days_until_they_change);
+    ROWS_TEST(&rows, saved_results_delay_no_finding);
     return rows_run("recorder_review", &rows);
 }

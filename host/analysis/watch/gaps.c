@@ -15,9 +15,8 @@
 static int64_t least_gap(const struct watch_post *post, int64_t *gaps,
                          size_t count, int64_t span_s) {
     size_t rank = (size_t)(span_s / (14 * 86400)) + 4;
-    int64_t least = 6 * post->interval_s;
+    int64_t least = watch_least_gap(post);
 
-    least = least > WATCH_LEAST_S ? least : WATCH_LEAST_S;
     sensor_sort(gaps, count);
     if (count > rank && gaps[count - 1 - rank] >= least) {
         least = 2 * gaps[count - 1 - rank];
@@ -29,7 +28,7 @@ static int64_t least_gap(const struct watch_post *post, int64_t *gaps,
  * Until when it should have said something. Where its file ends, only
  * neighbours that go on tell that the sensor does not.
  */
-static int64_t find_end(const struct watcher *watcher, size_t sensor) {
+int64_t watch_find_end(const struct watcher *watcher, size_t sensor) {
     const struct watch_post *post = &watcher->posts[sensor];
     int64_t end = watcher->sensors[sensor].end_s;
 
@@ -73,7 +72,7 @@ static int tell_gaps(struct watcher *watcher, size_t sensor,
         bool is_last = i + 1 == count;
         int64_t last = readings[i].last_s;
         int64_t next =
-            is_last ? find_end(watcher, sensor) : readings[i + 1].first_s;
+            is_last ? watch_find_end(watcher, sensor) : readings[i + 1].first_s;
 
         if (next - last - (is_last ? 0 : interval) >= least) {
             struct watch_event event =

@@ -17,36 +17,34 @@
 #define OWN_BOUNDS 4
 
 /*
- * Walks outwards from the decile at `from`, and returns the last mean before a
- * gap that is twice as wide as the range from `base` to it.
+ * Walks outwards from the decile at `from`, to the last mean before a gap that
+ * is twice as wide as the range from `base` to it. Returns the end of that gap.
  */
 static int64_t find_edge(const int64_t *from, const int64_t *last, int64_t base,
                          int step) {
-    for (; from != last; from += step) {
+    for (;; from += step) {
         int64_t range = step * (*from - base);
 
-        if (range >= RANGE_MIN && step * (from[step] - *from) > 2 * range) {
-            break;
+        if (range >= RANGE_MIN &&
+            (from == last || step * (from[step] - *from) > 2 * range)) {
+            return qres_abs64(*from) / 2 + (uint64_t)range < INT64_MAX / 2
+                       ? *from + step * (2 * range)
+                       : *from;
+        }
+        if (from == last) {
+            return step * INT64_MAX;
         }
     }
-    return *from;
 }
 
-void watch_mark_outliers(struct watcher *watcher, size_t sensor,
-                         const int64_t *sorted, size_t count) {
-    struct watch_post *post = &watcher->posts[sensor];
-
+void watch_find_edges(struct watch_post *post, const int64_t *sorted,
+                      size_t count) {
     if (count != 0) {
         const int64_t *lower = &sorted[count / 10];
         const int64_t *upper = &sorted[count - 1 - count / 10];
-        int64_t low = find_edge(lower, sorted, *upper, -1);
-        int64_t high = find_edge(upper, &sorted[count - 1], *lower, 1);
 
-        for (size_t i = 0; i < watcher->hour_count; i++) {
-            post->words[i].is_outlier =
-                post->means[i] != SENSOR_NONE &&
-                (post->means[i] < low || post->means[i] > high);
-        }
+        post->low = find_edge(lower, sorted, *upper, -1);
+        post->high = find_edge(upper, &sorted[count - 1], *lower, 1);
     }
 }
 

@@ -109,6 +109,17 @@ static bool is_still(const struct watch_post *post, const struct run *runs,
            run->hour >= WATCH_WEEK;
 }
 
+/* The least length at which is_still() can accept this run or a later one. */
+static int64_t find_least_length(const struct watch_post *post,
+                                 const struct run *run, int64_t longest) {
+    if (post->neighbour_count != 0) {
+        return 3 * longest / 2 > LEAST_S ? 3 * longest / 2 : LEAST_S;
+    }
+    longest =
+        run->hour < WATCH_WEEK && length(run) > longest ? length(run) : longest;
+    return 3 * longest > LEAST_LONE_S ? 3 * longest : LEAST_LONE_S;
+}
+
 static int add_event(struct watcher *watcher, size_t sensor, int64_t from_s,
                      int64_t to_s) {
     struct watch_event event =
@@ -159,7 +170,10 @@ int watch_find_still(struct watcher *watcher, size_t sensor) {
     }
     count = find_runs(watcher, own, pause, runs);
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        if (is_still(&watcher->posts[sensor], runs, count, &runs[i], longest)) {
+        struct watch_post *post = &watcher->posts[sensor];
+
+        post->rest_s = find_least_length(post, &runs[i], longest);
+        if (is_still(post, runs, count, &runs[i], longest)) {
             result = tell(watcher, sensor, &runs[i]);
         } else if (length(&runs[i]) > longest) {
             longest = length(&runs[i]);

@@ -175,8 +175,25 @@ static bool has_same_scale(const struct watcher *watcher, size_t a, size_t b) {
            (first->is_amount || first->shift == second->shift);
 }
 
-/* `known` is a workspace for three numbers per hour. */
-static int open_post(struct watcher *watcher, size_t index, int64_t *known) {
+static void restore_post(struct watch_post *post, const struct watch_memo *memo,
+                         size_t hours) {
+    post->view = memo->view;
+    post->low = memo->low;
+    post->high = memo->high;
+    post->past[1] = memo->watch;
+    post->neighbour_count = memo->neighbour_count;
+    for (size_t i = 0; i < QRES_WATCH_PEERS; i++) {
+        post->neighbours[i] = memo->neighbours[i];
+    }
+    for (size_t i = 0; i < hours && (memo->kinds >> WATCH_STILL & 1) != 0;
+         i++) {
+        post->words[i].state = WORD_STILL;
+    }
+}
+
+/* `known` is a workspace for three numbers per hour. `memo` may be NULL. */
+static int open_post(struct watcher *watcher, size_t index,
+                     const struct watch_memo *memo, int64_t *known) {
     const struct sensor *sensor = &watcher->sensors[index];
     struct watch_post *post = &watcher->posts[index];
     size_t hours = watcher->hour_count;
@@ -197,8 +214,13 @@ static int open_post(struct watcher *watcher, size_t index, int64_t *known) {
         known[count] = sorted[count] = post->means[i] = sensor_mean(sensor, i);
         count += post->means[i] != SENSOR_NONE;
     }
-    sensor_sort(sorted, count);
-    post->view = view_choose(known, sorted, count);
+    if (memo == NULL) {
+        sensor_sort(sorted, count);
+        post->view = view_choose(known, sorted, count);
+        watch_find_edges(post, sorted, count);
+    } else {
+        restore_post(post, memo, hours);
+    }
     while (!has_same_scale(watcher, post->scale, index)) {
         post->scale++;
     }
@@ -206,13 +228,16 @@ static int open_post(struct watcher *watcher, size_t index, int64_t *known) {
         post->words[i].level = view_level(sensor, &post->view, sensor,
                                           &post->view, post->means[i]);
         post->words[i].expected = QRES_WATCH_NONE;
+        post->words[i].is_outlier =
+            post->means[i] != SENSOR_NONE &&
+            (post->means[i] < post->low || post->means[i] > post->high);
     }
-    watch_mark_outliers(watcher, index, sorted, count);
     return QRES_OK;
 }
 
-static int open_posts(struct watcher *watcher) {
-    size_t hours = 0;
+static int open_posts(struct watcher *watcher,
+                      struct watch_memo *const *memos) {
+    size_t hours = memos != NULL ? WATCH_DAY : 0;
     int64_t *workspace;
     int result = QRES_OK;
 
@@ -231,7 +256,8 @@ static int open_posts(struct watcher *watcher) {
         result = QRES_E_MEMORY;
     }
     for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
-        result = open_post(watcher, i, workspace);
+        result =
+            open_post(watcher, i, memos != NULL ? memos[i] : NULL, workspace);
     }
     free(workspace);
     return result;
@@ -308,7 +334,7 @@ static void mark_common_gaps(struct watcher *watcher) {
 }
 
 int watcher_judge(struct watcher *watcher) {
-    int result = open_posts(watcher);
+    int result = open_posts(watcher, NULL);
     size_t gap_count;
 
     if (result == QRES_OK) {
@@ -379,4 +405,122 @@ void watcher_free(struct watcher *watcher) {
     free(watcher->fit);
     watcher->fit = NULL;
     watcher->posts = NULL;
+}
+
+/* ---- continuing within a day -------------------------------------------- */
+
+#define RELAPSE_HOURS (4 * WATCH_DAY) /* later ones can undo a fault's end */
+
+/* Adds the hours before `end`. */
+static struct watch_repeat extend_repeat(const struct watcher *watcher,
+                                         const struct sensor *sensor,
+                                         struct watch_repeat repeat,
+                                         size_t end) {
+    for (size_t i = 0; i < end && i < sensor->hours.count; i++) {
+        const struct sensor_hour *hour = &sensor->hours.items[i];
+
+        if (hour->count == 0) {
+            continue;
+        }
+        if (hour->changes || hour->last != repeat.value || repeat.last_s == 0) {
+            repeat.from_s = watch_time(watcher, i) + hour->same_s;
+        }
+        repeat.value = hour->last;
+        repeat.last_s = watch_time(watcher, i) + hour->last_s;
+    }
+    return repeat;
+}
+
+/* Of the last readings of its hours. */
+static void find_extremes(const struct sensor *sensor, double *min,
+                          double *max) {
+    *min = HUGE_VAL;
+    *max = -HUGE_VAL;
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        double last = (double)sensor->hours.items[i].last;
+
+        if (sensor->hours.items[i].count != 0) {
+            *min = last < *min ? last : *min;
+            *max = last > *max ? last : *max;
+        }
+    }
+}
+
+void watcher_remember(const struct watcher *watcher, size_t sensor, size_t day,
+                      struct watch_memo *memo) {
+    static const struct watch_repeat none;
+    const struct watch_post *post = &watcher->posts[sensor];
+    const struct sensor *own = &watcher->sensors[sensor];
+    size_t end = watcher_first_event(watcher, sensor + 1);
+    double min;
+    double max;
+
+    find_extremes(own, &min, &max);
+    *memo = (struct watch_memo){
+        .view = post->view,
+        .morning = extend_repeat(watcher, own, none, day * WATCH_DAY),
+        .judged = extend_repeat(watcher, own, none, SIZE_MAX),
+        .low = post->low,
+        .high = post->high,
+        .rest_s = post->rest_s,
+        .gap_s = watch_least_gap(post),
+        .min = min - (max - min) / 4,
+        .max = max + (max - min) / 4,
+        .watch = day * WATCH_DAY < watcher->hour_count ? post->past[day]
+                                                       : post->watch,
+        .neighbour_count = (uint8_t)post->neighbour_count,
+        .decimals = (uint8_t)own->decimals};
+    for (size_t i = 0; i < post->neighbour_count; i++) {
+        memo->neighbours[i] = (uint8_t)post->neighbours[i];
+    }
+    for (size_t i = watcher_first_event(watcher, sensor); i < end; i++) {
+        const struct watch_event *event = &watcher->events.items[i];
+
+        if (event->to_s == WATCH_LASTS ||
+            (event->kind == WATCH_SUSPECT &&
+             watch_hour(watcher, event->to_s) + RELAPSE_HOURS >
+                 watcher->hour_count)) {
+            memo->kinds |= (uint8_t)(1u << event->kind);
+        }
+    }
+}
+
+/* Whether an event of the sensor may have begun or ended since the memo. */
+static bool may_have_changed(const struct watcher *watcher, size_t sensor,
+                             const struct watch_memo *memo) {
+    const struct watch_post *post = &watcher->posts[sensor];
+    const struct sensor *own = &watcher->sensors[sensor];
+    struct watch_repeat now =
+        extend_repeat(watcher, own, memo->morning, SIZE_MAX);
+    bool is_suspect = (memo->kinds >> WATCH_SUSPECT & 1) != 0;
+    double min;
+    double max;
+
+    if ((memo->kinds >> WATCH_MISSING & 1) != 0) {
+        return is_suspect || now.last_s != memo->judged.last_s;
+    }
+    for (size_t i = 0; i < watcher->hour_count; i++) {
+        is_suspect |= (post->words[i].state & (WORD_SUSPECT | WORD_STILL)) ==
+                      WORD_SUSPECT;
+    }
+    find_extremes(own, &min, &max);
+    return is_suspect || own->decimals != memo->decimals || min < memo->min ||
+           max > memo->max ||
+           watch_find_end(watcher, sensor) - now.last_s >= memo->gap_s ||
+           ((memo->kinds >> WATCH_STILL & 1) != 0
+                ? now.from_s != memo->judged.from_s
+                : now.last_s - now.from_s >= memo->rest_s);
+}
+
+int watcher_resume(struct watcher *watcher, struct watch_memo *const *memos) {
+    if (open_posts(watcher, memos) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    judge_from(watcher, 1);
+    for (size_t i = 0; i < watcher->sensor_count; i++) {
+        if (may_have_changed(watcher, i, memos[i])) {
+            return QRES_E_STATE;
+        }
+    }
+    return QRES_OK;
 }

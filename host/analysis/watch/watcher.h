@@ -63,10 +63,38 @@ struct watch_post {
     size_t start;       /* hour from which on they are compared */
     int64_t interval_s; /* between readings, mostly */
     bool is_fine;       /* several make an hour */
-    int64_t *means;     /* [hour_count] as of sensor_mean */
+    int64_t low;        /* a mean beyond these is an outlier */
+    int64_t high;
+    int64_t rest_s; /* a shorter repetition at the end is not stuck */
+    int64_t *means; /* [hour_count] as of sensor_mean */
     struct qres_watch watch;
     struct qres_watch *past;  /* a copy for each day, at its start */
     struct watch_word *words; /* [hour_count] */
+};
+
+/* The latest readings that are all the same. */
+struct watch_repeat {
+    int64_t value;
+    int64_t from_s;
+    int64_t last_s; /* 0: there are no readings */
+};
+
+/* What watcher_resume() needs of a sensor's past. It has no pointers. */
+struct watch_memo {
+    struct sensor_view view;
+    struct watch_repeat morning; /* at the start of the day, as is `watch` */
+    struct watch_repeat judged;  /* at the end of the judged hours */
+    int64_t low;                 /* these three as in its post */
+    int64_t high;
+    int64_t rest_s;
+    int64_t gap_s; /* a shorter pause is not an event */
+    double min;    /* a reading beyond these may be an error code */
+    double max;
+    struct qres_watch watch;
+    uint8_t neighbours[QRES_WATCH_PEERS];
+    uint8_t neighbour_count;
+    uint8_t decimals;
+    uint8_t kinds; /* a bit for each kind of event that lasts */
 };
 
 /* Zeroed, but for the first three. */
@@ -87,6 +115,17 @@ struct watcher {
 void watcher_drop_lone(struct watcher *watcher);
 /* Returns 0 or QRES_E_MEMORY. */
 QRES_MUST_CHECK int watcher_judge(struct watcher *watcher);
+/* After that, for at most 256 sensors. `day` counts from the clock's start. */
+void watcher_remember(const struct watcher *watcher, size_t sensor, size_t day,
+                      struct watch_memo *memo);
+/*
+ * Continues the judgement from the memo of each sensor, with the same
+ * neighbours. The sensors have only the hours of the memos' day, which is the
+ * second of the clock. Returns 0 if the same events still last, QRES_E_STATE if
+ * that requires watcher_judge() with all hours, or QRES_E_MEMORY.
+ */
+QRES_MUST_CHECK int watcher_resume(struct watcher *watcher,
+                                   struct watch_memo *const *memos);
 /* The index of a sensor's first event, or else of the next sensor's. */
 size_t watcher_first_event(const struct watcher *watcher, size_t sensor);
 /* Whether there were hours enough for a verdict about it. */

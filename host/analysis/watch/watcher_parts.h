@@ -36,9 +36,9 @@ static inline int32_t watch_level(const struct watcher *watcher, size_t sensor,
                             post->means[hour]);
 }
 
-/* outliers.c: sets `is_outlier` in its hours, from its sorted means. */
-void watch_mark_outliers(struct watcher *watcher, size_t sensor,
-                         const int64_t *sorted, size_t count);
+/* outliers.c: sets `low` and `high`, from the sorted means. */
+void watch_find_edges(struct watch_post *post, const int64_t *sorted,
+                      size_t count);
 /*
  * Decides which neighbours the sensor ignores in this hour, and writes the
  * levels of the others. Returns `own`, limited if it is an outlier.
@@ -57,8 +57,13 @@ size_t watch_hour(const struct watcher *watcher, int64_t time_s);
  * the events, which exclude the gaps that were added before.
  */
 int watch_find_still(struct watcher *watcher, size_t sensor);
+static inline int64_t watch_least_gap(const struct watch_post *post) {
+    return 6 * post->interval_s > WATCH_LEAST_S ? 6 * post->interval_s
+                                                : WATCH_LEAST_S;
+}
 /* gaps.c */
 int watch_find_gaps(struct watcher *watcher, size_t sensor);
+int64_t watch_find_end(const struct watcher *watcher, size_t sensor);
 /* suspicion.c: the events of hours that are suspect. */
 int watch_find_suspects(struct watcher *watcher, size_t sensor);
 /* expectation.c: what the words say of an event's hours. */

@@ -17,6 +17,7 @@
 #include "hour_summary.h"
 #include "sensor_review.h"
 #include "series_store.h"
+#include "state_file.h"
 #include "verdicts.h"
 #include "wall_clock.h"
 
@@ -26,7 +27,6 @@ struct check {
     const struct settings *settings;
     struct review_request request;
     struct fault log_fault;
-    char *directory; /* STATE/watched */
     struct findings tables;
     struct verdict_lines lines;
     size_t alerts_left;
@@ -35,18 +35,15 @@ struct check {
 static int check_series(const struct check *check, const char *stream,
                         struct findings *findings) {
     struct review_request request = check->request;
-    char *path = path_join(check->directory, stream);
-    char *saved_path = path != NULL ? review_join(path, "last") : NULL;
     struct fault fault = check->log_fault;
 
-    request.saved_path = saved_path;
+    request.saved_path =
+        STATE_PATH("%s/watched/%s:last", request.state, stream);
     if (fault.result != QRES_OK ||
         sensor_review_series(&request, stream, findings, &fault) != QRES_OK) {
         news("%s: cannot check for faulty sensors: %s; will retry in an hour",
              stream, fault.reason);
     }
-    free(saved_path);
-    free(path);
     return fault.result;
 }
 
@@ -66,7 +63,7 @@ static void check_stream(struct check *check, const char *stream,
         if (getenv(VERDICT_ALERTS_VARIABLE) != NULL) {
             verdicts.alerts_left = &check->alerts_left;
         }
-        verdicts_open(&verdicts, check->directory);
+        verdicts_open(&verdicts, check->request.state);
         for (size_t i = 0; i < check->tables.list.count; i++) {
             if (check->tables.list.items[i].device == index) {
                 verdicts_add(&verdicts, &check->tables.list.items[i]);
@@ -131,6 +128,7 @@ int review(const struct settings *settings, const char *state) {
         .settings = settings,
         .request = {.state = state,
                     .now_s = now_s,
+                    .saved_path = STATE_PATH("%s/watched/:last", state),
                     .log = &log,
                     .memory_size = REVIEW_MEMORY_SIZE,
                     .exact_max = REVIEW_EXACT_MAX,
@@ -144,13 +142,10 @@ int review(const struct settings *settings, const char *state) {
         visit_series_streams(NULL, state);
         return QRES_OK;
     }
-    check.directory = path_join(state, "watched");
-    result = check.directory != NULL
-                 ? sensor_review_tables(&check.request, settings, &check.tables)
-                 : QRES_E_MEMORY;
+    result = sensor_review_tables(&check.request, settings, &check.tables);
     if (result == QRES_OK) {
+        (void)mkdir(STATE_PATH("%s/watched", state), 0777);
         (void)series_log_read(&log, state, NULL, &check.log_fault);
-        (void)mkdir(check.directory, 0777);
         for (size_t i = 0; i < settings->count; i++) {
             check_stream(&check, settings->streams[i].name, i);
         }
@@ -160,6 +155,5 @@ int review(const struct settings *settings, const char *state) {
     }
     series_log_free(&log);
     findings_free(&check.tables);
-    free(check.directory);
     return result;
 }

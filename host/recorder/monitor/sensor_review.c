@@ -4,233 +4,22 @@
  * Module: recorder/monitor. Summaries stay packed until their group is
  * compared. If those of series exceed the memory limit, the first pass only
  * measures them, and each further pass reads as many groups as fit.
+ *
+ * The first check of a day reads the whole period and saves a memo of each
+ * sensor. In later ones, the first pass reads only the current day, and further
+ * passes read only the groups in which a fault may have begun or ended.
  */
 #include "sensor_review.h"
 
-#include <inttypes.h>
-
-#include "archive.h"
 #include "hook.h"
-#include "hour_scan.h"
-#include "lines.h"
+#include "qres/hash.h"
+#include "review_input.h"
 #include "series_name.h"
-#include "stream_name.h"
 #include "verdicts.h"
 
-#define COLUMN_GROUP_MAX 256   /* columns that are compared with each other */
 #define SERIES_HOURS_MIN 24    /* with readings; fewer: a passing device */
 #define SAVED_VALUES_MIN 10000 /* fewer are compared again in no time */
 #define REVIEW_TRIES     10    /* each fails only if a file was replaced */
-
-/* A key, or a table. */
-struct reviewed_device {
-    int64_t end_s; /* a sensor is offline if its stream goes on without it */
-    uint32_t checked_count;
-    uint32_t missing_count;
-    unsigned pass; /* that reads it */
-    bool is_reported;
-};
-
-struct reviewed_sensor {
-    struct hour_track track;
-    uint32_t device;
-    uint32_t field;
-    unsigned pass;
-};
-
-/* A sensor that is checked. */
-struct review_member {
-    const char *quantity; /* NULL if no other device has it */
-    struct qres_cell key;
-    uint32_t number;
-};
-
-struct sensor_review {
-    const struct review_request *request;
-    const struct settings *tables; /* NULL: it checks series */
-    struct findings *findings;
-    struct fault *fault;
-    struct hour_scan scan;
-    struct track_budget budget;
-    struct name_table keys;
-    struct name_table fields;
-    struct name_table pairs; /* of a device and a field; numbers the sensors */
-    ARRAY(struct reviewed_device) devices;
-    ARRAY(struct reviewed_sensor) sensors;
-    ARRAY(struct review_member) members;
-    struct sensor group[COLUMN_GROUP_MAX]; /* the next one reuses its memory */
-    uint32_t device;                       /* that is being read */
-    unsigned pass;
-    bool is_over_limit;
-};
-
-/* ---- reading ------------------------------------------------------------ */
-
-/* The number of a name, which is added if there is room; or NAME_NONE. */
-static uint32_t admit_name(struct sensor_review *review,
-                           struct name_table *names, struct qres_cell name) {
-    uint32_t number = name_table_find(names, name);
-
-    if (number != NAME_NONE || review->pass != 0) {
-        return number;
-    }
-    if (review->tables == NULL &&
-        review->pairs.count >= review->request->series_max) {
-        review->is_over_limit = true;
-        return NAME_NONE;
-    }
-    number = name_table_add(names, name);
-    if (number == NAME_NONE ||
-        ARRAY_PAD(&review->devices, review->keys.count) != QRES_OK ||
-        ARRAY_PAD(&review->sensors, review->pairs.count) != QRES_OK) {
-        (void)fault_memory(review->fault);
-    }
-    return number;
-}
-
-static bool select_device(void *context, struct qres_cell key) {
-    struct sensor_review *review = context;
-
-    review->device = admit_name(review, &review->keys, key);
-    return review->device < review->devices.count &&
-           review->devices.items[review->device].pass == review->pass;
-}
-
-static struct hour_track *find_track(void *context, struct qres_cell field) {
-    struct sensor_review *review = context;
-    const uint32_t pair[] = {review->device,
-                             admit_name(review, &review->fields, field)};
-    uint32_t number =
-        admit_name(review, &review->pairs,
-                   (struct qres_cell){(const uint8_t *)pair, sizeof pair});
-    struct reviewed_sensor *sensor;
-
-    if (number >= review->sensors.count) {
-        return NULL;
-    }
-    sensor = &review->sensors.items[number];
-    sensor->device = pair[0];
-    sensor->field = pair[1];
-    return sensor->pass == review->pass ? &sensor->track : NULL;
-}
-
-static int read_tracks(struct sensor_review *review,
-                       const struct name_table *fields) {
-    RETURN_IF_ERROR(hour_scan_read(&review->scan, fields, review->fault));
-    for (size_t i = 0; i < review->sensors.count; i++) {
-        RETURN_IF_ERROR(hour_track_turn(&review->sensors.items[i].track, 0,
-                                        &review->budget));
-    }
-    return review->fault->result;
-}
-
-static void release_tracks(struct sensor_review *review) {
-    for (size_t i = 0; i < review->sensors.count; i++) {
-        qres_buffer_free(&review->sensors.items[i].track.bytes);
-    }
-}
-
-/* One name can be stored with and without quotes that it does not require. */
-static struct qres_cell strip_optional_quotes(struct qres_cell name) {
-    if (name.size >= 2 && name.text[0] == '"' &&
-        memchr(name.text + 1, '"', name.size - 1) ==
-            name.text + name.size - 1 &&
-        memchr(name.text, ',', name.size) == NULL) {
-        return (struct qres_cell){name.text + 1, name.size - 2};
-    }
-    return name;
-}
-
-/* A row with the columns of HOURS_HEADER. Any other is ignored. */
-static int read_stored_hour(struct sensor_review *review,
-                            struct qres_cell row) {
-    struct qres_cell name = {NULL, 0};
-    struct qres_cell cell = {NULL, 0};
-    struct qres_moment moment;
-    struct hour_track *track;
-    long long numbers[8] = {0};
-    size_t count = 0;
-    int64_t time_s;
-
-    if (!qres_row_next_cell(&row, ',', &cell) ||
-        !qres_row_next_cell(&row, ',', &name) ||
-        !qres_moment_read("%Y-%m-%dT%H:%M:%SZ", cell, &moment)) {
-        return QRES_OK;
-    }
-    while (count < 8 && qres_row_next_cell(&row, ',', &cell)) {
-        numbers[count++] = strtoll((const char *)cell.text, NULL, 10);
-    }
-    time_s = qres_moment_utc(&moment) / SERIES_SECOND_NS;
-    if (count < 8 || numbers[1] <= 0 || time_s > review->request->now_s) {
-        return QRES_OK;
-    }
-    track = find_track(review, strip_optional_quotes(name));
-    if (track == NULL) {
-        return QRES_E_MEMORY;
-    }
-    track->hour = hour_of_second(time_s);
-    track->open.decimals = (uint32_t)numbers[0];
-    track->open.hour = (struct sensor_hour){.count = (uint32_t)numbers[1],
-                                            .sum = numbers[2],
-                                            .last = numbers[3],
-                                            .first_s = (uint32_t)numbers[4],
-                                            .last_s = (uint32_t)numbers[5],
-                                            .change_s = (uint32_t)numbers[6],
-                                            .same_s = (uint32_t)numbers[7],
-                                            .changes = numbers[6] >= 0};
-    return hour_track_turn(track, 0, &review->budget);
-}
-
-static int collect_day_text(void *context, const void *bytes, size_t size) {
-    return qres_buffer_put(context, bytes, size);
-}
-
-/* Unreadable rows are left out: a damaged day must not end the check. */
-static int read_stored_day(struct sensor_review *review, const char *stream,
-                           const char *path) {
-    struct qres_buffer text = {0};
-    struct fault damage = {0};
-    const uint8_t *end;
-    int result = archive_text(path, 0, collect_day_text, &text, &damage);
-
-    if (result != QRES_OK && result != QRES_E_MEMORY) {
-        news("%s: the sensor check skipped unreadable hourly summaries: "
-             "%s; check the files with `qres verify`",
-             stream, damage.reason);
-    }
-    result = result == QRES_E_MEMORY ? result : qres_buffer_put(&text, "", 1);
-    for (const uint8_t *at = text.data;
-         result == QRES_OK &&
-         (end = (const uint8_t *)strchr((const char *)at, '\n')) != NULL;
-         at = end + 1) {
-        result = read_stored_hour(review,
-                                  (struct qres_cell){at, (size_t)(end - at)});
-    }
-    qres_buffer_free(&text);
-    return result;
-}
-
-static int read_stored_hours(struct sensor_review *review, const char *stream) {
-    struct archive_list list;
-    struct fault ignored = {0};
-    char hours[STREAM_NAME_SIZE];
-    char first[ARCHIVE_DAY_SIZE];
-    int result = QRES_OK;
-
-    (void)snprintf(hours, sizeof hours, "%s.hours", stream);
-    archive_day_of(review->findings->clock.start_s, first);
-    if (archive_list(&list, review->request->state, hours, first, "9999-99-99",
-                     &ignored) != QRES_OK) {
-        return QRES_OK;
-    }
-    review->budget.last_s = 0;
-    for (size_t i = 0; i < list.count && result == QRES_OK; i++) {
-        result = read_stored_day(review, stream, list.paths[i]);
-    }
-    review->devices.items[review->device].end_s = review->budget.last_s;
-    archive_list_free(&list);
-    return fault_code(review->fault, result);
-}
 
 /* ---- names -------------------------------------------------------------- */
 
@@ -366,55 +155,119 @@ static size_t measure_group(const struct sensor_review *review, size_t first) {
     return size;
 }
 
-static int compare_group(struct sensor_review *review,
-                         const struct review_member *members, size_t count) {
+/* The caller frees `texts`, the unit and the name, even after an error. */
+static int unpack_member(const struct sensor_review *review,
+                         const struct review_member *member,
+                         const struct sensor_clock *clock,
+                         struct sensor *sensor, char *texts[2]) {
     const struct settings *tables = review->tables;
-    char *names[COLUMN_GROUP_MAX] = {NULL};
-    char *units[COLUMN_GROUP_MAX] = {NULL};
+    const struct reviewed_sensor *own = &review->sensors.items[member->number];
+    const char *field =
+        (const char *)name_table_at(&review->fields, own->field).text;
+    char label[SERIES_LABEL_SIZE];
+
+    *sensor = (struct sensor){.quantity = member->quantity,
+                              .end_s = review->devices.items[own->device].end_s,
+                              .hours = sensor->hours};
+    sensor->hours.count = 0;
+    if (reads_today(review)) {
+        sensor->decimals = own->saved.memo.decimals;
+        return hour_track_unpack(&own->track, clock, sensor);
+    }
+    (void)series_name_label(qres_cell_of(field), qres_cell_of(""), label);
+    sensor->unit = texts[0] =
+        sensor_unit_of(tables != NULL ? name_quantity(review, own) : label);
+    sensor->name = texts[1] =
+        tables != NULL && tables->count > 1
+            ? review_join(tables->streams[own->device].name, field)
+            : name_sensor(review, own, false);
+    RETURN_IF_ERROR(hour_track_unpack(&own->track, clock, sensor));
+    if (tables == NULL) {
+        sensor_drop_codes(sensor);
+    }
+    return sensor->name != NULL ? QRES_OK : QRES_E_MEMORY;
+}
+
+/* With only the current day, QRES_E_STATE asks for the whole period. */
+static int compare_group(struct sensor_review *review, size_t first,
+                         size_t count) {
+    const struct review_member *members = review->members.items + first;
+    struct watcher watcher = {.sensors = review->group,
+                              .sensor_count = count,
+                              .clock = review->findings->clock};
+    size_t day =
+        (size_t)((review->today_s - watcher.clock.start_s) / QUERY_DAY_S);
+    struct watch_memo *memos[COLUMN_GROUP_MAX] = {NULL};
+    char *texts[COLUMN_GROUP_MAX][2] = {{NULL}};
     uint32_t numbers[COLUMN_GROUP_MAX] = {0};
+    bool is_brief = reads_today(review);
     int result = QRES_OK;
 
+    if (is_brief) {
+        watcher.clock.start_s = review->today_s - QUERY_DAY_S;
+    }
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        const struct reviewed_sensor *own =
-            &review->sensors.items[members[i].number];
-        struct sensor *sensor = &review->group[i];
-        const char *quantity = name_quantity(review, own);
-        char label[SERIES_LABEL_SIZE];
-
-        (void)series_name_label(qres_cell_of(quantity), qres_cell_of(""),
-                                label);
         numbers[i] = members[i].number;
-        units[i] = sensor_unit_of(tables != NULL ? quantity : label);
-        names[i] = tables != NULL && tables->count > 1
-                       ? review_join(tables->streams[own->device].name,
-                                     (const char *)name_table_at(
-                                         &review->fields, own->field)
-                                         .text)
-                       : name_sensor(review, own, false);
-        *sensor =
-            (struct sensor){.name = names[i],
-                            .unit = units[i],
-                            .quantity = members[i].quantity,
-                            .end_s = review->devices.items[own->device].end_s,
-                            .hours = sensor->hours};
-        sensor->hours.count = 0;
-        result = names[i] == NULL
-                     ? QRES_E_MEMORY
-                     : hour_track_unpack(&own->track, &review->findings->clock,
-                                         sensor);
-        if (tables == NULL) {
-            sensor_drop_codes(sensor);
-        }
+        memos[i] = &review->sensors.items[numbers[i]].saved.memo;
+        result = unpack_member(review, &members[i], &watcher.clock,
+                               &review->group[i], texts[i]);
     }
     if (result == QRES_OK) {
-        result =
-            findings_compare(review->findings, review->group, numbers, count);
+        result = findings_compare(review->findings, &watcher, numbers,
+                                  is_brief ? memos : NULL);
     }
     for (size_t i = 0; i < count; i++) {
-        free(names[i]);
-        free(units[i]);
+        if (result == QRES_OK && !is_brief && review->findings->focus == NULL) {
+            watcher_remember(&watcher, i, day, memos[i]);
+        }
+        free(texts[i][0]);
+        free(texts[i][1]);
     }
+    watcher_free(&watcher);
     return result;
+}
+
+static struct reviewed_sensor *
+sensor_of_member(const struct sensor_review *review, size_t index) {
+    return &review->sensors.items[review->members.items[index].number];
+}
+
+/* Marks the groups whose saved findings hold, and drops those of the others. */
+static void find_current_groups(struct sensor_review *review) {
+    struct findings *findings = review->findings;
+
+    for (size_t first = 0, size; first < review->members.count; first += size) {
+        uint32_t group = 0;
+        bool is_current = review->is_resumed;
+
+        size = measure_group(review, first);
+        for (size_t i = first; i < first + size; i++) {
+            group = qres_crc32c(group, &review->members.items[i].number, 4);
+        }
+        for (size_t i = first; i < first + size; i++) {
+            is_current &= sensor_of_member(review, i)->saved.group == group;
+        }
+        is_current =
+            is_current && (review->is_unchanged ||
+                           compare_group(review, first, size) == QRES_OK);
+        for (size_t i = first; i < first + size; i++) {
+            sensor_of_member(review, i)->saved.group = group;
+            sensor_of_member(review, i)->is_current = is_current;
+        }
+    }
+    for (size_t i = findings->list.count; i-- > 0;) {
+        if (!review->sensors.items[findings->list.items[i].sensor].is_current) {
+            free(findings->list.items[i].details);
+            findings->list.items[i] =
+                findings->list.items[--findings->list.count];
+        }
+    }
+}
+
+static void release_tracks(struct sensor_review *review) {
+    for (size_t i = 0; i < review->sensors.count; i++) {
+        qres_buffer_free(&review->sensors.items[i].track.bytes);
+    }
 }
 
 /* Reads the groups from `*end` on that fit, and advances `*end` past them. */
@@ -427,10 +280,12 @@ static int read_groups(struct sensor_review *review, size_t *end) {
     review->pass++;
     do {
         for (size_t left = measure_group(review, *end); left != 0; left--) {
-            struct reviewed_sensor *sensor =
-                &review->sensors.items[review->members.items[(*end)++].number];
-            size_t size = sensor->track.size;
+            struct reviewed_sensor *sensor = sensor_of_member(review, (*end)++);
+            size_t size = sensor->saved.size + sensor->track.size + 1;
 
+            if (sensor->is_current) {
+                continue;
+            }
             sensor->pass = review->devices.items[sensor->device].pass =
                 review->pass;
             sensor->track = (struct hour_track){
@@ -445,7 +300,7 @@ static int read_groups(struct sensor_review *review, size_t *end) {
         }
     } while (*end < review->members.count &&
              review->budget.size < review->request->memory_size);
-    result = result == QRES_OK ? read_tracks(review, &fields) : result;
+    result = result == QRES_OK ? review_read(review, &fields) : result;
     name_table_free(&fields);
     return result;
 }
@@ -484,19 +339,41 @@ static int name_findings(struct sensor_review *review) {
     return QRES_OK;
 }
 
-static int compare_groups(struct sensor_review *review) {
-    size_t read_end =
-        review->budget.size > review->budget.size_max ? 0 : SIZE_MAX;
+static int run_review(struct sensor_review *review) {
+    const struct segment_summary *rows = &review->snapshot.series.summary;
+    bool is_saved = review->request->saved_path != NULL;
+    struct qres_buffer file = {0};
+    uint64_t hour_count = 0; /* that were compared */
+    size_t read_end;
 
+    if (is_saved && review->damage.result == QRES_OK) {
+        RETURN_IF_ERROR(review_load(review));
+    }
+    RETURN_IF_ERROR(review_read(review, &rows->fields));
     RETURN_IF_ERROR(list_members(review));
+    find_current_groups(review);
+    read_end =
+        review->is_resumed || review->budget.size > review->budget.size_max
+            ? 0
+            : SIZE_MAX;
     for (size_t first = 0, size; first < review->members.count; first += size) {
         size = measure_group(review, first);
-        if (first == read_end) {
+        if (sensor_of_member(review, first)->is_current) {
+            continue;
+        }
+        if (first >= read_end) {
+            read_end = first;
             RETURN_IF_ERROR(read_groups(review, &read_end));
         }
-        RETURN_IF_ERROR(
-            compare_group(review, review->members.items + first, size));
+        RETURN_IF_ERROR(compare_group(review, first, size));
+        hour_count += size * sensor_of_member(review, first)->track.hour_count;
     }
+    release_tracks(review);
+    if (is_saved && review->damage.result == QRES_OK && hour_count != 0 &&
+        hour_count + summary_cell_count(rows) >= SAVED_VALUES_MIN) {
+        (void)review_save(review, &file);
+    }
+    qres_buffer_free(&file);
     return name_findings(review);
 }
 
@@ -505,7 +382,8 @@ static void close_review(struct sensor_review *review) {
         sensor_free(&review->group[i]);
     }
     release_tracks(review);
-    hour_scan_close(&review->scan);
+    stream_snapshot_close(&review->snapshot);
+    ARRAY_FREE(&review->recent);
     name_table_free(&review->keys);
     name_table_free(&review->fields);
     name_table_free(&review->pairs);
@@ -526,49 +404,28 @@ int sensor_review_tables(const struct review_request *request,
                                    .fault = &fault,
                                    .budget.size_max = SIZE_MAX};
 
-    (void)fault_code(&fault, ARRAY_PAD(&review.devices, settings->count));
-    for (; review.device < settings->count && fault.result == QRES_OK;
-         review.device++) {
-        (void)read_stored_hours(&review, settings->streams[review.device].name);
-    }
+    review.today_s = request->now_s - request->now_s % QUERY_DAY_S;
+    review_add_tables(&review);
     if (fault.result == QRES_OK) {
-        (void)fault_code(&fault, compare_groups(&review));
+        (void)fault_code(&fault, run_review(&review));
     }
     close_review(&review);
     return fault.result;
 }
 
-static int compare_series(struct sensor_review *review, const char *stream) {
+static int compare_series(struct sensor_review *review) {
     const struct review_request *request = review->request;
-    const struct hour_scan *scan = &review->scan;
-    const struct segment_summary *rows = &scan->summary;
+    const struct series_snapshot *series = &review->snapshot.series;
+    const struct segment_summary *rows = &series->summary;
     struct ns_range times = ns_range_clip(
-        scan->range, (struct ns_range){rows->first_ns, rows->last_ns});
-    bool is_saved = request->saved_path != NULL &&
-                    summary_cell_count(rows) >= SAVED_VALUES_MIN;
-    char version[128];
+        review->range, (struct ns_range){rows->first_ns, rows->last_ns});
 
-    if (times.last / HOUR_NS - times.first / HOUR_NS + 1 < SERIES_HOURS_MIN) {
-        return QRES_OK;
-    }
-    /* Any new row raises the sequence, and a deletion lowers the count. */
-    (void)snprintf(version, sizeof version,
-                   "%" PRId64 " %" PRId64 " %" PRIu64 " %" PRIu64 " %" PRIu64,
-                   scan->range.first, times.last, scan->end_sequence,
-                   rows->row_count, request->series_max);
-    if (is_saved &&
-        findings_load(review->findings, request->saved_path, version)) {
-        return QRES_OK;
-    }
-    if (summary_cell_count(rows) > request->exact_max) {
-        hour_scan_use_rollups(&review->scan, request->state, stream);
-    }
-    RETURN_IF_ERROR(read_tracks(review, &rows->fields));
-    RETURN_IF_ERROR(compare_groups(review));
-    if (is_saved && scan->damage.result == QRES_OK) {
-        findings_save(review->findings, request->saved_path, version);
-    }
-    return QRES_OK;
+    review->today_s = request->now_s - request->now_s % QUERY_DAY_S;
+    review->input = (struct review_input){series->end_sequence, rows->row_count,
+                                          times.last};
+    return times.last / HOUR_NS - times.first / HOUR_NS + 1 < SERIES_HOURS_MIN
+               ? QRES_OK
+               : run_review(review);
 }
 
 static int64_t clamp_to_ns(int64_t time_s) {
@@ -580,26 +437,32 @@ static int64_t clamp_to_ns(int64_t time_s) {
 static void review_series_once(const struct review_request *request,
                                const char *stream, struct findings *findings,
                                struct fault *fault) {
+    const struct ns_range range = ns_range_outer_hours((struct ns_range){
+        clamp_to_ns(findings->clock.start_s), clamp_to_ns(request->now_s)});
+    const struct snapshot_request files = {request->state, stream,       range,
+                                           range,          request->log, true};
+    struct query_control control = {0};
     struct sensor_review review = {.request = request,
                                    .findings = findings,
-                                   .fault = fault,
+                                   .fault = &control.fault,
+                                   .stream = stream,
+                                   .range = range,
                                    .budget.size_max = request->memory_size};
+    struct series_snapshot *series = &review.snapshot.series;
 
-    review.scan = (struct hour_scan){
-        .range = ns_range_outer_hours((struct ns_range){
-            clamp_to_ns(findings->clock.start_s), clamp_to_ns(request->now_s)}),
-        .budget = &review.budget,
-        .select_key = select_device,
-        .find_track = find_track,
-        .context = &review};
-    if (hour_scan_open(&review.scan, request->state, stream, request->log,
-                       fault) == QRES_OK) {
-        (void)fault_code(fault, compare_series(&review, stream));
+    review.rows = (struct row_request){
+        .sink = &review.sink, .control = &control, .damage = &review.damage};
+    if (series_snapshot_open(series, &files, review.fault) == QRES_OK) {
+        if (series->damage.count != 0) {
+            review.damage = series->damage.items[0];
+        }
+        (void)fault_code(review.fault, compare_series(&review));
     }
-    if (review.scan.damage.result != QRES_OK) {
+    *fault = control.fault;
+    if (review.damage.result != QRES_OK) {
         news("%s: the sensor check skipped unreadable rows: %s; check the "
              "files with `qres verify`",
-             stream, review.scan.damage.reason);
+             stream, review.damage.reason);
     }
     if (review.is_over_limit) {
         news("%s: the sensor check covers only its first %zu series; remove "
@@ -613,7 +476,6 @@ int sensor_review_series(const struct review_request *request,
                          const char *stream, struct findings *findings,
                          struct fault *fault) {
     for (unsigned i = 0; i < REVIEW_TRIES; i++) {
-        *fault = (struct fault){0};
         review_series_once(request, stream, findings, fault);
         if (fault->result != QRES_E_FOUND) {
             break;

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive_paths.h"
 #include "hook.h"
 #include "wall_clock.h"
 
@@ -33,51 +32,36 @@ char *review_join(const char *first, const char *second) {
 
 /* ---- known faults ------------------------------------------------------- */
 
-static bool read_known(struct verdicts *verdicts) {
-    FILE *file = fopen(verdicts->path, "re");
+void verdicts_open(struct verdicts *verdicts, const char *state) {
+    struct qres_buffer text = {0};
     bool has_memory = true;
-    char *line = NULL;
-    size_t room = 0;
+    const char *line;
 
-    while (file != NULL && has_memory && getline(&line, &room, file) > 0) {
-        struct qres_cell text = {(const uint8_t *)line, strcspn(line, "\n")};
-
-        has_memory = text.size == 0 || line[0] == ' ' ||
-                     name_table_add(&verdicts->known, text) != NAME_NONE;
+    (void)state_path(verdicts->path, "%s/watched/%s", state, verdicts->stream);
+    (void)state_file_read(verdicts->path, &text, &(struct fault){0});
+    for (size_t at = 0; (line = state_file_line(&text, &at)) != NULL;) {
+        has_memory &=
+            line[0] == '\0' || line[0] == ' ' ||
+            name_table_add(&verdicts->known, qres_cell_of(line)) != NAME_NONE;
     }
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    free(line);
+    qres_buffer_free(&text);
     verdicts->is_seen = calloc((size_t)verdicts->known.count + 1, 1);
-    return has_memory && verdicts->is_seen != NULL;
-}
-
-void verdicts_open(struct verdicts *verdicts, const char *directory) {
-    verdicts->path = path_join(directory, verdicts->stream);
-    verdicts->next_path =
-        verdicts->path == NULL ? NULL : review_join(verdicts->path, "next");
-    if (verdicts->next_path != NULL && read_known(verdicts)) {
-        verdicts->next = fopen(verdicts->next_path, "we");
+    if (has_memory && verdicts->is_seen != NULL) {
+        verdicts->next = fopen(STATE_PATH("%s:next", verdicts->path), "we");
     }
 }
 
 static bool mark_line(struct verdicts *verdicts, const char *kind,
                       const char *quote, const char *name) {
-    size_t size = strlen(kind) + strlen(name) + sizeof " \"\"";
-    char *line = malloc(size);
-    uint32_t number = NAME_NONE;
+    struct qres_buffer line = {0};
+    uint32_t number;
 
-    if (line != NULL) {
-        size =
-            (size_t)snprintf(line, size, "%s %s%s%s", kind, quote, name, quote);
-        number = name_table_find(
-            &verdicts->known, (struct qres_cell){(const uint8_t *)line, size});
-    }
+    (void)state_file_print(&line, "%s %s%s%s", kind, quote, name, quote);
+    number = name_table_find(&verdicts->known, qres_buffer_view(&line));
     if (number != NAME_NONE) {
         verdicts->is_seen[number] = 1;
     }
-    free(line);
+    qres_buffer_free(&line);
     return number != NAME_NONE;
 }
 
@@ -252,7 +236,8 @@ void verdicts_close(struct verdicts *verdicts) {
         is_saved = fflush(stdout) == 0; /* rather reported twice than never */
         is_saved = fclose(verdicts->next) == 0 && is_saved;
     }
-    if (!is_saved || rename(verdicts->next_path, verdicts->path) != 0) {
+    if (!is_saved ||
+        rename(STATE_PATH("%s:next", verdicts->path), verdicts->path) != 0) {
         news("%s: cannot save the results of the sensor check; its events may "
              "be reported again; check the free space and permissions of the "
              "state directory",
@@ -260,6 +245,4 @@ void verdicts_close(struct verdicts *verdicts) {
     }
     name_table_free(&verdicts->known);
     free(verdicts->is_seen);
-    free(verdicts->next_path);
-    free(verdicts->path);
 }

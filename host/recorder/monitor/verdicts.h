@@ -11,6 +11,7 @@
 
 #include "findings.h"
 #include "name_table.h"
+#include "state_file.h"
 
 /* The name of a finding when all columns are offline. */
 #define WHOLE_STREAM "the stream"
@@ -40,16 +41,15 @@ struct verdicts {
     unsigned long omitted[VERDICT_AGE_COUNT][VERDICT_KIND_COUNT];
     struct name_table known; /* the stored lines */
     uint8_t *is_seen;        /* [known.count] */
-    char *path;
-    char *next_path;
+    char path[STATE_PATH_SIZE];
     FILE *next; /* NULL after an error: nothing is printed */
 };
 
 /* "FIRST:SECOND", allocated; NULL without memory. */
 char *review_join(const char *first, const char *second);
 
-/* `directory` is STATE/watched. verdicts_close() logs any error. */
-void verdicts_open(struct verdicts *verdicts, const char *directory);
+/* verdicts_close() logs any error. */
+void verdicts_open(struct verdicts *verdicts, const char *state);
 void verdicts_add(struct verdicts *verdicts, const struct finding *finding);
 /* Prints the known faults that have ended, and saves the current ones. */
 void verdicts_close(struct verdicts *verdicts);

@@ -5,12 +5,11 @@
  */
 #include "series_hours.h"
 
-#include <string.h>
-
+#include "row_reader.h"
 #include "series_name.h"
 #include "time_ranges.h"
 
-#define FIELD_COUNT 9
+#define FIELD_COUNT (1 + HOUR_NUMBER_COUNT)
 
 struct summariser {
     struct series_index index;            /* of the current day */
@@ -23,21 +22,8 @@ struct summariser {
 
 static int put_as_row(const struct summariser *own, uint32_t number,
                       struct fault *fault) {
-    const struct hour_summary *summary = &own->summaries.items[number];
-    static const char *const names[FIELD_COUNT] = {
-        "column",  "decimals", "readings", "sum",   "last",
-        "first_s", "last_s",   "change_s", "same_s"};
-    const struct sensor_hour *hour = &summary->hour;
-    const int64_t values[FIELD_COUNT] = {0,
-                                         summary->decimals,
-                                         hour->count,
-                                         hour->sum,
-                                         hour->last,
-                                         hour->first_s,
-                                         hour->last_s,
-                                         hour->changes ? (int64_t)hour->change_s
-                                                       : -1,
-                                         hour->same_s};
+    struct qres_cell names = qres_cell_of(HOURS_FIELDS);
+    int64_t values[FIELD_COUNT] = {0};
     struct series_field fields[FIELD_COUNT];
     const struct series_row row = {.time_ns = own->hour * HOUR_NS,
                                    .has_own_time = true,
@@ -48,10 +34,10 @@ static int put_as_row(const struct summariser *own, uint32_t number,
     uint32_t field;
 
     series_index_at(&own->index, number, &key, &field);
+    hour_summary_numbers(&own->summaries.items[number], values + 1);
     for (size_t i = 0; i < FIELD_COUNT; i++) {
-        fields[i] = (struct series_field){
-            {(const uint8_t *)names[i], strlen(names[i])},
-            {.type = SERIES_INTEGER, .integer = values[i]}};
+        (void)qres_row_next_cell(&names, ',', &fields[i].name);
+        fields[i].value = value_of_integer(values[i]);
     }
     fields[0].value = (struct series_value){
         .type = SERIES_STRING,
@@ -72,20 +58,14 @@ static int end_hour(struct summariser *own, struct fault *fault) {
 static int add_value(struct summariser *own, uint32_t number, uint32_t second,
                      const struct series_value *value) {
     struct hour_summary *summary;
-    uint32_t decimals;
-    int64_t reading;
+    bool was_empty;
 
     RETURN_IF_ERROR(ARRAY_PAD(&own->summaries, (size_t)number + 1));
     summary = &own->summaries.items[number];
-    decimals = summary->decimals;
-    if (!reading_from_value(value, &decimals, &reading)) {
-        return QRES_OK;
-    }
-    if (summary->hour.count == 0) {
-        RETURN_IF_ERROR(ARRAY_PUSH(&own->active, number));
-    }
-    hour_summary_add(summary, second, reading, decimals);
-    return QRES_OK;
+    was_empty = summary->hour.count == 0;
+    return hour_summary_add_value(summary, second, value) && was_empty
+               ? ARRAY_PUSH(&own->active, number)
+               : QRES_OK;
 }
 
 static int64_t day_of_hour(int64_t hour) {

@@ -15,9 +15,7 @@
 /*
  * Passes `put` an untagged row for each series and hour that has a number, in
  * time order, for the hours that start in the time range of `filter`. Its
- * fields are the columns of STREAM.hours after the time: the string `column`,
- * and the integers `decimals`, `readings`, `sum`, `last`, `first_s`, `last_s`,
- * `change_s` and `same_s`.
+ * fields are HOURS_FIELDS: a string and then integers.
  *
  * Returns 0, an error of series_scan.h, or the result of `put`.
  */
