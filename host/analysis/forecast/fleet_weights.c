@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive_paths.h"
+#include "input.h"
 #include "json_look.h"
 #include "json_token.h"
 #include "json_writer.h"
-#include "output.h"
+#include "state_file.h"
 
 #define VERSION    1
 #define TEXT_SIZE  16384 /* holds any file that the writer produces */
@@ -43,19 +43,12 @@ static size_t format_weights(const struct fleet_weights *weights, char *text) {
 
 int fleet_weights_write(const struct fleet_weights *weights, const char *state,
                         struct fault *fault) {
-    char *path = path_join(state, FLEET_WEIGHTS_FILE);
     char text[TEXT_SIZE];
-    struct output output = {.fd = -1};
-    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
-                              : output_open(&output, path, true, fault);
+    const struct qres_cell bytes = {(const uint8_t *)text,
+                                    format_weights(weights, text)};
 
-    if (result == QRES_OK) {
-        result =
-            output_write(&output, text, format_weights(weights, text), fault);
-    }
-    result = output_finish(&output, result, fault);
-    free(path);
-    return result;
+    return state_file_write(STATE_PATH("%s/" FLEET_WEIGHTS_FILE, state), 0,
+                            bytes, fault);
 }
 
 static bool parse_string(const char *object, const char *key, char *out,
@@ -123,18 +116,16 @@ static bool parse_weights(struct fleet_weights *weights, const char *text) {
 
 int fleet_weights_read(struct fleet_weights *weights, const char *state,
                        struct fault *fault) {
-    char *path = path_join(state, FLEET_WEIGHTS_FILE);
+    const char *path = STATE_PATH("%s/" FLEET_WEIGHTS_FILE, state);
     char text[TEXT_SIZE];
     struct input input;
     size_t size = 0;
-    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
-                              : input_open(&input, path, fault);
+    int result = input_open(&input, path, fault);
 
     if (result == QRES_OK) {
         result = input_read(&input, text, sizeof text - 1, &size, fault);
         input_close(&input);
     }
-    free(path);
     text[size] = '\0';
     if (result == QRES_OK && !parse_weights(weights, text)) {
         return fault_set(fault, QRES_E_DATA,

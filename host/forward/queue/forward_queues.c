@@ -25,7 +25,6 @@ struct queue_paths {
     char stream[STREAM_NAME_SIZE];
     bool is_series;
     char file[STATE_PATH_SIZE]; /* or the directory of the segments */
-    char tail[STATE_PATH_SIZE + 8];
 };
 
 static void find_paths(const struct forward_queues *queues, uint32_t number,
@@ -36,7 +35,6 @@ static void find_paths(const struct forward_queues *queues, uint32_t number,
     paths->is_series = strcmp(file, FORWARD_SERIES_QUEUE) == 0;
     (void)snprintf(paths->file, sizeof paths->file, "%.4200s/archive/%s/%s",
                    queues->state, paths->stream, file);
-    (void)snprintf(paths->tail, sizeof paths->tail, "%s-tail", paths->file);
 }
 
 /* ---- the survey --------------------------------------------------------- */
@@ -101,9 +99,7 @@ static int survey_streams(struct forward_queues *queues, struct fault *fault) {
     struct dir_list archive;
     const char *stream;
 
-    if (!archive_list_streams(&archive, queues->state) && errno != ENOENT) {
-        return fault_system(fault, "cannot list the archive");
-    }
+    RETURN_IF_ERROR(archive_open_streams(&archive, queues->state, fault));
     while ((stream = dir_list_next(&archive)) != NULL) {
         struct fault own = {0};
 
@@ -129,7 +125,8 @@ static bool is_deleted(const struct forward_queues *queues, uint32_t number) {
     struct queue_paths paths;
 
     find_paths(queues, number, &paths);
-    return is_missing(paths.tail) && is_missing(paths.file);
+    return is_missing(STATE_PATH("%s-tail", paths.file)) &&
+           is_missing(paths.file);
 }
 
 /*
@@ -245,6 +242,7 @@ int forward_queues_read(const struct forward_queues *queues, uint32_t number,
     if (result == QRES_OK) {
         result = shared_log_list(state, sync_log, (void *)&state, fault);
     }
-    return result == QRES_OK && !paths.is_series ? sync_file(paths.tail, fault)
-                                                 : result;
+    return result == QRES_OK && !paths.is_series
+               ? sync_file(STATE_PATH("%s-tail", paths.file), fault)
+               : result;
 }

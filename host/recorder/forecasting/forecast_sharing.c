@@ -143,9 +143,8 @@ static void on_stored(uv_work_t *work, int status) {
     sharing->is_storing = false;
     if (sharing->store_fault.result != QRES_OK) {
         if (sharing->store_retry_s == 0) {
-            news("cannot store the fleet's forecast weights in %s/%s: %s; will "
+            news("cannot store the fleet's forecast weights in %s; will "
                  "retry every minute",
-                 sharing->config.state, FLEET_WEIGHTS_FILE,
                  sharing->store_fault.reason);
         }
         sharing->weights.digest[0] = '\0';

@@ -27,9 +27,8 @@ static bool is_directory(const char *path) {
 /* It is read for each request, so adding or revoking a site needs no reload. */
 static int read_key(const char *secrets, const char *site,
                     struct forward_key *key, struct fault *fault) {
-    char path[STATE_PATH_SIZE];
+    const char *path = STATE_PATH("%s/%s", secrets, site);
 
-    (void)snprintf(path, sizeof path, "%s/%s", secrets, site);
     return forward_key_read(key, is_directory(secrets) ? path : secrets, fault);
 }
 

@@ -10,7 +10,6 @@
 #include "detector_store.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +17,7 @@
 
 #include "hook.h"
 #include "qres/hash.h"
+#include "state_file.h"
 
 enum {
     RECORD_TIME_AT = DETECTOR_ID_SIZE,
@@ -36,9 +36,6 @@ enum {
 
 struct detector_save {
     uv_work_t work;
-    char directory[PATH_MAX];
-    char temporary[PATH_MAX];
-    char path[PATH_MAX];
     FILE *file;
     int error; /* errno */
     bool is_last;
@@ -78,11 +75,9 @@ static struct stored_detector *find_or_add(struct detector_store *store,
                                : add_detector(store, from);
 }
 
-static bool name_file(const struct detector_store *store, const char *name,
-                      const char *extension, char out[PATH_MAX]) {
-    return snprintf(out, PATH_MAX, "%s/detectors/%s%s", store->saver->state,
-                    name, extension) < PATH_MAX;
-}
+#define DETECTOR_PATH(store, extension)                                        \
+    STATE_PATH("%s/detectors/%s." extension, (store)->saver->state,            \
+               (store)->stream)
 
 /* ---- loading ------------------------------------------------------------ */
 
@@ -100,10 +95,8 @@ static bool parse_record(const uint8_t *record,
 static void load_detectors(struct detector_store *store) {
     struct stored_detector detector = {.is_restored = true};
     uint8_t record[RECORD_SIZE];
-    char path[PATH_MAX];
-    FILE *file = name_file(store, store->stream, ".bin", path)
-                     ? fopen(path, "rbe")
-                     : NULL;
+    const char *path = DETECTOR_PATH(store, "bin");
+    FILE *file = fopen(path, "rbe");
     bool is_intact = file != NULL || errno == ENOENT || errno == ENOTDIR;
     size_t size;
 
@@ -190,11 +183,6 @@ static bool begin_save(struct detector_store *store) {
     if (save == NULL) {
         return false;
     }
-    if (!name_file(store, "", "", save->directory) ||
-        !name_file(store, store->stream, ".bin", save->path) ||
-        !name_file(store, store->stream, ".new", save->temporary)) {
-        save->error = ENAMETOOLONG;
-    }
     sweep_detectors(store, 0);
     save->work.data = store;
     store->save = save;
@@ -225,10 +213,13 @@ static void fill_chunk(const struct detector_store *store) {
 }
 
 /* Leaves `file` open only if another chunk is expected. */
-static void write_chunk(struct detector_save *save) {
-    if (save->file == NULL && save->error == 0) {
-        (void)mkdir(save->directory, 0777);
-        save->file = fopen(save->temporary, "wbe");
+static void write_chunk(const struct detector_store *store) {
+    const char *temporary = DETECTOR_PATH(store, "new");
+    struct detector_save *save = store->save;
+
+    if (save->file == NULL) {
+        (void)mkdir(STATE_PATH("%s/detectors", store->saver->state), 0777);
+        save->file = fopen(temporary, "wbe");
         save->error = save->file == NULL ? errno : 0;
     }
     if (save->file == NULL) {
@@ -241,12 +232,13 @@ static void write_chunk(struct detector_save *save) {
         return;
     }
     if (fclose(save->file) != 0 ||
-        (save->error == 0 && rename(save->temporary, save->path) != 0)) {
+        (save->error == 0 &&
+         rename(temporary, DETECTOR_PATH(store, "bin")) != 0)) {
         save->error = errno;
     }
     save->file = NULL;
     if (save->error != 0) {
-        (void)remove(save->temporary);
+        (void)remove(temporary);
     }
 }
 
@@ -256,7 +248,7 @@ static void end_save(struct detector_store *store) {
     if (error != 0 && !store->saver->has_failed) {
         news("%s: cannot save the detectors (%s), so they may have to learn "
              "again after a restart; check the free space and permissions",
-             store->save->path, strerror(error));
+             DETECTOR_PATH(store, "bin"), strerror(error));
     }
     store->saver->has_failed = error != 0;
     store->saver->is_busy = false;
@@ -266,7 +258,7 @@ static void end_save(struct detector_store *store) {
 }
 
 static void on_chunk(uv_work_t *work) {
-    write_chunk(((struct detector_store *)work->data)->save);
+    write_chunk(work->data);
 }
 
 static void on_chunk_written(uv_work_t *work, int status) {
@@ -306,7 +298,7 @@ void detector_store_close(struct detector_store *store) {
     if (begin_save(store)) {
         do {
             fill_chunk(store);
-            write_chunk(store->save);
+            write_chunk(store);
         } while (store->save->file != NULL);
         end_save(store);
     }

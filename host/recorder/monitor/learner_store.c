@@ -5,14 +5,13 @@
  */
 #include "learner_store.h"
 
-#include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "folder.h"
 #include "gene_shelf.h"
 #include "hook.h"
+#include "state_file.h"
 #include "wall_clock.h"
 
 static void name_files(struct learner_snapshot *snapshot,
@@ -33,11 +32,10 @@ static int open_store(struct store_folder *files, struct qres_store *store,
     const struct qres_store_config config = {
         .erases_per_day = QRES_STORE_UNLIMITED, .interval_us = 1};
     struct qres_storage port;
-    char path[PATH_MAX];
+    const char *path = STATE_PATH("%s/learners", state);
     int result;
 
-    if (snprintf(path, sizeof path, "%s/learners", state) >= PATH_MAX ||
-        folder_make(state, 0777) != 0 || folder_make(path, 0777) != 0) {
+    if (folder_make(state, 0777) != 0 || folder_make(path, 0777) != 0) {
         return QRES_E_IO;
     }
     result = store_folder_open(files, path, name, &port);
@@ -68,23 +66,18 @@ int learner_snapshot_write(const struct learner_snapshot *snapshot,
 }
 
 bool learner_store_exists(const char *state) {
-    char path[PATH_MAX];
-
-    return snprintf(path, sizeof path, "%s/learners", state) < PATH_MAX &&
-           access(path, F_OK) == 0;
+    return access(STATE_PATH("%s/learners", state), F_OK) == 0;
 }
 
 void learner_store_load(struct learner *learner, const char *state) {
     struct store_folder files = STORE_FOLDER_CLOSED;
     struct learner_snapshot snapshot;
     struct qres_store store;
-    char path[PATH_MAX];
     int result;
 
     name_files(&snapshot, learner);
-    if (snprintf(path, sizeof path, "%s/learners/%s.0", state, snapshot.name) >=
-            PATH_MAX ||
-        access(path, F_OK) != 0) {
+    if (access(STATE_PATH("%s/learners/%s.0", state, snapshot.name), F_OK) !=
+        0) {
         return;
     }
     result = open_store(&files, &store, state, snapshot.name);
