@@ -14,7 +14,7 @@
 
 #include "archive_paths.h"
 #include "fold.h"
-#include "group_index.h"
+
 #include "state_file.h"
 #include "stream_catalog.h"
 #include "stream_name.h"
@@ -198,7 +198,6 @@ static uint8_t head_kind(const struct archive *archive) {
 static int look_at_file(struct archive *archive, struct fault *fault) {
     struct row_text head = {archive->head.data, archive->head.size,
                             head_kind(archive), 0, 0};
-    struct group_index index = {0};
     struct output made = {0};
     struct input file;
     uint64_t offset;
@@ -210,12 +209,7 @@ static int look_at_file(struct archive *archive, struct fault *fault) {
     }
     result = input_open(&file, archive->path, fault);
     if (result == QRES_OK) {
-        result = group_index_read(&index, &file, GROUP_INDEX_NO_COLUMN, fault);
-        archive->coded = index.rows;
-        group_index_free(&index);
-    }
-    if (result == QRES_OK) {
-        result = grow_check_names(&file, &head, fault);
+        result = grow_check_names(&file, &head, &archive->coded, fault);
     }
     if (result == QRES_OK) {
         result = grow_pack(&head, &file, &by_day, &made, &offset, fault);
@@ -225,42 +219,32 @@ static int look_at_file(struct archive *archive, struct fault *fault) {
     return result;
 }
 
-static char *path_of(const struct archive *archive, const char *day,
-                     unsigned number, const char *end) {
-    char name[48];
-    char dot[12] = "";
-
-    if (number > 1) {
-        (void)snprintf(dot, sizeof dot, ".%u", number);
-    }
-    (void)snprintf(name, sizeof name, "%s%s.qres%s", day, dot, end);
-    return path_join(archive->folder, name);
-}
-
 /*
  * Rows that the file beside them does not take, whoever put them there, would
  * keep readers from both: they become the first ones of another file.
  */
 static void set_apart(const struct archive *archive, const char *day) {
-    bool is_done = false;
+    for (unsigned number = 2; number < FILES_A_DAY; number++) {
+        const char *path =
+            STATE_PATH("%s/%s.%u.qres", archive->folder, day, number);
+        const char *tail = STATE_PATH("%s-tail", path);
 
-    for (unsigned number = 2; number < FILES_A_DAY && !is_done; number++) {
-        char *path = path_of(archive, day, number, "");
-        char *tail = path_of(archive, day, number, "-tail");
-
-        is_done = path == NULL || tail == NULL ||
-                  (access(path, F_OK) != 0 && access(tail, F_OK) != 0 &&
-                   rename(archive->tail->path, tail) == 0);
-        free(tail);
-        free(path);
+        if (access(path, F_OK) != 0 && access(tail, F_OK) != 0 &&
+            rename(archive->tail->path, tail) == 0) {
+            return;
+        }
     }
 }
 
 static int try_file(struct archive *archive, const char *day, unsigned number,
                     struct fault *fault) {
+    char name[48];
     int result;
 
-    archive->path = path_of(archive, day, number, "");
+    /* With this precision, 0 has no digits. */
+    (void)snprintf(name, sizeof name, "%s%s%.0u.qres", day,
+                   number > 1 ? "." : "", number > 1 ? number : 0);
+    archive->path = path_join(archive->folder, name);
     archive->tail = calloc(1, sizeof *archive->tail);
     if (archive->path == NULL || archive->tail == NULL) {
         free(archive->tail);
@@ -414,6 +398,7 @@ int archive_put(struct archive *archive, const char *day, struct qres_cell head,
     if (archive->logged_size != 0) {
         RETURN_IF_ERROR(archive_fold(archive, fault));
     }
+    QRES_ASSERT(is_open(archive));
     return add_rows(archive, rows, fault);
 }
 

@@ -20,8 +20,8 @@ struct shared_log_writer;
 
 /*
  * Compresses the rows of a locked tail, `size` bytes with the logged ones, into
- * the file beside it, and empties the tail. If that file was deleted, `names` is
- * the header row of a new one.
+ * the file beside it, and empties the tail. If that file was deleted, `names`
+ * is the header row of a new one.
  */
 typedef int archive_coder(const char *path, int tail, uint64_t size,
                           const char *names, struct fault *fault);

@@ -3,10 +3,8 @@
  *
  * Host room: archive.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,6 +16,7 @@
 #include "fold.h"
 #include "folder.h"
 #include "group_index.h"
+#include "state_file.h"
 
 /* Cells of a group at least, where a file was coded at once: 16 MB of text. */
 #define CELLS_LEAST ((uint64_t)1 << 19)
@@ -56,18 +55,16 @@ static int look(const char *path, bool *is_worth, struct fault *fault) {
 /* What a kill left of earlier tries: ".NAME~.XXXXXX". */
 static void clean(const char *path) {
     const char *name = strrchr(path, '/') + 1;
-    char *folder = strndup(path, (size_t)(name - path));
     struct dir_list files;
     const char *entry;
 
-    (void)dir_list_open(&files, folder);
+    (void)dir_list_open(&files, STATE_PATH("%.*s", (int)(name - path), path));
     while ((entry = dir_list_next(&files)) != NULL) {
         if (entry[0] == '.' && strncmp(entry + 1, name, strlen(name)) == 0) {
             dir_list_remove(&files, entry);
         }
     }
     dir_list_close(&files);
-    free(folder);
 }
 
 /* An empty file whose permissions its successor takes over. */
@@ -147,17 +144,6 @@ static int swap(const char *path, const char *next, const struct stat *before,
     return result;
 }
 
-/* Whether a recorder has it; what one has left in its tail goes in first. */
-static bool is_free(const char *path, struct fault *fault) {
-    bool is_ready =
-        fold_left(path, fault) == QRES_OK && access(path, F_OK) == 0;
-
-    if (!is_ready && fault->result == QRES_E_IO) {
-        *fault = (struct fault){0}; /* another time */
-    }
-    return is_ready;
-}
-
 void archive_code_left(const char *state, const char *stream) {
     struct archive_list list;
     struct fault fault = {0};
@@ -174,43 +160,41 @@ void archive_code_left(const char *state, const char *stream) {
     archive_list_free(&list);
 }
 
-int archive_pack(const char *path, struct archive_gain *gain,
-                 struct fault *fault) {
-    size_t size = strlen(path) + 2;
-    char *next = malloc(size);
+static int compact_file(const char *path, const char *next,
+                        struct archive_gain *gain, struct fault *fault) {
+    /* Floats of many digits take more room in the lanes of the first. */
+    static const char *const levels[] = {"archive", "edge"};
     struct stat before;
     struct stat after;
-    bool is_worth = false;
-    int result = QRES_OK;
+    size_t level = 0;
 
-    if (next == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    if (stat(path, &before) != 0) {
+        return fault_system(fault, "cannot read");
     }
-    (void)snprintf(next, size, "%s~", path);
-    if (is_free(path, fault)) {
-        result = look(path, &is_worth, fault);
-    }
-    if (result == QRES_OK && is_worth) {
-        result = stat(path, &before) == 0
-                     ? copy(path, next, "archive", &before, fault)
-                     : fault_system(fault, "cannot read");
-        if (result == QRES_OK && stat(next, &after) == 0 &&
-            after.st_size > before.st_size) {
-            /* Floats of many digits take more room in lanes. */
-            result = copy(path, next, "edge", &before, fault);
+    do {
+        RETURN_IF_ERROR(copy(path, next, levels[level], &before, fault));
+        if (stat(next, &after) != 0) {
+            return fault_system(fault, "cannot find the compacted file");
         }
-        if (result == QRES_OK && stat(next, &after) != 0) {
-            result = fault_system(fault, "cannot find the compacted file");
-        }
-        if (result == QRES_OK) {
-            result = swap(path, next, &before, fault);
-        }
-        if (result == QRES_OK) {
-            *gain = (struct archive_gain){(uint64_t)before.st_size,
-                                          (uint64_t)after.st_size};
-        }
+    } while (after.st_size > before.st_size && ++level < 2);
+    RETURN_IF_ERROR(swap(path, next, &before, fault));
+    *gain = (struct archive_gain){(uint64_t)before.st_size,
+                                  (uint64_t)after.st_size};
+    return QRES_OK;
+}
+
+int archive_pack(const char *path, struct archive_gain *gain,
+                 struct fault *fault) {
+    const char *next = STATE_PATH("%s~", path);
+    bool is_worth = false;
+    int result = fold_left(path, fault);
+
+    if (result == QRES_E_IO) {
+        *fault = (struct fault){0}; /* a recorder has it: another time */
+    } else if (result == QRES_OK && access(path, F_OK) == 0 &&
+               look(path, &is_worth, fault) == QRES_OK && is_worth) {
+        (void)compact_file(path, next, gain, fault);
         (void)unlink(next);
     }
-    free(next);
     return fault->result;
 }

@@ -7,7 +7,7 @@
 #include "append_job.h"
 #include "chunks.h"
 #include "compress_job.h"
-#include "fold_replace.h"
+#include "fold.h"
 
 #include <stdio.h>
 #include <stdlib.h>

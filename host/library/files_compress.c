@@ -10,7 +10,7 @@
 #include "files_door.h"
 #include "files_types.h"
 #include "preamble_look.h"
-#include "fold_replace.h"
+#include "fold.h"
 #include "table_head.h"
 
 struct making {

@@ -24,7 +24,7 @@ def log_rows(node):
     rows = [f"{HOUR}:00:0{i}Z,{7000 + i}" for i in range(4)]
     for i, row in enumerate(rows):
         send(node, process, "time,v\n" * (i == 0) + row + "\n", i + 1)
-    assert "7001" not in (node.state / "archive/x/2026-03-01.qres-tail").read_text()
+    assert ",7001" not in (node.state / "archive/x/2026-03-01.qres-tail").read_text()
     return process, ["time,v", *rows]
 
 

@@ -13,7 +13,7 @@
 #include "choices.h"
 #include "compress_job.h"
 #include "files_types.h"
-#include "fold_replace.h"
+#include "fold.h"
 #include "say_counts.h"
 #include "joining.h"
 #include "json_writer.h"

@@ -36,7 +36,7 @@ int folder_make(const char *path, mode_t mode);
  * a run that ended before its sync.
  */
 int folder_make_path(char *path, size_t synced_levels, struct fault *fault);
-/* Waits for the lock of the directory of `path`. Returns it, or -1 and errno. */
+/* Waits to lock the directory of `path`: a descriptor, or -1 and errno. */
 int folder_lock(const char *path);
 /* Whether `path` still leads to an open file. */
 bool folder_has_file(int fd, const char *path);

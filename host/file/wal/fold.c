@@ -6,10 +6,8 @@
 #include "fold.h"
 #include "folder.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "append_job.h"
@@ -17,39 +15,37 @@
 #include "qres/hash.h"
 #include "writeback.h"
 
-#define PIECE_SIZE ((size_t)1 << 16)
+static const struct pack_job default_wish = {.level = QRES_LEVEL_DEFAULT};
 
 /* ---- into the file ------------------------------------------------------ */
 
-/* A new file gets its name when it is whole. */
-static int make_file(const char *path, const struct output *made,
-                     struct fault *fault) {
-    struct output out;
-    int result = output_open(&out, path, false, fault);
-
-    if (result == QRES_OK) {
-        result = output_write(&out, made->memory, (size_t)made->size, fault);
-    }
-    result = output_finish(&out, result, fault);
-    return result == QRES_OK ? folder_keep(path, fault) : result;
+/* A missing file is empty. */
+static int open_if_present(struct input *file, const char *path,
+                           struct fault *fault) {
+    input_memory(file, NULL, 0);
+    return access(path, F_OK) == 0 ? input_open(file, path, fault) : QRES_OK;
 }
 
-/* Whether the file has the chunks that `fold` describes. */
-static int find_chunks(const char *path, const struct tail_fold *fold,
-                       bool *is_found, struct fault *fault) {
-    const struct row_tail marked = {.fold = *fold};
-    struct input file;
+int fold_find(const struct tail_fold *fold, const struct input *file,
+              uint8_t **chunks, struct fault *fault) {
+    size_t size = (size_t)fold->size;
+    size_t got = 0;
     int result;
 
-    *is_found = false;
-    if (fold->size == 0 || access(path, F_OK) != 0) {
+    *chunks = NULL;
+    if (size == 0 || fold->size > file->size ||
+        fold->offset > file->size - fold->size) {
         return QRES_OK;
     }
-    result = input_open(&file, path, fault);
-    if (result == QRES_OK) {
-        result = fold_is_done(&marked, &file, is_found, fault);
+    *chunks = malloc(size);
+    result = *chunks != NULL
+                 ? input_read_at(file, fold->offset, *chunks, size, &got, fault)
+                 : fault_memory(fault);
+    if (result != QRES_OK || got != fold->size ||
+        qres_crc32c(0, *chunks, size) != fold->sum) {
+        free(*chunks);
+        *chunks = NULL;
     }
-    input_close(&file);
     return result;
 }
 
@@ -67,10 +63,15 @@ static bool truncate_durably(const char *path, uint64_t size) {
 /* A file of that name with other content belongs to another program. */
 static bool remove_durably(const char *path, const struct tail_fold *fold) {
     struct fault ignored = {0};
-    bool is_own;
+    struct input file;
+    uint8_t *chunks = NULL;
+    bool is_gone = open_if_present(&file, path, &ignored) == QRES_OK &&
+                   fold_find(fold, &file, &chunks, &ignored) == QRES_OK &&
+                   (chunks == NULL || unlink(path) == 0);
 
-    return find_chunks(path, fold, &is_own, &ignored) == QRES_OK &&
-           (!is_own || unlink(path) == 0) && folder_sync(path) == 0;
+    free(chunks);
+    input_close(&file);
+    return is_gone && folder_sync(path) == 0;
 }
 
 /*
@@ -99,8 +100,15 @@ static int write_file(const char *path, struct row_tail *tail,
     int result = marked != NULL ? row_tail_mark(marked, &fold, fault) : QRES_OK;
 
     if (result == QRES_OK) {
-        result = is_new ? make_file(path, made, fault)
-                        : grow_write(path, made, offset, fault);
+        struct output out;
+
+        result = is_new ? output_open(&out, path, false, fault)
+                        : output_append(&out, path, offset, fault);
+        if (result == QRES_OK) {
+            result =
+                output_write(&out, made->memory, (size_t)made->size, fault);
+        }
+        result = output_finish(&out, result, fault);
     }
     if (result != QRES_OK) {
         if (!roll_back(path, marked, &fold, is_new) && tail != NULL) {
@@ -147,35 +155,6 @@ int fold_rows(const char *path, struct row_tail *tail,
 
 /* ---- after a kill or a power cut ---------------------------------------- */
 
-int fold_is_done(const struct row_tail *tail, const struct input *file,
-                 bool *is_done, struct fault *fault) {
-    const struct tail_fold *fold = &tail->fold;
-    uint8_t *piece = malloc(PIECE_SIZE);
-    uint64_t done = 0;
-    uint32_t sum = 0;
-    size_t got = 1;
-    int result = QRES_OK;
-
-    *is_done = false;
-    if (piece == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
-    }
-    while (done < fold->size && got != 0 && result == QRES_OK) {
-        uint64_t rest = fold->size - done;
-
-        result = input_read_at(file, fold->offset + done, piece,
-                               rest < PIECE_SIZE ? (size_t)rest : PIECE_SIZE,
-                               &got, fault);
-        if (result == QRES_OK) {
-            sum = qres_crc32c(sum, piece, got);
-            done += got;
-        }
-    }
-    free(piece);
-    *is_done = fold->size != 0 && done == fold->size && sum == fold->sum;
-    return result;
-}
-
 /* Good chunks up to an END: not the half of what was to be written. */
 static bool has_others(const struct input *file, uint64_t offset,
                        struct fault *fault) {
@@ -195,16 +174,48 @@ static bool has_others(const struct input *file, uint64_t offset,
     return offset == file->size && head.type == QRES_CHUNK_END;
 }
 
-static int cut_half(const char *path, const struct tail_fold *fold,
-                    struct fault *fault) {
+/*
+ * Bytes that can be read need not be on the disk, and after a failed sync only
+ * writing them again makes the next sync store them.
+ */
+static int write_again(const char *path, const struct tail_fold *fold,
+                       const uint8_t *chunks, struct fault *fault) {
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    int result =
+        fd >= 0 &&
+                file_write_at(fd, chunks, (size_t)fold->size, fold->offset) &&
+                writeback_sync(fd) == 0
+            ? folder_keep(path, fault)
+            : fault_system(fault, "cannot sync the rows of the previous run");
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return result;
+}
+
+/* Completes or undoes an interrupted fold. The tail keeps only missing rows. */
+static int settle_fold(const char *path, struct row_tail *tail,
+                       struct fault *fault) {
+    const struct tail_fold *fold = &tail->fold;
     struct input file;
+    uint8_t *chunks = NULL;
     int result;
 
-    if (fold->size == 0 || access(path, F_OK) != 0) {
+    if (tail->rows.size == 0) {
+        return row_tail_clear(tail, fault);
+    }
+    if (fold->size == 0) {
         return QRES_OK;
     }
-    result = input_open(&file, path, fault);
-    if (result != QRES_OK || file.size <= fold->offset) {
+    result = open_if_present(&file, path, fault);
+    if (result == QRES_OK) {
+        result = fold_find(fold, &file, &chunks, fault);
+    }
+    if (chunks != NULL) {
+        result = write_again(path, fold, chunks, fault);
+        result = result == QRES_OK ? row_tail_clear(tail, fault) : result;
+    } else if (result != QRES_OK || file.size <= fold->offset) {
     } else if (has_others(&file, fold->offset, fault)) {
         result = fault_set(
             fault, QRES_E_DATA,
@@ -214,113 +225,89 @@ static int cut_half(const char *path, const struct tail_fold *fold,
         result =
             fault_system(fault, "cannot remove a partially written row group");
     }
+    free(chunks);
     input_close(&file);
     return result;
 }
 
-/* Up to `end` or the end of the file; false and errno on an error. */
-static bool copy_in_place(int fd, uint8_t *piece, uint64_t offset,
-                          uint64_t end) {
-    while (offset < end) {
-        size_t wanted =
-            end - offset < PIECE_SIZE ? (size_t)(end - offset) : PIECE_SIZE;
-        ssize_t count = pread(fd, piece, wanted, (off_t)offset);
-
-        if (count == 0) {
-            break;
-        }
-        if (count > 0) {
-            count = pwrite(fd, piece, (size_t)count, (off_t)offset);
-        }
-        if (count < 0 && errno != EINTR) {
-            return false;
-        }
-        offset += count > 0 ? (uint64_t)count : 0;
-    }
-    return true;
-}
-
-/*
- * Bytes that can be read need not be on the disk, and after a failed sync only
- * writing them again makes the next sync store them.
- */
-static int write_again(const char *path, uint64_t offset, uint64_t end,
-                       struct fault *fault) {
-    uint8_t *piece = malloc(PIECE_SIZE);
-    int fd = piece == NULL ? -1 : open(path, O_RDWR | O_CLOEXEC);
-    int result =
-        fd >= 0 && copy_in_place(fd, piece, offset, end) &&
-                writeback_sync(fd) == 0
-            ? folder_keep(path, fault)
-            : fault_system(fault, "cannot sync the rows of the previous run");
-
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    free(piece);
-    return result;
-}
-
-/* Whether the rows of the tail are in the file; if so, durably. */
-static int confirm(const char *path, const struct tail_fold *fold,
-                   bool *is_done, struct fault *fault) {
-    int result = find_chunks(path, fold, is_done, fault);
-
-    if (result != QRES_OK || !*is_done) {
-        return result;
-    }
-    result = write_again(path, fold->offset, fold->offset + fold->size, fault);
-    /* The kernel may have evicted the pages since the first check. */
-    return result == QRES_OK ? find_chunks(path, fold, is_done, fault) : result;
-}
-
 int fold_recover(const char *path, struct row_tail *tail,
                  const struct pack_job *wish, struct fault *fault) {
-    bool is_done = true;
-    int result = tail->rows.size == 0
-                     ? QRES_OK
-                     : confirm(path, &tail->fold, &is_done, fault);
-
-    if (result != QRES_OK) {
-        return result;
-    }
-    if (is_done) {
-        return row_tail_clear(tail, fault);
-    }
-    result = cut_half(path, &tail->fold, fault);
-    return result == QRES_OK ? fold_rows(path, tail, &tail->rows, wish, fault)
-                             : result;
+    RETURN_IF_ERROR(settle_fold(path, tail, fault));
+    return tail->rows.size == 0
+               ? QRES_OK
+               : fold_rows(path, tail, &tail->rows, wish, fault);
 }
 
 int fold_secure(const char *path, struct fault *fault) {
-    struct fault of_claim = {0};
+    struct fault own = {0};
     struct row_tail tail;
-    bool is_done = false;
-    int result = QRES_OK;
+    int result = row_tail_claim(&tail, path, true, &own);
 
+    if (result == QRES_OK && tail.rows.size != 0) {
+        result = settle_fold(path, &tail, &own);
+    }
+    if (result == QRES_OK && tail.rows.size != 0) {
+        result = row_tail_rewrite(&tail, &own);
+    }
     /* A program that holds the lock has recovered the tail already. */
-    if (row_tail_claim(&tail, path, true, &of_claim) == QRES_E_IO &&
-        tail.is_own) {
-        *fault = of_claim;
-        result = QRES_E_IO;
-    } else if (of_claim.result == QRES_OK && tail.rows.size != 0) {
-        result = confirm(path, &tail.fold, &is_done, fault);
-        if (result == QRES_OK) {
-            result = write_again(tail.path, 0, UINT64_MAX, fault);
-        }
+    if (result != QRES_OK && result != QRES_E_DATA &&
+        result != QRES_E_VERSION && tail.is_own) {
+        *fault = own;
+    }
+    row_tail_close(&tail);
+    return fault->result;
+}
+
+int fold_left(const char *path, struct fault *fault) {
+    struct row_tail tail;
+    int result = row_tail_claim(&tail, path, true, fault);
+
+    if (result == QRES_OK) {
+        result = fold_recover(path, &tail, &default_wish, fault);
     }
     row_tail_close(&tail);
     return result;
 }
 
-int fold_left(const char *path, struct fault *fault) {
-    const struct pack_job wish = {.level = QRES_LEVEL_DEFAULT};
-    struct row_tail tail;
-    int result = row_tail_claim(&tail, path, true, fault);
+/* ---- replacing the file ------------------------------------------------- */
 
-    if (result == QRES_OK && tail.fd >= 0) {
-        result = fold_recover(path, &tail, &wish, fault);
+/* Its truncation may not be durable, so the old rows could return. */
+static int remove_empty_log(struct row_tail *tail, struct fault *fault) {
+    int result = unlink(tail->path) == 0
+                     ? folder_keep(tail->path, fault)
+                     : fault_system(fault, "cannot remove the write-ahead log");
+
+    tail->is_own = false;
+    row_tail_close(tail);
+    return result;
+}
+
+/* Two files cannot be replaced atomically, so the rows move to the old one. */
+int fold_replace(struct output *out, struct row_tail *tail,
+                 struct fault *fault) {
+    struct fault folding = {0};
+    int result;
+
+    /* A damaged old file must remain replaceable: only I/O errors count. */
+    if (tail->fd >= 0 && tail->rows.size != 0 &&
+        fold_recover(out->name, tail, &default_wish, &folding) == QRES_E_IO) {
+        *fault = folding;
+        fault->is_output = true;
+        return QRES_E_IO;
     }
-    row_tail_close(&tail);
+    result = tail->fd >= 0 && tail->rows.size == 0
+                 ? remove_empty_log(tail, fault)
+                 : QRES_OK;
+    if (result != QRES_OK) {
+        fault->is_output = true;
+        return result;
+    }
+    result = output_commit(out, fault);
+    if (result == QRES_OK) {
+        result = row_tail_clear(tail, fault);
+    }
+    if (result != QRES_OK) {
+        output_revert(out, fault);
+    }
     return result;
 }

@@ -30,8 +30,19 @@ int fold_left(const char *path, struct fault *fault);
  * process that wrote them may have ended before its sync or after a failed one.
  */
 int fold_secure(const char *path, struct fault *fault);
-/* Whether the rows that were to go in are in the file, as the tail tells. */
-int fold_is_done(const struct row_tail *tail, const struct input *file,
-                 bool *is_done, struct fault *fault);
+/*
+ * Reads the chunks that a marked tail describes. `*chunks`, which the caller
+ * frees, is NULL unless the file has them, and with them the tail's rows.
+ */
+int fold_find(const struct tail_fold *fold, const struct input *file,
+              uint8_t **chunks, struct fault *fault);
+/*
+ * As output_commit. The rows in the old file's write-ahead log never appear in
+ * the new file, and after an error they are still part of the old one.
+ *
+ *   tail  inout  from row_tail_claim; its descriptor is -1 if there is no log
+ */
+int fold_replace(struct output *out, struct row_tail *tail,
+                 struct fault *fault);
 
 #endif

@@ -190,7 +190,7 @@ int grow_pack(const struct row_text *rows, struct input *file,
 }
 
 int grow_check_names(const struct input *file, const struct row_text *names,
-                     struct fault *fault) {
+                     uint64_t *row_count, struct fault *fault) {
     struct append_job job = {0};
     struct qres_dialect dialect = {0};
     struct input in = *file; /* which is still to be read */
@@ -208,18 +208,8 @@ int grow_check_names(const struct input *file, const struct row_text *names,
                            "the existing file has different columns; write the "
                            "new rows to another file");
     }
+    *row_count = job.index.rows;
     qres_dialect_free(&dialect);
     append_job_close(&job);
     return result;
-}
-
-int grow_write(const char *path, const struct output *made, uint64_t offset,
-               struct fault *fault) {
-    struct output out;
-    int result = output_append(&out, path, offset, fault);
-
-    if (result == QRES_OK) {
-        result = output_write(&out, made->memory, (size_t)made->size, fault);
-    }
-    return output_finish(&out, result, fault);
 }

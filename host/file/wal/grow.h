@@ -49,9 +49,6 @@ int grow_pack(const struct row_text *rows, struct input *file,
  * a column more may be rows of text. The meaning of quotes must agree too.
  */
 int grow_check_names(const struct input *file, const struct row_text *names,
-                     struct fault *fault);
-/* Writes and syncs them. After an error the caller truncates the file. */
-int grow_write(const char *path, const struct output *made, uint64_t offset,
-               struct fault *fault);
+                     uint64_t *row_count, struct fault *fault);
 
 #endif

@@ -99,11 +99,12 @@ static int join_both(struct recorded *recorded, const struct row_tail *tail,
                      struct fault *fault) {
     struct input file = recorded->file;
     struct pack_job wish = {0}; /* level fast */
-    bool is_done = false;
-    int result = fold_is_done(tail, &file, &is_done, fault);
+    uint8_t *chunks;
+    int result = fold_find(&tail->fold, &file, &chunks, fault);
 
     recorded->end = file.size;
-    if (result != QRES_OK || is_done) {
+    if (result != QRES_OK || chunks != NULL) {
+        free(chunks);
         return result;
     }
     if (tail->fold.size != 0 && tail->fold.offset < file.size) {

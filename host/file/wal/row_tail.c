@@ -424,6 +424,12 @@ int row_tail_mark(struct row_tail *tail, const struct tail_fold *fold,
     return result == QRES_OK ? row_tail_sync(tail, fault) : result;
 }
 
+int row_tail_rewrite(struct row_tail *tail, struct fault *fault) {
+    RETURN_IF_ERROR(
+        write_at(tail, tail->rows.bytes, tail->rows.size, LINE_SIZE, fault));
+    return row_tail_mark(tail, &tail->fold, fault);
+}
+
 /* Not synced: a link without records only costs readers time. */
 void row_tail_unlink_log(struct row_tail *tail) {
     static const struct tail_fold none;

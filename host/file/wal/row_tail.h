@@ -80,6 +80,8 @@ int row_tail_save(struct row_tail *tail, const struct row_text *rows,
 int row_tail_repair(struct row_tail *tail, struct fault *fault);
 /* Syncs the file and, once, its directory entry. */
 int row_tail_sync(struct row_tail *tail, struct fault *fault);
+/* Makes the rows that were read durable, even if their sync had failed. */
+int row_tail_rewrite(struct row_tail *tail, struct fault *fault);
 /* Its rows go into the file now. */
 int row_tail_mark(struct row_tail *tail, const struct tail_fold *fold,
                   struct fault *fault);

@@ -301,25 +301,19 @@ static int read_snapshot(const struct reading *reading, const char *file,
 static int read_log(void *context, const char *file, struct fault *fault) {
     const struct reading *reading = context;
     struct snapshot snapshot = {.selection = reading->selection};
-    char *path = shared_log_path(reading->state, file);
+    const char *path = SHARED_LOG_PATH(reading->state, file);
     int result;
 
-    if (path == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
     snapshot.file.fd = reading->selection->fd != NULL
                            ? fcntl(*reading->selection->fd, F_DUPFD_CLOEXEC, 0)
                            : open(path, O_RDONLY | O_CLOEXEC);
     snapshot.file.can_seek = true;
     if (snapshot.file.fd < 0) {
         /* A log is removed only after its checkpoint. */
-        result = errno == ENOENT
-                     ? QRES_OK
-                     : fault_system(fault, "cannot open a log in wal/");
-        free(path);
-        return result;
+        return errno == ENOENT
+                   ? QRES_OK
+                   : fault_system(fault, "cannot open a log in wal/");
     }
-    free(path);
 #ifdef POSIX_FADV_RANDOM
     /* Read-ahead caches large folios, which a small commit would dirty. */
     (void)posix_fadvise(snapshot.file.fd, 0, 0, POSIX_FADV_RANDOM);
@@ -333,17 +327,6 @@ static int read_log(void *context, const char *file, struct fault *fault) {
 
 /* ---- the directory ------------------------------------------------------ */
 
-char *shared_log_path(const char *state, const char *file) {
-    size_t size = strlen(state) + sizeof "/wal/" + strlen(file);
-    char *path = malloc(size);
-
-    if (path != NULL) {
-        (void)snprintf(path, size, "%s/wal%s%s", state,
-                       file[0] != '\0' ? "/" : "", file);
-    }
-    return path;
-}
-
 static bool is_log(const char *name) {
     size_t digits = strspn(name, "0123456789");
 
@@ -354,7 +337,7 @@ int shared_log_list(const char *state,
                     int (*visit)(void *context, const char *file,
                                  struct fault *fault),
                     void *context, struct fault *fault) {
-    char *path = shared_log_path(state, "");
+    const char *path = SHARED_LOG_PATH(state, "");
     struct dir_list logs;
     const char *name;
     int result = QRES_OK;
@@ -368,7 +351,6 @@ int shared_log_list(const char *state,
         }
     }
     dir_list_close(&logs);
-    free(path);
     return result;
 }
 

@@ -7,8 +7,7 @@
 #ifndef QRES_SHARED_LOG_H
 #define QRES_SHARED_LOG_H
 
-#include "buffer.h"
-#include "fault.h"
+#include "state_file.h"
 
 #define SHARED_LOG_PAYLOAD_MAX ((size_t)1 << 18)
 
@@ -57,7 +56,6 @@ int shared_log_list(const char *state,
                     int (*visit)(void *context, const char *file,
                                  struct fault *fault),
                     void *context, struct fault *fault);
-/* STATE/wal/FILE, which the caller frees; NULL without memory. */
-char *shared_log_path(const char *state, const char *file);
+#define SHARED_LOG_PATH(state, file) STATE_PATH("%s/wal/%s", state, file)
 
 #endif

@@ -105,7 +105,7 @@ static int create_file(struct shared_log_writer *log, const char *state,
         char *path;
 
         (void)snprintf(log->file, sizeof log->file, "%u.wal", number);
-        path = shared_log_path(state, log->file);
+        path = strdup(SHARED_LOG_PATH(state, log->file));
         if (path == NULL) {
             return fault_code(fault, QRES_E_MEMORY);
         }
@@ -141,25 +141,13 @@ static int choose_salt(struct shared_log_writer *log, struct fault *fault) {
 
 int shared_log_create(struct shared_log_writer *log, const char *state,
                       struct fault *fault) {
-    char *directory = shared_log_path(state, "");
     int result;
 
     *log = (struct shared_log_writer){.size_max = FIRST_SIZE_MAX};
     log->begin.offset = log->end.offset = RING;
-    if (directory == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    result = folder_make_path(directory, 2, fault); /* STATE and wal */
-    free(directory);
-    if (result == QRES_OK) {
-        result = choose_salt(log, fault);
-    }
-    if (result == QRES_OK) {
-        result = create_file(log, state, fault);
-    }
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(folder_make_path(STATE_PATH("%s/wal", state), 2, fault));
+    RETURN_IF_ERROR(choose_salt(log, fault));
+    RETURN_IF_ERROR(create_file(log, state, fault));
     log->size = PAGE + SHARED_LOG_HEADER_SIZE;
     if (!write_header(log, 0, 0) || !write_header(log, 0, 1) ||
         writeback_sync_data(log->fd) != 0 || folder_sync(log->path) != 0) {

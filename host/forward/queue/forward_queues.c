@@ -217,12 +217,7 @@ static int sync_file(const char *path, struct fault *fault) {
 }
 
 static int sync_log(void *context, const char *file, struct fault *fault) {
-    char *path = shared_log_path(*(const char **)context, file);
-    int result = path == NULL ? fault_code(fault, QRES_E_MEMORY)
-                              : sync_file(path, fault);
-
-    free(path);
-    return result;
+    return sync_file(SHARED_LOG_PATH(*(const char **)context, file), fault);
 }
 
 int forward_queues_read(const struct forward_queues *queues, uint32_t number,

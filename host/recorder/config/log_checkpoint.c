@@ -1,5 +1,5 @@
 /*
- * log_checkpoint.c: stores the rows of write-ahead logs in their streams' files.
+ * log_checkpoint.c: stores logged rows in their streams' files.
  *
  * Module: recorder/config. Spec: spec/wal.md 6.
  */
@@ -11,7 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
 #include "forward_receipts.h"
 #include "hook.h"
 #include "name_table.h"
@@ -20,13 +19,12 @@
 #include "row_tail.h"
 #include "series_log.h"
 #include "series_store.h"
+#include "state_file.h"
 #include "tail_link.h"
 #include "wall_clock.h"
 
 #define LOGS_OPTION "--checkpoint-logs" /* STATE */
 #define CODE_OPTION "--code" /* PATH SIZE NAMES; the tail is standard input */
-
-#define KEPT_PATH_SIZE 4200
 
 /* ---- the report --------------------------------------------------------- */
 
@@ -100,19 +98,16 @@ static int add_table_record(void *context,
 static void store_tail(const char *state, const char *name,
                        const struct qres_buffer *records,
                        struct checkpoint_report *report) {
-    char *path = archive_path(state, name, NULL);
+    char *path =
+        STATE_PATH("%s/archive/%.*s", state, (int)strcspn(name, " "), name);
     uint64_t link = tail_link_of(name);
     struct fault fault = {0};
 
-    if (path == NULL) {
-        (void)fault_memory(&fault);
-    } else if (link != 0) {
-        *strrchr(path, ' ') = '\0';
+    if (link != 0) {
         path[recorded_name_size(path)] = '\0';
         (void)row_tail_checkpoint(path, link, records, &fault);
     }
     note_result(report, name, &fault);
-    free(path);
 }
 
 static void store_logged_tables(const char *state,
@@ -178,7 +173,7 @@ static void store_logged_series(const char *state, struct fault *damage,
 /* ---- logs without a recorder -------------------------------------------- */
 
 struct claimed_log {
-    char *path;
+    char file[16];
     int lock;
 };
 
@@ -189,18 +184,12 @@ struct claimed_logs {
 
 static int claim_log(void *context, const char *file, struct fault *fault) {
     struct claimed_logs *logs = context;
-    char *path;
-    int lock;
+    struct claimed_log log;
 
     RETURN_IF_ERROR(fault_code(fault, ARRAY_RESERVE(&logs->list, 1)));
-    path = shared_log_path(logs->state, file);
-    lock = path != NULL ? shared_log_lock(path) : -1;
-    if (lock >= 0) {
-        logs->list.items[logs->list.count++] = (struct claimed_log){path, lock};
-    } else {
-        free(path);
-    }
-    return QRES_OK;
+    (void)snprintf(log.file, sizeof log.file, "%s", file);
+    log.lock = shared_log_lock(SHARED_LOG_PATH(logs->state, file));
+    return log.lock >= 0 ? ARRAY_PUSH(&logs->list, log) : QRES_OK;
 }
 
 /* Returns whether there were any. */
@@ -209,7 +198,6 @@ static bool release_logs(struct claimed_logs *logs) {
 
     for (size_t i = 0; i < logs->list.count; i++) {
         (void)close(logs->list.items[i].lock);
-        free(logs->list.items[i].path);
     }
     ARRAY_FREE(&logs->list);
     return has_logs;
@@ -225,14 +213,13 @@ static int require_stored(void *context, const struct shared_log_record *record,
 /* A damaged log is kept for inspection, under a name that readers ignore. */
 static int remove_log(const char *path, const struct fault *damage,
                       struct fault *fault) {
-    char kept[KEPT_PATH_SIZE];
+    const char *kept = STATE_PATH("%s.damaged", path);
 
     if (damage->result == QRES_OK) {
         return unlink(path) == 0
                    ? QRES_OK
                    : fault_system(fault, "cannot remove a recovered log");
     }
-    (void)snprintf(kept, sizeof kept, "%s.damaged", path);
     if (rename(path, kept) != 0) {
         return fault_system(fault, "cannot rename a damaged log");
     }
@@ -253,14 +240,14 @@ static void store_logs(const char *state, struct checkpoint_report *report) {
         news("%s", all.damage.reason);
     }
     for (size_t i = 0; i < logs.list.count; i++) {
-        const char *path = logs.list.items[i].path;
-        struct shared_log_selection one = {.file = strrchr(path, '/') + 1};
+        struct shared_log_selection one = {.file = logs.list.items[i].file};
         struct fault fault = {0};
 
         if ((report->fault.result == QRES_OK && all.damage.result == QRES_OK) ||
             shared_log_select(state, &one, require_stored, report, &fault) ==
                 QRES_OK) {
-            (void)remove_log(path, &one.damage, &fault);
+            (void)remove_log(SHARED_LOG_PATH(state, one.file), &one.damage,
+                             &fault);
         }
         note_result(report, NULL, &fault);
     }

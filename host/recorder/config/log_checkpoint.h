@@ -1,5 +1,5 @@
 /*
- * log_checkpoint.h: stores the rows of write-ahead logs in their streams' files.
+ * log_checkpoint.h: stores logged rows in their streams' files.
  *
  * Module: recorder/config. Spec: spec/wal.md 6. A child process does the work,
  * because the recorder would keep the memory that it needs. The functions wait
@@ -29,10 +29,10 @@ const struct fault *checkpoint_failure(const struct checkpoint_report *report,
  * unless their rows failed. Damage is logged and is not an error.
  */
 void checkpoint_logs(const char *state, struct checkpoint_report *report);
-/* The same, if there is an unlocked log. Without `report`, errors are logged. */
+/* The same, if a log is unlocked. Without `report`, errors are logged. */
 void checkpoint_unlocked_logs(const char *state,
                               struct checkpoint_report *report);
-/* Stores the table rows of an open log, without a child process, and closes it. */
+/* Stores the table rows of an open log in this process, and closes it. */
 void checkpoint_deleted_log(const char *state, struct shared_log_writer *log);
 archive_coder checkpoint_compress;
 
