@@ -198,7 +198,7 @@ static void advance(struct web_write *write) {
         if (stream_has_synced(stream, marks[i].input)) {
             continue;
         }
-        /* A retry would duplicate posted rows, but not the frames of uplinks. */
+        /* A retry would duplicate posted rows, but not uplink frames. */
         if (stream->is_failing && write->is_post &&
             stream->config.journal == NULL) {
             acknowledge(write, false);

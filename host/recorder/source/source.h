@@ -82,7 +82,7 @@ void source_put_text(struct source *source, const char *bytes, size_t size);
 void source_end_input(struct source *source);
 /* Both, for a message of complete lines, even if the stream is full. */
 void source_force_message(struct source *source, struct qres_cell message);
-/* Checks the time of a row (see source_time.h), and stores it unless a replay has. */
+/* Calls source_time_check_row(), and stores the row unless a replay has it. */
 int source_put_row(struct source *source, struct series_row row,
                    bool is_explicit, struct fault *fault);
 /* Ends an incomplete line and row, so that the next bytes begin new ones. */
