@@ -26,6 +26,8 @@ struct rollup_builder {
     struct segment_writer *writer;
     struct run_builder hours; /* of one key */
     uint64_t hour_count;
+    ARRAY(struct hour_rollup) rollups; /* of the last hour, by field */
+    struct u32_array touched;          /* the fields that have values in it */
 };
 
 /* ---- output ------------------------------------------------------------- */
@@ -71,6 +73,7 @@ static int open_builder(struct rollup_builder *builder, const char *path) {
                                             .tags = source->tags};
 
     RETURN_IF_ERROR(summary_add_summary(&builder->outline, &outline));
+    RETURN_IF_ERROR(ARRAY_PAD(&builder->rollups, source->fields.count));
     RETURN_IF_ERROR(ARRAY_PAD(&builder->parts, (size_t)source->fields.count *
                                                    ROLLUP_PART_COUNT));
     for (uint32_t i = 0; i < source->fields.count; i++) {
@@ -88,6 +91,34 @@ static int open_builder(struct rollup_builder *builder, const char *path) {
         run_builder_open(&builder->hours, builder->outline.fields.count));
     return segment_writer_open(&builder->writer, path, &builder->outline,
                                builder->fault);
+}
+
+/* Moves the rollup of a field to the hour that was begun last. */
+static int put_rollup(struct rollup_builder *builder, uint32_t field,
+                      struct hour_rollup *rollup) {
+    struct series_value parts[ROLLUP_PART_COUNT];
+
+    hour_rollup_split(rollup, parts);
+    *rollup = (struct hour_rollup){0};
+    for (unsigned part = 0; part < ROLLUP_PART_COUNT; part++) {
+        if (parts[part].type != SERIES_NULL && has_rollups(builder, field)) {
+            RETURN_IF_ERROR(run_builder_set(
+                &builder->hours,
+                builder->parts.items[field * ROLLUP_PART_COUNT + part],
+                &parts[part]));
+        }
+    }
+    return QRES_OK;
+}
+
+static int end_hour(struct rollup_builder *builder) {
+    while (builder->touched.count != 0) {
+        uint32_t field = builder->touched.items[--builder->touched.count];
+
+        RETURN_IF_ERROR(
+            put_rollup(builder, field, &builder->rollups.items[field]));
+    }
+    return QRES_OK;
 }
 
 static int flush_hours(struct rollup_builder *builder, struct qres_cell key) {
@@ -117,24 +148,6 @@ static int begin_hour(struct rollup_builder *builder, struct qres_cell key,
     return QRES_OK;
 }
 
-/* Moves the rollup of a field to the hour that was begun last. */
-static int put_rollup(struct rollup_builder *builder, uint32_t field,
-                      struct hour_rollup *rollup) {
-    struct series_value parts[ROLLUP_PART_COUNT];
-
-    hour_rollup_split(rollup, parts);
-    *rollup = (struct hour_rollup){0};
-    for (unsigned part = 0; part < ROLLUP_PART_COUNT; part++) {
-        if (parts[part].type != SERIES_NULL && has_rollups(builder, field)) {
-            RETURN_IF_ERROR(run_builder_set(
-                &builder->hours,
-                builder->parts.items[field * ROLLUP_PART_COUNT + part],
-                &parts[part]));
-        }
-    }
-    return QRES_OK;
-}
-
 /* Commits the file if `result` is 0. It is empty if it was not opened. */
 static int close_builder(struct rollup_builder *builder, const char *path,
                          int result) {
@@ -151,51 +164,35 @@ static int close_builder(struct rollup_builder *builder, const char *path,
     summary_free(&builder->outline);
     run_builder_free(&builder->hours);
     ARRAY_FREE(&builder->parts);
+    ARRAY_FREE(&builder->rollups);
+    ARRAY_FREE(&builder->touched);
     return fault_code(builder->fault, result);
 }
 
 /* ---- segments ----------------------------------------------------------- */
 
-struct segment_hour {
-    struct ns_range times;
-    ARRAY(struct hour_rollup) rollups; /* by field */
-    struct u32_array touched;          /* the fields that have values */
-};
-
-static int end_hour(struct rollup_builder *builder, struct segment_hour *hour) {
-    while (hour->touched.count != 0) {
-        uint32_t field = hour->touched.items[--hour->touched.count];
-
-        RETURN_IF_ERROR(
-            put_rollup(builder, field, &hour->rollups.items[field]));
-    }
-    hour->times = NO_TIME;
-    return QRES_OK;
-}
-
-static int add_run(struct rollup_builder *builder, struct segment_hour *hour,
+static int add_run(struct rollup_builder *builder, struct ns_range *hour,
                    const struct series_run *run) {
     for (size_t first = run->first, end = first; first < run->end;
          first = end) {
         int64_t time_ns = run->times_ns[first];
 
-        if (!ns_range_has(hour->times, time_ns)) {
-            RETURN_IF_ERROR(end_hour(builder, hour));
-            hour->times =
-                ns_range_outer_hours((struct ns_range){time_ns, time_ns});
-            RETURN_IF_ERROR(begin_hour(builder, run->key, hour->times.first));
+        if (!ns_range_has(*hour, time_ns)) {
+            RETURN_IF_ERROR(end_hour(builder));
+            *hour = ns_range_outer_hours((struct ns_range){time_ns, time_ns});
+            RETURN_IF_ERROR(begin_hour(builder, run->key, hour->first));
         }
-        while (end < run->end && run->times_ns[end] <= hour->times.last) {
+        while (end < run->end && run->times_ns[end] <= hour->last) {
             end++;
         }
         for (size_t i = 0; i < run->column_count; i++) {
             const struct run_column *column = &run->columns[i];
-            struct hour_rollup *rollup = &hour->rollups.items[column->field];
+            struct hour_rollup *rollup = &builder->rollups.items[column->field];
             bool was_empty = hour_rollup_is_empty(rollup);
 
             hour_rollup_add_cells(rollup, column, first, end);
             if (was_empty && !hour_rollup_is_empty(rollup) &&
-                ARRAY_PUSH(&hour->touched, column->field) != QRES_OK) {
+                ARRAY_PUSH(&builder->touched, column->field) != QRES_OK) {
                 return QRES_E_MEMORY;
             }
         }
@@ -203,20 +200,16 @@ static int add_run(struct rollup_builder *builder, struct segment_hour *hour,
     return QRES_OK;
 }
 
-static int add_keys(struct rollup_builder *builder, struct segment_hour *hour,
-                    struct series_cursor *cursor) {
-    const struct series_key *key;
+static int add_key(struct rollup_builder *builder, struct qres_cell key,
+                   struct series_cursor *cursor) {
+    struct ns_range hour = NO_TIME;
     const struct series_run *run;
 
-    RETURN_IF_ERROR(ARRAY_PAD(&hour->rollups, builder->source->fields.count));
-    while ((key = series_cursor_key(cursor)) != NULL) {
-        while ((run = series_cursor_run(cursor)) != NULL) {
-            RETURN_IF_ERROR(add_run(builder, hour, run));
-        }
-        RETURN_IF_ERROR(end_hour(builder, hour));
-        RETURN_IF_ERROR(flush_hours(builder, key->text));
+    while ((run = series_cursor_run(cursor)) != NULL) {
+        RETURN_IF_ERROR(add_run(builder, &hour, run));
     }
-    return builder->fault->result;
+    RETURN_IF_ERROR(end_hour(builder));
+    return flush_hours(builder, key);
 }
 
 /* Of each key. Only the timestamps are decoded. */
@@ -252,17 +245,15 @@ static int add_segment(struct rollup_builder *builder,
         .range = segment_times(sources->readers),
         .fields = &builder->source->fields,
         .is_first_only = true};
-    struct segment_hour hour = {.times = NO_TIME};
+    const struct series_key *key;
     struct series_cursor *cursor;
-    int result = series_cursor_open(&cursor, &selection, builder->fault);
 
-    if (result == QRES_OK) {
-        result = add_keys(builder, &hour, cursor);
+    (void)series_cursor_open(&cursor, &selection, builder->fault);
+    while ((key = series_cursor_key(cursor)) != NULL) {
+        (void)fault_code(builder->fault, add_key(builder, key->text, cursor));
     }
     series_cursor_close(cursor);
-    ARRAY_FREE(&hour.rollups);
-    ARRAY_FREE(&hour.touched);
-    return result;
+    return builder->fault->result;
 }
 
 static int summarise_segment(struct rollup_builder *builder, const char *path,

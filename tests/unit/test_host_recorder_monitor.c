@@ -51,7 +51,8 @@ static void on_hour(void *context, struct qres_cell row, int64_t time_s) {
 
 static void begin(void) {
     own = (struct fixture){
-        .monitor = {.output = {"x", &own.hook, &own.monitor.limit},
+        .monitor = {.silence = {.stream = "x", .hook = &own.hook},
+                    .store.stream = "x",
                     .index = &own.index,
                     .put_hour = on_hour},
         .now_s = START_S,
@@ -312,8 +313,7 @@ static void repeated_row_does_not_revive_a_restored_device(void **state) {
     assert_non_null(cadence_parse("1797717600\t1797710000\t1797717600\t600\t600"
                                   "\t1797717600\t3\t{d=b}",
                                   &saved));
-    device_silence_restore(&own.monitor.silence, "{d=b}", &saved, START_S,
-                           &own.monitor.output);
+    device_silence_restore(&own.monitor.silence, "{d=b}", &saved, START_S);
     put_at("d=b", saved.newest_s, noise());
     report("a", 130);
     expect_events("silent: no data received from device {d=b} for 8410 s; "

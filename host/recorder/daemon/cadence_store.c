@@ -69,8 +69,7 @@ static void restore_record(struct cadence_store *store, const char *stream,
     if (is_stream || store->device_count < store->set->settings->max_series ||
         name_table_find(&silence->labels, qres_cell_of(subject)) != NAME_NONE) {
         store->device_count -= silence->entries.count;
-        device_silence_restore(silence, subject, &cadence, store->start_s,
-                               &source->stream.monitor.output);
+        device_silence_restore(silence, subject, &cadence, store->start_s);
         store->device_count += silence->entries.count;
     }
 }
@@ -135,8 +134,7 @@ static void withdraw_claimed(const struct source_set *set) {
 
         if (set->sources[i].is_dormant && stream->cadence.last_s != 0 &&
             series_store_is_claimed(set->config.state, stream->config.name)) {
-            device_silence_withdraw(&stream->monitor.silence, wall_clock_s(),
-                                    &stream->monitor.output);
+            device_silence_withdraw(&stream->monitor.silence, wall_clock_s());
             stream_withdraw_cadence(stream);
         }
     }

@@ -11,9 +11,8 @@
 #include "byte_view.h"
 
 static struct alert_key key_of(const struct device_silence *silence,
-                               uint32_t number,
-                               const struct silence_output *output) {
-    return (struct alert_key){ALERT_SILENT, output->stream,
+                               uint32_t number) {
+    return (struct alert_key){ALERT_SILENT, silence->stream,
                               device_silence_label(silence, number), 0};
 }
 
@@ -62,8 +61,7 @@ static void note_outage(struct device_silence *silence, int64_t now_s) {
 }
 
 void device_silence_note(struct device_silence *silence, uint32_t number,
-                         int64_t time_s, int64_t now_s,
-                         const struct silence_output *output) {
+                         int64_t time_s, int64_t now_s) {
     struct silence_entry *entry = &silence->entries.items[number];
 
     /* A broker repeats the retained messages of dead devices at each start. */
@@ -72,12 +70,11 @@ void device_silence_note(struct device_silence *silence, uint32_t number,
         return;
     }
     if (entry->is_silent || entry->cadence.last_s == 0) {
-        alert_store_end(&output->hook->alerts, key_of(silence, number, output),
-                        now_s);
+        alert_store_end(&silence->hook->alerts, key_of(silence, number), now_s);
     }
     if (entry->is_silent &&
-        event_limit_admit(output->limit, output->hook, EVENT_BACK, now_s)) {
-        hook_tell(output->hook, "back", output->stream,
+        event_limit_admit(&silence->limit, silence->hook, EVENT_BACK, now_s)) {
+        hook_tell(silence->hook, "back", silence->stream,
                   "receiving data from device %s again",
                   device_silence_label(silence, number));
     }
@@ -111,8 +108,7 @@ static bool has_gone_silent(const struct device_silence *silence,
               is_excused(silence, device, silence->restart)));
 }
 
-void device_silence_check(struct device_silence *silence, int64_t now_s,
-                          const struct silence_output *output) {
+void device_silence_check(struct device_silence *silence, int64_t now_s) {
     for (uint32_t i = 0; i < silence->entries.count; i++) {
         const struct silence_entry *entry = &silence->entries.items[i];
         int64_t seen_s;
@@ -123,11 +119,11 @@ void device_silence_check(struct device_silence *silence, int64_t now_s,
         }
         seen_s = cadence_seen_s(&entry->cadence);
         set_silent(silence, i, true);
-        alert_store_raise(&output->hook->alerts, key_of(silence, i, output),
-                          seen_s, SILENCE_TEXT);
-        if (event_limit_admit(output->limit, output->hook, EVENT_SILENT,
+        alert_store_raise(&silence->hook->alerts, key_of(silence, i), seen_s,
+                          SILENCE_TEXT);
+        if (event_limit_admit(&silence->limit, silence->hook, EVENT_SILENT,
                               now_s)) {
-            hook_tell(output->hook, "silent", output->stream,
+            hook_tell(silence->hook, "silent", silence->stream,
                       "no data received from device %s for %lld s; check the "
                       "device and its connection",
                       device_silence_label(silence, i),
@@ -139,8 +135,7 @@ void device_silence_check(struct device_silence *silence, int64_t now_s,
 /* ---- life cycle --------------------------------------------------------- */
 
 void device_silence_restore(struct device_silence *silence, const char *label,
-                            const struct cadence *earlier, int64_t start_s,
-                            const struct silence_output *output) {
+                            const struct cadence *earlier, int64_t start_s) {
     uint32_t number;
 
     silence->start_s = start_s;
@@ -153,11 +148,11 @@ void device_silence_restore(struct device_silence *silence, const char *label,
     }
     number = device_silence_add(silence, label);
     if (number != NAME_NONE) {
-        const struct alert_key key = key_of(silence, number, output);
+        const struct alert_key key = key_of(silence, number);
 
         cadence_restore(&silence->entries.items[number].cadence, earlier,
                         start_s);
-        if (alert_list_find(&output->hook->alerts.list, &key) != NULL) {
+        if (alert_list_find(&silence->hook->alerts.list, &key) != NULL) {
             set_silent(silence, number, true);
         }
     }
@@ -197,11 +192,9 @@ void device_silence_sweep(struct device_silence *silence,
     device_silence_free(&old);
 }
 
-void device_silence_withdraw(struct device_silence *silence, int64_t now_s,
-                             const struct silence_output *output) {
+void device_silence_withdraw(struct device_silence *silence, int64_t now_s) {
     for (uint32_t i = 0; i < silence->entries.count; i++) {
-        alert_store_end(&output->hook->alerts, key_of(silence, i, output),
-                        now_s);
+        alert_store_end(&silence->hook->alerts, key_of(silence, i), now_s);
     }
     device_silence_free(silence);
 }
@@ -209,5 +202,7 @@ void device_silence_withdraw(struct device_silence *silence, int64_t now_s,
 void device_silence_free(struct device_silence *silence) {
     name_table_free(&silence->labels);
     ARRAY_FREE(&silence->entries);
-    *silence = (struct device_silence){0};
+    *silence = (struct device_silence){.stream = silence->stream,
+                                       .hook = silence->hook,
+                                       .limit = silence->limit};
 }

@@ -25,8 +25,11 @@ struct outage {
     int64_t end_s;
 };
 
-/* Zeroed is a start. */
+/* Zeroed, with the first two filled in, is a start. */
 struct device_silence {
+    const char *stream;
+    struct hook *hook;
+    struct event_limit limit; /* shared with the other events of devices */
     struct name_table labels;
     ARRAY(struct silence_entry) entries; /* numbered like the labels */
     uint32_t silent_count;
@@ -36,28 +39,18 @@ struct device_silence {
     int64_t start_s;       /* of this run, if any device was restored */
 };
 
-/* Where alerts and events go. */
-struct silence_output {
-    const char *stream;
-    struct hook *hook;
-    struct event_limit *limit;
-};
-
 /* The label of a device, "{KEY}". */
 void device_silence_name(struct qres_cell key, char out[SERIES_LABEL_SIZE]);
 /* The number of a device, which is added if new; NAME_NONE without memory. */
 uint32_t device_silence_add(struct device_silence *silence, const char *label);
 /* A row of that device with the timestamp `time_s` has arrived. */
 void device_silence_note(struct device_silence *silence, uint32_t number,
-                         int64_t time_s, int64_t now_s,
-                         const struct silence_output *output);
+                         int64_t time_s, int64_t now_s);
 /* Once a second. */
-void device_silence_check(struct device_silence *silence, int64_t now_s,
-                          const struct silence_output *output);
+void device_silence_check(struct device_silence *silence, int64_t now_s);
 /* As cadence_restore(); `label` can also be CADENCE_STREAM. */
 void device_silence_restore(struct device_silence *silence, const char *label,
-                            const struct cadence *earlier, int64_t start_s,
-                            const struct silence_output *output);
+                            const struct cadence *earlier, int64_t start_s);
 /*
  * Forgets the devices that are silent or cannot become so, unless they are
  * among `keys`. It renumbers the devices.
@@ -65,9 +58,8 @@ void device_silence_restore(struct device_silence *silence, const char *label,
 void device_silence_sweep(struct device_silence *silence,
                           const struct name_table *keys);
 /* Ends the alerts without an event, and forgets all devices. */
-void device_silence_withdraw(struct device_silence *silence, int64_t now_s,
-                             const struct silence_output *output);
-/* Leaves it zeroed. */
+void device_silence_withdraw(struct device_silence *silence, int64_t now_s);
+/* Keeps the first three members. */
 void device_silence_free(struct device_silence *silence);
 
 static inline const char *

@@ -69,29 +69,21 @@ int neighbour_estimates_run(const struct estimate_request *request,
     struct sensor_focus focus = {.name = request->column,
                                  .put = request->put,
                                  .context = request->context};
-    struct series_log log = {0};
     const struct review_request review = {.state = request->state,
                                           .now_s = request->to_s,
-                                          .log = &log,
                                           .memory_size = REVIEW_MEMORY_SIZE,
                                           .exact_max = REVIEW_EXACT_MAX,
                                           .series_max = SERIES_MAX};
     struct findings findings = {.clock = {first_day * DAY_S, HOUR_SECONDS},
                                 .focus = &focus};
-    char *path = archive_path(request->state, request->stream, NULL);
-    int result = path == NULL              ? QRES_E_MEMORY
-                 : access(path, F_OK) != 0 ? QRES_E_FOUND
-                                           : QRES_OK;
+    int result = QRES_OK;
 
-    free(path);
-    if (result == QRES_OK &&
-        series_store_exists(request->state, request->stream)) {
-        result = series_log_read(&log, request->state, request->stream, fault);
-        if (result == QRES_OK) {
-            result = sensor_review_series(&review, request->stream, &findings,
-                                          fault);
-        }
-        series_log_free(&log);
+    if (access(STATE_PATH("%s/archive/%s", request->state, request->stream),
+               F_OK) != 0) {
+        result = QRES_E_FOUND;
+    } else if (series_store_exists(request->state, request->stream)) {
+        result =
+            sensor_review_series(&review, request->stream, &findings, fault);
     }
     if (result == QRES_OK && !focus.is_found) {
         result = check_tables(request, &review, &findings);

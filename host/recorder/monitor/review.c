@@ -32,21 +32,6 @@ struct check {
     size_t alerts_left;
 };
 
-static int check_series(const struct check *check, const char *stream,
-                        struct findings *findings) {
-    struct review_request request = check->request;
-    struct fault fault = check->log_fault;
-
-    request.saved_path =
-        STATE_PATH("%s/watched/%s:last", request.state, stream);
-    if (fault.result != QRES_OK ||
-        sensor_review_series(&request, stream, findings, &fault) != QRES_OK) {
-        news("%s: cannot check for faulty sensors: %s; will retry in an hour",
-             stream, fault.reason);
-    }
-    return fault.result;
-}
-
 /* `index` is that of the stream's setting, or their count if it has none. */
 static void check_stream(struct check *check, const char *stream,
                          size_t index) {
@@ -55,11 +40,20 @@ static void check_stream(struct check *check, const char *stream,
     bool is_predictive =
         index < settings->count && settings->streams[index].link != NULL;
     bool has_series = series_store_exists(check->request.state, stream);
+    struct review_request request = check->request;
+    struct fault fault = check->log_fault;
     struct findings series = {.clock = check->tables.clock};
     struct verdicts verdicts = {.stream = stream,
                                 .all_lines = has_series ? &check->lines : NULL};
 
-    if (!has_series || check_series(check, stream, &series) == QRES_OK) {
+    request.saved_path =
+        STATE_PATH("%s/watched/%s:last", request.state, stream);
+    if (has_series &&
+        (fault.result != QRES_OK ||
+         sensor_review_series(&request, stream, &series, &fault) != QRES_OK)) {
+        news("%s: cannot check for faulty sensors: %s; will retry in an hour",
+             stream, fault.reason);
+    } else {
         if (getenv(VERDICT_ALERTS_VARIABLE) != NULL) {
             verdicts.alerts_left = &check->alerts_left;
         }
@@ -90,17 +84,16 @@ static bool is_configured(const struct settings *settings, const char *stream) {
 
 /* Release 0.4 cached summaries of rows that were still stored. */
 static void remove_hour_cache(const char *state, const char *stream) {
-    char *path = archive_path(state, stream, "hours-cache");
+    const char *path = STATE_PATH("%s/archive/%s/hours-cache", state, stream);
     struct dir_list files;
 
-    if (path != NULL && dir_list_open(&files, path)) {
+    if (dir_list_open(&files, path)) {
         for (size_t i = 0; i < files.names.count; i++) {
             dir_list_remove(&files, files.names.items[i]);
         }
         dir_list_close(&files);
         (void)rmdir(path);
     }
-    free(path);
 }
 
 /* Without `check`, only the old caches are removed. */

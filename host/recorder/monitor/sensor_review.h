@@ -21,7 +21,7 @@ struct review_request {
     int64_t now_s;
     const char *saved_path; /* for the results of completed days; or NULL */
     /* The rest applies to series. */
-    const struct series_log *log;
+    const struct series_log *log; /* NULL: the check reads the logs */
     size_t memory_size;  /* for summaries; more are read in several passes */
     uint64_t exact_max;  /* values; more are read from their rollups */
     uint64_t series_max; /* further series are not checked */

@@ -76,7 +76,7 @@ static void unquote_alert_name(struct qres_cell cell,
 
 static bool admit_event(const struct row_check *check, enum device_event kind) {
     return check->row == NULL ||
-           event_limit_admit(&check->monitor->limit, check->hook, kind,
+           event_limit_admit(&check->monitor->silence.limit, check->hook, kind,
                              check->now_s);
 }
 
@@ -103,7 +103,7 @@ static void match_learner(const struct row_check *check, struct gauge *gauge,
     uint8_t text[SERIES_FULL_NAME_SIZE];
 
     gauge_bind(gauge,
-               learner_set_bind(check->learners, check->monitor->output.stream,
+               learner_set_bind(check->learners, check->monitor->store.stream,
                                 name_exactly(check, field, text),
                                 check->row != NULL));
     check->group->has_learner |= gauge->has_learner;
@@ -143,13 +143,13 @@ static void report_anomaly(const struct row_check *check,
     unquote_alert_name(name, series);
     alert_store_raise(
         &check->hook->alerts,
-        (struct alert_key){ALERT_ANOMALY, monitor->output.stream, series, 0},
+        (struct alert_key){ALERT_ANOMALY, monitor->store.stream, series, 0},
         check->time_s, reason);
     if (event_limit_admit(&monitor->anomaly_limit, check->hook, EVENT_ANOMALY,
                           check->now_s)) {
         (void)wall_clock_format(check->time_s, WALL_CLOCK_SECOND, time,
                                 sizeof time);
-        hook_tell(check->hook, "anomaly", monitor->output.stream,
+        hook_tell(check->hook, "anomaly", monitor->store.stream,
                   "%s %.*s at %s: %s (score %.1f)", name_kind(check),
                   (int)utf8_prefix_size(name.text, name.size, EVENT_NAME_MAX),
                   (const char *)name.text, time, reason,
@@ -209,7 +209,7 @@ static void report_still(const struct row_check *check, struct gauge *gauge,
         struct qres_cell name = name_gauge(check, gauge, label);
 
         hook_tell(check->hook, gauge->was_still ? "still" : "moves",
-                  check->monitor->output.stream, "%s %.*s is %s %.*s",
+                  check->monitor->store.stream, "%s %.*s is %s %.*s",
                   name_kind(check), (int)name.size, (const char *)name.text,
                   gauge->was_still ? "stuck at" : "no longer stuck; new value",
                   (int)value.size, (const char *)value.text);
@@ -221,7 +221,7 @@ static void change_alerts(const struct row_check *check,
     struct alert_store *store = &check->hook->alerts;
     char label[SERIES_LABEL_SIZE];
     char column[ALERT_TEXT_SIZE];
-    struct alert_key key = {ALERT_STILL, check->monitor->output.stream,
+    struct alert_key key = {ALERT_STILL, check->monitor->store.stream,
                             check->row != NULL ? label : column, 0};
 
     unquote_alert_name(name_gauge(check, gauge, label), column);
@@ -292,7 +292,7 @@ static void report_storm(const struct row_check *check) {
         }
     }
     (void)snprintf(label, sizeof label, " and %" PRIu32 " more", left);
-    hook_tell(check->hook, "storm", check->monitor->output.stream,
+    hook_tell(check->hook, "storm", check->monitor->store.stream,
               "anomaly detected in %s%s %s%s", name_kind(check),
               is_table && check->group->storm_count != 1 ? "s" : "", names,
               !is_table && left != 0 ? label : "");
@@ -332,7 +332,7 @@ static bool has_storm_event(struct gauge_group *group) {
 }
 
 static void check_storm(const struct row_check *check) {
-    const char *stream = check->monitor->output.stream;
+    const char *stream = check->monitor->store.stream;
     struct gauge_group *group = check->group;
 
     if (!check->is_predictive && has_storm_event(group) &&
@@ -363,64 +363,57 @@ static void check_storm(const struct row_check *check) {
 
 /* ---- the table ---------------------------------------------------------- */
 
-/* Appends a header cell with only the quotes that it requires. */
-static int put_hour_name(struct qres_buffer *out, struct qres_cell name) {
-    size_t quote = name.size >= 2 && name.text[0] == '"' &&
-                   name.text[name.size - 1] == '"';
-    uint8_t *text = calloc(name.size + 1, 1);
-    size_t size = 0;
-    int result;
+/* The name gets only the quotes that it requires. */
+static int print_hour_row(struct qres_buffer *out, const char *time,
+                          const struct column_gauge *column,
+                          struct qres_buffer *name) {
+    struct qres_cell cell = column->name;
+    size_t quote = cell.size >= 2 && cell.text[0] == '"' &&
+                   cell.text[cell.size - 1] == '"';
+    int64_t n[HOUR_NUMBER_COUNT];
+    char text[160];
 
-    if (text == NULL) {
-        return QRES_E_MEMORY;
+    RETURN_IF_ERROR(qres_buffer_put(name, NULL, cell.size + 1));
+    name->size = 0;
+    for (size_t i = quote; i < cell.size - quote; i++) {
+        name->data[name->size] = cell.text[i];
+        name->size += cell.text[i] != '\0' && cell.text[i] != '\n';
+        i += quote != 0 && cell.text[i] == '"' && cell.text[i + 1] == '"';
     }
-    for (size_t i = quote; i < name.size - quote; i++) {
-        text[size] = name.text[i];
-        size += name.text[i] != '\0' && name.text[i] != '\n';
-        i += quote != 0 && name.text[i] == '"' && name.text[i + 1] == '"';
-    }
-    result = csv_put_string(out, text, size);
-    free(text);
-    return result;
-}
-
-static int print_hour_row(struct qres_buffer *out, int64_t time_s,
-                          const struct column_gauge *column) {
-    int64_t numbers[HOUR_NUMBER_COUNT];
-    char text[40];
-
-    (void)wall_clock_format(time_s, WALL_CLOCK_SECOND, text, sizeof text);
-    if (time_s < CSV_SECONDS_MIN || time_s >= CSV_SECONDS_END ||
-        text[0] == '\0') {
-        return QRES_E_RANGE;
-    }
-    RETURN_IF_ERROR(qres_buffer_put(out, text, strlen(text)));
+    RETURN_IF_ERROR(qres_buffer_put(out, time, strlen(time)));
     RETURN_IF_ERROR(qres_buffer_put(out, ",", 1));
-    RETURN_IF_ERROR(put_hour_name(out, column->name));
-    hour_summary_numbers(&column->summary, numbers);
-    for (size_t i = 0; i < HOUR_NUMBER_COUNT; i++) {
-        (void)snprintf(text, sizeof text, ",%" PRId64, numbers[i]);
-        RETURN_IF_ERROR(qres_buffer_put(out, text, strlen(text)));
-    }
-    return out->size < QRES_TABLE_LINE_MAX ? QRES_OK : QRES_E_RANGE;
+    RETURN_IF_ERROR(csv_put_string(out, name->data, name->size));
+    hour_summary_numbers(&column->summary, n);
+    (void)snprintf(text, sizeof text,
+                   ",%d,%" PRId64 ",%" PRId64 ",%" PRId64 ",%d,%d,%d,%d",
+                   (int)n[0], n[1], n[2], n[3], (int)n[4], (int)n[5], (int)n[6],
+                   (int)n[7]);
+    return qres_buffer_put(out, text, strlen(text));
 }
 
 /* A summary is lost without memory, or if a table cannot hold it. */
 static void end_table_hour(struct stream_monitor *monitor) {
     int64_t time_s = monitor->hour * HOUR_SECONDS;
     struct qres_buffer row = {0};
+    struct qres_buffer name = {0};
+    char time[40] = "";
 
+    if (time_s >= CSV_SECONDS_MIN && time_s < CSV_SECONDS_END) {
+        (void)wall_clock_format(time_s, WALL_CLOCK_SECOND, time, sizeof time);
+    }
     for (size_t i = 0; i < monitor->column_count; i++, row.size = 0) {
         struct column_gauge *column = &monitor->columns[i];
 
-        if (column->summary.hour.count != 0 &&
-            print_hour_row(&row, time_s, column) == QRES_OK) {
+        if (column->summary.hour.count != 0 && time[0] != '\0' &&
+            print_hour_row(&row, time, column, &name) == QRES_OK &&
+            row.size < QRES_TABLE_LINE_MAX) {
             monitor->put_hour(monitor->context,
                               (struct qres_cell){row.data, row.size}, time_s);
         }
         column->summary = (struct hour_summary){0};
     }
     qres_buffer_free(&row);
+    qres_buffer_free(&name);
 }
 
 /* Gives each new column the state of the next old one with its name. */
@@ -482,7 +475,7 @@ static bool change_header(const struct row_check *check,
         link_gauge(&monitor->table, &columns[i].gauge, i);
     }
     if (check->learners != NULL &&
-        learner_set_note_header(check->learners, monitor->output.stream,
+        learner_set_note_header(check->learners, monitor->store.stream,
                                 header)) {
         set_storm(monitor, &monitor->table, true);
     }
@@ -682,7 +675,7 @@ static void note_input(const struct row_check *check) {
     }
     if (device->entry != 0) {
         device_silence_note(&monitor->silence, device->entry - 1, check->time_s,
-                            check->now_s, &monitor->output);
+                            check->now_s);
     }
 }
 
@@ -712,7 +705,7 @@ void monitor_put_series(struct row_check *check, const uint32_t *numbers) {
         }
     }
     if (check->learners != NULL) {
-        learner_set_note_series(check->learners, monitor->output.stream,
+        learner_set_note_series(check->learners, monitor->store.stream,
                                 check->now_s);
     }
 }
@@ -750,22 +743,23 @@ void monitor_renumber(struct stream_monitor *monitor, const uint32_t *moved) {
 /* ---- life cycle --------------------------------------------------------- */
 
 static void report_omitted(struct stream_monitor *monitor, int64_t now_s) {
-    const struct silence_output *to = &monitor->output;
+    struct device_silence *to = &monitor->silence;
 
-    event_limit_summarise(&monitor->limit, to->hook, to->stream, now_s);
+    event_limit_summarise(&to->limit, to->hook, to->stream, now_s);
     event_limit_summarise(&monitor->anomaly_limit, to->hook, to->stream, now_s);
 }
 
 void monitor_tick(struct stream_monitor *monitor, int64_t now_s) {
-    device_silence_check(&monitor->silence, now_s, &monitor->output);
+    device_silence_check(&monitor->silence, now_s);
     report_omitted(monitor, now_s);
-    detector_store_tick(&monitor->store, monitor->output.hook->loop);
+    detector_store_tick(&monitor->store, monitor->silence.hook->loop);
 }
 
 void monitor_end(struct stream_monitor *monitor, int64_t now_s) {
     end_table_hour(monitor);
     /* There is no next minute. */
-    monitor->limit.summarised_s = monitor->anomaly_limit.summarised_s = 0;
+    monitor->silence.limit.summarised_s = monitor->anomaly_limit.summarised_s =
+        0;
     report_omitted(monitor, now_s);
 }
 

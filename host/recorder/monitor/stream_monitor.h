@@ -40,7 +40,7 @@ struct series_slot {
 
 /* Zeroed, with the members up to `context` filled in, is a start. */
 struct stream_monitor {
-    struct silence_output output; /* with the `limit` below */
+    struct device_silence silence;
     const struct series_index *index;
     struct detector_store store;
     uint32_t sensitivity; /* Q8; 0: no `anomaly` events */
@@ -57,8 +57,6 @@ struct stream_monitor {
 
     ARRAY(struct series_slot) series;  /* numbered as in `index` */
     ARRAY(struct gauge_group) devices; /* numbered like the keys */
-    struct device_silence silence;
-    struct event_limit limit; /* for series and devices */
     struct event_limit anomaly_limit;
     uint32_t storm_groups;
     uint32_t stuck_series;

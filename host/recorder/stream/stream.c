@@ -102,7 +102,7 @@ static void store_hour(void *context, struct qres_cell cells, int64_t time_s) {
 void stream_init(struct stream *stream, const struct stream_config *config) {
     stream->config = *config;
     stream->monitor = (struct stream_monitor){
-        .output = {config->name, config->hook, &stream->monitor.limit},
+        .silence = {.stream = config->name, .hook = config->hook},
         .index = &stream->series,
         .store = {.saver = config->detectors, .stream = config->name},
         .sensitivity = config->sensitivity,
