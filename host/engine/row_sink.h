@@ -33,7 +33,7 @@ struct row_sink {
     struct ns_range (*find_needed)(struct row_sink *sink);
     /* Set by the stage if later rows of an ordered read would not matter. */
     bool is_complete;
-};
+} __attribute__((aligned(8))); /* as its stage is, also on 32-bit Arm */
 
 enum read_order {
     ROWS_UNORDERED,

@@ -71,7 +71,7 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
     struct stream_snapshot *snapshot = opening->snapshot;
     bool has_tail = false;
     const struct rollup_file name =
-        path != NULL ? rollup_of_day(path, &has_tail) : *retained;
+        retained != NULL ? *retained : rollup_of_day(path, &has_tail);
     struct snapshot_file *file;
 
     RETURN_IF_ERROR(ARRAY_PAD(&snapshot->files, snapshot->files.count + 1));
