@@ -202,7 +202,7 @@ static int add_run(struct rollup_builder *builder, struct ns_range *hour,
 
 static int add_key(struct rollup_builder *builder, struct qres_cell key,
                    struct series_cursor *cursor) {
-    struct ns_range hour = NO_TIME;
+    struct ns_range hour = NO_SPAN;
     const struct series_run *run;
 
     while ((run = series_cursor_run(cursor)) != NULL) {

@@ -57,7 +57,7 @@ static struct ns_range find_needed(struct row_sink *sink) {
     const struct row_sorter *sorter = (struct row_sorter *)sink;
 
     return sorter->key_row_count < sorter->output.key_limit ? ALL_TIME
-                                                            : NO_TIME;
+                                                            : NO_SPAN;
 }
 
 struct row_request row_sorter_open(struct row_sorter *sorter,

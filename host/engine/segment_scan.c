@@ -23,7 +23,7 @@ static int pass_times(const struct stage_scan *scan, struct ns_range rest) {
         struct ns_range part = ns_range_take(
             &rest, (uint64_t)same.last - (uint64_t)rest.first, false);
 
-        series_cursor_seek(scan->cursor, is_inside ? part : NO_TIME);
+        series_cursor_seek(scan->cursor, is_inside ? part : NO_SPAN);
         while ((run = series_cursor_run(scan->cursor)) != NULL) {
             RETURN_IF_ERROR(
                 row_request_put_run(scan->request, run, scan->values));

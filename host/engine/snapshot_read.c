@@ -47,7 +47,7 @@ static int read_source(struct stream_snapshot *snapshot,
         plan.range = ns_range_clip(plan.range, file->times);
         time_ranges_add(&hours, count != 0
                                     ? ns_range_clip(plan.hours, plan.range)
-                                    : NO_TIME);
+                                    : NO_SPAN);
     }
     time_ranges_add_parts(&rows, plan.range, &hours, false);
     result = rows.lacks_memory ? QRES_E_MEMORY : QRES_OK;
@@ -137,7 +137,7 @@ static int read_periods(struct stream_snapshot *snapshot, struct ns_range range,
             snapshot,
             (struct read_plan){
                 take_period(snapshot, &range, period_ns, is_descending),
-                NO_TIME, is_descending, is_sorted ? &sorted : request});
+                NO_SPAN, is_descending, is_sorted ? &sorted : request});
         growth = PERIOD_SIZE / ((double)sorter.size + 1);
         period_ns *= growth < PERIOD_GROWTH_MAX ? growth : PERIOD_GROWTH_MAX;
         if (result == QRES_OK) {
@@ -153,7 +153,7 @@ int stream_snapshot_read(struct stream_snapshot *snapshot,
                          const struct row_request *request) {
     bool uses_rollups = order == ROWS_UNORDERED && accepts_rollups(request);
     struct read_plan plan = {
-        range, uses_rollups ? ns_range_inner_hours(range) : NO_TIME, false,
+        range, uses_rollups ? ns_range_inner_hours(range) : NO_SPAN, false,
         request};
     int result = order == ROWS_UNORDERED
                      ? read_unordered(snapshot, plan)
@@ -163,7 +163,7 @@ int stream_snapshot_read(struct stream_snapshot *snapshot,
 
     /* Calendar ranges end at 23:59:59, and no rows can complete that hour. */
     range.last = ns_add(range.last, SERIES_SECOND_NS - 1);
-    plan.hours = uses_rollups ? ns_range_inner_hours(range) : NO_TIME;
+    plan.hours = uses_rollups ? ns_range_inner_hours(range) : NO_SPAN;
     snapshot->omits_expired = false;
     for (size_t i = snapshot->paths.count;
          i < snapshot->files.count && needs_oldest && result == QRES_OK; i++) {

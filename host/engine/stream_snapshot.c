@@ -92,7 +92,7 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
         RETURN_IF_ERROR(
             day_scan_fields(path, &snapshot->schema, opening->fault));
     }
-    time_ranges_add(&snapshot->times, path != NULL ? file->times : NO_TIME);
+    time_ranges_add(&snapshot->times, path != NULL ? file->times : NO_SPAN);
     snapshot->span = ns_range_join(snapshot->span, file->times);
     return query_control_check(opening->control);
 }
@@ -100,7 +100,7 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
 static void add_logged_hours(struct stream_snapshot *snapshot) {
     const struct logged_rows *logged = &snapshot->series.logged;
     struct time_ranges *hours = &snapshot->row_hours;
-    struct ns_range known = NO_TIME;
+    struct ns_range known = NO_SPAN;
 
     for (size_t i = 0; i < logged->rows.count; i++) {
         int64_t time_ns = logged->rows.items[i].time_ns;

@@ -300,7 +300,7 @@ static int aggregate_run(struct row_sink *sink, const struct series_run *run) {
 struct ns_range iql_stage_beyond_selected(struct row_sink *sink) {
     const struct iql_stage *stage = (struct iql_stage *)sink;
     const struct iql_plan *plan = stage->plan;
-    struct ns_range needed = NO_TIME;
+    struct ns_range needed = NO_SPAN;
 
     if (stage->group->bucket_count == 0) {
         return ALL_TIME;

@@ -10,7 +10,7 @@
 struct ns_range ns_range_take(struct ns_range *rest, uint64_t width,
                               bool is_descending) {
     struct ns_range part = ns_range_mirror(*rest, is_descending);
-    struct ns_range after = NO_TIME;
+    struct ns_range after = NO_SPAN;
 
     if (!ns_range_is_empty(part) &&
         width < (uint64_t)part.last - (uint64_t)part.first) {
@@ -126,7 +126,7 @@ bool time_ranges_overlap(const struct time_ranges *set, struct ns_range range) {
 struct ns_range time_ranges_span(const struct time_ranges *set) {
     size_t count = count_ranges(set);
 
-    return count == 0 ? NO_TIME
+    return count == 0 ? NO_SPAN
                       : (struct ns_range){ranges_of(set)[0].first,
                                           ranges_of(set)[count - 1].last};
 }

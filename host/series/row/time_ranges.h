@@ -18,7 +18,7 @@ struct ns_range {
 };
 
 #define ALL_TIME ((struct ns_range){INT64_MIN, INT64_MAX})
-#define NO_TIME  ((struct ns_range){INT64_MAX, INT64_MIN})
+#define NO_SPAN  ((struct ns_range){INT64_MAX, INT64_MIN})
 
 /* Saturates. */
 static inline int64_t ns_add(int64_t a, int64_t b) {
@@ -45,7 +45,7 @@ static inline bool ns_range_is_empty(struct ns_range range) {
     return range.first > range.last;
 }
 
-/* The smallest range that includes both. Either may be NO_TIME. */
+/* The smallest range that includes both. Either may be NO_SPAN. */
 static inline struct ns_range ns_range_join(struct ns_range a,
                                             struct ns_range b) {
     return (struct ns_range){a.first < b.first ? a.first : b.first,

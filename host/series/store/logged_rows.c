@@ -33,7 +33,7 @@ int logged_rows_visit(const struct logged_stream *stream,
                       struct logged_range range,
                       const struct segment_list *stored, logged_row_put *put,
                       void *context, struct fault *fault) {
-    struct unstored_filter filter = {stored, NO_TIME, 0, put, context};
+    struct unstored_filter filter = {stored, NO_SPAN, 0, put, context};
     int result = logged_stream_rows(stream, range, put_if_unstored, &filter);
 
     return result == QRES_E_DATA ? fault_set(fault, result, LOGGED_MALFORMED)

@@ -222,7 +222,7 @@ static bool hides_logged_rows(const struct segment *joined, const char *state,
     const struct snapshot_request request = {
         .state = state,
         .stream = stream,
-        .range = NO_TIME,
+        .range = NO_SPAN,
         .logged_range = segment_month_times(segment_month(joined->first_day),
                                             segment_month(joined->last_day))};
     struct series_snapshot now = {0};

@@ -120,7 +120,7 @@ static int store_months(const struct checkpoint *work, struct ns_range times,
 static int store_stream(const struct logged_stream *logged, const char *state,
                         const char *stream, struct fault *fault) {
     struct checkpoint work = {.stream = logged,
-                              .times = NO_TIME,
+                              .times = NO_SPAN,
                               .today = segment_day(wall_clock_s())};
     int result = segment_list_lock(&work.list, state, stream, true, fault);
 

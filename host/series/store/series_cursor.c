@@ -68,7 +68,7 @@ static bool survey_key(const struct series_cursor *cursor,
     uint32_t key = source->spans[source->first_span].key;
     bool matches = true;
 
-    source->key = (struct series_key){qres_cell_of(""), NO_TIME, 0};
+    source->key = (struct series_key){qres_cell_of(""), NO_SPAN, 0};
     for (; source->end_span < source->span_count &&
            source->spans[source->end_span].key == key;
          source->end_span++) {
@@ -217,7 +217,7 @@ static void find_lowest_key(struct series_cursor *cursor) {
 
         if (order < 0) {
             cursor->active.count = 0;
-            *key = (struct series_key){source->key.text, NO_TIME, 0};
+            *key = (struct series_key){source->key.text, NO_SPAN, 0};
         }
         if (order <= 0) {
             cursor->active.items[cursor->active.count++] = source;
