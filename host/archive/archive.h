@@ -126,7 +126,8 @@ int archive_pack(const char *path, struct archive_gain *gain,
                  struct fault *fault);
 
 /* Codes the rows that wait beside files which nobody records to. */
-void archive_code_left(const char *state, const char *stream);
+void archive_code_left(const char *state, const char *stream,
+                       const char *last_day);
 
 /* "2026-12-20" as 20261220. */
 uint32_t archive_day_number(const char *day);

@@ -144,12 +144,13 @@ static int swap(const char *path, const char *next, const struct stat *before,
     return result;
 }
 
-void archive_code_left(const char *state, const char *stream) {
+void archive_code_left(const char *state, const char *stream,
+                       const char *last_day) {
     struct archive_list list;
     struct fault fault = {0};
 
-    if (archive_list(&list, state, stream, "0000-00-00", "9999-99-99",
-                     &fault) != QRES_OK) {
+    if (archive_list(&list, state, stream, "0000-00-00", last_day, &fault) !=
+        QRES_OK) {
         return;
     }
     for (size_t i = 0; i < list.count; i++) {

@@ -207,13 +207,13 @@ static void compact_days(const struct upkeep *upkeep, const char *stream) {
     const char *suffix = strrchr(stream, '.');
     char day[ARCHIVE_DAY_SIZE];
 
-    if (suffix != NULL && strcmp(suffix, ".hours") == 0) {
-        archive_code_left(upkeep->state, stream); /* they are small anyway */
-        return;
-    }
-    /* Rows may come an hour late. */
+    /* Rows may come an hour late, and must not find their file locked. */
     archive_day_of(upkeep->now_s - HOUR_S - DAY_S, day);
-    pack_stream(upkeep->state, stream, day);
+    if (suffix != NULL && strcmp(suffix, ".hours") == 0) {
+        archive_code_left(upkeep->state, stream, day); /* they are small */
+    } else {
+        pack_stream(upkeep->state, stream, day);
+    }
 }
 
 static void compact_series(const struct upkeep *upkeep, const char *stream) {

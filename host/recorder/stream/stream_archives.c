@@ -180,7 +180,8 @@ static void close_archives(struct stream *stream, bool has_time) {
     while ((slot = stream->writer.archives) != NULL) {
         if (has_time && archive_has_left(&slot->archive)) {
             archive_code_left(stream->config.state,
-                              strrchr(slot->archive.folder, '/') + 1);
+                              strrchr(slot->archive.folder, '/') + 1,
+                              "9999-99-99");
         }
         stream->writer.archives = slot->next;
         archive_close(&slot->archive);
