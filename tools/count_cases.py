@@ -97,7 +97,7 @@ def cases_of(test: Test) -> list[tuple[str, str]]:
 
 def excerpt(output: str) -> list[str]:
     """Returns the lines around the first failed row, or the last lines."""
-    lines = [line for line in output.splitlines() if not line.startswith("ok ")]
+    lines = [line for line in output.splitlines() if line[:3] not in ("", "ok ")]
     first = next((n for n, line in enumerate(lines) if line.startswith("not ok")),
                  len(lines))
     start = max(0, min(first - EXCERPT_LINES // 4, len(lines) - EXCERPT_LINES))

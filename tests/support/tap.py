@@ -127,7 +127,8 @@ def select(
 def report(number: int, name: str, result: Result) -> None:
     verdict = "ok" if result.failure is None else "not ok"
     directive = "" if result.skip_reason is None else f" # SKIP {result.skip_reason}"
-    print(f"{verdict} {number} - {name}{directive}\n", end="")
+    # A parallel case or a child process may be in the middle of a line.
+    print(f"\n{verdict} {number} - {name}{directive}\n", end="")
     if result.failure is not None:
         comment(result.failure)
     comment(f"{result.seconds:.1f} s")
