@@ -168,6 +168,7 @@ def bad_payloads_are_kept_as_text(node):
         [
             ("d/a", sentence),
             ("d/a", b"\0\xff\n\\"),
+            ("d/a", b"\x0b\x0c"),
             ("d/a", '{"t":21.'),
             ("d/a", ""),
             ("d/a", "y" * 9000),
@@ -184,6 +185,7 @@ def bad_payloads_are_kept_as_text(node):
         [
             f"d/a {sentence}",
             r"d/a \x00\xff\x0a\x5c",
+            r"d/a \x0b\x0c",
             'd/a {"t":21.',
             "d/a " + "y" * 8192,
             "d/a " + "y" * 808,

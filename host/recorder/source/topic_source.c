@@ -256,7 +256,10 @@ enum topic_outcome topic_source_put(struct source *source,
     if (*pattern == '\0') {
         return TOPIC_NO_MATCH;
     }
-    if (message_trim(message->payload).size == 0) {
+    /* The bytes 11 and 12 are more likely a binary value than white space. */
+    if (message_trim(message->payload).size == 0 &&
+        !qres_cell_has(message->payload, '\v') &&
+        !qres_cell_has(message->payload, '\f')) {
         return TOPIC_EMPTY;
     }
     if (!message->is_retained) {
