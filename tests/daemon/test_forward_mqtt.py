@@ -115,6 +115,20 @@ def batches_shrink_to_the_limit_of_the_broker(node):
         assert north.wait(sent=1000)["failures"] > 0
 
 
+def batches_shrink_to_a_record_of_the_receiver(node):
+    """New keys and long time steps take more room as numbered rows."""
+    times = itertools.cycle((T0 * 10**9, T0 * 10**9 - 2**50))
+    text = "".join(f"m,n={i:016} v=1e-9 {next(times)}\n" for i in range(5000))
+    with Broker(node.folder) as broker:
+        north = gateway(node, broker.url).start()
+        assert north.write(text, "/write").status == 204
+        north.stop()
+        central = start_central(node, broker)
+        north.start()
+        central.expect(range(5000))
+        assert "exceeds a log record" in central.process.log
+
+
 def wide_pattern_does_not_record_batches(node):
     with Broker(node.folder) as broker:
         start_central(node, broker)
@@ -144,6 +158,7 @@ CASES = (
     replayed_and_altered_messages_have_no_effect,
     each_site_can_have_its_own_secret,
     batches_shrink_to_the_limit_of_the_broker,
+    batches_shrink_to_a_record_of_the_receiver,
     wide_pattern_does_not_record_batches,
     broker_certificate_is_verified,
 )

@@ -270,6 +270,9 @@ forward_receiver_take(struct forward_receiver *receiver,
         return await_sync(receiver, &reply);
     }
     if (result == QRES_E_SPACE) {
+        forward_receiver_refuse(
+            receiver, request->site,
+            "the batch exceeds a log record; the sender will halve it");
         route->send(route->context, reply.site, (struct qres_cell){0});
     } else if (result == QRES_E_DATA || result == QRES_E_LIMIT) {
         forward_receiver_refuse(receiver, request->site, fault.reason);
