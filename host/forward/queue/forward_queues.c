@@ -8,12 +8,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "archive.h"
-#include "archive_paths.h"
 #include "dir_list.h"
 #include "queue_kinds.h"
 #include "segment_list.h"

@@ -8,7 +8,6 @@
  * Rows are not merged here. That would move values to a later position only
  * within this window, and a restart in between would skip them.
  */
-#include <stdlib.h>
 
 #include "queue_kinds.h"
 #include "row_window.h"

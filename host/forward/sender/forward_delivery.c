@@ -6,7 +6,6 @@
 #include "forward_delivery.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "forward_batch.h"
 #include "forward_line.h"

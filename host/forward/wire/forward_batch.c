@@ -6,7 +6,6 @@
 #include "forward_batch.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 #include "forward_group.h"
 #include "shared_log.h"

@@ -6,10 +6,8 @@
  * order take that order. Positions count in the row as it is read, which begins
  * with the time of arrival unless its first cell is a timestamp.
  */
-#include <stdlib.h>
 #include <string.h>
 
-#include "cell_form.h"
 #include "csv_output.h"
 #include "line_parsers.h"
 

@@ -5,9 +5,7 @@
  */
 #include <string.h>
 
-#include "cell_form.h"
 #include "csv_output.h"
-#include "header.h"
 #include "line_parsers.h"
 
 struct qres_cell header_lines_get(const struct lines *lines, size_t index,

@@ -5,7 +5,6 @@
  */
 #include <string.h>
 
-#include "cell_form.h"
 #include "csv_output.h"
 #include "line_parsers.h"
 

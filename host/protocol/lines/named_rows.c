@@ -4,9 +4,7 @@
  * Module: protocol/lines. A new name widens the table, as far as column_sets.c
  * allows. Rows with further names become untagged series rows.
  */
-#include <string.h>
 
-#include "cell_form.h"
 #include "csv_output.h"
 #include "line_parsers.h"
 #include "pairs.h"

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cell_form.h"
 #include "line_parsers.h"
 
 #define SHOWN_MAX 60  /* bytes of a value in a message */

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cell_form.h"
 #include "csv_output.h"
 #include "header.h"
 #include "line_parsers.h"

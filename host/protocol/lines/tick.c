@@ -6,8 +6,6 @@
 #include "tick.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "csv_output.h"
 #include "row_reader.h"

@@ -6,7 +6,6 @@
 #include "row_time.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "column_role.h"

@@ -16,7 +16,6 @@
 #include "forward_status.h"
 #include "archive_paths.h"
 #include "listening.h"
-#include "measurement_input.h"
 #include "predictive_status.h"
 #include "status_socket.h"
 #include "uplink_status.h"

@@ -3,7 +3,6 @@
  *
  * Program: qresd. A value that was not measured yet is left out.
  */
-#include <stdlib.h>
 #include <math.h>
 #include <string.h>
 

@@ -6,7 +6,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "measurement_input.h"
 #include "metrics_text.h"
 #include "series_listing.h"
 #include "web_parts.h"

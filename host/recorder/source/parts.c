@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "csv_output.h"
-#include "moment.h"
 #include "source_table.h"
 
 #define SECOND_NS  INT64_C(1000000000)

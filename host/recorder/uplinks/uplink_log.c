@@ -6,7 +6,6 @@
 #include "uplink_log.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "hook.h"
 #include "wall_clock.h"

@@ -5,8 +5,6 @@
  */
 #include "series_row.h"
 
-#include <string.h>
-
 /* Consumes `rest` through the first unescaped `end`. */
 static struct qres_cell unescape_until(struct qres_cell *rest, uint8_t end,
                                        uint8_t *out, size_t out_size) {
