@@ -37,8 +37,9 @@ def thermometers(rows):
     for number, row in enumerate(rows[1:]):
         stamp, *cells = row.split(",")
         time_s = int(datetime.fromisoformat(stamp.replace("Z", "+00:00")).timestamp())
+        others = f"n={number % 7}i,on=t,boot_ns={2**60}i"  # only n is a sensor
         lines += [
-            line(f"Küche,at={name}", f"temp={cell},n={number % 7}i,on=t", time_s)
+            line(f"Küche,at={name}", f"temp={cell},{others}", time_s)
             for name, cell in zip(names, cells)
             if cell
         ]

@@ -68,6 +68,15 @@ static struct reviewed_sensor *find_sensor(struct sensor_review *review,
     return sensor;
 }
 
+/* An hour counts only if one of its numbers was small enough for a reading. */
+static int turn_hour(struct sensor_review *review,
+                     struct reviewed_sensor *sensor, int64_t hour) {
+    sensor->saved.hour_count +=
+        review->pass == 0 && sensor->track.open.hour.count != 0 &&
+        sensor->track.hour * HOUR_SECONDS < review->today_s;
+    return hour_track_turn(&sensor->track, hour, &review->budget);
+}
+
 /* The summary of a requested field in that hour; NULL if it is not wanted. */
 static struct hour_summary *open_hour(struct sensor_review *review,
                                       uint32_t field, int64_t hour) {
@@ -84,10 +93,7 @@ static struct hour_summary *open_hour(struct sensor_review *review,
         return NULL;
     }
     if (hour != sensor->track.hour) {
-        sensor->saved.hour_count +=
-            review->pass == 0 && hour * HOUR_SECONDS < review->today_s;
-        (void)fault_code(review->fault, hour_track_turn(&sensor->track, hour,
-                                                        &review->budget));
+        (void)fault_code(review->fault, turn_hour(review, sensor, hour));
     }
     return &sensor->track.open;
 }
@@ -197,8 +203,7 @@ static int read_series_tracks(struct sensor_review *review,
     RETURN_IF_ERROR(stream_snapshot_read(&review->snapshot, range,
                                          ROWS_UNORDERED, &review->rows));
     for (size_t i = 0; i < review->sensors.count; i++) {
-        RETURN_IF_ERROR(hour_track_turn(&review->sensors.items[i].track, 0,
-                                        &review->budget));
+        RETURN_IF_ERROR(turn_hour(review, &review->sensors.items[i], 0));
     }
     return review->fault->result;
 }
