@@ -20,10 +20,6 @@
 #define FIRST_DAY INT64_C(20790) /* 2026-12-03 */
 #define START_S   (FIRST_DAY * 86400)
 
-static struct qres_cell cell_of(const char *text) {
-    return (struct qres_cell){(const uint8_t *)text, strlen(text)};
-}
-
 /* ---- a stream x --------------------------------------------------------- */
 
 static struct {
@@ -71,7 +67,8 @@ static void checkpoint(void) {
 static void put(unsigned device, const char *name, int64_t time_s,
                 double value) {
     const struct series_field field = {
-        cell_of(name), {.type = SERIES_FLOAT, .real = round(10 * value) / 10}};
+        qres_cell_of(name),
+        {.type = SERIES_FLOAT, .real = round(10 * value) / 10}};
     char key[32];
     struct series_row row = {.time_ns = time_s * SERIES_SECOND_NS,
                              .has_own_time = true,
@@ -82,7 +79,7 @@ static void put(unsigned device, const char *name, int64_t time_s,
         checkpoint();
     }
     (void)snprintf(key, sizeof key, "d=%02u", device);
-    row.key = cell_of(key);
+    row.key = qres_cell_of(key);
     assert_int_equal(row_batch_put(&own.batch, &row, &own.fault), 0);
 }
 
@@ -172,6 +169,19 @@ static void finds_the_same_faults_in_passes_and_in_rollups(void **state) {
     end();
 }
 
+static void occasional_error_codes_are_no_outage(void **state) {
+    (void)state;
+    begin();
+    for (int i = 0; i < 6 * 72; i++) {
+        put(0, "temp", START_S + 600 * i, i % 7);
+        put(1, "temp", START_S + 600 * i, i > 300 && i % 6 == 0 ? -999 : i % 7);
+    }
+    checkpoint();
+    assert_int_equal(rollup_update(own.state, "x", END_S, 1, &own.fault), 0);
+    (void)assert_findings((struct review_request){0}, "");
+    end();
+}
+
 static void keeps_completed_days_until_they_change(void **state) {
     char path[300];
     const struct review_request request = {.saved_path = path};
@@ -228,6 +238,7 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, finds_the_same_faults_in_passes_and_in_rollups);
+    ROWS_TEST(&rows, occasional_error_codes_are_no_outage);
     ROWS_TEST(&rows, keeps_completed_days_until_they_change);
     ROWS_TEST(&rows, saved_results_delay_no_finding);
     return rows_run("recorder_review", &rows);

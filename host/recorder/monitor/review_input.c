@@ -15,6 +15,8 @@
 #include "state_file.h"
 #include "stream_name.h"
 
+#define GOLDEN_RATIO 1.618033988749895 /* its multiples spread evenly */
+
 /* ---- reading ------------------------------------------------------------ */
 
 /* The number of a name, which is added if there is room; or NAME_NONE. */
@@ -133,18 +135,19 @@ static int track_run(struct row_sink *sink, const struct series_run *run) {
 }
 
 /*
- * Spreads the readings evenly over the hour. The extreme that is further from
- * the mean counts as the last one, so that an error code is recognised.
+ * Spreads the readings evenly over the hour. An extreme counts as the last one
+ * in a share of the hours that equals its weight in the mean. An error code
+ * then hides as many hours as it does in the rows.
  */
-static void add_hour_rollup(struct hour_summary *summary,
+static void add_hour_rollup(struct hour_summary *summary, int64_t hour,
                             const struct hour_rollup *rollup) {
     uint64_t count = rollup->count + summary->hour.count;
     double sum = rollup->sum.high +
                  reading_to_real(summary->hour.sum, summary->decimals);
-    bool is_max_last =
-        (value_to_real(&rollup->min) + value_to_real(&rollup->max)) *
-            (double)count >
-        2 * sum;
+    double weight = fmod((double)hour * GOLDEN_RATIO, 1);
+    double threshold = value_to_real(&rollup->min) * (1 - weight) +
+                       value_to_real(&rollup->max) * weight;
+    bool is_max_last = sum > threshold * (double)count;
     struct hour_summary joined = *summary;
 
     if (count != 0 && count <= UINT32_MAX &&
@@ -173,7 +176,7 @@ static int track_rollups(struct row_sink *sink, int64_t hour_ns,
                                   : NULL;
 
         if (summary != NULL) {
-            add_hour_rollup(summary, &rollups[i]);
+            add_hour_rollup(summary, hour_ns / HOUR_NS, &rollups[i]);
         }
     }
     return QRES_OK;
