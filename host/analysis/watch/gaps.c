@@ -79,7 +79,7 @@ static int tell_gaps(struct watcher *watcher, size_t sensor,
                 watch_event_of(sensor, WATCH_MISSING, last + interval,
                                is_last ? WATCH_LASTS : next);
 
-            result = watch_add_event(watcher, &event);
+            result = ARRAY_PUSH(&watcher->events, event);
         }
     }
     return result;

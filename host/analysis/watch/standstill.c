@@ -125,7 +125,7 @@ static int add_event(struct watcher *watcher, size_t sensor, int64_t from_s,
     struct watch_event event =
         watch_event_of(sensor, WATCH_STILL, from_s, to_s);
 
-    return watch_add_event(watcher, &event);
+    return ARRAY_PUSH(&watcher->events, event);
 }
 
 /*

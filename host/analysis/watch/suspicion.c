@@ -289,7 +289,7 @@ int watch_find_suspects(struct watcher *watcher, size_t sensor) {
         if (sequel == THE_SAME) {
             *last = event;
         } else {
-            result = watch_add_event(watcher, &event);
+            result = ARRAY_PUSH(&watcher->events, event);
         }
     }
     return result;

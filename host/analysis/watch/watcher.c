@@ -280,10 +280,6 @@ struct watch_event watch_event_of(size_t sensor, enum watch_kind kind,
                                 .swapped_with = WATCH_NOBODY};
 }
 
-int watch_add_event(struct watcher *watcher, const struct watch_event *event) {
-    return ARRAY_PUSH(&watcher->events, *event);
-}
-
 static int by_time(const void *a, const void *b) {
     const struct watch_event *x = a;
     const struct watch_event *y = b;

@@ -48,7 +48,6 @@ int32_t watch_screen(struct watcher *watcher, size_t sensor, size_t hour,
 
 struct watch_event watch_event_of(size_t sensor, enum watch_kind kind,
                                   int64_t from_s, int64_t to_s);
-int watch_add_event(struct watcher *watcher, const struct watch_event *event);
 int64_t watch_time(const struct watcher *watcher, size_t hour);
 size_t watch_hour(const struct watcher *watcher, int64_t time_s);
 

@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "archive.h"
-#include "archive_paths.h"
 #include "dir_list.h"
 #include "hour_summary.h"
 #include "sensor_review.h"

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "archive.h"
-#include "archive_paths.h"
 #include "dir_list.h"
 #include "hook.h"
 #include "hour_summary.h"
