@@ -9,7 +9,7 @@ import shutil
 import sys
 from concurrent.futures import ThreadPoolExecutor, wait
 
-from harness import DAY_S, NOON, clock, main
+from harness import DAY_S, NOON, ROOT, clock, main
 from influx_recorder import Influx, column, run_at, segments
 
 
@@ -194,7 +194,16 @@ def damaged_definition_loses_no_other_record(node):
     assert column(node, "m", "v") == ["2", "3", "4", "5"]
 
 
+def old_segments_with_too_many_keys_stay_apart(node):
+    """Each is of version 1, and has 10,000 keys of 1,000 bytes."""
+    shutil.copytree(ROOT / "tests/daemon/long_keys", node.state / "archive/m/series")
+    assert node.end(node.start("--tend", "--keep-days", "9000")) == 0
+    assert "not compacted" not in node.said, node.said
+    assert len(segments(node, "m")) == 2
+
+
 CASES = (
+    old_segments_with_too_many_keys_stay_apart,
     bulk_writer_waits_while_live_writer_continues,
     unwritable_stream_fails_alone,
     unwritable_table_fails_alone,

@@ -79,6 +79,19 @@ static bool fits_retention(const struct merge_totals *all,
             all->joined.size <= limits->keep_size / SLACK_DIVISOR);
 }
 
+/* Version 1 gains a key table in a merge, which also reports any error. */
+static size_t measure_new_summary(struct segment_reader *reader) {
+    struct qres_buffer note = {0};
+    size_t size;
+
+    (void)segment_reader_keys(reader, &(uint64_t){0}, &(struct fault){0});
+    (void)summary_format(&reader->summary, &reader->keys, &note);
+    segment_reader_rest(reader);
+    size = note.size;
+    qres_buffer_free(&note);
+    return size;
+}
+
 /* Returns 0, QRES_E_SPACE beyond a size limit, or another reason to stop. */
 static int add_to_merge(struct merge *merge, size_t index,
                         struct fault *fault) {
@@ -104,7 +117,10 @@ static int add_to_merge(struct merge *merge, size_t index,
     all->largest_cells =
         cells > all->largest_cells ? cells : all->largest_cells;
     all->decoded_cells += reader->group_cells;
-    all->summary_size += reader->summary_size;
+    all->summary_size +=
+        merge->list->is_locked && !reader->summary.has_key_table
+            ? measure_new_summary(reader)
+            : reader->summary_size;
     if (all->count == 1) {
         return QRES_OK;
     }
