@@ -6,7 +6,6 @@
 #include "rollup_writer.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "day_scan.h"
 #include "hour_rollup.h"

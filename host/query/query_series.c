@@ -4,7 +4,6 @@
  * Module: query.
  */
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "row_reader.h"
 #include "query_state.h"

@@ -5,7 +5,6 @@
  */
 #include "row_queue.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define RUN_BUFFER_SIZE 16384

@@ -5,7 +5,6 @@
  */
 #include "row_set.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 size_t row_set_size(const struct row_set *set) {

@@ -6,7 +6,6 @@
 #include "series_table.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "batch_text.h"
 #include "files_door.h"
