@@ -4,6 +4,7 @@
 Usage: test_shared_log.py BUILD [CASE...]. Prints TAP.
 """
 
+import os
 import resource
 import subprocess
 import sys
@@ -76,6 +77,35 @@ def rows_survive_a_deleted_log_and_a_moved_stream(node):
     assert node.query("y") == rows
 
 
+def two_open_days_survive_a_deleted_log(node):
+    """Text has no hourly summary, whose commit would notice the deletion."""
+    process = node.start("--stdin", "x", "--sync", "10ms")
+    for i, day in enumerate("2221"):
+        send(node, process, f'{{"time":"2026-03-0{day}T00:00:0{i}Z","s":"a"}}\n', i + 1)
+    (node.state / "wal/0.wal").unlink()
+    assert node.end(process) == 0
+    assert len(node.query("x")) == 1 + 4
+
+
+def rows_survive_a_moved_state_directory(node):
+    process, rows = log_rows(node)
+    node.state = node.state.rename(node.folder / "moved")
+    assert node.end(process) == 0
+    assert node.query("x") == rows
+
+
+def rows_after_a_truncated_log_are_kept(node):
+    process, rows = log_rows(node)
+    for i, size in enumerate((0, 4096)):
+        os.truncate(max(node.state.glob("wal/*.wal"), key=os.path.getsize), size)
+        for count in (5 + 2 * i, 6 + 2 * i):
+            rows.append(f"{HOUR}:00:0{count}Z,{count}")
+            send(node, process, rows[-1] + "\n", count)
+        assert node.query("x")[-2:] == rows[-2:]
+    assert node.end(process) == 0
+    assert node.said.count("moved or damaged") == 2, node.said
+
+
 def rows_wait_for_the_sync_interval(node):
     process = node.start("--stdin", "x", "--sync", "60m")
     send(node, process, f"time,v\n{HOUR}:00:00Z,1\n", 1)  # starts the interval
@@ -142,6 +172,9 @@ CASES = (
     file_commands_include_logged_rows,
     damage_is_reported_and_later_rows_survive,
     rows_survive_a_deleted_log_and_a_moved_stream,
+    two_open_days_survive_a_deleted_log,
+    rows_survive_a_moved_state_directory,
+    rows_after_a_truncated_log_are_kept,
     rows_wait_for_the_sync_interval,
     alternating_days_share_their_syncs,
     claimed_stream_fails_alone,

@@ -200,7 +200,9 @@ static int merge_records(struct row_tail *tail, enum tail_role role,
         RETURN_IF_ERROR(row_tail_sync(tail, fault));
         tail->saved = text->size;
     }
-    if (role != TAIL_OWNER) {
+    /* A tail that was moved together with the log still needs its link. */
+    if (role != TAIL_OWNER ||
+        (records->size == 0 && !row_tail_has_name(tail))) {
         return QRES_OK;
     }
     tail->fold = (struct tail_fold){0};

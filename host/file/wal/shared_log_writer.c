@@ -79,8 +79,20 @@ static bool write_header(const struct shared_log_writer *log, uint64_t first,
     return file_write_at(log->fd, bytes, sizeof bytes, copy * PAGE);
 }
 
-bool shared_log_has_name(const struct shared_log_writer *log) {
-    return folder_has_file(log->fd, log->path);
+/* The size alone would miss a truncation after which the file has grown. */
+bool shared_log_is_lost(const struct shared_log_writer *log) {
+    uint8_t bytes[SHARED_LOG_HEADER_SIZE];
+    struct shared_log_header header;
+
+    if (log->path == NULL) {
+        return false;
+    }
+    return !folder_has_file(log->fd, log->path) ||
+           (log->size > RING &&
+            lseek(log->fd, 0, SEEK_END) < (off_t)log->size) ||
+           pread(log->fd, bytes, sizeof bytes, 0) != (ssize_t)sizeof bytes ||
+           shared_log_header_read(bytes, &header) != QRES_OK ||
+           header.salt != log->salt;
 }
 
 /* Recovery in another process may have removed the file before the lock. */
@@ -161,7 +173,7 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
 
 void shared_log_close(struct shared_log_writer *log, bool is_checkpointed) {
     if (log->path != NULL) {
-        if (is_checkpointed && shared_log_has_name(log)) {
+        if (is_checkpointed && folder_has_file(log->fd, log->path)) {
             (void)unlink(log->path);
         }
         (void)close(log->fd);

@@ -52,8 +52,8 @@ size_t shared_log_capacity(const struct shared_log_writer *log);
 /* Frees the records before `mark`, an earlier value of log->end. */
 int shared_log_release(struct shared_log_writer *log,
                        const struct shared_log_mark *mark, struct fault *fault);
-/* Whether the file is still in its place: somebody may have deleted it. */
-bool shared_log_has_name(const struct shared_log_writer *log);
+/* Whether the file was deleted, moved, truncated or overwritten. */
+bool shared_log_is_lost(const struct shared_log_writer *log);
 /* Removes the file if the caller has checkpointed all of its records. */
 void shared_log_close(struct shared_log_writer *log, bool is_checkpointed);
 

@@ -331,11 +331,11 @@ void checkpoint_unlocked_logs(const char *state,
 
 void checkpoint_deleted_log(const char *state, struct shared_log_writer *log) {
     struct shared_log_selection one = {.file = log->file, .fd = &log->fd};
-    struct checkpoint_report report = {0};
 
-    store_logged_tables(state, &one, &report);
-    news("the write-ahead log %s was deleted or moved, so its %s may be lost",
-         log->path, report.fault.result == QRES_OK ? "series rows" : "rows");
+    store_logged_tables(state, &one, &(struct checkpoint_report){0});
+    news("the write-ahead log %s was deleted, moved or damaged, so its rows "
+         "may be lost",
+         log->path);
     shared_log_close(log, false);
 }
 

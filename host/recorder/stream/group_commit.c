@@ -531,7 +531,7 @@ void group_commit_stop(struct group_commit *group) {
 void group_commit_close(struct group_commit *group) {
     struct shared_log_writer *log = &group->batch.log;
 
-    if (log->path != NULL && !shared_log_has_name(log)) {
+    if (shared_log_is_lost(log)) {
         checkpoint_deleted_log(group->state, log);
     }
     shared_log_close(log, log->begin.number == log->end.number);

@@ -17,6 +17,7 @@ struct commit_batch {
     struct stream *streams; /* linked by turn.next_in_batch */
     struct shared_log_writer log;
     uint64_t number;
+    uint64_t loss_number; /* of the last batch that found its log lost */
     uint64_t now_ms;
     struct fault failure; /* of the log; it is not retried in this batch */
     uint64_t row_count;   /* of series, since the last checkpoint began */

@@ -170,8 +170,10 @@ static void close_archives(struct stream *stream, bool has_time) {
     struct stream_archive *slot;
 
     for (slot = stream->writer.archives; slot != NULL; slot = slot->next) {
-        /* Rows of a failed commit must not overtake those of other files. */
-        has_time &= stream->config.group->batch.log.staged_count == 0;
+        const struct shared_log_writer *log = &stream->config.group->batch.log;
+
+        /* Compression would take uncommitted rows, and miss a deleted log. */
+        has_time &= log->staged_count == 0 && !shared_log_is_lost(log);
         if (has_time && slot->is_other_day) {
             archive_end(&slot->archive);
         }

@@ -246,6 +246,9 @@ static int open_day(struct stream *stream, struct stream_archive *slot,
         archive->coder = checkpoint_compress;
         archive->uses_log = true;
     }
+    if (slot->commit_number < batch->loss_number && archive->logged_size != 0) {
+        archive_leave(archive); /* opening it counts the remaining rows */
+    }
     archive->quotes_strings = buffer->quotes_strings;
     is_at = archive_is_at(archive, buffer->day, header);
     if (is_at && slot->commit_number == batch->number) {
@@ -363,9 +366,10 @@ static void prepare_log(struct commit_batch *batch, const char *state) {
     if (commit_log(batch, &ignored) != QRES_OK || batch->log.path == NULL) {
         return;
     }
-    if (!shared_log_has_name(&batch->log)) {
+    if (shared_log_is_lost(&batch->log)) {
         checkpoint_deleted_log(state, &batch->log);
         batch->epoch++;
+        batch->loss_number = batch->number;
     } else if (batch->must_release) {
         (void)shared_log_release(&batch->log, &batch->release, &batch->failure);
     }
