@@ -151,7 +151,17 @@ int archive_fold(struct archive *archive, struct fault *fault) {
     archive->link = archive->logged_size = 0; /* the coder removes the link */
     if (archive->coder(archive->path, tail->fd, text_size,
                        (const char *)archive->head.data, fault) != QRES_OK) {
-        archive_leave(archive);
+        /* An unchanged tail can take further rows until the next attempt. */
+        bool is_usable =
+            fault->result == QRES_E_IO &&
+            row_tail_restore(tail, &(struct fault){0}) == QRES_OK &&
+            tail->saved == text_size && tail->fold.size == 0;
+
+        tail->new_link = 0;
+        qres_buffer_free(&tail->text);
+        if (!is_usable) {
+            archive_leave(archive);
+        }
         return fault->result;
     }
     archive->gain.before += text_size;

@@ -111,7 +111,7 @@ void archive_release(struct archive *archive, const char *day);
  * memory for some thousand of them: several archives do it in turn.
  */
 bool archive_is_due(const struct archive *archive);
-/* After an error the file is closed, and opening it again recovers it. */
+/* An error may close the file, and opening it again recovers it. */
 int archive_fold(struct archive *archive, struct fault *fault);
 /* Whether files ended as plain rows. */
 bool archive_has_left(const struct archive *archive);

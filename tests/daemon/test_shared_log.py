@@ -4,6 +4,7 @@
 Usage: test_shared_log.py BUILD [CASE...]. Prints TAP.
 """
 
+import fcntl
 import os
 import resource
 import subprocess
@@ -106,6 +107,22 @@ def rows_after_a_truncated_log_are_kept(node):
     assert node.said.count("moved or damaged") == 2, node.said
 
 
+def rows_are_synced_while_compression_fails(node):
+    process = node.start("--stdin", "x", "--sync", "10ms")
+    rows = [f"{HOUR}:{i // 60:02}:{i % 60:02}Z,{i}\n" for i in range(1900)]
+    send(node, process, "time,v\n" + "".join(rows[:600]), 600)
+    day = node.state / "archive/x/2026-03-01.qres"
+    node.wait_for(day.exists)
+    with day.open("r+") as file:
+        fcntl.lockf(file, fcntl.LOCK_EX)
+        process.write("".join(rows[600:1800]))
+        node.hear(process, "locked by another append")
+        send(node, process, "".join(rows[1800:]), 1900)
+    node.hear(process, "writing resumed")
+    assert node.end(process) == 0
+    assert node.query("x")[1:] == "".join(rows).split()
+
+
 def rows_wait_for_the_sync_interval(node):
     process = node.start("--stdin", "x", "--sync", "60m")
     send(node, process, f"time,v\n{HOUR}:00:00Z,1\n", 1)  # starts the interval
@@ -175,6 +192,7 @@ CASES = (
     two_open_days_survive_a_deleted_log,
     rows_survive_a_moved_state_directory,
     rows_after_a_truncated_log_are_kept,
+    rows_are_synced_while_compression_fails,
     rows_wait_for_the_sync_interval,
     alternating_days_share_their_syncs,
     claimed_stream_fails_alone,

@@ -68,7 +68,7 @@ static void resume(struct stream *stream) {
             &stream->config.hook->alerts,
             (struct alert_key){ALERT_UNWRITTEN, stream->config.name, "", 0},
             wall_clock_s());
-        stream->is_failing = false;
+        stream->is_failing = stream->turn.has_failed_compression = false;
     }
 }
 
@@ -226,7 +226,10 @@ static void on_compression_done(uv_work_t *work, int status) {
     collect(stream);
     stream->turn.needs_compression = false; /* a retry follows a commit */
     if (stream->writer.fault.result != QRES_OK) {
+        stream->turn.has_failed_compression = true;
         stream_fail(stream, &stream->writer.fault);
+    } else if (stream->turn.has_failed_compression) {
+        resume(stream);
     }
     schedule(stream->config.group);
 }
@@ -271,7 +274,10 @@ static void finish_stream(struct stream *stream) {
         each->stats.durable_journal_size = each->writer.appended_journal_size;
         each->writing_size = 0;
     }
-    resume(stream);
+    if (!stream->turn.has_failed_compression ||
+        !stream->turn.needs_compression) {
+        resume(stream);
+    }
 }
 
 static void on_commit_done(uv_work_t *work, int status) {

@@ -156,6 +156,7 @@ struct stream_turn {
     bool is_listed;
     bool is_urgent; /* it does not wait for the sync interval */
     bool needs_compression;
+    bool has_failed_compression;
 };
 
 /* Zeroed, and after stream_init(), it is ready for rows. It must not move. */
