@@ -4,11 +4,9 @@
  * Host room: archive.
  */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "archive.h"
 #include "archive_paths.h"

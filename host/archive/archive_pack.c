@@ -11,7 +11,6 @@
 
 #include "append_job.h"
 #include "archive.h"
-#include "archive_paths.h"
 #include "dir_list.h"
 #include "fold.h"
 #include "folder.h"

@@ -5,7 +5,6 @@
  */
 #include "grow.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "append_job.h"

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "archive.h"
-#include "archive_paths.h"
 #include "dir_list.h"
 #include "log_checkpoint.h"
 #include "own_program.h"
