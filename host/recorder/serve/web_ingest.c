@@ -12,6 +12,7 @@
 #include <strings.h>
 
 #include "group_commit.h"
+#include "influxql.h"
 #include "line_protocol.h"
 #include "wall_clock.h"
 #include "web_parts.h"
@@ -271,30 +272,6 @@ void web_ingest_advance(struct web *web) {
 
 /* ---- requests ----------------------------------------------------------- */
 
-/* 0 if the name is unknown. Versions 1 and 2 spell some units differently. */
-static int64_t find_precision_ns(const char *name) {
-    static const struct {
-        const char *name;
-        int64_t ns;
-    } units[] = {{"", 1},
-                 {"n", 1},
-                 {"ns", 1},
-                 {"u", 1000},
-                 {"us", 1000},
-                 {"\xc2\xb5", 1000},
-                 {"ms", 1000000},
-                 {"s", SERIES_SECOND_NS},
-                 {"m", 60 * SERIES_SECOND_NS},
-                 {"h", 3600 * SERIES_SECOND_NS}};
-
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (strcmp(units[i].name, name) == 0) {
-            return units[i].ns;
-        }
-    }
-    return 0;
-}
-
 /* NULL after refusing the request. It has room for one mark. */
 static struct web_write *begin_write(const struct web_call *call) {
     struct web_write *write = calloc(1, sizeof *write);
@@ -318,14 +295,15 @@ static struct web_write *begin_write(const struct web_call *call) {
 void web_ingest_write(const struct web_call *call) {
     const struct source_set *set = call->web->config.status->set;
     const char *precision = web_influx_parameter(call->request, "precision");
-    int64_t precision_ns = find_precision_ns(precision);
+    int64_t precision_ns =
+        precision[0] == '\0' ? 1 : influxql_unit(qres_cell_of(precision));
     struct web_write *write;
 
     if (!web_influx_begin(call->web, call->exchange) ||
         web_forward_take(call->web, call->request, call->exchange)) {
         return;
     }
-    if (precision_ns == 0) {
+    if (precision_ns == 0 || precision_ns > HOUR_NS) {
         char text[128];
 
         (void)snprintf(text, sizeof text,
