@@ -52,12 +52,15 @@ static void checkpoint(void) {
     struct shared_log_record record = {
         SHARED_LOG_NUMBERED, "x", own.claim.next_sequence, {0}};
     struct qres_buffer payload = {0};
+    struct series_log log;
 
     assert_int_equal(row_batch_encode(&own.batch, &payload), 0);
     record.payload = qres_buffer_view(&payload);
     assert_int_equal(shared_log_add(&own.log, &record, &own.fault), 0);
     assert_int_equal(shared_log_commit(&own.log, &own.fault), 0);
-    assert_int_equal(series_store_checkpoint(own.state, &own.fault), 0);
+    assert_int_equal(series_store_checkpoint(&log, own.state, &own.fault), 0);
+    assert_int_equal(log.streams.items[0].failure.result, 0);
+    series_log_free(&log);
     assert_int_equal(shared_log_release(&own.log, &own.log.end, &own.fault), 0);
     own.claim.next_sequence += own.batch.block.row_count;
     row_batch_free(&own.batch);

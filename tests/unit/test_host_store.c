@@ -168,10 +168,15 @@ static void put_row(struct bench *bench, struct model_row model) {
 static void checkpoint(struct bench *bench, bool releases) {
     struct fault fault = {0};
     struct shared_log_mark mark;
+    struct series_log log;
 
     commit(bench);
     mark = bench->log.end;
-    expect_success(series_store_checkpoint(bench->state, &fault), &fault);
+    expect_success(series_store_checkpoint(&log, bench->state, &fault), &fault);
+    for (size_t i = 0; i < log.streams.count; i++) {
+        assert_int_equal(log.streams.items[i].failure.result, 0);
+    }
+    series_log_free(&log);
     if (releases) {
         expect_success(shared_log_release(&bench->log, &mark, &fault), &fault);
     }

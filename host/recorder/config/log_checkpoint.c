@@ -154,11 +154,9 @@ static void store_logged_series(const char *state, struct fault *damage,
                                 struct checkpoint_report *report) {
     struct series_log log;
     struct fault fault = {0};
-    struct fault ignored = {0}; /* each stream has its own */
 
-    if (series_log_read(&log, state, NULL, &fault) == QRES_OK &&
+    if (series_store_checkpoint(&log, state, &fault) == QRES_OK &&
         log.streams.count != 0) {
-        (void)series_store_checkpoint_log(&log, state, &ignored);
         (void)save_receipts(&log, state, &fault);
     }
     note_result(report, NULL, &fault);

@@ -143,19 +143,15 @@ static int store_stream(const struct logged_stream *logged, const char *state,
     return result;
 }
 
-int series_store_checkpoint_log(struct series_log *log, const char *state,
-                                struct fault *fault) {
-    int result = QRES_OK;
-
+int series_store_checkpoint(struct series_log *log, const char *state,
+                            struct fault *fault) {
+    RETURN_IF_ERROR(series_log_read(log, state, NULL, fault));
     for (uint32_t i = 0; i < log->names.count; i++) {
         const char *stream = (const char *)name_table_at(&log->names, i).text;
         struct fault *own = &log->streams.items[i].failure;
 
-        if (fault_code(own, store_stream(&log->streams.items[i], state, stream,
-                                         own)) != QRES_OK) {
-            result =
-                fault_set(fault, own->result, "%.60s: %s", stream, own->reason);
-        }
+        (void)fault_code(
+            own, store_stream(&log->streams.items[i], state, stream, own));
     }
     /* The rows are stored; the hourly compaction reports what fails here. */
     for (uint32_t i = 0; i < log->names.count; i++) {
@@ -166,16 +162,5 @@ int series_store_checkpoint_log(struct series_log *log, const char *state,
             (void)segment_merge_recent(state, stream, &ignored);
         }
     }
-    return result;
-}
-
-int series_store_checkpoint(const char *state, struct fault *fault) {
-    struct series_log log;
-    int result = series_log_read(&log, state, NULL, fault);
-
-    if (result == QRES_OK) {
-        result = series_store_checkpoint_log(&log, state, fault);
-    }
-    series_log_free(&log);
-    return result;
+    return QRES_OK;
 }

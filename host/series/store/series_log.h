@@ -43,7 +43,7 @@ struct logged_stream {
     uint64_t end_sequence;    /* after its last row */
     struct qres_buffer notes; /* of all records, joined */
     bool is_malformed;        /* its rows cannot be read */
-    struct fault failure;     /* set by series_store_checkpoint_log() */
+    struct fault failure;     /* set by series_store_checkpoint() */
 
     /* Private. */
     struct name_table layout_texts;

@@ -40,14 +40,13 @@ bool series_store_exists(const char *state, const char *stream);
 bool series_store_is_claimed(const char *state, const char *stream);
 
 /*
- * Stores every series row of the write-ahead logs in `state` that no segment
- * has yet. On success the segments are durable. It may be repeated after a
- * crash or an error. It needs several times the size of the logs in memory.
+ * Reads the write-ahead logs in `state` into `log`, which the caller frees, and
+ * durably stores the series rows that no segment has yet. The result is that of
+ * reading; each stream has its own `failure`. It may be repeated after a crash
+ * or an error. It needs several times the size of the logs in memory.
  */
-int series_store_checkpoint(const char *state, struct fault *fault);
-/* The same for logs in memory. Each stream succeeds or fails on its own. */
-int series_store_checkpoint_log(struct series_log *log, const char *state,
-                                struct fault *fault);
+int series_store_checkpoint(struct series_log *log, const char *state,
+                            struct fault *fault);
 
 /* The limits of retention, which a merged segment must not outlive by much. */
 struct series_compaction {
