@@ -20,7 +20,6 @@
 #define WATCH_LASTS   INT64_MAX /* instead of an event's end */
 #define WATCH_NOBODY  SIZE_MAX
 #define WATCH_LEAST_S (6 * 3600) /* a shorter gap is no event */
-#define WATCH_READY_H QRES_WATCH_READY
 
 enum watch_kind { WATCH_MISSING, WATCH_STILL, WATCH_SUSPECT };
 

@@ -18,9 +18,6 @@ struct fields_note {
     char *own;   /* in it: the program's words, or "" */
 };
 
-/* Bytes of the program's words; readers reject a chunk of twice that size. */
-#define FIELDS_NOTE_OWN_MAX ((size_t)1 << 24)
-
 #define FIELDS_NOTE_TEXT    't'
 #define FIELDS_NOTE_REAL    'r'
 #define FIELDS_NOTE_INTEGER 'i'
