@@ -92,8 +92,7 @@ class Site(Influx):
         """With its senders, which would otherwise save their cursors."""
         self.process.send_signal(signal.SIGSTOP)
         self.kill_children()
-        self.process.kill()
-        self.node.end(self.process)
+        self.node.crash(self.process)
 
     def status(self):
         return json.loads(self.ask("GET", "/api/status").text)

@@ -61,13 +61,15 @@ DAY_S = 86400
 NOON = 1797768000  # 2026-12-20T12:00:00Z
 
 # Syncs wait while the file "slow" exists, and fail while "broken" exists.
+# A waiting sync creates "entered".
 CONTROLLED_DISK = """
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 static int run_sync(long call, int fd) {
-    while (access("slow", F_OK) == 0) usleep(1000);
     if (access("broken", F_OK) == 0) return errno = EIO, -1;
+    for (; access("slow", F_OK) == 0; usleep(1000)) close(creat("entered", 0600));
     return (int)syscall(call, fd);
 }
 int fsync(int fd) { return run_sync(SYS_fsync, fd); }
@@ -94,10 +96,6 @@ class Node(Recorder):
         self.environment = self.disk.env() if self.disk else os.environ
         variables = preload_variables(preload, compile_library(NORMAL_PRIORITY))
         return super().start(*words, **variables, **options)
-
-    def load(self, source: Path) -> str:
-        """Compiles a library for `preload`."""
-        return compile_library(source.read_text())
 
     def note_synced(self) -> str:
         """Puts the state on a FaultyDisk, and returns the library for `preload`."""
@@ -139,6 +137,10 @@ class Node(Recorder):
         """Sends SIGTERM, calls `end` and requires a successful exit."""
         process.terminate()
         assert self.end(process) == 0, self.said
+
+    def crash(self, process: Process) -> None:
+        process.kill()
+        self.end(process)
 
     def record(self, text: str, *words: str) -> int:
         return self.end(self.start("--stdin", "x", *words), text)

@@ -68,3 +68,7 @@ def run_at(node, time_s, text, *options):
 
 def segments(node, stream):
     return sorted((node.state / "archive" / stream / "series").glob("*.qres"))
+
+
+def rollups(node):
+    return sorted(node.state.glob("rollups/*/*.rollup"))

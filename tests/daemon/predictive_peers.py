@@ -94,8 +94,7 @@ class Receiver:
         self.node.shut_down(self.process)
 
     def kill(self):
-        self.process.kill()
-        self.node.end(self.process)
+        self.node.crash(self.process)
 
     def report(self):
         return self.node.stream_status().get("predictive", {})

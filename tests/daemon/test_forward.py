@@ -15,7 +15,16 @@ import time
 from pathlib import Path
 
 from forward_peers import T0, Mock, Site, forward, lines, secret_file
-from harness import BUILD, HANG_LIMIT_S, KILLS, ROOT, copy_live_directory, main
+from harness import (
+    BUILD,
+    HANG_LIMIT_S,
+    KILLS,
+    ROOT,
+    compile_library,
+    controlled_disk,
+    copy_live_directory,
+    main,
+)
 
 
 def pair(node):
@@ -128,12 +137,8 @@ def damaged_row_group_costs_only_its_rows(node):
 def unsynced_rows_are_not_sent(node):
     north, central = pair(node)
     central.start()
-    source, trigger = node.folder / "fail.c", node.folder / "fail"
-    source.write_text(
-        "#include <errno.h>\n#include <unistd.h>\nint fdatasync(int fd) {\n"
-        f'if (access("{trigger}", F_OK)) return fsync(fd); errno = EIO; return -1; }}'
-    )
-    north.start(preload=node.load(source)).put(lines(0, 5))
+    trigger = north.node.folder / "broken"
+    north.start(preload=controlled_disk(node)).put(lines(0, 5))
     north.wait(sent=5)
     trigger.touch()
     assert north.ask("POST", "/write", "m n=5i").status == 503
@@ -331,13 +336,12 @@ def size_limit_drops_and_reports_unsent_rows(node):
 
 def full_disk_drops_expired_unsent_rows(node):
     north, _ = expired_pair(node)
-    source = node.folder / "full.c"
-    source.write_text(
+    library = compile_library(
         "#include <sys/statvfs.h>\n"
         "int statvfs64(const char *path, struct statvfs64 *disk) {\n"
         "*disk = (struct statvfs64){.f_frsize = 4096, .f_blocks = 1000}; return 0; }"
     )
-    north.start("--keep-days", "1", preload=node.load(source)).wait(dropped=5)
+    north.start("--keep-days", "1", preload=library).wait(dropped=5)
 
 
 def damaged_segment_is_skipped_and_counted(node):

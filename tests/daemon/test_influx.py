@@ -26,6 +26,7 @@ from harness import (
     BUILD,
     HANG_LIMIT_S,
     KILLS,
+    controlled_disk,
     free_ports,
     main,
     read_response,
@@ -57,8 +58,7 @@ def acknowledged_rows_survive_a_power_cut(node):
         ).status
         == 204
     )
-    server.process.kill()
-    node.end(server.process)
+    node.crash(server.process)
     node.disk.cut_power()
     (row,) = table(node, "m")
     assert datetime.fromisoformat(row.pop("time")).timestamp() == T0
@@ -336,17 +336,8 @@ def bulk_writers_wait_while_live_ones_continue(node):
 
 
 def stalled_disk_is_503(node):
-    stall = node.folder / "stall"
-    source = node.folder / "stall.c"
-    source.write_text(
-        "#include <unistd.h>\n#include <sys/syscall.h>\n"
-        + "".join(
-            f'int {name}(int fd) {{ while (access("stall", F_OK) == 0) usleep(10000); '
-            f"return (int)syscall(SYS_{name}, fd); }}\n"
-            for name in ("fsync", "fdatasync")
-        )
-    )
-    server = Influx(node, preload=node.load(source))
+    stall = node.folder / "slow"
+    server = Influx(node, preload=controlled_disk(node))
     stall.touch()
     response = server.ask("POST", "/write?precision=s", f"m,d=a v=1 {T0}")
     assert response.status == 503 and "did not sync" in response.text, response.text
@@ -508,8 +499,7 @@ def crash_repeatedly(node, draws, kills):
             process = node.start(*options)
         for run in runs:
             run.result()
-    process.kill()
-    node.end(process)
+    node.crash(process)
     return progress()
 
 

@@ -206,8 +206,7 @@ def reports_the_status_of_thousands_of_streams(node):
     )
     wait_for_rows(node, 2000)
     printed = status_text(node).splitlines()
-    process.kill()
-    node.end(process)
+    node.crash(process)
     assert len(printed) == 2002 and printed[-2].startswith(f"{'m' * 230}1999 1 series")
     assert (
         printed[-1] == "limits: 2000 of 100000 series, 2000 of 2000 measurement streams"

@@ -691,8 +691,7 @@ def waits_for_a_full_disk(node: Node) -> None:
 
 
 def waits_for_a_disk_that_is_read_only(node: Node) -> None:
-    source = node.folder / "read_only.c"
-    source.write_text("""
+    library = compile_library("""
         #include <errno.h>
         #include <fcntl.h>
         #include <sys/stat.h>
@@ -722,7 +721,7 @@ def waits_for_a_disk_that_is_read_only(node: Node) -> None:
     lock.touch()
     node.state.mkdir()
     (node.state / "run").mkdir()
-    process = node.start("--stdin", "x", preload=node.load(source))
+    process = node.start("--stdin", "x", preload=library)
     process.write(count(0, 300))
     node.wait_for(lambda: node.stream_status().get("writes") is False)
     lock.unlink()
@@ -747,8 +746,7 @@ def keeps_the_end_of_a_table_on_a_full_disk(node: Node) -> None:
 
 def loses_no_row_with_its_coder(node: Node) -> None:
     """What codes a group is killed halfway."""
-    source = node.folder / "killer.c"
-    source.write_text('''
+    library = compile_library('''
         #include <fcntl.h>
         #include <signal.h>
         #include <stdio.h>
@@ -773,10 +771,9 @@ def loses_no_row_with_its_coder(node: Node) -> None:
         int fsync(int fd) { return sync_or_die(SYS_fsync, fd); }
         int fdatasync(int fd) { return sync_or_die(SYS_fdatasync, fd); }
         ''')
-    preload = node.load(source)
     for first, die_at in ((0, "1"), (2000, "2")):
         (node.folder / "died").unlink(missing_ok=True)
-        process = node.start("--stdin", "x", preload=preload, DIE_AT=die_at)
+        process = node.start("--stdin", "x", preload=library, DIE_AT=die_at)
         for at in range(first, first + 1900, 100):
             process.write(count(at, at + 100))
             time.sleep(0.1)  # rows must trickle in, as from a sensor
@@ -797,8 +794,7 @@ def ends_on_a_slow_disk(node: Node) -> None:
 
 def takes_a_clock_that_is_set(node: Node) -> None:
     """Back by two days, forth by five, and back to where it was."""
-    source = node.folder / "clock.c"
-    source.write_text("""
+    library = compile_library("""
         #include <stdio.h>
         #include <sys/syscall.h>
         #include <sys/time.h>
@@ -837,7 +833,7 @@ def takes_a_clock_that_is_set(node: Node) -> None:
     log = node.folder / "log"
     log.write_text(count(0, 100))
     words = ("--stdin", "x", "--follow", f"y={log}", "--keep-days", "30")
-    process = node.start(*words, preload=node.load(source))
+    process = node.start(*words, preload=library)
     for at, days in enumerate((0, -2, 3, 0)):
         shift.write_text(str(days * 86400))
         process.write(count(100 * at, 100 * at + 100))

@@ -10,7 +10,7 @@ import shutil
 import sys
 import time
 
-from harness import DAY_S, NOON, clock, main, run_at, stamp
+from harness import DAY_S, NOON, clock, compile_library, main, run_at, stamp
 
 
 def days(node):
@@ -113,8 +113,7 @@ def gateway_that_starts_in_1970(node):
 
 def gateway_whose_clock_is_set_forward(node):
     """As when NTP corrects a clock that was restored from the last shutdown."""
-    source = node.folder / "stepped.c"
-    source.write_text("""
+    library = compile_library("""
         #include <sys/syscall.h>
         #include <sys/time.h>
         #include <unistd.h>
@@ -125,7 +124,7 @@ def gateway_whose_clock_is_set_forward(node):
         }
         """)
     words = ("--stdin", "x", "--keep-days", "10")
-    process = node.start(*words, preload=node.load(source))
+    process = node.start(*words, preload=library)
     process.write("v\n1\n")
     node.wait_for(lambda: node.has_safe("x", 1))
     (node.folder / "is-set").touch()

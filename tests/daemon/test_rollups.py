@@ -12,7 +12,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import DAY_S, ROOT, clock, main, run_at, stamp
-from influx_recorder import Influx
+from influx_recorder import Influx, rollups
 from influxql_command import QUIET, T0, command, result, values
 
 KEEP = ("--keep-days", "5", "--keep-hours-days", "100")
@@ -65,10 +65,6 @@ def expire(node, day, *options):
 
 def sources(node):
     return sorted(node.state.glob("archive/[mx]/**/*.qres"))
-
-
-def rollups(node):
-    return sorted(node.state.glob("rollups/*/*.rollup"))
 
 
 def follow_late_rows(node):

@@ -120,8 +120,7 @@ def unwritable_stream_fails_alone(node):
         assert refused.status == 503 and "series of bad" in refused.text, refused.text
         assert column(node, "bad", "v") == ["0", "1"][: run + 1]
         if run == 0:
-            server.process.kill()
-            node.end(server.process)
+            node.crash(server.process)
     obstacle.rmdir()
     fill_log(server, 60, 75)
     assert server.write(f"bad,d=a v=2 {NOON + 2}").status == 204
@@ -156,8 +155,7 @@ def retention_waits_for_rows_in_a_kept_log(node):
     obstacle.mkdir(parents=True)
     server = Influx(node, QRES_CLOCK=clock(NOON))
     assert server.write(f"bad,d=a v=1 {NOON}\nm,d=a v=1 {NOON}").status == 204
-    server.process.kill()
-    node.end(server.process)
+    node.crash(server.process)
     run_at(node, NOON + 60, "")
     (stored,) = segments(node, "m")
     expire_at(node, NOON + 3 * DAY_S, "--keep-size", "1")
@@ -174,8 +172,7 @@ def no_write_is_refused_at_100000_series(node):
         text = "".join(f"m,d=x{i}y {fields} {NOON + step}\n" for i in range(10000))
         assert post(server, text).status == 204
     assert (node.state / "wal/0.wal").read_bytes().count(b"d=x77y") == 2
-    server.process.kill()
-    node.end(server.process)
+    node.crash(server.process)
     assert len(column(node, "m", "f9")) == 40000
 
 
@@ -184,8 +181,7 @@ def damaged_definition_loses_no_other_record(node):
     for i in range(6):
         line = f'm,d=first v={i},pad="{"x" * 5000}" {NOON + i}'
         assert server.write(line).status == 204
-    server.process.kill()
-    node.end(server.process)
+    node.crash(server.process)
     log = node.state / "wal/0.wal"
     assert log.read_bytes().count(b"d=first") == 3
     log.write_bytes(log.read_bytes().replace(b"d=first", b"d=wrong", 2))

@@ -32,8 +32,7 @@ def log_rows(node):
 
 def crash_with_logged_rows(node):
     process, rows = log_rows(node)
-    process.kill()
-    node.end(process)
+    node.crash(process)
     return rows
 
 

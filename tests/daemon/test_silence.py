@@ -49,8 +49,7 @@ class Site(Influx):
         return self.alerts()
 
     def crash(self) -> None:
-        self.process.kill()
-        self.node.end(self.process)
+        self.node.crash(self.process)
 
 
 def rows(stream: str, devices: Iterable[str], times: Iterable[int]) -> str:

@@ -16,7 +16,7 @@ import termios
 import time
 import urllib.request
 
-from harness import BUILD, count, free_ports, main
+from harness import BUILD, compile_library, controlled_disk, count, free_ports, main
 
 HEAD = "a,b\n"
 
@@ -44,12 +44,6 @@ def replace(path, text):
 def append(path, text):
     with path.open("a") as file:
         file.write(text)
-
-
-def preload(node, name, source):
-    path = node.folder / f"{name}.c"
-    path.write_text(source)
-    return node.load(path)
 
 
 # ---- a followed file is identified by its content ---------------------------
@@ -258,26 +252,7 @@ def unreadable_position_repeats_nothing(node):
 
 def stop_during_a_slow_retry(node):
     """Lines that were read during the retry are written before the end."""
-    library = preload(
-        node,
-        "stalling",
-        """
-        #include <errno.h>
-        #include <fcntl.h>
-        #include <unistd.h>
-        int fdatasync(int fd) {
-            if (access("broken", F_OK) == 0) {
-                errno = EIO;
-                return -1;
-            }
-            while (access("stalled", F_OK) == 0) {
-                close(open("entered", O_CREAT, 0600));
-                usleep(10000);
-            }
-            return 0;
-        }
-        """,
-    )
+    library = controlled_disk(node)
     log = node.folder / "log"
     log.write_text(HEAD + count(0, 3))
     process = node.start("--follow", f"x={log}", preload=library)
@@ -285,13 +260,13 @@ def stop_during_a_slow_retry(node):
     (node.folder / "broken").touch()
     append(log, count(3, 6))
     node.hear(process, "writing failed")
-    (node.folder / "broken").rename(node.folder / "stalled")
+    (node.folder / "broken").rename(node.folder / "slow")
     node.wait_for((node.folder / "entered").exists)
     append(log, count(6, 12))
     node.wait_for(lambda: node.stream_status()["rows_read"] == 12)
     process.terminate()
     time.sleep(6.5)  # longer than the recorder retries a failing disk at its end
-    (node.folder / "stalled").unlink()
+    (node.folder / "slow").unlink()
     assert node.end(process) == 0, node.said
     assert node.rows() == table((0, 12))
 
@@ -308,9 +283,7 @@ def stream_fed_by_other_means_between_runs(node):
 
 
 def read_error_is_reported_and_repeats_nothing(node):
-    library = preload(
-        node,
-        "unreadable",
+    library = compile_library(
         """
         #include <errno.h>
         #include <stdio.h>
@@ -430,9 +403,7 @@ def serial_port_that_is_plugged_in_again(node):
 
 def serial_port_opened_within_a_line(node):
     """The mock gives a terminal modem lines, and stops the clock of libuv."""
-    library = preload(
-        node,
-        "uart",
+    library = compile_library(
         """
         #include <sys/syscall.h>
         #include <asm/ioctls.h>

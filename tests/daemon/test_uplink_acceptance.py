@@ -43,11 +43,6 @@ def await_frames(node, count):
     node.wait_for(lambda: received() >= count)
 
 
-def kill(node, process):
-    process.kill()
-    node.end(process)
-
-
 def deliver(node, broker, messages, rng):
     """Restarts the recorder often. It learns NEW once frames wait for it."""
     size, schemas = len(messages) // RESTARTS + 1, [OLD]
@@ -60,7 +55,7 @@ def deliver(node, broker, messages, rng):
         if any(device["frames_waiting"] for device in devices(node).values()):
             schemas = [OLD, NEW]
         broker.publish(part[first:second])  # in flight when the recorder ends
-        (Node.shut_down if number % 3 == 1 else kill)(node, process)
+        (Node.shut_down if number % 3 == 1 else Node.crash)(node, process)
         broker.publish(part[second:])  # kept by the broker
     expect(schemas, [OLD, NEW])
 

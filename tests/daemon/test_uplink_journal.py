@@ -45,11 +45,6 @@ def seeded():
     return random.Random(seed)
 
 
-def kill(node, process):
-    process.kill()
-    node.end(process)
-
-
 def send(port, frames):
     expect(post(port, lines(frames), kind="text/plain")[0], 200)
 
@@ -89,7 +84,7 @@ def kills_lose_no_mqtt_message(node):
             part = frames[len(frames) * i // KILLS : len(frames) * (i + 1) // KILLS]
             broker.publish(("up", frame.chirpstack()) for frame in part)
             time.sleep(rng.choice([0, rng.uniform(0, 0.05), rng.uniform(0.15, 0.4)]))
-            kill(node, process)
+            node.crash(process)
         process = start(node, broker.url, "x=up", options=options)
         await_rows(node, ROWS_PER_KILL * KILLS)
         node.shut_down(process)
@@ -149,7 +144,7 @@ def a_replay_stores_only_the_last_rows(node):
     node.wait_for(lambda: node.stream_status()["rows_safe"] >= 200)
     send(port, frames[-4:])
     before = node.stream_status()["rows_safe"]
-    kill(node, process)
+    node.crash(process)
     process = serve(node, port)
     await_rows(node, 240)
     status = node.stream_status()
@@ -168,7 +163,7 @@ def a_growing_journal_is_replaced(node):
     node.wait_for(lambda: journal(node).read_bytes()[20:21] == b"S")
     send(port, frames[10:])
     assert journal(node).stat().st_size < 200_000
-    kill(node, process)
+    node.crash(process)
     (journal(node).parent / ".journal.abcdef").write_text("leftover")
     process = serve(node, port)
     await_rows(node, 100)
@@ -193,7 +188,7 @@ def a_failing_disk_acknowledges_nothing(node):
     send(port, frames[5:9])
     journal(node).unlink()
     send(port, frames[9:])
-    kill(node, process)
+    node.crash(process)
     record(node, "")
     check_rows(node, range(60))
 
@@ -218,7 +213,7 @@ def mqtt_waits_for_the_journal(node):
         expect((proxy.acknowledged, devices(node)), (0, {}))
         (node.folder / "broken").unlink()
         node.wait_for(lambda: proxy.acknowledged >= len(frames))
-        kill(node, process)
+        node.crash(process)
     record(node, "")
     check_rows(node, range(20))
 
@@ -270,7 +265,7 @@ def waiting_journal(node):
     for part in frames[:4], frames[4:8], frames[8:]:
         send(port, part)
         ends.append(journal(node).stat().st_size)
-    kill(node, process)
+    node.crash(process)
     return journal(node).read_bytes()[: ends[2]], ends
 
 

@@ -112,8 +112,7 @@ def a_crash_keeps_the_frames_that_wait(node):
     for part in frames[:1], frames[1:5], frames[5:6], frames[6:]:
         process = serve(node, port, *options(SCHEMA))
         expect(post(port, lines(part), kind="text/plain")[0], 200)
-        process.kill()
-        node.end(process)
+        node.crash(process)
     record(node, "", *options(SCHEMA))
     check_minutes(node, minutes, "slower")
 
@@ -154,8 +153,7 @@ def a_silent_device_does_not_keep_its_rows(node):
     check_minutes(node, range(50))
     process = serve(node, port, *options(SCHEMA), QRES_CLOCK=f"{now},{now},10000")
     node.hear(process, "10 rows with a doubtful time")
-    process.kill()
-    node.end(process)
+    node.crash(process)
     record(node, "", *options(SCHEMA))
     check_minutes(node, range(60))
 

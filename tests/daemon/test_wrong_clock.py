@@ -10,6 +10,7 @@ import sys
 from pathlib import Path
 
 from harness import DAY_S, NOON, Node, clock, compile_library, main, stamp, trust_clock
+from influx_recorder import rollups
 
 KEEP = ("--keep-days", "30")
 ROLLUPS = ("--keep-days", "5", "--keep-hours-days", "40", "--watch-days", "0")
@@ -191,10 +192,6 @@ def resumes_after_a_long_stop(node: Node) -> None:
 def keep_size_holds_after_a_jump(node: Node) -> None:
     fill(node)
     assert expire(node, 3650, "--keep-size", "1") == [100]
-
-
-def rollups(node: Node) -> list[Path]:
-    return sorted(node.state.glob("rollups/*/*.rollup"))
 
 
 def retained_rollups_survive(node: Node) -> None:
