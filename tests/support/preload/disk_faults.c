@@ -8,7 +8,7 @@
  *   plan      "FIRST END ERRNO CRASH EVICT": calls FIRST to END - 1 fail; any
  *             process that makes call CRASH or a later one is killed
  *   calls     one record of RECORD_SIZE bytes for each write, truncation,
- *             sync, rename and link
+ *             sync, rename and link, and with $DISK_REMOVALS for each removal
  *   f<inode>  the durable content of a file
  *   d<inode>  the durable entries of a directory
  *   l<inode>  a mask of the bytes that a failed sync has dropped
@@ -356,4 +356,29 @@ int link(const char *from, const char *to) {
         call.error != 0 ? -1 : linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
 
     return (int)(is_counted ? end_call(&call, result) : result);
+}
+
+int unlinkat(int directory, const char *name, int flags) {
+    char link_path[PATH_SIZE];
+    char path[2 * PATH_SIZE];
+    struct call call = {.error = 0};
+    bool is_relative = directory != AT_FDCWD && name[0] != '/';
+    bool is_counted;
+    long result;
+
+    (void)snprintf(path, sizeof path, "%s/%s", fd_path(link_path, directory),
+                   name);
+    is_counted = getenv("DISK_REMOVALS") != NULL &&
+                 begin_on_path(&call, "remove", is_relative ? path : name);
+    result =
+        call.error != 0 ? -1 : syscall(SYS_unlinkat, directory, name, flags);
+    return (int)(is_counted ? end_call(&call, result) : result);
+}
+
+int unlink(const char *path) {
+    return unlinkat(AT_FDCWD, path, 0);
+}
+
+int rmdir(const char *path) {
+    return unlinkat(AT_FDCWD, path, AT_REMOVEDIR);
 }
