@@ -5,25 +5,60 @@
  */
 #include "iql_catalog.h"
 #include "iql_output.h"
+#include "iql_parser.h"
 #include "iql_select.h"
 #include "iql_show.h"
 
 #define SPILL_PER_POINT 128 /* bytes */
 
+static void skip_statement(struct iql_lexer *lexer,
+                           struct iql_statement *statement) {
+    statement->database = (const char *)iql_identifier(lexer).text;
+    while (lexer->token != IQL_TOKEN_END && !iql_is_at(lexer, ";")) {
+        iql_next(lexer);
+    }
+}
+
+static void run_select(struct iql_query *query, struct iql_statement *statement,
+                       struct iql_output *output) {
+    if (statement->target != NULL) {
+        iql_fail(query, "unsupported clause INTO");
+    } else {
+        iql_select(query, statement, output);
+    }
+}
+
+static const struct iql_form statement_forms[] = {
+    {"SELECT", iql_parse_select, run_select, IQL_READS, IQL_SELECT},
+    {"SHOW DATABASES", iql_parse_show, iql_show, IQL_READS, IQL_SHOW_DATABASES},
+    {"SHOW RETENTION POLICIES", iql_parse_show, iql_show, IQL_READS,
+     IQL_SHOW_RETENTION_POLICIES},
+    {"SHOW MEASUREMENTS", iql_parse_show, iql_show, IQL_READS,
+     IQL_SHOW_MEASUREMENTS},
+    {"SHOW SERIES", iql_parse_show, iql_show, IQL_READS, IQL_SHOW_SERIES},
+    {"SHOW FIELD KEYS", iql_parse_show, iql_show, IQL_READS,
+     IQL_SHOW_FIELD_KEYS},
+    {"SHOW TAG KEYS", iql_parse_show, iql_show, IQL_READS, IQL_SHOW_TAG_KEYS},
+    {"SHOW TAG VALUES", iql_parse_show, iql_show, IQL_READS,
+     IQL_SHOW_TAG_VALUES},
+    {"CREATE DATABASE", skip_statement, NULL, IQL_CREATES, IQL_OTHER},
+    {0},
+};
+
 static void run_statement(struct iql_query *query,
                           struct iql_statement *statement,
                           struct iql_output *output) {
     query->point_count = 0;
-    query->omits_expired = false;
     iql_output_begin_statement(output);
-    if (iql_check(query, query_control_check(&query->control))) {
-        if (statement->kind == IQL_SELECT) {
-            iql_select(query, statement, output);
-        } else if (statement->kind != IQL_CREATE_DATABASE) {
-            iql_show(query, statement, output);
-        }
+    if (iql_check(query, query_control_check(&query->control)) &&
+        statement->form->run != NULL) {
+        statement->form->run(query, statement, output);
+    }
+    if (statement->access != IQL_READS) {
+        iql_catalog_close(query); /* the next statement sees the change */
     }
     iql_output_end_statement(output);
+    name_table_free(&query->warnings);
 }
 
 int influxql_run(const struct influxql_request *request, struct fault *fault) {
@@ -34,7 +69,7 @@ int influxql_run(const struct influxql_request *request, struct fault *fault) {
     QRES_ASSERT(request->write != NULL && request->epoch_ns >= 0);
     query_control_start(&query.control, request->timeout_s);
     query.control.spill_max = SPILL_PER_POINT * request->point_max;
-    statement = iql_parse(&query);
+    statement = iql_parse(&query, statement_forms);
     for (; statement != NULL && iql_is_ok(&query);
          statement = statement->next) {
         run_statement(&query, statement, &output);

@@ -2,7 +2,7 @@
  * influxql.h: runs InfluxQL statements on the recorder's archive.
  *
  * Module: influxql. `qres query` and the HTTP API both use it. The language is
- * described in docs/reference/influxql.md. Nothing is written to the archive.
+ * described in docs/reference/influxql.md.
  */
 #ifndef QRES_INFLUXQL_H
 #define QRES_INFLUXQL_H
@@ -21,11 +21,15 @@ enum influxql_format {
 struct influxql_request {
     const char *state; /* directory */
     struct qres_cell text;
-    const char *database; /* the name that SHOW DATABASES returns; or NULL */
+    const char *database; /* the default of the statements; NULL or "": none */
+    const char *policy;   /* the same */
+    const char
+        *parameters; /* a JSON object with the values of $NAME; the same */
     int64_t now_ns;
     int64_t epoch_ns; /* the unit of timestamps; 0: RFC 3339 */
     enum influxql_format format;
-    bool is_read_only;  /* refuses even CREATE DATABASE, which has no effect */
+    bool is_read_only;  /* refuses all but SHOW, and SELECT without INTO */
+    bool is_cross_site; /* refuses what can delete or replace rows */
     unsigned timeout_s; /* 0: no limit */
     uint64_t point_max; /* for each statement */
     output_sink *write;

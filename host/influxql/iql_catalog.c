@@ -42,6 +42,18 @@ void iql_catalog_find(struct iql_query *query, const struct iql_node *pattern,
     dir_list_close(&streams);
 }
 
+void iql_catalog_streams(struct iql_query *query,
+                         const struct iql_statement *statement,
+                         struct qres_cell measurement,
+                         struct name_table *streams) {
+    char stream[STREAM_NAME_SIZE];
+
+    (void)statement;
+    if (stream_name_escape(measurement, stream)) {
+        (void)iql_add_name(query, streams, qres_cell_of(stream));
+    }
+}
+
 bool iql_catalog_has_files(const struct iql_query *query,
                            struct qres_cell name) {
     const char *state = query->request->state;

@@ -14,6 +14,15 @@
  */
 void iql_catalog_find(struct iql_query *query, const struct iql_node *pattern,
                       struct name_table *names);
+/*
+ * Adds the stored names of the streams that the sources of a statement select
+ * for one measurement. A source without a policy means the default policy in
+ * SELECT, and every policy in other statements.
+ */
+void iql_catalog_streams(struct iql_query *query,
+                         const struct iql_statement *statement,
+                         struct qres_cell measurement,
+                         struct name_table *streams);
 /* Whether a measurement has rows outside the log. It opens no file. */
 bool iql_catalog_has_files(const struct iql_query *query,
                            struct qres_cell name);

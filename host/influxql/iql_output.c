@@ -16,12 +16,6 @@
 
 #define FLUSH_SIZE ((size_t)256 << 10)
 
-static const char expired_warning[] =
-    "retention has deleted rows in this time range; their rollups are used "
-    "only "
-    "for count, sum, mean, min, max and spread in buckets of complete UTC "
-    "hours";
-
 static enum influxql_format format_of(const struct iql_output *output) {
     return output->query->request->format;
 }
@@ -317,8 +311,11 @@ void iql_output_end_statement(struct iql_output *output) {
         output->text.size = output->statement_start;
         output->has_series = false;
     }
-    if (query->omits_expired && query->request->on_warning != NULL) {
-        query->request->on_warning(query->request->context, expired_warning);
+    for (uint32_t i = 0;
+         i < query->warnings.count && query->request->on_warning != NULL; i++) {
+        query->request->on_warning(
+            query->request->context,
+            (const char *)name_table_at(&query->warnings, i).text);
     }
     if (format_of(output) != INFLUXQL_JSON) {
         return;
@@ -327,10 +324,12 @@ void iql_output_end_statement(struct iql_output *output) {
     if (!iql_is_ok(query)) {
         put(output, ",\"error\":");
         put_string(output, qres_cell_of(query->control.fault.reason));
-    } else if (query->omits_expired) {
-        put(output, ",\"messages\":[{\"level\":\"warning\",\"text\":");
-        put_string(output, qres_cell_of(expired_warning));
-        put(output, "}]");
+    }
+    for (uint32_t i = 0; i < query->warnings.count; i++) {
+        put(output, i == 0 ? ",\"messages\":[" : ",");
+        put(output, "{\"level\":\"warning\",\"text\":");
+        put_string(output, name_table_at(&query->warnings, i));
+        put(output, i + 1 == query->warnings.count ? "}]" : "}");
     }
     put(output, "}");
 }

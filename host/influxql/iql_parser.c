@@ -3,13 +3,13 @@
  *
  * Module: influxql.
  */
-#include "iql_expression.h"
+#include "iql_parser.h"
 
 static void release_statement(void *memory) {
     time_zone_close(((struct iql_statement *)memory)->zone);
 }
 
-static struct iql_statement *make_statement(struct iql_query *query) {
+struct iql_statement *iql_make_statement(struct iql_query *query) {
     return iql_allocate(query, sizeof(struct iql_statement), release_statement);
 }
 
@@ -19,28 +19,38 @@ static void refuse_statement(struct iql_lexer *lexer, size_t start) {
                                    lexer->end - start};
 
     iql_fail(lexer->query,
-             "unsupported statement %.*s; expected SELECT, or SHOW with "
-             "DATABASES, RETENTION POLICIES, "
-             "MEASUREMENTS, SERIES, FIELD KEYS, TAG KEYS or TAG VALUES",
+             "unsupported statement %.*s; the InfluxQL reference of "
+             "QRES lists the supported ones",
              IQL_SHOWN(text));
 }
 
 /* ---- clauses ------------------------------------------------------------ */
 
-/* A database and a retention policy before the name are ignored. */
-static struct iql_node *parse_measurement(struct iql_lexer *lexer) {
-    struct iql_node node = {.kind = IQL_NAME};
+/* [[DATABASE.][POLICY].]NAME, with :MEASUREMENT or a pattern as the name. */
+static void parse_measurement(struct iql_lexer *lexer, bool is_target,
+                              struct iql_source *source) {
+    for (unsigned part = 0; iql_is_ok(lexer->query); part++) {
+        struct iql_node node = {.kind = IQL_NAME};
 
-    for (unsigned part = 0; part == 0 || (part < 3 && iql_accept(lexer, "."));
-         part++) {
-        if (iql_is_at(lexer, "/")) {
-            return iql_parse_regex(lexer);
+        if (!is_target && iql_is_at(lexer, "/")) {
+            source->measurement = iql_parse_regex(lexer);
+            return;
+        }
+        if (is_target && part != 0 && iql_accept(lexer, ":")) {
+            iql_expect(lexer, "MEASUREMENT");
+            return;
         }
         if (part != 1 || !iql_is_at(lexer, ".")) {
             node.name = iql_identifier(lexer);
         }
+        if (part == 2 || !iql_accept(lexer, ".")) {
+            source->measurement = iql_make_node(lexer->query, node);
+            return;
+        }
+        source->database = source->policy;
+        source->policy =
+            node.name.size != 0 ? (const char *)node.name.text : NULL;
     }
-    return iql_make_node(lexer->query, node);
 }
 
 static void parse_fill(struct iql_lexer *lexer,
@@ -139,12 +149,13 @@ static void parse_sources(struct iql_lexer *lexer,
             return;
         }
         if (statement->kind != IQL_SELECT || !iql_accept(lexer, "(")) {
-            source->measurement = parse_measurement(lexer);
+            parse_measurement(lexer, false, source);
         } else if (depth == IQL_SUBQUERY_MAX) {
             iql_fail(lexer->query,
                      "subqueries exceed the nesting limit of %d levels",
                      IQL_SUBQUERY_MAX);
-        } else if ((source->subquery = make_statement(lexer->query)) != NULL) {
+        } else if ((source->subquery = iql_make_statement(lexer->query)) !=
+                   NULL) {
             iql_expect(lexer, "SELECT");
             parse_select(lexer, source->subquery, depth + 1);
             iql_expect(lexer, ")");
@@ -156,10 +167,15 @@ static void parse_sources(struct iql_lexer *lexer,
 
 static void parse_select(struct iql_lexer *lexer,
                          struct iql_statement *statement, unsigned depth) {
+    statement->kind = IQL_SELECT;
     statement->fields = iql_parse_list(lexer, true);
-    if (iql_is_at(lexer, "INTO")) {
-        iql_fail(lexer->query,
-                 "unsupported clause INTO; queries are read-only");
+    if (depth == 0 && iql_accept(lexer, "INTO")) {
+        statement->access = IQL_CHANGES;
+        statement->target =
+            iql_allocate(lexer->query, sizeof *statement->target, NULL);
+        if (statement->target != NULL) {
+            parse_measurement(lexer, true, statement->target);
+        }
     }
     iql_expect(lexer, "FROM");
     parse_sources(lexer, statement, depth);
@@ -186,6 +202,15 @@ static void parse_select(struct iql_lexer *lexer,
 }
 
 /* NOLINTEND(misc-no-recursion) */
+
+void iql_parse_select(struct iql_lexer *lexer,
+                      struct iql_statement *statement) {
+    parse_select(lexer, statement, 0);
+}
+
+void iql_parse_from(struct iql_lexer *lexer, struct iql_statement *statement) {
+    parse_sources(lexer, statement, 0);
+}
 
 /* ---- other statements --------------------------------------------------- */
 
@@ -214,38 +239,9 @@ static void parse_keys(struct iql_lexer *lexer,
     }
 }
 
-/* IQL_SELECT if the subject is not supported. */
-static enum iql_statement_kind parse_subject(struct iql_lexer *lexer) {
-    static const struct {
-        const char *first;
-        const char *second;
-        enum iql_statement_kind kind;
-    } subjects[] = {{"DATABASES", NULL, IQL_SHOW_DATABASES},
-                    {"RETENTION", "POLICIES", IQL_SHOW_RETENTION_POLICIES},
-                    {"MEASUREMENTS", NULL, IQL_SHOW_MEASUREMENTS},
-                    {"SERIES", NULL, IQL_SHOW_SERIES},
-                    {"FIELD", "KEYS", IQL_SHOW_FIELD_KEYS},
-                    {"TAG", "KEYS", IQL_SHOW_TAG_KEYS},
-                    {"TAG", "VALUES", IQL_SHOW_TAG_VALUES}};
-
-    for (size_t i = 0; i < sizeof subjects / sizeof subjects[0]; i++) {
-        struct iql_lexer ahead = *lexer;
-
-        if (iql_accept(&ahead, subjects[i].first) &&
-            (subjects[i].second == NULL ||
-             iql_accept(&ahead, subjects[i].second)) &&
-            !iql_is_at(&ahead, "EXACT") && !iql_is_at(&ahead, "CARDINALITY")) {
-            *lexer = ahead;
-            return subjects[i].kind;
-        }
-    }
-    return IQL_SELECT;
-}
-
-static void parse_show(struct iql_lexer *lexer,
-                       struct iql_statement *statement) {
+void iql_parse_show(struct iql_lexer *lexer, struct iql_statement *statement) {
     if (iql_accept(lexer, "ON")) {
-        (void)iql_identifier(lexer);
+        statement->database = (const char *)iql_identifier(lexer).text;
     }
     if (statement->kind < IQL_SHOW_MEASUREMENTS) {
         return;
@@ -273,36 +269,54 @@ static bool is_at_end(const struct iql_lexer *lexer) {
     return lexer->token == IQL_TOKEN_END || iql_is_at(lexer, ";");
 }
 
+/* Skips all of the keywords, or none. */
+static bool accept_keywords(struct iql_lexer *lexer, const char *keywords) {
+    struct iql_lexer ahead = *lexer;
+
+    while (*keywords != '\0') {
+        char word[16] = "";
+        size_t size = strcspn(keywords, " ");
+
+        QRES_ASSERT(size < sizeof word);
+        if (!iql_accept(&ahead, memcpy(word, keywords, size))) {
+            return false;
+        }
+        keywords += size + (keywords[size] == ' ');
+    }
+    *lexer = ahead;
+    return true;
+}
+
 static void parse_statement(struct iql_lexer *lexer,
+                            const struct iql_form *form,
                             struct iql_statement *statement) {
     size_t start = lexer->start;
 
-    if (iql_accept(lexer, "SELECT")) {
-        parse_select(lexer, statement, 0);
-        return;
+    while (form->keywords != NULL && !accept_keywords(lexer, form->keywords)) {
+        form++;
     }
-    if (iql_accept(lexer, "SHOW")) {
-        statement->kind = parse_subject(lexer);
-    } else if (iql_accept(lexer, "CREATE") && iql_accept(lexer, "DATABASE") &&
-               !is_at_end(lexer)) {
-        statement->kind = IQL_CREATE_DATABASE;
-    }
-    if (statement->kind >= IQL_SHOW_DATABASES) {
-        parse_show(lexer, statement);
-        return;
-    }
-    while (!is_at_end(lexer)) {
-        iql_next(lexer);
-    }
-    if (statement->kind != IQL_CREATE_DATABASE) {
+    if (form->keywords == NULL) {
+        while (!is_at_end(lexer)) {
+            iql_next(lexer);
+        }
         refuse_statement(lexer, start);
-    } else if (lexer->query->request->is_read_only) {
+        return;
+    }
+    statement->form = form;
+    statement->kind = form->kind;
+    statement->access = form->access;
+    if (form->parse != NULL) {
+        form->parse(lexer, statement);
+    }
+    if (statement->access != IQL_READS && lexer->query->request->is_read_only) {
         (void)fault_set(&lexer->query->control.fault, QRES_E_STATE,
-                        "CREATE DATABASE requires write access");
+                        "%s%s requires write access", form->keywords,
+                        form->access == IQL_READS ? " INTO" : "");
     }
 }
 
-struct iql_statement *iql_parse(struct iql_query *query) {
+struct iql_statement *iql_parse(struct iql_query *query,
+                                const struct iql_form *forms) {
     struct iql_lexer lexer = {.query = query, .source = query->request->text};
     struct iql_statement *first = NULL;
     struct iql_statement **link = &first;
@@ -315,10 +329,10 @@ struct iql_statement *iql_parse(struct iql_query *query) {
     iql_next(&lexer);
     while (lexer.token != IQL_TOKEN_END && iql_is_ok(query)) {
         if (iql_accept(&lexer, ";") ||
-            (*link = make_statement(query)) == NULL) {
+            (*link = iql_make_statement(query)) == NULL) {
             continue;
         }
-        parse_statement(&lexer, *link);
+        parse_statement(&lexer, forms, *link);
         link = &(*link)->next;
         if (!is_at_end(&lexer)) {
             iql_unexpected(&lexer, "; or the end");

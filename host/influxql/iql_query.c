@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#define IQL_WARNING_MAX 16 /* of a statement */
+
 struct iql_block {
     struct iql_block *previous;
     void (*release)(void *memory);
@@ -24,6 +26,18 @@ void iql_fail(struct iql_query *query, const char *format, ...) {
     (void)vsnprintf(reason, sizeof reason, format, arguments);
     va_end(arguments);
     (void)fault_set(&query->control.fault, QRES_E_ARG, "%s", reason);
+}
+
+void iql_warn(struct iql_query *query, const char *format, ...) {
+    char text[1024];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    if (query->warnings.count < IQL_WARNING_MAX) {
+        (void)iql_add_name(query, &query->warnings, qres_cell_of(text));
+    }
 }
 
 bool iql_add_points(struct iql_query *query, uint64_t count) {

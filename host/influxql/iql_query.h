@@ -26,7 +26,7 @@ struct iql_query {
     struct iql_catalog *catalog;
     uint64_t point_count; /* of the current statement */
     unsigned regex_count;
-    bool omits_expired; /* see struct stream_snapshot */
+    struct name_table warnings; /* of the current statement */
 };
 
 static inline bool iql_is_ok(const struct iql_query *query) {
@@ -48,6 +48,9 @@ static inline bool iql_check(struct iql_query *query, int result) {
 
 /* Records that the statement is invalid. */
 void iql_fail(struct iql_query *query, const char *format, ...)
+    PRINTF_LIKE(2, 3);
+/* Adds a warning to the result of the statement, unless it has it or many. */
+void iql_warn(struct iql_query *query, const char *format, ...)
     PRINTF_LIKE(2, 3);
 /* Counts points against the limit. Returns whether there has been no error. */
 bool iql_add_points(struct iql_query *query, uint64_t count);

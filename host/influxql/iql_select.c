@@ -128,7 +128,12 @@ static void read_measurement(const struct iql_plan *plan,
     }
     (void)stream_snapshot_read(snapshot, demand.range, demand.order,
                                &demand.request);
-    plan->query->omits_expired |= snapshot->omits_expired;
+    if (snapshot->omits_expired) {
+        iql_warn(plan->query,
+                 "retention has deleted rows in this time range; their "
+                 "rollups are used only for count, sum, mean, min, max and "
+                 "spread in buckets of complete UTC hours");
+    }
 }
 
 /*

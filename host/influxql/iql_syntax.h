@@ -71,6 +71,8 @@ struct iql_node {
 };
 
 struct iql_source {
+    const char *database; /* NULL if the text names none, as is `policy` */
+    const char *policy;
     struct iql_node *measurement; /* a name or a regular expression; or NULL */
     struct iql_statement *subquery;
     struct iql_plan *plan; /* of the subquery; set by planning */
@@ -78,8 +80,8 @@ struct iql_source {
 };
 
 enum iql_statement_kind {
+    IQL_OTHER,
     IQL_SELECT,
-    IQL_CREATE_DATABASE,
     IQL_SHOW_DATABASES,
     IQL_SHOW_RETENTION_POLICIES,
     IQL_SHOW_MEASUREMENTS,
@@ -87,6 +89,12 @@ enum iql_statement_kind {
     IQL_SHOW_FIELD_KEYS,
     IQL_SHOW_TAG_KEYS,
     IQL_SHOW_TAG_VALUES
+};
+
+enum iql_access {
+    IQL_READS,
+    IQL_CREATES, /* requires write access, but cannot cost any row */
+    IQL_CHANGES
 };
 
 enum iql_fill { FILL_NULL, FILL_NONE, FILL_PREVIOUS, FILL_LINEAR, FILL_NUMBER };
@@ -107,7 +115,13 @@ static inline bool iql_limit_has(struct iql_limit limit, uint64_t index) {
 }
 
 struct iql_statement {
+    const struct iql_form *form; /* NULL inside another statement */
     enum iql_statement_kind kind;
+    enum iql_access access;
+    const char *database; /* of ON; or NULL */
+    void *details;        /* what only its form needs; from iql_allocate() */
+    /* Of INTO; or NULL. It has no `measurement` for :MEASUREMENT. */
+    struct iql_source *target;
     struct iql_node *fields; /* also the keys of WITH KEY */
     bool excludes_keys;      /* WITH KEY != or !~ */
     struct iql_source *sources;
@@ -122,11 +136,6 @@ struct iql_statement {
     struct time_zone *zone; /* NULL: UTC */
     struct iql_statement *next;
 };
-
-/*
- * The statements of the request. They are valid only if the query has no error.
- */
-struct iql_statement *iql_parse(struct iql_query *query);
 
 /* Both return NULL after any error. */
 struct iql_node *iql_make_node(struct iql_query *query, struct iql_node node);
