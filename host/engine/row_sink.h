@@ -46,8 +46,9 @@ enum read_order {
 /* What all stages of a query share. */
 struct query_control {
     struct fault fault;
-    unsigned timeout_s; /* 0: no limit */
-    uint64_t spill_max; /* bytes of rows that a sorter holds; 0: no limit */
+    struct fault damage; /* the first reason why a read was incomplete */
+    unsigned timeout_s;  /* 0: no limit */
+    uint64_t spill_max;  /* bytes of rows that a sorter holds; 0: no limit */
     int64_t start_ms;
     unsigned step_count;
 };
