@@ -14,6 +14,7 @@
 
 #include "cadence_scan.h"
 #include "child_process.h"
+#include "directory_owner.h"
 #include "log_checkpoint.h"
 #include "fit_child.h"
 #include "forward_child.h"
@@ -25,6 +26,7 @@
 #include "run_result.h"
 #include "settings_show.h"
 #include "state_folder.h"
+#include "verdicts.h"
 #include "wall_clock.h"
 #include "qresd_options.h"
 
@@ -149,8 +151,9 @@ static int record(struct recorder *recorder) {
 }
 
 /* Without a source, a misspelt state directory would go unnoticed. */
-static int maintain(const struct qresd_options *options, const char *state) {
+static int maintain(const struct qresd_options *options, char *state) {
     const struct settings *settings = options->settings;
+    struct fault fault = {0};
     bool has_source = settings->count != 0 || settings->join_count != 0 ||
                       settings_accept_measurements(settings);
 
@@ -158,6 +161,12 @@ static int maintain(const struct qresd_options *options, const char *state) {
         news("%s: cannot open the state directory: %s; check --state", state,
              strerror(errno));
         return QRES_E_IO;
+    }
+    /* A recorder's own maintenance keeps the user of that recorder. */
+    if (getenv(VERDICT_ALERTS_VARIABLE) == NULL &&
+        directory_owner_adopt(state, &fault) != QRES_OK) {
+        news("%s: %s", state, fault.reason);
+        return fault.result;
     }
     if (options->trust_clock) {
         RETURN_IF_ERROR(tending_trust_clock(state));
