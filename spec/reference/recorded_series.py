@@ -16,6 +16,7 @@ crc32c: Any = qres_reference.crc32c
 read_chunk: Any = qres_reference.read_chunk
 
 FLOAT, INTEGER, UNSIGNED, BOOLEAN, STRING = range(1, 6)
+OWN_TIME, UNTAGGED_POINT = 1, 2
 SEGMENT_NAME = re.compile(r"(\d{6})\d\d-(\d{6})\d\d_(\d+)-(\d+)_\d{8}\.qres")
 NOTE_START = b"fields\n\n"
 RING_OFFSET, FRAME_SIZE = 8192, 38
@@ -26,7 +27,7 @@ class Row:
     """1: `fields` has a type and a value for each name."""
 
     time_ns: int
-    has_own_time: bool
+    row_class: int
     key: bytes
     sequence: int
     fields: dict[bytes, tuple[int, Any]] = field(default_factory=dict)
@@ -86,7 +87,7 @@ def read_payload(payload: bytes, sequence: int) -> Iterator[Row]:
     while data.left():
         flags = data.number(1)
         time_ns = (time_ns + unzigzag(data.varint()) + 2**63) % 2**64 - 2**63
-        row = Row(time_ns, flags & 1 == 1, data.take(data.varint()), sequence)
+        row = Row(time_ns, flags & 1, data.take(data.varint()), sequence)
         if flags & 2:
             names = [data.take(data.varint()) for _ in range(data.varint())]
         values = {name: read_value(data, data.number(1)) for name in names}
@@ -117,7 +118,7 @@ def read_numbered(payload: bytes, position: int, scopes: Any) -> Iterator[Row]:
         time_ns += unzigzag(step) * 1000 ** (code % 4)
         time_ns = (time_ns + 2**63) % 2**64 - 2**63
         layout = Bytes(defined[code // 4 * 2 + 1])
-        row = Row(time_ns, layout.number(1) == 1, defined[2 * key], sequence)
+        row = Row(time_ns, layout.number(1), defined[2 * key], sequence)
         row.fields = dict(read_fields(layout, Bytes(rows.take(size))))
         yield row
 
@@ -157,7 +158,8 @@ def read_segment(content: bytes) -> Iterator[Row]:
     has_sparse = any(column == 0 for _, _, column in places)
     for cells in zip(*read_typed(content)[1]):
         key = keys[cells[1]] if keys else cells[1]
-        row = Row(cells[0], cells[3] >= 0, key, cells[2])
+        row_class = UNTAGGED_POINT if cells[3] < -1 else int(cells[3] >= 0)
+        row = Row(cells[0], row_class, key, cells[2])
         found = [place for place in places if place[2]]
         if has_sparse and cells[4] is not None:
             found = [(cells[4], kind, 4 + kind) for kind in range(FLOAT, STRING + 1)]
@@ -198,6 +200,7 @@ def read_stream(state: Path, stream: str) -> list[Row]:
                 rows += [r for r in logged if not is_stored(r, segments)]
     merged: dict[object, Row] = {}
     for row in sorted(rows, key=lambda row: row.sequence):
-        place = (row.key, row.time_ns) if row.key and row.has_own_time else row.sequence
+        can_merge = row.row_class == (OWN_TIME if row.key else UNTAGGED_POINT)
+        place = (row.key, row.time_ns) if can_merge else row.sequence
         merged.setdefault(place, row).fields.update(row.fields)
     return sorted(merged.values(), key=lambda row: (row.time_ns, row.sequence))

@@ -32,8 +32,8 @@ def secret_file(node, name="secret", text="a secret for this test"):
 
 
 def lines(first, end, head="m"):
-    """Untagged rows with equal times never merge, so every duplicate shows."""
-    return "".join(f"{head} n={i}i {T0 + i // 4}\n" for i in range(first, end))
+    """Rows that are stamped on arrival never merge, so every duplicate shows."""
+    return "".join(f"{head} n={i}i\n" for i in range(first, end))
 
 
 def launch(node, server):

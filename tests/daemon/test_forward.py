@@ -61,7 +61,7 @@ def log_of_the_receiver_does_not_repeat_tags(node):
     north, central = (site.start() for site in pair(node))
     for end in range(2000, 12000, 2000):
         north.put(lines(end - 2000, end, "m,room=cellar"))
-        central.expect(range(3, end, 4))
+        central.expect(range(end))
     logs = [path.read_bytes() for path in central.node.state.glob("wal/*")]
     assert 1 <= b"".join(logs).count(b"room=cellar") < 5
 
@@ -150,10 +150,12 @@ def unsynced_rows_are_not_sent(node):
 def backlog_of_several_windows_arrives_once(node):
     central, count = Site(node, "central").start("--anomaly-sensitivity", "off"), 70000
     more = ",a=1,b=2,c=3,d=4,e=5"
-    rows = (f"m n={i}i{more} {T0 - i % 3 * 3000000}\n" for i in range(count))
+    rows = (f"m n={i}i{more} {T0 - i % 3 * 3000000 + i}\n" for i in range(count))
     assert node.record("".join(rows)) == 0
     text = "n,a,b,c,d,e\n" + "".join(f"{i},1,2,3,4,5\n" for i in range(count))
-    assert node.end(node.start("--stdin", "t", *forward(central.url)), text) == 0
+    sender = node.start("--stdin", "t", "--site", "north", *forward(central.url))
+    assert node.end(sender, text) == 0
+    assert central.metric('qres_receive_rows_total{site="north"}') == 2 * count
     for stream in "mt":
         numbers = central.numbers("--columns", "n", stream=stream)
         assert numbers == [*range(count)], (stream, len(numbers), node.said)
@@ -283,7 +285,7 @@ def rejected_rows_can_be_posted_later(node):
     north.hear("belongs to another source")
     central.stop()
     assert central.start().write(north.rejected_text(), "/write").status == 204
-    assert central.numbers() == [3, 4]  # line protocol merges equal times
+    assert central.numbers() == [4]  # line protocol merges equal times
     assert central.numbers(stream="other") == [1, 2]
 
 

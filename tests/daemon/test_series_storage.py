@@ -69,14 +69,14 @@ def deleted_stream_is_claimed_again(node):
     first = Influx(node)
     assert first.write(f"m v=1 {NOON}").status == 204
     shutil.rmtree(node.state / "archive/m")
-    assert first.write(f"m v=2 {NOON}").status == 204
+    assert first.write(f"m v=2 {NOON + 1}").status == 204
     assert column(node, "m", "v")[-1:] == ["2"]
     second = Influx(node)
-    refused = second.ask("POST", "/write?precision=s", f"m v=3 {NOON}")
+    refused = second.ask("POST", "/write?precision=s", f"m v=3 {NOON + 3}")
     assert refused.status == 503 and "another recorder" in refused.text
-    assert first.write(f"m v=4 {NOON}").status == 204
+    assert first.write(f"m v=4 {NOON + 2}").status == 204
     first.stop()
-    assert second.write(f"m v=5 {NOON}").status == 204
+    assert second.write(f"m v=5 {NOON + 4}").status == 204
     second.stop()
     assert column(node, "m", "v")[-4:] == ["2", "4", "3", "5"]
 

@@ -29,6 +29,7 @@ struct model_row {
     uint64_t revision;
     unsigned device;
     bool has_own_time;
+    bool is_point;
     uint16_t stamps[FIELD_COUNT];
 };
 
@@ -114,7 +115,8 @@ static struct qres_cell name_field(unsigned field, char name[16]) {
 static struct series_row build_row(struct series_builder *builder,
                                    const struct model_row *model) {
     struct series_row row = {.time_ns = model->time_s * SERIES_SECOND_NS,
-                             .has_own_time = model->has_own_time};
+                             .has_own_time = model->has_own_time,
+                             .is_point = model->is_point};
     struct fault fault = {0};
     char name[16];
 
@@ -200,7 +202,8 @@ static void put_random_rows(struct bench *bench, uint64_t *seed, unsigned count,
             .time_s = START_S + (int64_t)(random_u64(seed) % time_count) *
                                     (2 * DAY_S / time_count),
             .device = (unsigned)(random_u64(seed) % 12),
-            .has_own_time = random_u64(seed) % 8 != 0};
+            .has_own_time = random_u64(seed) % 8 != 0,
+            .is_point = i % 3 != 0};
 
         for (unsigned k = 0; k < 3; k++) {
             uint64_t bits = random_u64(seed);
@@ -224,7 +227,8 @@ static int compare_model_rows(const void *left, const void *right) {
 }
 
 static bool merge_into(struct model_row *into, const struct model_row *row) {
-    if (into->device != row->device || row->device == 0 ||
+    if (into->device != row->device ||
+        (row->device == 0 && !(into->is_point && row->is_point)) ||
         !into->has_own_time || !row->has_own_time) {
         return false;
     }
@@ -267,7 +271,7 @@ static void expect_row(const struct series_row *row,
     assert_int_equal(row->sequence, model->sequence);
     assert_true(row->revision >= model->revision);
     assert_int_equal(row->time_ns, expected->time_ns);
-    assert_int_equal(row->has_own_time, expected->has_own_time);
+    assert_int_equal(series_row_class(row), series_row_class(expected));
     assert_int_equal(qres_cell_compare(row->key, expected->key), 0);
     assert_int_equal(row->field_count, expected->field_count);
     for (size_t i = 0; i < expected->field_count; i++) {

@@ -299,9 +299,14 @@ static void check_last_row(struct batch *batch) {
 static size_t copy_row(struct batch *batch, size_t index) {
     const struct forward_rows *from = &batch->source->window->rows;
     const struct set_row *rows = from->set.rows.items;
-    const struct series_row head = row_set_head(&from->set, &rows[index]);
-    int result = row_set_add(&batch->rows.set, &head);
+    struct series_row head = row_set_head(&from->set, &rows[index]);
+    int result;
 
+    if (series_row_class(&head) == CLASS_UNTAGGED_POINT &&
+        is_to_recorder(batch->delivery)) {
+        head.key = qres_cell_of(FORWARD_POINT_KEY);
+    }
+    result = row_set_add(&batch->rows.set, &head);
     for (;
          index < from->set.rows.count && rows[index].revision == head.revision;
          index++) {

@@ -13,6 +13,8 @@
 #include "row_batch.h"
 
 #define FORWARD_SITE_SIZE 64 /* with a NUL byte */
+/* Stands for the empty key in a batch, where the rows are to merge. */
+#define FORWARD_POINT_KEY "site="
 
 /* Zeroed is empty. The revision of a row is its position in its queue. */
 struct forward_rows {

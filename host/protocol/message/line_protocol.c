@@ -616,6 +616,7 @@ static bool parse_known(struct line_protocol *parser, struct qres_cell line,
     *measurement = name_table_at(&parser->texts, known->measurement);
     *row = (struct series_row){.time_ns = parser->now_ns,
                                .key = name_table_at(&parser->texts, known->key),
+                               .is_point = true,
                                .fields = fields};
     row->field_count = read_known_fields(
         &scan, name_table_at(&parser->texts, known->names), fields);
@@ -661,7 +662,7 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
     scan.end = line.text + line.size;
     scan.scratch = parser->scratch.data;
     series_builder_reset(&parser->builder);
-    *row = (struct series_row){.time_ns = parser->now_ns};
+    *row = (struct series_row){.time_ns = parser->now_ns, .is_point = true};
     if (!scan_line(&scan)) {
         return QRES_E_DATA;
     }

@@ -480,11 +480,7 @@ static bool has_late_row(struct sensor_review *review, uint64_t sequence) {
         (void)series_cursor_open(&cursor, &selection, &fault);
         while (!is_late && (run = series_cursor_next(cursor)) != NULL) {
             for (size_t row = run->first; row < run->end; row++) {
-                int64_t later =
-                    run->revisions[row] > 0 ? run->revisions[row] : 0;
-
-                is_late |=
-                    (uint64_t)run->sequences[row] + (uint64_t)later >= sequence;
+                is_late |= run_head(run, row).revision >= sequence;
             }
         }
         series_cursor_close(cursor);

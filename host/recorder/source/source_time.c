@@ -149,6 +149,8 @@ static void save_repeats(struct source *source) {
 static void log_repeat(struct source *source, const struct series_row *row,
                        enum time_repeat repeat) {
     const char *name = source->stream.config.name;
+    const struct qres_cell sender =
+        row->key.size != 0 ? row->key : qres_cell_of("a row");
     char time[40];
 
     if (!news_is_due(&source->time.repeat_logged_s[repeat], REPEAT_LOG_S)) {
@@ -158,8 +160,8 @@ static void log_repeat(struct source *source, const struct series_row *row,
                             time, sizeof time);
     news("%s: warning: %.*s repeats the timestamp %s with other values, %s; if "
          "the timestamps are not those of the readings, set arrival-time",
-         name, (int)(row->key.size < 100 ? row->key.size : 100),
-         (const char *)row->key.text, time,
+         name, (int)(sender.size < 100 ? sender.size : 100),
+         (const char *)sender.text, time,
          repeat == REPEAT_STALE ? "so such rows get their time of arrival"
                                 : "which replace the earlier ones");
 }

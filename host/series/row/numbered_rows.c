@@ -136,11 +136,11 @@ static bool has_layout(const struct series_row *row, struct qres_cell layout) {
         }
         at += 2 + field->name.size;
     }
-    return at == layout.size && layout.text[0] == row->has_own_time;
+    return at == layout.size && layout.text[0] == series_row_class(row);
 }
 
 int numbered_layout(const struct series_row *row, struct qres_buffer *text) {
-    RETURN_IF_ERROR(qres_buffer_varint(text, row->has_own_time));
+    RETURN_IF_ERROR(qres_buffer_varint(text, series_row_class(row)));
     for (size_t i = 0; i < row->field_count; i++) {
         const struct qres_cell name = row->fields[i].name;
         const uint8_t head[] = {(uint8_t)row->fields[i].value.type,

@@ -53,6 +53,7 @@ struct series_row {
     uint64_t revision;    /* the sequence of the last row that changed it */
     struct qres_cell key; /* empty if the row has no tags */
     bool has_own_time;    /* otherwise `time_ns` is the time of arrival */
+    bool is_point;        /* as in line protocol: it merges without a key too */
     const struct series_field *fields; /* [field_count], with distinct names */
     size_t field_count;
 };
@@ -63,7 +64,16 @@ typedef int series_row_put(void *context, const struct series_row *row,
 
 /* Whether it merges with such rows of the same key and time. */
 static inline bool series_row_can_merge(const struct series_row *row) {
-    return row->has_own_time && row->key.size != 0;
+    return row->has_own_time && (row->key.size != 0 || row->is_point);
+}
+
+/* Orders the rows of one key and time. The values are part of the format. */
+enum series_class { CLASS_ARRIVAL_TIME, CLASS_OWN_TIME, CLASS_UNTAGGED_POINT };
+
+static inline uint8_t series_row_class(const struct series_row *row) {
+    return !row->has_own_time                    ? CLASS_ARRIVAL_TIME
+           : row->is_point && row->key.size == 0 ? CLASS_UNTAGGED_POINT
+                                                 : CLASS_OWN_TIME;
 }
 
 /* Rounds down. */

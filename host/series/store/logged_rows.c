@@ -132,9 +132,12 @@ static void sort_span(const struct logged_rows *all, struct key_span *span) {
         sorted++;
     }
     if (sorted < span->row_count) {
-        /* qsort() has no context, so the key lends its place to this flag. */
+        /* qsort() has no context, so the key lends its place to the class. */
         for (uint32_t i = 0; i < span->row_count; i++) {
-            rows[i].key = logged_rows_layout(all, &rows[i])->has_own_time;
+            const struct logged_layout *layout =
+                logged_rows_layout(all, &rows[i]);
+
+            rows[i].key = (uint32_t)(layout->has_own_time + layout->is_point);
         }
         qsort(rows, span->row_count, sizeof *rows, compare_logged_rows);
         for (uint32_t i = 0; i < span->row_count; i++) {

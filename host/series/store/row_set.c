@@ -18,7 +18,8 @@ int row_set_add(struct row_set *set, const struct series_row *row) {
                             .sequence = row->sequence,
                             .revision = row->revision,
                             .first_value = (uint32_t)set->values.count,
-                            .has_own_time = row->has_own_time};
+                            .has_own_time = row->has_own_time,
+                            .is_point = row->is_point};
 
     added.key = count == 0 ? NAME_NONE : set->rows.items[count - 1].key;
     if (added.key == NAME_NONE ||
@@ -54,7 +55,8 @@ struct series_row row_set_head(const struct row_set *set,
                                .sequence = row->sequence,
                                .revision = row->revision,
                                .key = name_table_at(&set->keys, row->key),
-                               .has_own_time = row->has_own_time};
+                               .has_own_time = row->has_own_time,
+                               .is_point = row->is_point};
 }
 
 void row_set_filter(struct row_set *set,

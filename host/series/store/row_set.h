@@ -23,6 +23,7 @@ struct set_row {
     uint32_t first_value;
     uint32_t value_count;
     bool has_own_time;
+    bool is_point;
 };
 
 /* Zeroed is empty. Functions that return int return 0 or QRES_E_MEMORY. */

@@ -321,13 +321,15 @@ static inline int read_source_head(struct series_cursor *cursor,
         *head = run_head(&source->group.run, source->row);
     } else {
         const struct logged_row *row = logged_at(cursor, source->row);
+        const struct logged_layout *layout =
+            logged_rows_layout(cursor->selection.sources.logged, row);
 
         head->time_ns = row->time_ns;
         head->sequence = head->revision = row->sequence;
-        head->has_own_time =
-            logged_rows_layout(cursor->selection.sources.logged, row)
-                ->has_own_time;
+        head->has_own_time = layout->has_own_time;
+        head->is_point = layout->is_point;
     }
+    head->key = cursor->key.text;
     return QRES_OK;
 }
 
@@ -342,8 +344,9 @@ static bool wins_tie(struct series_cursor *cursor, struct cursor_source *source,
         read_source_head(cursor, other, &b) != QRES_OK) {
         return source->row == source->end_row;
     }
-    return a.has_own_time != b.has_own_time ? b.has_own_time
-                                            : a.sequence < b.sequence;
+    return series_row_class(&a) != series_row_class(&b)
+               ? series_row_class(&a) < series_row_class(&b)
+               : a.sequence < b.sequence;
 }
 
 /*
@@ -442,16 +445,15 @@ static int merge_stored_values(const struct segment_group *group, size_t row,
 static int merge_source_row(struct series_cursor *cursor,
                             struct cursor_source *source) {
     struct series_row *last = &cursor->last;
-    struct series_row head = {.key = cursor->key.text};
+    struct series_row head = {0};
     struct merged_row merged = {.builder = &cursor->builder,
                                 .is_returned = is_returned(cursor, source)};
 
     RETURN_IF_ERROR(read_source_head(cursor, source, &head));
-    merged.is_update = cursor->builder.count != 0 &&
-                       head.time_ns == last->time_ns &&
-                       (head.sequence == last->sequence ||
-                        (head.has_own_time && last->has_own_time &&
-                         cursor->key.text.size != 0));
+    merged.is_update =
+        cursor->builder.count != 0 && head.time_ns == last->time_ns &&
+        (head.sequence == last->sequence ||
+         (series_row_can_merge(&head) && series_row_can_merge(last)));
     /* A row that has merged before may have had other values in between. */
     merged.is_change = head.revision != head.sequence;
     if (!merged.is_update && merged.is_returned) {

@@ -27,6 +27,11 @@ bool run_builder_is_full(const struct run_builder *builder) {
            builder->text_size > RUN_TEXT_MAX;
 }
 
+static int64_t encode_revision(uint64_t distance, bool is_untagged_point) {
+    return (int64_t)(is_untagged_point ? (uint64_t)RUN_UNTAGGED_POINT - distance
+                                       : distance);
+}
+
 void run_builder_add(struct run_builder *builder,
                      const struct series_row *head) {
     int64_t *heads = builder->heads + builder->count;
@@ -36,15 +41,18 @@ void run_builder_add(struct run_builder *builder,
     heads[0] = head->time_ns;
     heads[builder->capacity] = (int64_t)head->sequence;
     heads[2 * builder->capacity] =
-        head->has_own_time ? (int64_t)(head->revision - head->sequence)
-                           : RUN_ARRIVAL_TIME;
+        head->has_own_time
+            ? encode_revision(head->revision - head->sequence,
+                              series_row_class(head) == CLASS_UNTAGGED_POINT)
+            : RUN_ARRIVAL_TIME;
 }
 
 void run_builder_revise(struct run_builder *builder, uint64_t revision) {
     int64_t *heads = builder->heads + builder->count - 1;
 
     heads[2 * builder->capacity] =
-        (int64_t)(revision - (uint64_t)heads[builder->capacity]);
+        encode_revision(revision - (uint64_t)heads[builder->capacity],
+                        heads[2 * builder->capacity] <= RUN_UNTAGGED_POINT);
 }
 
 static uint32_t *find_run_slot(const struct run_builder *builder,

@@ -11,6 +11,8 @@
 
 /* In place of a revision: the time of the row is that of its arrival. */
 #define RUN_ARRIVAL_TIME (-1)
+/* The revisions of an untagged point count down from here. */
+#define RUN_UNTAGGED_POINT (-2)
 
 #define NUMERIC_TYPES                                                          \
     (1u << SERIES_FLOAT | 1u << SERIES_INTEGER | 1u << SERIES_UNSIGNED)
@@ -57,7 +59,7 @@ struct series_run {
     size_t end;
     const int64_t *times_ns;
     const int64_t *sequences; /* these two only on request */
-    const int64_t *revisions; /* less the sequence, or RUN_ARRIVAL_TIME */
+    const int64_t *revisions; /* as in a segment; see run_head() */
     const struct run_column
         *columns; /* a row has one value per field at most */
     size_t column_count;
@@ -102,13 +104,16 @@ static inline struct series_row run_head(const struct series_run *run,
                                          size_t row) {
     uint64_t sequence = (uint64_t)run->sequences[row];
     int64_t revision = run->revisions[row];
+    bool is_point = revision <= RUN_UNTAGGED_POINT;
 
+    revision = is_point ? RUN_UNTAGGED_POINT - revision : revision;
     return (struct series_row){
         .time_ns = run->times_ns[row],
         .sequence = sequence,
         .revision = sequence + (revision > 0 ? (uint64_t)revision : 0),
         .key = run->key,
-        .has_own_time = revision >= 0};
+        .has_own_time = revision >= 0,
+        .is_point = is_point};
 }
 
 /* ---- building a run from rows ------------------------------------------- */
