@@ -51,10 +51,45 @@ static int read_escape(const char *text) {
                  (strchr(hex_digits, text[2]) - hex_digits));
 }
 
+/* Whether it has the form A@B@C or A@@. */
+static bool is_qualified(const char *name) {
+    const char *first = strchr(name, '@');
+    const char *last = strrchr(name, '@');
+
+    return first != NULL && first != name && strchr(first + 1, '@') == last &&
+           (last == first + 1) ==
+               (last[1] == '\0' || is_internal_suffix((const uint8_t *)last + 1,
+                                                      strlen(last + 1)));
+}
+
+static bool escape_qualified(struct qres_cell name,
+                             char out[STREAM_NAME_SIZE]) {
+    size_t size = 0;
+
+    for (size_t start = 0, end = 0; end <= name.size; end++) {
+        char part[STREAM_NAME_SIZE];
+
+        if (end < name.size && name.text[end] != '@') {
+            continue;
+        }
+        (void)stream_name_escape(
+            (struct qres_cell){name.text + start, end - start}, part);
+        if (size + strlen(part) > STREAM_NAME_MAX) {
+            return false;
+        }
+        memcpy(out + size, part, strlen(part) + 1);
+        size += strlen(part);
+        out[size++] = end < name.size ? '@' : '\0';
+        start = end + 1;
+    }
+    return true;
+}
+
 bool stream_name_is_stored(const char *stored) {
     size_t size = 0;
 
-    while (is_plain((uint8_t)stored[size]) || read_escape(stored + size) >= 0) {
+    while (is_plain((uint8_t)stored[size]) || read_escape(stored + size) >= 0 ||
+           (stored[size] == '@' && is_qualified(stored))) {
         size++;
     }
     return size != 0 && size < STREAM_NAME_SIZE && stored[size] == '\0' &&
@@ -74,7 +109,8 @@ bool stream_name_resolve(const char *typed, char out[STREAM_NAME_SIZE]) {
         suffix = "";
     }
     name.size -= strlen(suffix);
-    if (!stream_name_escape(name, out)) {
+    if (!(is_qualified(typed) ? escape_qualified : stream_name_escape)(name,
+                                                                       out)) {
         return false;
     }
     memcpy(out + strlen(out), suffix, strlen(suffix) + 1);
@@ -110,6 +146,14 @@ size_t stream_name_unescape(const char *stored, char out[STREAM_NAME_SIZE]) {
     }
     out[size] = '\0';
     return size;
+}
+
+size_t stream_name_measurement(const char *stored, char out[STREAM_NAME_SIZE]) {
+    char plain[STREAM_NAME_SIZE];
+
+    (void)snprintf(plain, sizeof plain, "%.*s", (int)strcspn(stored, "@"),
+                   stored);
+    return stream_name_unescape(plain, out);
 }
 
 void stream_name_show(const char *stored, char out[STREAM_NAME_SIZE]) {

@@ -4,6 +4,7 @@
  * Module: archive. Spec: spec/series.md 5. A byte that a stream name cannot
  * have becomes %XX, as does a leading dot and the dot of a final .text or
  * .hours. No result is therefore a path or the name of an internal stream.
+ * Three such names form a *qualified* name, MEASUREMENT@DATABASE@POLICY.
  */
 #ifndef QRES_STREAM_NAME_H
 #define QRES_STREAM_NAME_H
@@ -23,6 +24,8 @@ bool stream_name_is_stored(const char *stored);
 bool stream_name_is_internal(const char *stored);
 /* The inverse of stream_name_escape(), with a NUL byte. Returns the size. */
 size_t stream_name_unescape(const char *stored, char out[STREAM_NAME_SIZE]);
+/* The same without the database and policy of a qualified name. */
+size_t stream_name_measurement(const char *stored, char out[STREAM_NAME_SIZE]);
 /* The stored name for what a user typed: itself if valid, else its escape. */
 bool stream_name_resolve(const char *typed, char out[STREAM_NAME_SIZE]);
 /* The most readable name that resolves to `stored`, such as Küche. */
