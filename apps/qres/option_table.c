@@ -207,6 +207,9 @@ static const struct cli_option option_table[] = {
     {"influxql", "QUERY", NULL,
      "run InfluxQL statements instead of printing a STREAM", FIELD(influxql),
      KNOWN_BY(QUERY), 0, OPTION_TEXT},
+    {"database", "NAME", NULL,
+     "with --influxql: the database of the statements (default: all)",
+     FIELD(database), KNOWN_BY(QUERY), 0, OPTION_TEXT},
     {"where", "TAG=VALUE", NULL,
      "select rows in which a tag, or a column of plain input, has this value; "
      "if repeated, all must match",

@@ -72,6 +72,7 @@ struct options {
     const char *where[OPTIONS_WHERE_MAX]; /* TAG=VALUE */
     size_t where_count;
     const char *influxql;
+    const char *database;
     const char *contacts;   /* addresses of members; NULL: none */
     const char *neighbours; /* columns that they check; NULL: none */
     const char *kinds;      /* machines of one kind; NULL: each has its own */

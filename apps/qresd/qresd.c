@@ -247,6 +247,7 @@ static const struct {
 } children[] = {
     {STREAM_QUERY_OPTION, 3, stream_query_print},
     {INFLUXQL_OPTION, INFLUXQL_ARGUMENT_COUNT, influxql_print},
+    {INFLUXQL_PACKED_OPTION, INFLUXQL_ARGUMENT_COUNT, influxql_print_packed},
     {CADENCE_SCAN_OPTION, 4, cadence_scan_print},
     {FIT_OPTION, 3, fit_child_run},
     {FORWARD_CHILD_OPTION, FORWARD_CHILD_ARGUMENT_COUNT, run_forwarder}};

@@ -69,12 +69,26 @@ static int read_source(struct stream_snapshot *snapshot,
     return result;
 }
 
-static int read_unordered(struct stream_snapshot *snapshot,
+static int read_unordered(struct stream_snapshot *snapshots, size_t count,
                           struct read_plan plan) {
-    for (size_t i = 0; i < snapshot->paths.count; i++) {
+    for (size_t k = 0; k < count; k++) {
+        struct stream_snapshot *snapshot = &snapshots[k];
+
+        for (size_t i = 0; i < snapshot->paths.count; i++) {
+            RETURN_IF_ERROR(
+                read_source(snapshot, &snapshot->files.items[i], plan));
+        }
+        RETURN_IF_ERROR(read_source(snapshot, NULL, plan));
+    }
+    return QRES_OK;
+}
+
+static int read_expired(struct stream_snapshot *snapshot,
+                        struct read_plan plan) {
+    for (size_t i = snapshot->paths.count; i < snapshot->files.count; i++) {
         RETURN_IF_ERROR(read_source(snapshot, &snapshot->files.items[i], plan));
     }
-    return read_source(snapshot, NULL, plan);
+    return QRES_OK;
 }
 
 /* ---- in order ----------------------------------------------------------- */
@@ -102,13 +116,13 @@ static double estimate_period_ns(const struct stream_snapshot *snapshot,
 }
 
 /* Removes the next period that may have rows from one end of `rest`. */
-static struct ns_range take_period(const struct stream_snapshot *snapshot,
+static struct ns_range take_period(const struct time_ranges *times,
                                    struct ns_range *rest, double period_ns,
                                    bool is_descending) {
     struct ns_range gap;
 
-    if (!time_ranges_find(&snapshot->times,
-                          is_descending ? rest->last : rest->first, &gap)) {
+    if (!time_ranges_find(times, is_descending ? rest->last : rest->first,
+                          &gap)) {
         gap = ns_range_clip(gap, *rest);
         (void)ns_range_take(rest, (uint64_t)gap.last - (uint64_t)gap.first,
                             is_descending);
@@ -118,26 +132,36 @@ static struct ns_range take_period(const struct stream_snapshot *snapshot,
                          is_descending);
 }
 
-static int read_periods(struct stream_snapshot *snapshot, struct ns_range range,
-                        enum read_order order,
+static int read_periods(struct stream_snapshot *snapshots, size_t count,
+                        struct ns_range range, enum read_order order,
                         const struct row_request *request) {
     bool is_descending = order == ROWS_DESCENDING || order == ROWS_NEWEST_FIRST;
     bool is_sorted = order == ROWS_ASCENDING || order == ROWS_DESCENDING;
-    double period_ns = estimate_period_ns(snapshot, request->fields->count);
+    double period_ns = 0;
+    struct time_ranges times = {0};
     struct row_sorter sorter;
     const struct row_request sorted =
         row_sorter_open(&sorter, request, is_descending);
-    int result = QRES_OK;
+    int result;
 
+    for (size_t k = 0; k < count; k++) {
+        double share_ns =
+            estimate_period_ns(&snapshots[k], request->fields->count) /
+            (double)count;
+
+        period_ns = k == 0 || share_ns < period_ns ? share_ns : period_ns;
+        time_ranges_add_parts(&times, range, &snapshots[k].times, true);
+    }
+    result = times.lacks_memory ? QRES_E_MEMORY : QRES_OK;
     while (result == QRES_OK && !request->sink->is_complete &&
-           time_ranges_overlap(&snapshot->times, range)) {
+           time_ranges_overlap(&times, range)) {
         double growth;
 
         result = read_unordered(
-            snapshot,
+            snapshots, count,
             (struct read_plan){
-                take_period(snapshot, &range, period_ns, is_descending),
-                NO_SPAN, is_descending, is_sorted ? &sorted : request});
+                take_period(&times, &range, period_ns, is_descending), NO_SPAN,
+                is_descending, is_sorted ? &sorted : request});
         growth = PERIOD_SIZE / ((double)sorter.size + 1);
         period_ns *= growth < PERIOD_GROWTH_MAX ? growth : PERIOD_GROWTH_MAX;
         if (result == QRES_OK) {
@@ -145,29 +169,37 @@ static int read_periods(struct stream_snapshot *snapshot, struct ns_range range,
         }
     }
     row_sorter_close(&sorter);
+    time_ranges_free(&times);
     return result;
 }
 
 int stream_snapshot_read(struct stream_snapshot *snapshot,
                          struct ns_range range, enum read_order order,
                          const struct row_request *request) {
+    return stream_snapshot_read_all(snapshot, 1, range, order, request);
+}
+
+int stream_snapshot_read_all(struct stream_snapshot *snapshots, size_t count,
+                             struct ns_range range, enum read_order order,
+                             const struct row_request *request) {
     bool uses_rollups = order == ROWS_UNORDERED && accepts_rollups(request);
     struct read_plan plan = {
         range, uses_rollups ? ns_range_inner_hours(range) : NO_SPAN, false,
         request};
     int result = order == ROWS_UNORDERED
-                     ? read_unordered(snapshot, plan)
-                     : read_periods(snapshot, range, order, request);
+                     ? read_unordered(snapshots, count, plan)
+                     : read_periods(snapshots, count, range, order, request);
     bool needs_oldest = !request->sink->is_complete ||
                         order == ROWS_ASCENDING || order == ROWS_OLDEST_FIRST;
 
     /* Calendar ranges end at 23:59:59, and no rows can complete that hour. */
     range.last = ns_add(range.last, SERIES_SECOND_NS - 1);
     plan.hours = uses_rollups ? ns_range_inner_hours(range) : NO_SPAN;
-    snapshot->omits_expired = false;
-    for (size_t i = snapshot->paths.count;
-         i < snapshot->files.count && needs_oldest && result == QRES_OK; i++) {
-        result = read_source(snapshot, &snapshot->files.items[i], plan);
+    for (size_t k = 0; k < count; k++) {
+        snapshots[k].omits_expired = false;
+        if (needs_oldest && result == QRES_OK) {
+            result = read_expired(&snapshots[k], plan);
+        }
     }
     if (result == QRES_E_FOUND && request->damage == NULL) {
         request->control->fault = (struct fault){0};

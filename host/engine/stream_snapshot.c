@@ -138,18 +138,20 @@ void stream_snapshot_add_rollups(struct stream_snapshot *snapshot,
     rollup_list_free(&opening.rollups);
 }
 
-static int list_files(struct snapshot_opening *opening, const char *state,
-                      const char *stream, struct ns_range range) {
+static int list_files(struct snapshot_opening *opening,
+                      struct snapshot_request request) {
+    const char *state = request.state;
+    const char *stream = request.stream;
+    const struct ns_range range = request.range;
     struct stream_snapshot *snapshot = opening->snapshot;
     struct fault *fault = opening->fault;
     /* As with segments, the schema includes the rest of the range's days. */
     const struct ns_range days = {ns_add(range.first, -DAY_NS),
                                   ns_add(range.last, DAY_NS)};
-    const struct snapshot_request request = {state, stream, range,
-                                             days,  NULL,   true};
     char first[ARCHIVE_DAY_SIZE];
     char last[ARCHIVE_DAY_SIZE];
 
+    request.logged_range = days;
     archive_day_of(series_seconds(range.first) - QUERY_DAY_S, first);
     archive_day_of(series_seconds(range.last) + QUERY_DAY_S, last);
     if (archive_list(&snapshot->paths, state, stream, first, last, fault) ==
@@ -193,6 +195,15 @@ static int open_files(struct snapshot_opening *opening, struct ns_range range) {
 int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
                          const char *stream, struct ns_range range,
                          struct query_control *control) {
+    const struct snapshot_request request = {
+        .state = state, .stream = stream, .range = range, .pins_files = true};
+
+    return stream_snapshot_open_as(snapshot, request, control);
+}
+
+int stream_snapshot_open_as(struct stream_snapshot *snapshot,
+                            struct snapshot_request request,
+                            struct query_control *control) {
     int result = QRES_E_FOUND;
 
     QRES_ASSERT(control->fault.result == QRES_OK);
@@ -203,9 +214,9 @@ int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
 
         stream_snapshot_close(snapshot);
         control->fault = (struct fault){0};
-        result = list_files(&opening, state, stream, range);
+        result = list_files(&opening, request);
         if (result == QRES_OK) {
-            result = open_files(&opening, range);
+            result = open_files(&opening, request.range);
         }
         rollup_list_free(&opening.rollups);
     }

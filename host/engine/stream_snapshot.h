@@ -41,6 +41,10 @@ struct stream_snapshot {
 int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
                          const char *stream, struct ns_range range,
                          struct query_control *control);
+/* The same with a choice of `log` and `pins_files`. It sets `logged_range`. */
+int stream_snapshot_open_as(struct stream_snapshot *snapshot,
+                            struct snapshot_request request,
+                            struct query_control *control);
 /*
  * A zeroed snapshot whose `series` the caller has opened can be read unordered.
  * This allows those reads to request rollups.
@@ -51,6 +55,10 @@ void stream_snapshot_add_rollups(struct stream_snapshot *snapshot,
 int stream_snapshot_read(struct stream_snapshot *snapshot,
                          struct ns_range range, enum read_order order,
                          const struct row_request *request);
+/* The same for the union of snapshots. Rows of different ones do not merge. */
+int stream_snapshot_read_all(struct stream_snapshot *snapshots, size_t count,
+                             struct ns_range range, enum read_order order,
+                             const struct row_request *request);
 void stream_snapshot_close(struct stream_snapshot *snapshot);
 
 #endif

@@ -9,8 +9,6 @@
 #include "iql_select.h"
 #include "iql_show.h"
 
-#define SPILL_PER_POINT 128 /* bytes */
-
 static void skip_statement(struct iql_lexer *lexer,
                            struct iql_statement *statement) {
     statement->database = (const char *)iql_identifier(lexer).text;
@@ -50,8 +48,11 @@ static void run_statement(struct iql_query *query,
                           struct iql_output *output) {
     query->point_count = 0;
     iql_output_begin_statement(output);
-    if (iql_check(query, query_control_check(&query->control)) &&
-        statement->form->run != NULL) {
+    if (statement->access != IQL_READS && query->request->is_read_only) {
+        iql_warn(query, "%s was skipped; it requires POST and write access",
+                 statement->form->keywords);
+    } else if (iql_check(query, query_control_check(&query->control)) &&
+               statement->form->run != NULL) {
         statement->form->run(query, statement, output);
     }
     if (statement->access != IQL_READS) {
@@ -68,7 +69,7 @@ int influxql_run(const struct influxql_request *request, struct fault *fault) {
 
     QRES_ASSERT(request->write != NULL && request->epoch_ns >= 0);
     query_control_start(&query.control, request->timeout_s);
-    query.control.spill_max = SPILL_PER_POINT * request->point_max;
+    query.control.spill_max = INFLUXQL_SPILL_SIZE * request->point_max;
     statement = iql_parse(&query, statement_forms);
     for (; statement != NULL && iql_is_ok(&query);
          statement = statement->next) {

@@ -10,7 +10,8 @@
 #include "output.h"
 #include "buffer.h"
 
-#define INFLUXQL_TEXT_MAX 65536 /* bytes of all statements */
+#define INFLUXQL_TEXT_MAX   65536 /* bytes of all statements */
+#define INFLUXQL_SPILL_SIZE 128   /* bytes of a temporary file for each point */
 
 enum influxql_format {
     INFLUXQL_JSON, /* the response of InfluxDB, with the errors of statements */
@@ -28,8 +29,10 @@ struct influxql_request {
     int64_t now_ns;
     int64_t epoch_ns; /* the unit of timestamps; 0: RFC 3339 */
     enum influxql_format format;
-    bool is_read_only;  /* refuses all but SHOW, and SELECT without INTO */
-    bool is_cross_site; /* refuses what can delete or replace rows */
+    bool is_read_only; /* refuses all but SHOW, and SELECT without INTO */
+    /* With it: skips CREATE DATABASE, which release 0.4 accepted by GET. */
+    bool skips_creation;
+    bool marks_floats;  /* writes 21.0 instead of 21 */
     unsigned timeout_s; /* 0: no limit */
     uint64_t point_max; /* for each statement */
     output_sink *write;

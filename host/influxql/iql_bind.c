@@ -254,7 +254,7 @@ static void bind_terms(struct iql_plan *plan, struct iql_node *node) {
         return;
     }
     /* SHOW ignores `tag = true` in InfluxDB, and some dashboards rely on it. */
-    if (plan->statement->kind != IQL_SELECT && node->kind == IQL_BINARY &&
+    if (plan->statement->kind > IQL_SELECT && node->kind == IQL_BINARY &&
         node->left->kind == IQL_NAME &&
         node->right->value.type == SERIES_BOOLEAN) {
         return;

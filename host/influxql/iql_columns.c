@@ -132,7 +132,8 @@ static void expand(struct column_list *list, const struct iql_node *node,
         uint32_t field = name_table_find(&plan->schema.fields, name);
         uint32_t tag = name_table_find(&plan->schema.tags, name);
 
-        if (!iql_selects(list->query, pattern, name)) {
+        if (!iql_selects(list->query, pattern, name) ||
+            (iql_is_time_name(name) && plan->statement->target == NULL)) {
             continue;
         }
         if (type != SERIES_NULL && pattern->cast != IQL_CAST_TAG &&
@@ -231,7 +232,7 @@ void iql_plan_columns(struct iql_plan *plan) {
          node = next) {
         next = node->next;
         if (node->kind != IQL_NAME || node->cast != 0 ||
-            qres_cell_compare(node->name, qres_cell_of("time")) != 0) {
+            !iql_is_time_name(node->name)) {
             has_field = true;
             add_field(&list, node);
         } else if (node->alias.size != 0) {

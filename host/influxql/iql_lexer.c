@@ -7,6 +7,8 @@
 
 #include <stdlib.h>
 
+#include "iql_parameters.h"
+
 int64_t influxql_unit(struct qres_cell name) {
     static const struct {
         const char *name;
@@ -66,11 +68,11 @@ void iql_unexpected(struct iql_lexer *lexer, const char *expected) {
         line += byte == '\n';
         column = byte == '\n' ? 1 : column + ((byte & 0xc0) != 0x80);
     }
-    if (found.text[0] == '$') {
+    if (found.text[0] == '$' && lexer->token == IQL_TOKEN_SYMBOL) {
         iql_fail(lexer->query,
-                 "error parsing query: unsupported bound parameter or "
+                 "error parsing query: missing parameter or "
                  "dashboard variable "
-                 "%.*s at line %u, char %u; replace it with its value",
+                 "%.*s at line %u, char %u; send its value in params",
                  IQL_SHOWN(found), line, column);
     }
     iql_fail(lexer->query,
@@ -221,6 +223,33 @@ static void scan_word_or_symbol(struct iql_lexer *lexer) {
     lexer->text = text_since(lexer, lexer->start);
 }
 
+/* $NAME or $"NAME". Without a value, it is a symbol that nothing accepts. */
+static void scan_parameter(struct iql_lexer *lexer) {
+    const struct iql_bound_value *bound;
+    struct qres_cell name;
+
+    scan_word_or_symbol(lexer);
+    name = text_since(lexer, lexer->start + 1);
+    if (name.size == 0 && peek(lexer, 0) == '"') {
+        scan_quoted(lexer);
+        name = lexer->text;
+    }
+    bound = iql_is_ok(lexer->query) ? iql_find_bound(lexer, name) : NULL;
+    if (bound == NULL) {
+        lexer->token = IQL_TOKEN_SYMBOL;
+        lexer->text = text_since(lexer, lexer->start);
+    } else if (bound->token == IQL_TOKEN_END) {
+        iql_fail(lexer->query,
+                 "error parsing query: unable to bind parameter %.*s; expected "
+                 "a string without NUL, a 64-bit number, true or false",
+                 IQL_SHOWN(name));
+    } else {
+        lexer->token = bound->token;
+        lexer->text = bound->text;
+        lexer->value = bound->value;
+    }
+}
+
 void iql_next(struct iql_lexer *lexer) {
     uint8_t first;
 
@@ -232,6 +261,8 @@ void iql_next(struct iql_lexer *lexer) {
     } else if (is_ascii_digit(first) ||
                (first == '.' && is_ascii_digit(peek(lexer, 1)))) {
         scan_number(lexer);
+    } else if (first == '$') {
+        scan_parameter(lexer);
     } else if (lexer->end != lexer->source.size) {
         scan_word_or_symbol(lexer);
     }

@@ -27,6 +27,7 @@ struct iql_lexer {
     struct qres_cell text;     /* without quotes and escapes */
     struct series_value value; /* of a number or a duration */
     unsigned nesting;
+    struct iql_parameters *parameters; /* NULL until one is used */
 };
 
 void iql_next(struct iql_lexer *lexer);

@@ -77,9 +77,15 @@ static void put_value(struct iql_output *output, struct series_value value) {
     } else if (value.type == SERIES_STRING) {
         put_string(output, value.text);
     } else {
-        put_bytes(
-            output, text,
-            query_cell_print(&(struct query_cell){.value = value}, 0, text));
+        size_t size =
+            query_cell_print(&(struct query_cell){.value = value}, 0, text);
+
+        put_bytes(output, text, size);
+        if (output->query->request->marks_floats &&
+            value.type == SERIES_FLOAT && memchr(text, '.', size) == NULL &&
+            memchr(text, 'e', size) == NULL) {
+            put(output, ".0");
+        }
     }
 }
 
@@ -164,7 +170,7 @@ static void put_series_head(struct iql_output *output) {
     for (const struct iql_node *column = table->columns; column != NULL;
          column = column->next) {
         put_string(output, column->alias);
-        put(output, column->next != NULL ? "," : "],\"values\":[[");
+        put(output, column->next != NULL ? "," : "");
     }
 }
 
@@ -172,6 +178,7 @@ static void put_array(struct iql_output *output, int64_t time_ns,
                       const struct series_value *values) {
     if (output->is_new_key) {
         put_series_head(output);
+        put(output, "],\"values\":[[");
     } else {
         put(output, ",[");
     }
@@ -302,6 +309,13 @@ void iql_output_begin_table(struct iql_output *output, struct iql_table table) {
     output->table = table;
     output->is_new_key = true;
     output->series_count = 0;
+}
+
+void iql_output_keep_table(struct iql_output *output) {
+    if (format_of(output) == INFLUXQL_JSON && output->is_new_key) {
+        put_series_head(output);
+        output->has_series = true;
+    }
 }
 
 void iql_output_end_statement(struct iql_output *output) {

@@ -34,6 +34,8 @@ struct iql_output {
 
 void iql_output_begin_statement(struct iql_output *output);
 void iql_output_begin_table(struct iql_output *output, struct iql_table table);
+/* Ends a table that JSON lists even if it has no rows. */
+void iql_output_keep_table(struct iql_output *output);
 /* Adds any error. Rows that have not been written yet are dropped then. */
 void iql_output_end_statement(struct iql_output *output);
 /* Writes the rest, unless there was no statement. */

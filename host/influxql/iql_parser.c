@@ -103,7 +103,7 @@ static uint64_t parse_count(struct iql_lexer *lexer, const char *keyword) {
         return 0;
     }
     if (lexer->token != IQL_TOKEN_NUMBER ||
-        lexer->value.type != SERIES_INTEGER) {
+        lexer->value.type != SERIES_INTEGER || lexer->value.integer < 0) {
         iql_unexpected(lexer, "an integer");
     }
     count = lexer->value.natural;
@@ -290,6 +290,7 @@ static bool accept_keywords(struct iql_lexer *lexer, const char *keywords) {
 static void parse_statement(struct iql_lexer *lexer,
                             const struct iql_form *form,
                             struct iql_statement *statement) {
+    const struct influxql_request *request = lexer->query->request;
     size_t start = lexer->start;
 
     while (form->keywords != NULL && !accept_keywords(lexer, form->keywords)) {
@@ -308,10 +309,12 @@ static void parse_statement(struct iql_lexer *lexer,
     if (form->parse != NULL) {
         form->parse(lexer, statement);
     }
-    if (statement->access != IQL_READS && lexer->query->request->is_read_only) {
+    if (statement->access != IQL_READS && request->is_read_only &&
+        (statement->access != IQL_CREATES || !request->skips_creation)) {
         (void)fault_set(&lexer->query->control.fault, QRES_E_STATE,
-                        "%s%s requires write access", form->keywords,
-                        form->access == IQL_READS ? " INTO" : "");
+                        "%s%s requires %swrite access", form->keywords,
+                        form->access == IQL_READS ? " INTO" : "",
+                        request->skips_creation ? "POST and " : "");
     }
 }
 

@@ -79,6 +79,11 @@ void iql_sort_names(struct iql_query *query, struct name_table *table);
 /* Compares without regard to ASCII case. */
 bool iql_is_word(struct qres_cell text, const char *word);
 
+/* InfluxDB drops a field of this name. QRES stores it, but does not list it. */
+static inline bool iql_is_time_name(struct qres_cell name) {
+    return qres_cell_compare(name, qres_cell_of("time")) == 0;
+}
+
 static inline struct qres_cell
 iql_buffer_text(const struct qres_buffer *buffer) {
     return buffer->size == 0 ? qres_cell_of("")

@@ -180,7 +180,7 @@ static void add_measurement(struct listing *listing,
             struct qres_cell name = name_table_at(&snapshot->schema.fields, i);
             enum series_type type = iql_field_type(&snapshot->schema, name);
 
-            if (type != SERIES_NULL) {
+            if (type != SERIES_NULL && !iql_is_time_name(name)) {
                 add_pair(listing, name, qres_cell_of(iql_type_name(type)));
             }
         }

@@ -93,7 +93,7 @@ enum iql_statement_kind {
 
 enum iql_access {
     IQL_READS,
-    IQL_CREATES, /* requires write access, but cannot cost any row */
+    IQL_CREATES, /* see `skips_creation` of the request */
     IQL_CHANGES
 };
 

@@ -100,6 +100,11 @@ static enum exit_code check_options(const struct options *options) {
             "query",
             "--json requires --influxql; use --jsonl for the rows of a stream");
     }
+    if (options->database != NULL) {
+        return say_usage("query",
+                         "--database requires --influxql; name the stream of a "
+                         "database as STREAM@DATABASE@POLICY");
+    }
     if (options->csv + options->npy + options->jsonl > 1) {
         return say_usage("query", "use only one of --csv, --npy and --jsonl");
     }
@@ -229,6 +234,7 @@ static enum exit_code query_influxql(const struct options *options,
     const struct influxql_request request = {
         .state = state,
         .text = {(const uint8_t *)options->influxql, strlen(options->influxql)},
+        .database = options->database,
         .now_ns = (int64_t)wall_clock_us() * 1000,
         .format = options->json                           ? INFLUXQL_JSON
                   : choice_of_form(options) == QRES_JSONL ? INFLUXQL_JSON_LINES

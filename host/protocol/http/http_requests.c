@@ -81,6 +81,7 @@ static void read_headers(struct http_exchange *exchange) {
     struct http_request *request = &exchange->request;
     struct http_flags *flags = &exchange->flags;
     const char *method = http_syntax_method(syntax);
+    const char *agent = http_syntax_header(syntax, "User-Agent");
 
     request->method = strcmp(method, "GET") == 0    ? HTTP_GET
                       : strcmp(method, "HEAD") == 0 ? HTTP_HEAD
@@ -89,6 +90,13 @@ static void read_headers(struct http_exchange *exchange) {
     request->type = read_type(syntax);
     request->body_size = read_length(syntax);
     request->takes_gzip = http_syntax_lists(syntax, "Accept-Encoding", "gzip");
+    request->takes_message_pack =
+        http_syntax_lists(syntax, "Accept", "application/x-msgpack");
+    /* Browsers send Sec-Fetch-Site only over HTTPS and to localhost. */
+    request->is_from_browser =
+        http_syntax_header(syntax, "Sec-Fetch-Site") != NULL ||
+        http_syntax_header(syntax, "Referer") != NULL ||
+        (agent != NULL && strstr(agent, "Mozilla/") != NULL);
     flags->is_head = request->method == HTTP_HEAD;
     flags->is_old = http_syntax_is_old(syntax);
     flags->is_last = flags->is_old || strcmp(method, "CONNECT") == 0 ||

@@ -46,6 +46,8 @@ struct http_request {
     bool is_upgrade;   /* asks for the events */
     bool is_read_only; /* it carries the read-only token */
     bool takes_gzip;   /* as the coding of an answer */
+    bool takes_message_pack;
+    bool is_from_browser; /* any page can make it send a GET without Origin */
 };
 
 /* A request that waits for its answer. */

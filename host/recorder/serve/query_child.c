@@ -18,6 +18,7 @@
 #include "heap.h"
 #include "influxql.h"
 #include "json_writer.h"
+#include "message_pack.h"
 #include "neighbour_estimates.h"
 #include "wall_clock.h"
 
@@ -324,7 +325,7 @@ int stream_query_print(char **words) {
 
 /* ---- InfluxQL ----------------------------------------------------------- */
 
-static bool answer_influxql(char **words) {
+static bool answer_influxql(char **words, bool is_packed) {
     struct answer answer = {0};
     const struct influxql_request request = {
         .state = words[0],
@@ -334,7 +335,11 @@ static bool answer_influxql(char **words) {
         .epoch_ns = influxql_unit(qres_cell_of(words[3])),
         .timeout_s = (unsigned)strtoul(words[4], NULL, 10),
         .point_max = strtoul(words[5], NULL, 10),
-        .is_read_only = strcmp(words[6], "read") == 0,
+        .is_read_only = strcmp(words[6], "write") != 0,
+        .skips_creation = strcmp(words[6], "skip") == 0,
+        .policy = words[7],
+        .parameters = words[8],
+        .marks_floats = strcmp(words[9], "typed") == 0,
         .write = send_rows,
         .context = &answer};
     /* The engine cannot check the time during one regular-expression match. */
@@ -344,7 +349,8 @@ static bool answer_influxql(char **words) {
     int result;
 
     (void)setitimer(ITIMER_PROF, &cpu_time, NULL); /* SIGPROF is fatal */
-    result = influxql_run(&request, &fault);
+    result = is_packed ? message_pack_run(&request, &fault)
+                       : influxql_run(&request, &fault);
     if (!answer.is_begun) {
         (void)printf("n%s %s",
                      result == QRES_E_ARG     ? "400 invalid"
@@ -352,7 +358,13 @@ static bool answer_influxql(char **words) {
                                               : "500 memory",
                      fault.reason);
     }
-    return putchar('\0') != EOF && fflush(stdout) == 0;
+    return (is_packed ? result == QRES_OK : putchar('\0') != EOF) &&
+           fflush(stdout) == 0;
+}
+
+int influxql_print_packed(char **words) {
+    prepare_output();
+    return !answer_influxql(words, true);
 }
 
 int influxql_print(char **words) {
@@ -362,7 +374,7 @@ int influxql_print(char **words) {
 
     prepare_output();
     heap_retain();
-    for (; has_query && answer_influxql(words); words = next + 1) {
+    for (; has_query && answer_influxql(words, false); words = next + 1) {
         for (size_t i = 0; has_query && i <= INFLUXQL_ARGUMENT_COUNT; i++) {
             has_query =
                 getdelim(&next[i], &sizes[i], '\0', stdin) > 0 && !feof(stdin);

@@ -18,9 +18,13 @@
  */
 int stream_query_print(char **words);
 
-/* STATE TEXT DATABASE EPOCH SECONDS POINTS read|write */
+/*
+ * STATE TEXT DATABASE EPOCH SECONDS POINTS read|skip|write POLICY PARAMETERS
+ * plain|typed
+ */
+#define INFLUXQL_PACKED_OPTION  "--influxql-msgpack"
 #define INFLUXQL_OPTION         "--influxql-json"
-#define INFLUXQL_ARGUMENT_COUNT 7
+#define INFLUXQL_ARGUMENT_COUNT 10
 
 /*
  * The same for InfluxQL. The error of a statement is in its result.
@@ -29,5 +33,7 @@ int stream_query_print(char **words);
  * and its arguments, each followed by a NUL byte.
  */
 int influxql_print(char **words);
+/* As stream_query_print(), for one InfluxQL request in MessagePack. */
+int influxql_print_packed(char **words);
 
 #endif

@@ -9,12 +9,12 @@
 
 #include "http_target.h"
 #include "influxql.h"
+#include "message_pack.h"
 #include "query_child.h"
 #include "stream_name.h"
 #include "web_parts.h"
 
-#define FORM_TYPE    "application/x-www-form-urlencoded"
-#define DATABASE_MAX 255
+#define FORM_TYPE "application/x-www-form-urlencoded"
 
 /* Percent-encoding triples the size at most. */
 _Static_assert(HTTP_READ_BODY_MAX >= 4 * (size_t)INFLUXQL_TEXT_MAX,
@@ -29,44 +29,73 @@ void web_refuse_long_query(struct http_exchange *exchange) {
     http_refuse(exchange, 400, "invalid", message);
 }
 
+/*
+ * Clients send statements that change data by GET too. A browser may not: the
+ * request could come from a link or an image on any site.
+ */
+static const char *choose_access(const struct settings *settings,
+                                 const struct http_request *request) {
+    if (request->is_read_only) {
+        return "read";
+    }
+    if (request->method == HTTP_POST) {
+        return settings->http_read_only ? "read" : "write";
+    }
+    return settings->http_read_only || request->is_from_browser ||
+                   request->method != HTTP_GET
+               ? "skip"
+               : "write";
+}
+
+/*
+ * The Python client asks for MessagePack, and expects floats to stay floats.
+ * It also reads JSON, which can be streamed, but not for a chunked data frame.
+ */
 static void start_query(struct web *web, const struct http_request *request,
                         struct http_exchange *exchange) {
     const struct settings *settings = web->config.settings;
     const char *text = web_influx_parameter(request, "q");
     const char *epoch = web_influx_parameter(request, "epoch");
-    bool is_read_only =
-        request->is_read_only ||
-        (request->method == HTTP_POST && settings->http_read_only);
-    char database[DATABASE_MAX + 1];
+    const char *database = web_influx_parameter(request, "db");
+    const char *policy = web_influx_parameter(request, "rp");
+    const char *parameters = web_influx_parameter(request, "params");
+    bool is_packed =
+        request->takes_message_pack &&
+        strcmp(web_influx_parameter(request, "chunked"), "true") == 0;
     char seconds[16];
     char points[16];
-    const char *const words[] = {INFLUXQL_OPTION,
-                                 web->config.status->state,
-                                 text,
-                                 database,
-                                 epoch,
-                                 seconds,
-                                 points,
-                                 is_read_only ? "read" : "write",
-                                 NULL};
+    const char *const words[] = {
+        is_packed ? INFLUXQL_PACKED_OPTION : INFLUXQL_OPTION,
+        web->config.status->state,
+        text,
+        database,
+        epoch,
+        seconds,
+        points,
+        choose_access(settings, request),
+        policy,
+        parameters,
+        request->takes_message_pack ? "typed" : "plain",
+        NULL};
 
-    (void)snprintf(database, sizeof database, "%s",
-                   web_influx_parameter(request, "db"));
     (void)snprintf(seconds, sizeof seconds, "%u", settings->max_query_seconds);
     (void)snprintf(points, sizeof points, "%u", settings->max_query_points);
     if (text[0] == '\0') {
         http_refuse(exchange, 400, "invalid",
                     "missing required parameter \"q\"; send it in the URL or "
                     "in a form");
-    } else if (strlen(text) > INFLUXQL_TEXT_MAX) {
+    } else if (strlen(text) > INFLUXQL_TEXT_MAX ||
+               strlen(database) + strlen(policy) + strlen(parameters) >
+                   INFLUXQL_TEXT_MAX) {
         web_refuse_long_query(exchange);
     } else if (epoch[0] != '\0' && strcmp(epoch, "rfc3339") != 0 &&
                influxql_unit(qres_cell_of(epoch)) == 0) {
         http_refuse(exchange, 400, "invalid",
                     "invalid epoch parameter: expected ns, u, ms, s, m or h");
     } else {
-        const struct web_child child = {words, HTTP_JSON,
-                                        settings->max_query_seconds};
+        const struct web_child child = {
+            words, is_packed ? MESSAGE_PACK_TYPE : HTTP_JSON,
+            settings->max_query_seconds};
 
         web_run_child(web, request, &child, exchange);
     }
