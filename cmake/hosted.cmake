@@ -73,6 +73,16 @@ else()
   message(STATUS "libcurl or zlib not found: qresd cannot forward over HTTP")
 endif()
 
+# So does HTTPS. Only OpenSSL 3 has this header.
+find_path(SSL_INCLUDE_DIR openssl/core.h)
+mark_as_advanced(SSL_INCLUDE_DIR)
+if(SSL_INCLUDE_DIR AND http_server)
+  set(openssl ON)
+else()
+  set(openssl OFF)
+  message(STATUS "OpenSSL 3 or the HTTP server not found: qresd has no HTTPS")
+endif()
+
 # Each line of tools/host_layers.txt is a module: its directory below host/ and
 # the modules that it uses, by the last part of their paths. host/file/scan/*.c
 # becomes the static library qres_host_scan. host_closure_scan lists that module
@@ -101,7 +111,7 @@ if(NOT (UV_INCLUDE_DIR AND UV_LIBRARY))
 endif()
 if(NOT http_server)
   string(APPEND omitted "|^http_(admission|answers|body|connection|events)$"
-                        "|^http_(files|requests|server|syntax)$"
+                        "|^http_(files|requests|server|syntax|tls)$"
                         "|^web_[a-z]+$")
 endif()
 
@@ -195,6 +205,12 @@ if(http_server)
     PRIVATE QRES_HAVE_${http_parser}=1)
   target_include_directories(qres_host_http SYSTEM PRIVATE ${http_includes})
   target_link_libraries(qres_host_http PUBLIC ${http_libraries})
+endif()
+
+if(openssl)
+  target_compile_definitions(qres_host_http PRIVATE QRES_HAVE_OPENSSL=1)
+  target_include_directories(qres_host_http SYSTEM PRIVATE ${SSL_INCLUDE_DIR})
+  target_link_libraries(qres_host_http PUBLIC ${CMAKE_DL_LIBS})
 endif()
 
 if(mosquitto)

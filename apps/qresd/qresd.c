@@ -44,7 +44,7 @@ static bool check_settings(const struct recorder *recorder) {
     }
     is_valid =
         qresd_options_parse(&next, recorder->word_count, recorder->words) &&
-        learner_set_check(next.settings);
+        learner_set_check(next.settings) && web_check_tls(next.settings);
     settings_free(next.settings);
     free(next.settings);
     return is_valid;

@@ -129,6 +129,10 @@ if(sodium AND http_server)
             ${PROJECT_SOURCE_DIR}/examples/python/run_swarm.sh)
 endif()
 
+if(openssl AND curl)
+  recorder_tests(peers https)
+endif()
+
 if(curl AND mosquitto AND http_server)
   recorder_test(forward GROUP extended COST 30)
   recorder_tests(peers forward_databases forward_fields forward_mqtt)

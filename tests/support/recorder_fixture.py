@@ -327,7 +327,7 @@ class Recorder:
         """Waits until the process listens, and returns its port."""
         if self._port is None:
             # Release 0.3 logs "answers at".
-            pattern = r"(?:listening on|answers at) http://\S*:(\d+)\s"
+            pattern = r"(?:listening on|answers at) https?://\S*:(\d+)\s"
             self._port = int(self.wait_for_log(pattern)[1])
         return self._port
 

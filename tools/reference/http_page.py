@@ -28,7 +28,8 @@ Later versions may add keys to an object; existing keys keep their name and type
 If [`token-file`](configuration.md) is set, every request must carry the token, either
 as `Authorization: Bearer TOKEN` or as the password of Basic authentication with any
 user name. The token in `read-token-file` permits only GET requests and queries.
-The server does not support TLS.
+With `tls-cert-file`, the server uses
+[HTTPS](../guides/connect-other-systems.md#serve-https).
 
 An error response contains an [Error](#error) object. The tables give its `code` in
 brackets. These errors apply to all routes:

@@ -5,8 +5,7 @@
  */
 #include "curl_library.h"
 
-#include <dlfcn.h>
-#include <string.h>
+#include "shared_library.h"
 
 #ifdef __APPLE__
 #define LIBRARY_NAME "libcurl.4.dylib"
@@ -14,15 +13,8 @@
 #define LIBRARY_NAME "libcurl.so.4"
 #endif
 
-/* POSIX, unlike ISO C, lets an object pointer hold a function's address. */
-static bool find(void *handle, const char *name, void *out) {
-    void *found = dlsym(handle, name);
-
-    memcpy(out, &found, sizeof found);
-    return found != NULL;
-}
-
-#define FIND(name) has_all &= find(handle, "curl_" #name, &library->name);
+#define FIND(name)                                                             \
+    has_all &= shared_library_find(handle, "curl_" #name, &library->name);
 
 int curl_library_load(struct curl_library *library, struct fault *fault) {
     void *handle = dlopen(LIBRARY_NAME, RTLD_NOW | RTLD_NODELETE);

@@ -33,6 +33,7 @@ void http_connection_close(struct http_exchange *exchange) {
     exchange->is_due = false;
     server->counts.connected--;
     qres_buffer_free(&exchange->in);
+    tls_session_free(exchange->tls);
     uv_close((uv_handle_t *)&exchange->poll, on_closed);
     (void)close(exchange->socket);
 }
@@ -82,8 +83,10 @@ static bool use_input(struct http_exchange *exchange) {
 /* Returns false on an error. */
 static bool receive(struct http_exchange *exchange) {
     char bytes[READ_SIZE];
-    ssize_t size =
-        recv(exchange->socket, bytes, sizeof bytes - exchange->in.size, 0);
+    size_t space = sizeof bytes - exchange->in.size;
+    ssize_t size = exchange->tls != NULL
+                       ? tls_receive(exchange->tls, bytes, space)
+                       : recv(exchange->socket, bytes, space, 0);
     size_t used = 0;
 
     if (size <= 0) {
@@ -131,13 +134,16 @@ struct http_delay http_measure_delay(const struct http_exchange *exchange) {
 
 bool http_connection_flush(struct http_exchange *exchange) {
     struct qres_buffer *out = &exchange->out;
+    size_t left = out->size - exchange->written;
     ssize_t size;
 
     if (out->size == 0) {
         return true;
     }
-    size = send(exchange->socket, out->data + exchange->written,
-                out->size - exchange->written, MSG_NOSIGNAL);
+    size = exchange->tls != NULL
+               ? tls_send(exchange->tls, out->data + exchange->written, left)
+               : send(exchange->socket, out->data + exchange->written, left,
+                      MSG_NOSIGNAL);
     if (size < 0 && !is_transient(errno)) {
         return false;
     }
@@ -167,10 +173,16 @@ static void become_idle(struct http_exchange *exchange) {
 
 /* The response has been sent. */
 static void finish(struct http_exchange *exchange, bool is_last) {
+    bool is_complete = !exchange->flags.is_cut;
+
     http_request_end(exchange);
     become_idle(exchange);
     if (is_last) {
-        (void)shutdown(exchange->socket, SHUT_WR);
+        if (exchange->tls != NULL) {
+            tls_shutdown(exchange->tls, is_complete);
+        } else {
+            (void)shutdown(exchange->socket, SHUT_WR);
+        }
         exchange->phase = PHASE_DRAIN;
         exchange->seconds_left = DRAIN_S;
     }
@@ -198,12 +210,27 @@ static void continue_output(struct http_exchange *exchange) {
 
 static void on_ready(uv_poll_t *poll, int status, int events);
 
-static void update_poll(struct http_exchange *exchange) {
-    bool can_read = !http_body_waits(exchange) && !exchange->has_eof &&
-                    exchange->in.size < READ_SIZE;
-    int events =
-        (can_read ? UV_READABLE : 0) | (exchange->is_blocked ? UV_WRITABLE : 0);
+static bool can_receive(struct http_exchange *exchange) {
+    return !http_body_waits(exchange) && !exchange->has_eof &&
+           exchange->in.size < READ_SIZE;
+}
 
+/* The socket does not report the rest of a TLS record that was read in part. */
+static bool has_decrypted_input(struct http_exchange *exchange) {
+    return tls_receive_trigger(exchange->tls) == TLS_AT_ONCE &&
+           can_receive(exchange);
+}
+
+static void update_poll(struct http_exchange *exchange) {
+    int events = tls_receive_trigger(exchange->tls) == TLS_WHEN_WRITABLE
+                     ? UV_WRITABLE
+                     : UV_READABLE;
+
+    exchange->input_event = can_receive(exchange) ? events : 0;
+    events = exchange->input_event | (exchange->is_blocked ? UV_WRITABLE : 0);
+    if (has_decrypted_input(exchange)) {
+        http_schedule(exchange);
+    }
     if (events != exchange->poll_events) {
         exchange->poll_events = events;
         (void)uv_poll_start(&exchange->poll, events, on_ready);
@@ -211,7 +238,8 @@ static void update_poll(struct http_exchange *exchange) {
 }
 
 void http_connection_serve(struct http_exchange *exchange) {
-    bool is_open = http_connection_flush(exchange);
+    bool is_open = (!has_decrypted_input(exchange) || receive(exchange)) &&
+                   http_connection_flush(exchange);
 
     if (is_open && !exchange->is_blocked) {
         continue_output(exchange);
@@ -226,7 +254,8 @@ void http_connection_serve(struct http_exchange *exchange) {
 static void on_ready(uv_poll_t *poll, int status, int events) {
     struct http_exchange *exchange = poll->data;
 
-    if (status < 0 || ((events & UV_READABLE) != 0 && !receive(exchange))) {
+    if (status < 0 ||
+        ((events & exchange->input_event) != 0 && !receive(exchange))) {
         http_connection_close(exchange);
     } else {
         http_connection_serve(exchange);
@@ -236,8 +265,15 @@ static void on_ready(uv_poll_t *poll, int status, int events) {
 bool http_connection_open(struct http_server *server, int socket) {
     struct http_exchange *exchange = calloc(1, sizeof *exchange);
 
-    if (exchange == NULL ||
+    if (exchange == NULL) {
+        return false;
+    }
+    if (server->config.tls != NULL) {
+        exchange->tls = tls_session_open(server->config.tls, socket);
+    }
+    if ((server->config.tls != NULL && exchange->tls == NULL) ||
         uv_poll_init(server->config.loop, &exchange->poll, socket) != 0) {
+        tls_session_free(exchange->tls);
         free(exchange);
         return false;
     }

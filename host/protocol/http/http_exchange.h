@@ -85,7 +85,9 @@ struct http_exchange {
     /* The connection. */
     uv_poll_t poll;
     int socket;
+    struct tls_session *tls; /* or NULL */
     int poll_events;
+    int input_event; /* the one that lets it receive, or 0 */
     enum http_phase phase;
     unsigned seconds_left;
     uint64_t idle_since;   /* the server's `sequence` at that time */

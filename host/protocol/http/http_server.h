@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "buffer.h"
+#include "http_tls.h"
 
 #define HTTP_WORDS_MOST 32 /* NAME=VALUE behind the path */
 
@@ -64,6 +65,7 @@ struct http_worker {
 struct http_config {
     void *loop;             /* uv_loop_t */
     int socket;             /* of TCP, listens; the server closes it */
+    struct tls_server *tls; /* or NULL, for plain HTTP */
     const char *token;      /* that each request must bring; or NULL */
     const char *read_token; /* an alternative to it; or NULL */
     const char *name;    /* accepted in Host besides the machine's; or NULL */

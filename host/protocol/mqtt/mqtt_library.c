@@ -5,8 +5,7 @@
  */
 #include "mqtt_library.h"
 
-#include <dlfcn.h>
-#include <string.h>
+#include "shared_library.h"
 
 #define LIBRARY_NAME           "libmosquitto.so.1"
 #define OPENSSL_INIT_NO_ATEXIT 0x00080000 /* as in openssl/crypto.h */
@@ -18,24 +17,18 @@ const struct mqtt_library *mqtt_library(void) {
     return &functions;
 }
 
-/* POSIX, unlike ISO C, lets an object pointer hold a function's address. */
-static bool find(void *handle, const char *name, void *out) {
-    void *found = dlsym(handle, name);
-
-    memcpy(out, &found, sizeof found);
-    return found != NULL;
-}
-
 /* An abandoned connection attempt may still be using OpenSSL at exit. */
 static void disable_openssl_cleanup(void *handle) {
     int (*init_crypto)(uint64_t options, const void *settings);
 
-    if (find(handle, "OPENSSL_init_crypto", (void *)&init_crypto)) {
+    if (shared_library_find(handle, "OPENSSL_init_crypto",
+                            (void *)&init_crypto)) {
         (void)init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
     }
 }
 
-#define FIND(name) has_all &= find(handle, "mosquitto_" #name, &functions.name);
+#define FIND(name)                                                             \
+    has_all &= shared_library_find(handle, "mosquitto_" #name, &functions.name);
 
 int mqtt_library_load(struct fault *fault) {
     bool has_all = true;

@@ -653,6 +653,12 @@ const struct setting_key setting_keys[] = {
      .details = "See [Stale timestamps](device-messages.md#stale-timestamps). "
                 "Cannot be combined with parts, `time`, `by-name`, `uplinks` "
                 "or `link`."},
+    {"tls-cert-file", "FILE", TOPIC_HTTP, TEXT("path"), OF(tls_cert_file),
+     .help = "serve HTTPS instead of HTTP, with the PEM certificate chain in "
+             "FILE; requires --tls-key-file",
+     .details = "Both files are loaded again when they change."},
+    {"tls-key-file", "FILE", TOPIC_HTTP, TEXT("path"), OF(tls_key_file),
+     .help = "unencrypted PEM key of the HTTPS certificate"},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

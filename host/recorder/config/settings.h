@@ -98,8 +98,10 @@ struct settings {
     char *http;   /* where requests are answered; NULL: nowhere */
     char *token_file;      /* what each of them must bring; or NULL */
     char *read_token_file; /* a token that changes nothing; or NULL */
-    char *sync;            /* an interval */
-    char *http_hosts;      /* comma-separated; or NULL */
+    char *tls_cert_file;   /* NULL: plain HTTP */
+    char *tls_key_file;
+    char *sync;       /* an interval */
+    char *http_hosts; /* comma-separated; or NULL */
     uint64_t max_body;
     unsigned max_rate;
     char *dashboard;      /* folder of its pages; NULL: as installed */

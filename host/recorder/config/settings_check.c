@@ -78,6 +78,10 @@ static bool check_http(const struct settings *settings,
         return refuse(reason, "read-token-file requires token-file, without "
                               "which every client can write");
     }
+    if ((settings->tls_cert_file == NULL) != (settings->tls_key_file == NULL)) {
+        return refuse(reason, "HTTPS requires both tls-cert-file and "
+                              "tls-key-file, which may name the same file");
+    }
     if (settings->influx && settings->http == NULL) {
         return refuse(reason, "influx requires the HTTP server: add --http "
                               "PORT, such as 8086");

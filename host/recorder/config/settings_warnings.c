@@ -61,18 +61,24 @@ static void warn_if_renamed(const struct settings *settings,
 }
 
 /* Unlike a token file it is not refused, because release 0.4 accepted it. */
-static void warn_if_exposed(const char *key, const char *path) {
+static void warn_if_mode(const char *key, const char *path, mode_t mask) {
     struct stat status;
 
     if (path != NULL && stat(path, &status) == 0 &&
-        (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+        (status.st_mode & mask) != 0) {
         news("%s: warning: other users can access this secret file (%s); run "
              "chmod 600 on it",
              path, key);
     }
 }
 
+static void warn_if_exposed(const char *key, const char *path) {
+    warn_if_mode(key, path, S_IRWXG | S_IRWXO);
+}
+
 static void warn_of_secrets(const struct settings *settings) {
+    /* Debian shares server keys through the group ssl-cert. */
+    warn_if_mode("tls-key-file", settings->tls_key_file, S_IRWXO);
     warn_if_exposed("mqtt-credentials-file", settings->mqtt.credentials_file);
     warn_if_exposed("mqtt-key-file", settings->mqtt.key_file);
     for (size_t i = 0; i < settings->forward.count; i++) {

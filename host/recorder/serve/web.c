@@ -320,6 +320,31 @@ static bool read_tokens(struct web *web, struct http_config *config) {
     return true;
 }
 
+static bool open_tls(const struct settings *settings, bool is_trial,
+                     struct tls_server **tls) {
+    const struct tls_config config = {settings->tls_cert_file,
+                                      settings->tls_key_file,
+                                      is_trial ? NULL : news};
+    struct fault fault = {0};
+
+    if (settings->http == NULL || config.cert_file == NULL) {
+        return true;
+    }
+    *tls = tls_server_open(&config, &fault);
+    if (*tls == NULL) {
+        news("cannot serve HTTPS: %s", fault.reason);
+    }
+    return *tls != NULL;
+}
+
+bool web_check_tls(const struct settings *settings) {
+    struct tls_server *tls = NULL;
+    bool is_valid = open_tls(settings, true, &tls);
+
+    tls_server_free(tls);
+    return is_valid;
+}
+
 static bool begin(struct web *web) {
     const struct settings *settings = web->config.settings;
     char reason[REASON_SIZE] = "out of memory";
@@ -345,9 +370,10 @@ static bool begin(struct web *web) {
         return false;
     }
     config.name = web->address.kind == NET_HOST_NAME ? web->address.host : NULL;
-    if (!read_tokens(web, &config)) {
+    if (!read_tokens(web, &config) || !open_tls(settings, false, &web->tls)) {
         return false;
     }
+    config.tls = web->tls;
     web->dashboard = web_find_dashboard(settings->dashboard);
     if (web->dashboard < 0 && settings->dashboard != NULL) {
         news("dashboard: cannot read %s/index.html; set dashboard to the "
@@ -374,7 +400,7 @@ static bool begin(struct web *web) {
     net_endpoint_address(&endpoint, &bound);
     bound.port = (uint16_t)listening_port(config.socket);
     net_address_format(&bound, text);
-    news("listening on http://%s", text);
+    news("listening on %s://%s", web->tls != NULL ? "https" : "http", text);
     return true;
 }
 
@@ -409,6 +435,7 @@ void web_close(struct web *web) {
 void web_free(struct web *web) {
     if (web != NULL) {
         http_free(web->server);
+        tls_server_free(web->tls);
         line_protocol_free(&web->ingest.parser);
         web_free_submission(web);
         if (web->dashboard >= 0) {
@@ -419,6 +446,11 @@ void web_free(struct web *web) {
 }
 
 #else
+
+bool web_check_tls(const struct settings *settings) {
+    (void)settings;
+    return true;
+}
 
 bool web_open(struct web **web, const struct web_config *config) {
     (void)config;

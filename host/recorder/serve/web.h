@@ -21,6 +21,8 @@ struct web_config {
     void *context;
 };
 
+/* Logs an invalid certificate or key, which would make web_open() fail. */
+bool web_check_tls(const struct settings *settings);
 /* False: it cannot be, which is said. */
 bool web_open(struct web **web, const struct web_config *config);
 /* The program starts again: who asks from now on waits for that. */

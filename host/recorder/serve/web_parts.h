@@ -44,6 +44,7 @@ struct web_readers {
 struct web {
     struct web_config config;
     struct http_server *server;
+    struct tls_server *tls;     /* or NULL */
     struct net_address address; /* as configured */
     int socket;                 /* the server's */
     int dashboard;              /* its folder; -1: there is none */
