@@ -162,7 +162,8 @@ ENABLED = {
     "http": "7", "token-file": "t", "mqtt": "mqtts://localhost", "mqtt-cert-file": "c",
     "mqtt-key-file": "k", "receive": "r", "receive-secret-file": "s",
     "forward": "mqtts://localhost/f", "forward-secret-file": "s",
-    "forward-cert-file": "c", "forward-key-file": "k"}
+    "forward-cert-file": "c", "forward-key-file": "k",
+    "tls-cert-file": "c", "tls-key-file": "k"}
 UPLINKS = {"uplinks": "yes", "schema": "60s temp"}
 # By key, or else by type.
 SAMPLES = ENABLED | UPLINKS | {
