@@ -4,18 +4,11 @@
  * Module: influxql.
  */
 #include "iql_catalog.h"
+#include "iql_database.h"
 #include "iql_output.h"
 #include "iql_parser.h"
 #include "iql_select.h"
 #include "iql_show.h"
-
-static void skip_statement(struct iql_lexer *lexer,
-                           struct iql_statement *statement) {
-    statement->database = (const char *)iql_identifier(lexer).text;
-    while (lexer->token != IQL_TOKEN_END && !iql_is_at(lexer, ";")) {
-        iql_next(lexer);
-    }
-}
 
 static void run_select(struct iql_query *query, struct iql_statement *statement,
                        struct iql_output *output) {
@@ -39,7 +32,22 @@ static const struct iql_form statement_forms[] = {
     {"SHOW TAG KEYS", iql_parse_show, iql_show, IQL_READS, IQL_SHOW_TAG_KEYS},
     {"SHOW TAG VALUES", iql_parse_show, iql_show, IQL_READS,
      IQL_SHOW_TAG_VALUES},
-    {"CREATE DATABASE", skip_statement, NULL, IQL_CREATES, IQL_OTHER},
+    {"SHOW MEASUREMENT", iql_parse_cardinality, iql_show, IQL_READS,
+     IQL_SHOW_MEASUREMENTS},
+    {"SHOW FIELD KEY", iql_parse_cardinality, iql_show, IQL_READS,
+     IQL_SHOW_FIELD_KEYS},
+    {"SHOW TAG KEY", iql_parse_cardinality, iql_show, IQL_READS,
+     IQL_SHOW_TAG_KEYS},
+    {"CREATE DATABASE", iql_parse_create_database, iql_change_database,
+     IQL_CREATES, IQL_OTHER},
+    {"DROP DATABASE", iql_parse_drop_database, iql_change_database, IQL_CHANGES,
+     IQL_OTHER},
+    {"CREATE RETENTION POLICY", iql_parse_create_policy, iql_change_database,
+     IQL_CHANGES, IQL_OTHER},
+    {"ALTER RETENTION POLICY", iql_parse_alter_policy, iql_change_database,
+     IQL_CHANGES, IQL_OTHER},
+    {"DROP RETENTION POLICY", iql_parse_drop_policy, iql_change_database,
+     IQL_CHANGES, IQL_OTHER},
     {0},
 };
 
@@ -51,8 +59,7 @@ static void run_statement(struct iql_query *query,
     if (statement->access != IQL_READS && query->request->is_read_only) {
         iql_warn(query, "%s was skipped; it requires POST and write access",
                  statement->form->keywords);
-    } else if (iql_check(query, query_control_check(&query->control)) &&
-               statement->form->run != NULL) {
+    } else if (iql_check(query, query_control_check(&query->control))) {
         statement->form->run(query, statement, output);
     }
     if (statement->access != IQL_READS) {
@@ -77,6 +84,7 @@ int influxql_run(const struct influxql_request *request, struct fault *fault) {
     }
     iql_output_close(&output);
     iql_catalog_close(&query);
+    name_table_free(&query.warnings);
     iql_release(&query, NULL);
     *fault = query.control.fault;
     return fault->result;

@@ -240,6 +240,13 @@ static void parse_keys(struct iql_lexer *lexer,
 }
 
 void iql_parse_show(struct iql_lexer *lexer, struct iql_statement *statement) {
+    bool is_exact = iql_is_at(lexer, "EXACT");
+
+    if (statement->kind >= IQL_SHOW_MEASUREMENTS &&
+        (iql_accept(lexer, "EXACT") || iql_is_at(lexer, "CARDINALITY"))) {
+        iql_expect(lexer, "CARDINALITY");
+        statement->cardinality = CARDINALITY_EXACT;
+    }
     if (iql_accept(lexer, "ON")) {
         statement->database = (const char *)iql_identifier(lexer).text;
     }
@@ -263,9 +270,22 @@ void iql_parse_show(struct iql_lexer *lexer, struct iql_statement *statement) {
     }
     statement->rows.count = parse_count(lexer, "LIMIT");
     statement->rows.offset = parse_count(lexer, "OFFSET");
+    if (statement->cardinality == CARDINALITY_EXACT && !is_exact &&
+        statement->kind <= IQL_SHOW_SERIES && statement->sources == NULL &&
+        statement->condition == NULL) {
+        statement->cardinality = CARDINALITY_TOTAL;
+    }
 }
 
-static bool is_at_end(const struct iql_lexer *lexer) {
+void iql_parse_cardinality(struct iql_lexer *lexer,
+                           struct iql_statement *statement) {
+    if (!iql_is_at(lexer, "EXACT") && !iql_is_at(lexer, "CARDINALITY")) {
+        iql_unexpected(lexer, "EXACT or CARDINALITY");
+    }
+    iql_parse_show(lexer, statement);
+}
+
+bool iql_is_at_end(const struct iql_lexer *lexer) {
     return lexer->token == IQL_TOKEN_END || iql_is_at(lexer, ";");
 }
 
@@ -297,7 +317,7 @@ static void parse_statement(struct iql_lexer *lexer,
         form++;
     }
     if (form->keywords == NULL) {
-        while (!is_at_end(lexer)) {
+        while (!iql_is_at_end(lexer)) {
             iql_next(lexer);
         }
         refuse_statement(lexer, start);
@@ -337,7 +357,7 @@ struct iql_statement *iql_parse(struct iql_query *query,
         }
         parse_statement(&lexer, forms, *link);
         link = &(*link)->next;
-        if (!is_at_end(&lexer)) {
+        if (!iql_is_at_end(&lexer)) {
             iql_unexpected(&lexer, "; or the end");
         }
     }

@@ -34,5 +34,10 @@ struct iql_statement *iql_make_statement(struct iql_query *query);
 void iql_parse_select(struct iql_lexer *lexer, struct iql_statement *statement);
 void iql_parse_show(struct iql_lexer *lexer, struct iql_statement *statement);
 void iql_parse_from(struct iql_lexer *lexer, struct iql_statement *statement);
+/* As iql_parse_show(), but requires [EXACT] CARDINALITY. */
+void iql_parse_cardinality(struct iql_lexer *lexer,
+                           struct iql_statement *statement);
+/* Whether the statement has no further token. */
+bool iql_is_at_end(const struct iql_lexer *lexer);
 
 #endif

@@ -184,31 +184,31 @@ static void add_subquery(struct iql_plan *plan,
     }
 }
 
-static void add_measurements(struct iql_plan *plan) {
-    const struct iql_statement *statement = plan->statement;
+void iql_add_schema(const struct iql_plan *plan, struct qres_cell measurement,
+                    struct segment_summary *schema) {
+    const struct iql_snapshots snapshots = iql_catalog_open(
+        plan->query, plan->statement, measurement, plan->widest_range);
 
-    if (statement->sources == NULL) {
-        plan->has_pattern = true;
-        iql_catalog_find(plan->query, NULL, &plan->measurements);
+    for (size_t i = 0; i < snapshots.count; i++) {
+        (void)iql_check(plan->query, summary_add_summary(
+                                         schema, &snapshots.items[i].schema));
     }
+}
+
+static void add_measurements(struct iql_plan *plan) {
+    struct iql_statement *statement = plan->statement;
+
+    plan->has_pattern = statement->sources == NULL;
     for (const struct iql_source *source = statement->sources; source != NULL;
          source = source->next) {
-        if (source->measurement != NULL) {
-            plan->has_pattern |= source->measurement->kind == IQL_REGEX;
-            iql_catalog_find(plan->query, source->measurement,
-                             &plan->measurements);
-        }
+        plan->has_pattern |= source->measurement != NULL &&
+                             source->measurement->kind == IQL_REGEX;
     }
+    iql_catalog_find(plan->query, statement, &plan->measurements);
     for (uint32_t i = 0;
          i < plan->measurements.count && statement->kind == IQL_SELECT; i++) {
-        const struct stream_snapshot *snapshot =
-            iql_catalog_open(plan->query, name_table_at(&plan->measurements, i),
-                             plan->widest_range);
-
-        if (snapshot != NULL) {
-            (void)iql_check(plan->query, summary_add_summary(
-                                             &plan->schema, &snapshot->schema));
-        }
+        iql_add_schema(plan, name_table_at(&plan->measurements, i),
+                       &plan->schema);
     }
 }
 

@@ -90,6 +90,9 @@ struct ns_range iql_look_back(const struct iql_plan *plan,
 /* The part of an outer query's range that a statement selects. */
 struct ns_range iql_own_range(const struct iql_plan *plan,
                               struct ns_range outer);
+/* Adds the tags and fields that a measurement has in the range of a plan. */
+void iql_add_schema(const struct iql_plan *plan, struct qres_cell measurement,
+                    struct segment_summary *schema);
 /* The type of a field with values of several types is the first of them. */
 enum series_type iql_field_type(const struct segment_summary *schema,
                                 struct qres_cell name);

@@ -106,11 +106,13 @@ static enum read_order choose_input_order(struct iql_stage *stage,
 
 static void read_measurement(const struct iql_plan *plan,
                              struct demand demand) {
-    struct stream_snapshot *snapshot =
-        iql_catalog_open(plan->query, demand.measurement, plan->widest_range);
+    const struct iql_snapshots snapshots = iql_catalog_open(
+        plan->query, plan->statement, demand.measurement, plan->widest_range);
+    struct ns_range span = NO_SPAN;
+    bool omits_expired = false;
 
     demand.range = ns_range_clip(demand.range, plan->widest_range);
-    if (snapshot == NULL || ns_range_is_empty(demand.range)) {
+    if (snapshots.count == 0 || ns_range_is_empty(demand.range)) {
         return;
     }
     demand.request.tags = plan->tag_hints;
@@ -121,14 +123,20 @@ static void read_measurement(const struct iql_plan *plan,
         demand.request.key_limit =
             plan->statement->rows.offset + plan->statement->rows.count;
     }
+    for (size_t i = 0; i < snapshots.count; i++) {
+        span = ns_range_join(span, snapshots.items[i].span);
+    }
     if (demand.request.sink->put_hour != NULL &&
         iql_buckets_are_hourly(&plan->buckets,
-                               ns_range_clip(demand.range, snapshot->span))) {
+                               ns_range_clip(demand.range, span))) {
         demand.request.rollup_parts = find_rollup_parts(plan);
     }
-    (void)stream_snapshot_read(snapshot, demand.range, demand.order,
-                               &demand.request);
-    if (snapshot->omits_expired) {
+    (void)stream_snapshot_read_all(snapshots.items, snapshots.count,
+                                   demand.range, demand.order, &demand.request);
+    for (size_t i = 0; i < snapshots.count; i++) {
+        omits_expired |= snapshots.items[i].omits_expired;
+    }
+    if (omits_expired) {
         iql_warn(plan->query,
                  "retention has deleted rows in this time range; their "
                  "rollups are used only for count, sum, mean, min, max and "

@@ -5,6 +5,8 @@
  */
 #include "iql_show.h"
 
+#include <stdio.h>
+
 #include "iql_catalog.h"
 #include "iql_groups.h"
 
@@ -47,9 +49,31 @@ static void write_row(struct listing *listing,
     (void)listing->output->sink.put_row(&listing->output->sink, 0, values);
 }
 
+static void write_cardinality(struct listing *listing) {
+    const struct iql_statement *statement = listing->statement;
+    const struct series_value count = value_of_integer(listing->rows.count);
+    bool is_total = statement->cardinality == CARDINALITY_TOTAL;
+
+    begin_table(
+        listing,
+        is_total || statement->kind == IQL_SHOW_MEASUREMENTS
+            ? qres_cell_of("")
+            : listing->measurement,
+        (const char *[]){is_total ? "cardinality estimation" : "count", NULL});
+    if ((is_total || listing->rows.count != 0) &&
+        iql_limit_has(statement->rows, 0)) {
+        write_row(listing, &count);
+    }
+    name_table_free(&listing->rows);
+}
+
 /* Writes the collected rows in sorted order. `second` may be NULL. */
 static void write_rows(struct listing *listing, struct qres_cell name,
                        const char *first, const char *second) {
+    if (listing->statement->cardinality != CARDINALITY_NONE) {
+        write_cardinality(listing);
+        return;
+    }
     iql_sort_names(listing->query, &listing->rows);
     begin_table(listing, name, (const char *[]){first, second, NULL});
     for (uint32_t i = 0; i < listing->rows.count && iql_is_ok(listing->query);
@@ -124,7 +148,12 @@ static void add_key(struct listing *listing, struct qres_cell key) {
             (void)iql_add_name(listing->query, &listing->rows, tag.name);
         } else if (kind == IQL_SHOW_TAG_VALUES &&
                    is_listed_key(listing, tag.name)) {
-            add_pair(listing, tag.name, tag.value);
+            /* InfluxDB counts a value of several tags once. */
+            add_pair(listing,
+                     listing->statement->cardinality != CARDINALITY_NONE
+                         ? qres_cell_of("")
+                         : tag.name,
+                     tag.value);
         }
     }
     if (kind <= IQL_SHOW_SERIES) {
@@ -144,8 +173,9 @@ static int select_key(struct row_sink *sink, struct qres_cell key,
     return iql_result(listing->query);
 }
 
-static void read_keys(struct listing *listing, const struct iql_plan *plan,
-                      struct stream_snapshot *snapshot) {
+static void read_keys(struct listing *listing, const struct iql_plan *plan) {
+    const struct iql_snapshots snapshots = iql_catalog_open(
+        listing->query, plan->statement, listing->measurement, plan->range);
     const struct row_request request = {.sink = &listing->sink,
                                         .control = &listing->query->control,
                                         .fields = &plan->fields,
@@ -154,7 +184,8 @@ static void read_keys(struct listing *listing, const struct iql_plan *plan,
                                         .rollup_parts = 1u << ROLLUP_COUNT};
 
     listing->groups = (struct iql_groups){.plan = plan};
-    (void)stream_snapshot_read(snapshot, plan->range, ROWS_UNORDERED, &request);
+    (void)stream_snapshot_read_all(snapshots.items, snapshots.count,
+                                   plan->range, ROWS_UNORDERED, &request);
     iql_groups_free(&listing->groups);
 }
 
@@ -163,39 +194,38 @@ static void read_keys(struct listing *listing, const struct iql_plan *plan,
 static void add_measurement(struct listing *listing,
                             const struct iql_plan *plan) {
     enum iql_statement_kind kind = listing->statement->kind;
-    struct stream_snapshot *snapshot;
+    struct segment_summary schema = {0};
 
     if (kind == IQL_SHOW_MEASUREMENTS && plan->key_condition == NULL &&
-        iql_catalog_has_files(listing->query, listing->measurement)) {
+        iql_catalog_has_files(listing->query, plan->statement,
+                              listing->measurement)) {
         add_key(listing, qres_cell_of(""));
-        return;
-    }
-    snapshot =
-        iql_catalog_open(listing->query, listing->measurement, plan->range);
-    if (snapshot == NULL) {
-        return;
-    }
-    if (kind == IQL_SHOW_FIELD_KEYS) {
-        for (uint32_t i = 0; i < snapshot->schema.fields.count; i++) {
-            struct qres_cell name = name_table_at(&snapshot->schema.fields, i);
-            enum series_type type = iql_field_type(&snapshot->schema, name);
+    } else if (kind == IQL_SHOW_FIELD_KEYS) {
+        iql_add_schema(plan, listing->measurement, &schema);
+        for (uint32_t i = 0; i < schema.fields.count; i++) {
+            struct qres_cell name = name_table_at(&schema.fields, i);
+            enum series_type type = iql_field_type(&schema, name);
 
             if (type != SERIES_NULL && !iql_is_time_name(name)) {
                 add_pair(listing, name, qres_cell_of(iql_type_name(type)));
             }
         }
     } else if (kind == IQL_SHOW_TAG_KEYS && plan->key_condition == NULL) {
-        iql_add_names(listing->query, &listing->rows, &snapshot->schema.tags);
+        iql_add_schema(plan, listing->measurement, &schema);
+        iql_add_names(listing->query, &listing->rows, &schema.tags);
     } else {
-        read_keys(listing, plan, snapshot);
+        read_keys(listing, plan);
     }
+    summary_free(&schema);
 }
 
 static void show_schema(struct listing *listing, const struct iql_plan *plan) {
     enum iql_statement_kind kind = listing->statement->kind;
+    bool counts_series = kind == IQL_SHOW_SERIES &&
+                         listing->statement->cardinality == CARDINALITY_EXACT;
 
-    listing->has_many_tables =
-        kind > IQL_SHOW_SERIES && iql_has_many_measurements(plan);
+    listing->has_many_tables = (kind > IQL_SHOW_SERIES || counts_series) &&
+                               iql_has_many_measurements(plan);
     if (plan->row_condition != NULL) {
         iql_fail(listing->query,
                  "SHOW supports conditions only on tags and time");
@@ -210,27 +240,109 @@ static void show_schema(struct listing *listing, const struct iql_plan *plan) {
             write_rows(listing, listing->measurement, "tagKey", NULL);
         } else if (kind == IQL_SHOW_TAG_VALUES) {
             write_rows(listing, listing->measurement, "key", "value");
+        } else if (counts_series) {
+            write_cardinality(listing);
         }
     }
     if (kind == IQL_SHOW_MEASUREMENTS) {
         write_rows(listing, qres_cell_of("measurements"), "name", NULL);
-    } else if (kind == IQL_SHOW_SERIES) {
+    } else if (kind == IQL_SHOW_SERIES && !counts_series) {
         write_rows(listing, qres_cell_of(""), "key", NULL);
     }
 }
 
-/* Clients expect a default policy. It does not reflect keep-days. */
-static void show_policy(struct listing *listing) {
-    const struct series_value row[] = {value_of_text(qres_cell_of("autogen")),
-                                       value_of_text(qres_cell_of("0s")),
-                                       value_of_text(qres_cell_of("168h0m0s")),
-                                       value_of_integer(1),
-                                       value_of_boolean(true)};
+/* ---- databases ---------------------------------------------------------- */
+
+static void write_database(struct listing *listing, const char *name) {
+    const struct series_value cell = value_of_text(qres_cell_of(name));
+
+    write_row(listing, &cell);
+}
+
+/*
+ * Clients need a database to reach shared streams. A single namespace also
+ * lists the one that they ask for, as release 0.4 did.
+ */
+static void show_databases(struct listing *listing,
+                           const struct database_catalog *catalog) {
+    const char *asked =
+        iql_catalog_database(listing->query, listing->statement);
+    const char *extra =
+        catalog->is_separate || asked[0] == '\0' ? DATABASE_DEFAULT : asked;
+    struct string_array streams = {0};
+
+    begin_table(listing, qres_cell_of("databases"),
+                (const char *[]){"name", NULL});
+    if (catalog->is_separate && catalog->databases.count == 0) {
+        (void)database_list_streams(catalog, "", NULL, qres_cell_of(""),
+                                    &streams, &listing->query->control.fault);
+    }
+    if ((!catalog->is_separate || streams.count != 0) &&
+        database_find(catalog, extra) == NULL &&
+        !iql_catalog_is_dropped(catalog, extra)) {
+        write_database(listing, extra);
+    }
+    for (size_t i = 0; i < catalog->databases.count; i++) {
+        if (!catalog->databases.items[i].is_dropped) {
+            write_database(listing, catalog->databases.items[i].name);
+        }
+    }
+    iql_output_keep_table(listing->output);
+    string_array_free(&streams);
+}
+
+/* As Go prints 0 or at least an hour, such as 1h30m0.5s. */
+static struct series_value show_duration(struct iql_query *query,
+                                         int64_t duration_ns) {
+    long long seconds = duration_ns / SERIES_SECOND_NS;
+    char text[64];
+
+    (void)snprintf(text, sizeof text, "%lldh%lldm%lld.%09lld", seconds / 3600,
+                   seconds / 60 % 60, seconds % 60,
+                   (long long)(duration_ns % SERIES_SECOND_NS));
+    for (size_t size = strlen(text); size-- > 0;) {
+        if (text[size] != '0') {
+            memcpy(text + size + (text[size] != '.'), "s", sizeof "s");
+            break;
+        }
+    }
+    return value_of_text(
+        iql_copy(query, qres_cell_of(duration_ns == 0 ? "0s" : text)));
+}
+
+static void write_policy(struct listing *listing, const struct policy *policy,
+                         bool is_default) {
+    const struct series_value row[] = {
+        value_of_text(qres_cell_of(policy->name)),
+        show_duration(listing->query, policy->duration_ns),
+        show_duration(listing->query, policy->shard_duration_ns),
+        value_of_integer(policy->replication), value_of_boolean(is_default)};
+
+    write_row(listing, row);
+}
+
+/* Grafana tests a data source with this, and any name can see all streams. */
+static void show_policies(struct listing *listing,
+                          const struct database_catalog *catalog) {
+    static const struct policy unlimited = {POLICY_AUTOGEN, 0, 7 * DAY_NS, 1};
+    const char *name = iql_catalog_database(listing->query, listing->statement);
+    const struct database *database = database_find(catalog, name);
 
     begin_table(listing, qres_cell_of(""),
                 (const char *[]){"name", "duration", "shardGroupDuration",
                                  "replicaN", "default", NULL});
-    write_row(listing, row);
+    if (catalog->is_separate && iql_catalog_is_dropped(catalog, name)) {
+        iql_fail(listing->query, "database not found: %s", name);
+    } else if (database == NULL) {
+        write_policy(listing, &unlimited, true);
+    }
+    for (size_t i = 0; database != NULL && i < database->policies.count; i++) {
+        const struct policy *policy = &database->policies.items[i];
+
+        write_policy(listing, policy,
+                     strcmp(policy->name, database->default_policy) == 0);
+    }
+    iql_output_keep_table(listing->output);
 }
 
 void iql_show(struct iql_query *query, struct iql_statement *statement,
@@ -239,18 +351,17 @@ void iql_show(struct iql_query *query, struct iql_statement *statement,
                               .query = query,
                               .statement = statement,
                               .output = output};
-    const char *database = query->request->database;
+    const struct database_catalog *catalog = iql_catalog_databases(query);
     const struct iql_block *mark = query->blocks;
     const struct iql_plan *plan;
 
+    if (catalog == NULL) {
+        return;
+    }
     if (statement->kind == IQL_SHOW_DATABASES) {
-        (void)iql_add_name(query, &listing.rows,
-                           qres_cell_of(database != NULL && *database != '\0'
-                                            ? database
-                                            : DATABASE_DEFAULT));
-        write_rows(&listing, qres_cell_of("databases"), "name", NULL);
+        show_databases(&listing, catalog);
     } else if (statement->kind == IQL_SHOW_RETENTION_POLICIES) {
-        show_policy(&listing);
+        show_policies(&listing, catalog);
     } else if ((plan = iql_plan(query, statement)) != NULL) {
         show_schema(&listing, plan);
     }

@@ -97,6 +97,12 @@ enum iql_access {
     IQL_CHANGES
 };
 
+enum iql_cardinality {
+    CARDINALITY_NONE,  /* SHOW lists the items */
+    CARDINALITY_TOTAL, /* one number, which InfluxDB only estimates */
+    CARDINALITY_EXACT
+};
+
 enum iql_fill { FILL_NULL, FILL_NONE, FILL_PREVIOUS, FILL_LINEAR, FILL_NUMBER };
 
 /* LIMIT and OFFSET, or SLIMIT and SOFFSET. Both are below 2^63. */
@@ -124,7 +130,9 @@ struct iql_statement {
     struct iql_source *target;
     struct iql_node *fields; /* also the keys of WITH KEY */
     bool excludes_keys;      /* WITH KEY != or !~ */
+    enum iql_cardinality cardinality;
     struct iql_source *sources;
+    struct iql_streams *streams; /* of the sources; set by planning */
     struct iql_node *condition;
     struct iql_node *dimensions;
     enum iql_fill fill;
