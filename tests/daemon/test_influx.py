@@ -51,7 +51,7 @@ def acknowledged_rows_survive_a_power_cut(node):
     server = Influx(node, preload=node.note_synced())
     assert (
         server.write(
-            f'm,room=hall,id=a t=0.30000000000000004,'
+            f"m,room=hall,id=a t=0.30000000000000004,"
             f'n=-7i,u=7u,on=t,s="a,\n\\"b" {T0}\r\n'
             f"# comment\nm,id=a,room=hall t=0.30000000000000004 {T0}\n"
             f"other v=1 {T0}"
@@ -166,18 +166,15 @@ def connection_tests_and_statements(node):
                 {
                     "statement_id": 1,
                     "series": [
-                        {"name": "databases", "columns": ["name"], "values": [["d"]]}
+                        {"name": "databases", "columns": ["name"], "values": [["a;b"]]}
                     ],
                 },
             ]
         }
-    for text in (
-        "DELETE FROM m",
-        "CREATE DATABASE a; DROP DATABASE a",
-        "CREATE DATABASE",
-    ):
+    for text in ("DROP SHARD 1", "CREATE DATABASE a; DROP USER a", "CREATE"):
         response = server.ask("GET", f"/query?q={quote(text)}")
         assert response.status == 400 and "unsupported statement" in response.text
+    assert server.ask("GET", "/query?q=CREATE+DATABASE").status == 400
     assert server.ask("GET", "/query").status == 400
     settings = json.loads(server.ask("GET", "/api/config").text)["settings"]
     assert (settings["influx"], settings["max-streams"]) == (True, 1000)
@@ -357,8 +354,16 @@ def standard_input_feeds_measurements(node):
     assert "x: 9000 rows passed" in node.said and "m2: 3000 rows synced" in node.said
     (node.folder / "input").write_text(text.replace("m0,", "Küche,"))
     with (node.folder / "input").open() as file:
-        run_program("qresd", "--state", node.state, "--stdin", "x", text=False,
-                    stdin=file, check=True)
+        run_program(
+            "qresd",
+            "--state",
+            node.state,
+            "--stdin",
+            "x",
+            text=False,
+            stdin=file,
+            check=True,
+        )
     assert (node.state / "archive/x/measurements").read_text().split() == [
         "m0",
         "m1",

@@ -7,6 +7,7 @@ installs the libraries.
 
 import os
 import sys
+from functools import partial
 import warnings
 from datetime import datetime
 
@@ -99,6 +100,32 @@ def version_1_client(node):
     server.stop()
 
 
+def version_1_client_queries(node):
+    """DataFrameClient needs a ResultSet for a chunked query, not a generator."""
+    server = start(node)
+    client = influxdb.InfluxDBClient("127.0.0.1", server.port, "any", TOKEN, "home")
+    fields = {"a": 21.0, "b": -21, "c": 1e300, "d": True, "e": 'é"\n' * 1000, "f": ""}
+    point = {
+        "measurement": "m",
+        "tags": {"id": "it's"},
+        "fields": {**fields, "time": 5},
+    }
+    assert client.write_points([{**point, "time": T0 + i} for i in range(700)], "s")
+    for chunked, count in ((False, 1), (True, 1), (True, 700)):
+        found = client.query(
+            "SELECT *, z FROM m WHERE id = $id GROUP BY * LIMIT $count",
+            bind_params={"id": "it's", "count": count},
+            epoch="s",
+            chunked=chunked,
+        )
+        rows = [{"time": T0 + i, **fields, "z": None} for i in range(count)]
+        assert repr(list(found.get_points())) == repr(rows)
+    for text in ("SELECT meen(a) FROM m", "meen"):
+        query = partial(client.query, text, chunked=True)
+        assert "meen" in error_of(InfluxDBClientError, query).content
+    server.stop()
+
+
 def version_1_client_over_udp(node):
     (port,) = free_ports(1)
     server = start(node, "--udp", f"devices={port}")
@@ -179,6 +206,7 @@ def version_2_client_in_batches(node):
 
 CASES = (
     version_1_client,
+    version_1_client_queries,
     version_1_client_over_udp,
     version_2_client,
     version_2_client_in_batches,

@@ -38,10 +38,10 @@ def errors_name_the_construct_or_limit(node):
     server.write("\n".join(f"m,id={'a' * 40}! v={i} {T0 + i}" for i in range(600)))
     server.write("\n".join(f"long v=1 {T0 + i}" for i in range(9000)))
     for status, text, words in (
-        (400, "DROP MEASUREMENT m", "unsupported statement DROP MEASUREMENT"),
-        (400, "SHOW SERIES CARDINALITY", "statement SHOW SERIES CARDINALITY"),
+        (400, "DROP SHARD 1", "unsupported statement DROP SHARD"),
+        (400, "SHOW TAG KEY", "expected EXACT or CARDINALITY"),
         (400, "EXPLAIN SELECT v FROM m", "unsupported statement EXPLAIN"),
-        (400, "SELECT v INTO n FROM m", "unsupported clause INTO"),
+        (400, "SELECT v FROM (SELECT v INTO n FROM m)", "found INTO"),
         (400, "SELECT v FROM m WHERE v > $low", "variable $low"),
         (400, "SELECT v\nFORM m", "found FORM, expected FROM at line 2, char 1"),
         (400, "SELECT v FROM m tz('../passwd')", "unknown time zone"),
@@ -125,6 +125,7 @@ def read_token_changes_nothing(node):
         header = {"Authorization": scheme}
         assert "series" in post(server, "SELECT v FROM m", headers=header)[1]
         assert post(server, "CREATE DATABASE d", headers=header)[0] == 403
+        assert server.ask("GET", "/query?q=DROP+DATABASE+d", None, header).status == 403
         assert server.write("m v=2", headers=header).status == 403
     assert "series" in post(server, "SELECT v FROM m", f"/query?u=g&p={reader}")[1]
     assert post(server, "SELECT v FROM m")[0] == 401

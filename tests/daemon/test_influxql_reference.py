@@ -9,10 +9,12 @@ import http.client
 import json
 import math
 import shutil
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from urllib.parse import urlencode
+from pathlib import Path
+from urllib.parse import quote, urlencode
 
 from harness import BUILD, HANG_LIMIT_S, main
 from influx_recorder import Influx
@@ -105,8 +107,55 @@ def answers_match_influxdb(node):
     server.stop()
 
 
+def play(server, line):
+    """Only the wording of a syntax error may differ."""
+    parameters, text = line.split(": ", 1)
+    parameters = quote(parameters, safe="=&+")
+    connection = http.client.HTTPConnection("127.0.0.1", server.port, HANG_LIMIT_S)
+    if text.startswith("write "):
+        body = text.removeprefix("write ").replace(" | ", "\n")
+        connection.request("POST", f"/write?{parameters}", body)
+    else:
+        connection.request("POST", f"/query?{parameters}", urlencode({"q": text}), FORM)
+    response = connection.getresponse()
+    answer = json.load(response) if response.status == 200 else response.status
+    connection.close()
+    return answer
+
+
+def databases_match_influxdb(node):
+    script = Path(__file__).with_name("influxql_databases.txt").read_text()
+    lines = [line for line in script.splitlines() if line and line[0] != "#"]
+    reference = InfluxDB(node.folder / "influxdb", BUILD)
+    with reference.running():
+        expected = [play(reference, line) for line in lines]
+    server = Influx(node)
+    wrong = [
+        f"{line}\n    {ours}\n    {theirs}"
+        for line, theirs in zip(lines, expected)
+        if (ours := play(server, line)) != theirs
+    ]
+    assert not wrong, "\n".join(wrong)
+    shell = [
+        "influx",
+        "-host",
+        "127.0.0.1",
+        "-port",
+        str(server.port),
+        "-format",
+        "csv",
+    ]
+    text = subprocess.check_output(
+        [*shell, "-execute", "use solar.autogen\nSELECT * FROM meter"],
+        text=True,
+        timeout=HANG_LIMIT_S,
+    )
+    assert text.endswith("name,time,fresh,id\nmeter,10,1,z\n"), text
+    server.stop()
+
+
 if __name__ == "__main__":
-    if not shutil.which("influxd"):
-        print("influxd is not installed")
+    if not shutil.which("influxd") or not shutil.which("influx"):
+        print("influxd or influx is not installed")
         sys.exit(77)
-    sys.exit(main([answers_match_influxdb]))
+    sys.exit(main([answers_match_influxdb, databases_match_influxdb]))

@@ -1,0 +1,156 @@
+#!/usr/bin/env python3
+"""test_influxql_databases.py: what statements see and change, unlike in InfluxDB.
+
+Usage: test_influxql_databases.py BUILD. Prints TAP.
+"""
+
+import json
+import sys
+from urllib.parse import urlencode
+
+from harness import main, run_program
+from influx_recorder import Influx
+from influxql_command import QUIET, T0
+
+
+def send(server, text, method="POST", headers=None, **parameters):
+    path = "/query?" + urlencode({"q": text, "epoch": "s", **parameters})
+    return server.ask(method, path, None, headers)
+
+
+def result(server, text, **parameters):
+    response = send(server, text, **parameters)
+    assert response.status == 200, response.text
+    return json.loads(response.text)["results"][-1]
+
+
+def cells(server, text, **parameters):
+    """The last column."""
+    found = result(server, text, **parameters)
+    assert "error" not in found, found
+    return [row[-1] for one in found.get("series", []) for row in one.get("values", [])]
+
+
+def write(server, lines, parameters=""):
+    response = server.write("\n".join(lines), f"/write?precision=s&{parameters}")
+    assert response.status == 204, response.text
+
+
+def a_union_answers_as_one_stream(node):
+    rows = [
+        f",id={i % 4} v={i * 37 % 1009},f{i % 3}={i}i {T0 + i * 20 + i // 900 * 4000000}"
+        for i in range(2700)
+    ]
+    server = Influx(node, *QUIET)
+    write(server, ["whole" + row for row in rows])
+    for part, parameters in (
+        (rows[:900:2], "db=a"),
+        (rows[1:1800:2], ""),
+        (rows[900::2], "db=b&rp=p"),
+    ):
+        write(server, ["parts" + row for row in part], parameters)
+    server.stop()
+    node.tend("x", *QUIET)
+    assert any(path.stat().st_size for path in node.state.glob("rollups/parts@*/*"))
+    server = Influx(node, *QUIET)
+    write(server, ["parts" + row for row in rows[1801::2]], "db=b")
+    for text in (
+        "SELECT * FROM {}",
+        "SELECT v FROM {} GROUP BY id ORDER BY time DESC LIMIT 3 OFFSET 2",
+        "SELECT v FROM {} LIMIT 5 OFFSET 898",
+        "SELECT difference(v) FROM {} GROUP BY *",
+        "SELECT first(v) FROM {} GROUP BY id",
+        "SELECT last(*) FROM {}",
+        "SELECT integral(v), median(v) FROM {}",
+        "SELECT sum(v), count(f1), max(v) FROM {} GROUP BY time(2h) fill(none)",
+        "SELECT sum(v) FROM {} GROUP BY time(5m) fill(none) ORDER BY time DESC LIMIT 3",
+        "SHOW FIELD KEYS FROM {}",
+        "SHOW TAG VALUES FROM {} WITH KEY = id",
+    ):
+        expected = send(server, text.format("whole")).text.replace("whole", "parts")
+        assert '"values"' in expected, expected
+        assert send(server, text.format("parts")).text == expected, text
+    count = "SELECT count(v) FROM parts"
+    assert cells(server, count, db="unknown", rp="any") == [2700]
+    assert cells(server, count, db="a", rp="any") == [900]
+    assert cells(server, f"{count}, b.p.parts", db="a") == [2250]
+    options = ("--state", node.state, "--database", "a")
+    done = run_program("qres", "query", *options, "--influxql", count)
+    assert done.stdout.endswith(",1350\n"), done
+    assert run_program("qres", "query", *options, "parts").returncode == 2
+    assert "name required" in result(server, "DELETE FROM parts")["error"]
+    assert "not found" in result(server, "DELETE FROM parts", db="typo")["error"]
+    assert cells(server, f"DROP DATABASE a; {count}", db="a") == [900]
+    assert cells(server, count) == [2250]
+    server.stop()
+
+
+def many_measurements_share_the_log(node):
+    server = Influx(node, *QUIET)
+    write(server, [f"m{i},id={i} v={i} {T0}" for i in range(10, 30)])
+    assert cells(server, "SELECT v FROM /m/") == list(range(10, 30))
+    assert len(cells(server, "SHOW TAG VALUES WITH KEY = id")) == 20
+    assert cells(server, "SHOW DATABASES") == ["qres"]
+    server.stop()
+
+
+def a_single_namespace_accepts_any_name(node):
+    (node.state / "archive" / "old").mkdir(parents=True)
+    server = Influx(node, *QUIET)
+    assert cells(server, "SHOW DATABASES") == ["qres"]
+    assert cells(server, "SHOW DATABASES", db="d") == ["d"]
+    write(server, [f"m v=1 {T0}"], "db=a")
+    for text in (
+        "CREATE DATABASE IF NOT EXISTS my-db",
+        "CREATE DATABASE a WITH DURATION 1s",
+        "CREATE DATABASE a WITH DURATION 1d NAME other",
+        "ALTER RETENTION POLICY autogen ON d DURATION 52w",
+        "DROP RETENTION POLICY autogen ON a",
+        "DROP DATABASE a",
+    ):
+        assert cells(server, f"{text}; SELECT v FROM anything.m", db="a") == [1], text
+    assert "one namespace" in result(server, "DROP DATABASE d")["messages"][0]["text"]
+    server.stop()
+
+
+def only_writers_change_databases(node):
+    changes = (
+        "DROP DATABASE a",
+        "DROP RETENTION POLICY autogen ON a",
+        "ALTER RETENTION POLICY autogen ON a DURATION 1w",
+        "CREATE RETENTION POLICY p ON a DURATION 1h REPLICATION 1 DEFAULT",
+        "SHOW DATABASES; DELETE FROM m",
+        "SELECT v * 2 INTO m FROM m",
+    )
+
+    def expect_refusals(method, headers=None):
+        for text in changes:
+            assert send(server, text, method, headers, db="a").status == 403, text
+        status = send(server, "CREATE DATABASE b", method, headers).status
+        assert status == (403 if method == "POST" else 200)
+        assert cells(server, "SHOW DATABASES") == ["a"]
+
+    server = Influx(node, *QUIET)
+    assert cells(server, "CREATE DATABASE a; SHOW DATABASES", method="GET") == ["a"]
+    expect_refusals("GET", {"User-Agent": "Mozilla/5.0"})
+    expect_refusals("GET", {"Sec-Fetch-Site": "cross-site"})
+    expect_refusals("POST", {"Origin": "null"})
+    expect_refusals("HEAD")
+    server.stop()
+    server = Influx(node, *QUIET, "--http-read-only", "yes")
+    expect_refusals("GET")
+    expect_refusals("POST")
+    server.stop()
+
+
+if __name__ == "__main__":
+    sys.exit(
+        main(
+            [
+                a_union_answers_as_one_stream,
+                many_measurements_share_the_log,
+                a_single_namespace_accepts_any_name,
+                only_writers_change_databases,
+            ]
+        )
+    )
