@@ -7,9 +7,9 @@ installs the libraries.
 
 import os
 import sys
-from functools import partial
 import warnings
 from datetime import datetime
+from functools import partial
 
 import influxdb
 import influxdb_client

@@ -38,7 +38,7 @@ def write(server, lines, parameters=""):
 
 def a_union_answers_as_one_stream(node):
     rows = [
-        f",id={i % 4} v={i * 37 % 1009},f{i % 3}={i}i {T0 + i * 20 + i // 900 * 4000000}"
+        f",id={i % 4} v={i * 37 % 1009},f{i % 3}={i}i {T0 + i * 20 + i // 900 * 2**22}"
         for i in range(2700)
     ]
     server = Influx(node, *QUIET)
