@@ -37,7 +37,7 @@ fi
 [ -z "${DEBIAN_MAINTAINER:-}" ] ||
     set -- "$@" -DQRES_MAINTAINER="$DEBIAN_MAINTAINER"
 cmake -S "$source" -B "$build" "$@"
-cmake --build "$build" -j "$(nproc)"
+cmake --build "$build" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}"
 (cd "$build" && cpack -B "$build/packages")
 
 # They are tried before they are given out, with nothing but what they depend
@@ -54,5 +54,7 @@ packed=/tmp/jena.qres
         grep 'listening on'
     $emulator /usr/bin/qres query oven | grep 21.5
 }
+apt-get install -q -y --no-install-recommends curl openssl "libssl3:$architecture"
+"$source/packaging/try_recorder.sh" "$emulator" "$DEB_HOST_GNU_TYPE-gcc"
 echo "digest $(sha256sum $packed)"
 cp "$build"/packages/*.deb "$folder"

@@ -80,5 +80,8 @@ if(curl) # the same, and only forwarding over HTTP needs it
   string(APPEND CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS
          ", libcurl4, ca-certificates")
 endif()
+if(openssl) # the same, for HTTPS
+  string(APPEND CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS ", libssl3")
+endif()
 
 include(CPack)
