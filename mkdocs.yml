@@ -46,6 +46,7 @@ nav:
       - Recorder:
           - guides/run-the-recorder.md
           - guides/recorder-service.md
+          - guides/home-assistant.md
           - guides/recorder-input.md
           - guides/mqtt.md
           - guides/receive-uplinks.md

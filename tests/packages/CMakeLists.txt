@@ -24,6 +24,14 @@ if(http_server AND sodium AND Python3_FOUND)
   qres_test(packages.monitoring GROUP packages COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_monitoring.py ${PROJECT_BINARY_DIR})
 endif()
+if(http_server AND curl AND mosquitto AND openssl AND Python3_FOUND)
+  set(container_test ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/test_container.py)
+  qres_test(packages.container GROUP packages
+    COMMAND ${container_test} ${PROJECT_BINARY_DIR})
+  qres_test(long.container LABELS long:packages TIMEOUT 7200
+    COMMAND ${container_test} --minimal)
+endif()
 qres_test(long.service LABELS long:packages COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_service.sh ${PROJECT_BINARY_DIR})
 qres_test(long.release LABELS long:packages TIMEOUT 7200
