@@ -177,7 +177,7 @@ def connection_tests_and_statements(node):
     assert server.ask("GET", "/query?q=CREATE+DATABASE").status == 400
     assert server.ask("GET", "/query").status == 400
     settings = json.loads(server.ask("GET", "/api/config").text)["settings"]
-    assert (settings["influx"], settings["max-streams"]) == (True, 1000)
+    assert (settings["influx"], settings["max-streams"]) == (True, 10000)
     server.stop()
     assert node.end(node.start("--influx", "yes")) == 2
     assert "influx requires the HTTP server" in node.said, node.said

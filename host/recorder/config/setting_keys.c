@@ -492,7 +492,7 @@ const struct setting_key setting_keys[] = {
      .details = "See [Line protocol](../guides/line-protocol.md) and "
                 "[InfluxQL](influxql.md)."},
     {"max-streams", "N", TOPIC_GENERAL, 7, INTEGER(put_count), OF(max_streams),
-     .initial = "1000",
+     .initial = "10000",
      .help = "limit on the streams that line protocol creates in one run",
      .details = "Each [measurement](../guides/line-protocol.md) is a stream."},
     {"max-series", "N", TOPIC_GENERAL, 8, INTEGER(put_count), OF(max_series),

@@ -540,6 +540,7 @@ void group_commit_close(struct group_commit *group) {
     if (shared_log_is_lost(log)) {
         checkpoint_deleted_log(group->state, log);
     }
+    claim_pool_close(&group->batch.claims);
     shared_log_close(log, log->begin.number == log->end.number);
     if (group->streams != NULL) {
         checkpoint_unlocked_logs(group->state, NULL);

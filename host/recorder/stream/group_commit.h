@@ -16,6 +16,7 @@
 struct commit_batch {
     struct stream *streams; /* linked by turn.next_in_batch */
     struct shared_log_writer log;
+    struct claim_pool claims;
     uint64_t number;
     uint64_t loss_number; /* of the last batch that found its log lost */
     uint64_t now_ms;

@@ -188,6 +188,7 @@ static int append_series(struct stream *stream, struct fault *fault) {
     const struct stream_config *config = &stream->config;
     struct stream_writer *writer = &stream->writer;
     struct stream_file file = {STREAM_SERIES_FILE, 0};
+    int old_lock = writer->has_claim ? writer->claim.lock : -1;
 
     if (writer->unstored != NULL) {
         return fault_set(fault, QRES_E_IO,
@@ -197,6 +198,10 @@ static int append_series(struct stream *stream, struct fault *fault) {
     if ((writer->has_claim ? series_claim_renew : series_claim_open)(
             &writer->claim, config->state, config->name, fault) != QRES_OK) {
         return fault->result;
+    }
+    if (writer->claim.lock != old_lock) {
+        claim_pool_offer(&config->group->batch.claims, &writer->claim,
+                         config->state, config->name);
     }
     writer->has_claim = true;
     file.row_count = writer->claim.next_sequence;

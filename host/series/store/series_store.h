@@ -16,6 +16,13 @@ struct series_log;
 struct series_claim {
     int lock;
     uint64_t next_sequence; /* the holder advances it */
+    uint64_t pooled_byte;   /* if not 0, `lock` belongs to a claim_pool */
+};
+
+/* Holds any number of claims with one descriptor. Zeroed is empty. */
+struct claim_pool {
+    bool is_open;
+    int file;
 };
 
 /*
@@ -31,6 +38,11 @@ int series_claim_open(struct series_claim *claim, const char *state,
 int series_claim_renew(struct series_claim *claim, const char *state,
                        const char *stream, struct fault *fault);
 void series_claim_close(struct series_claim *claim);
+/* Moves an open claim to the pool if descriptors are scarce and it is able to. */
+void claim_pool_offer(struct claim_pool *pool, struct series_claim *claim,
+                      const char *state, const char *stream);
+/* Its claims must be closed. */
+void claim_pool_close(struct claim_pool *pool);
 /* How many rows a stream ever received, logged ones included; 0 if none. */
 int series_store_count(const char *state, const char *stream, uint64_t *count,
                        struct fault *fault);
