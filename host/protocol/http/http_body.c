@@ -12,6 +12,8 @@
 #include <strings.h>
 #include <zlib.h>
 
+#include "snappy_block.h"
+
 #define MEMORY_MIN     ((size_t)1 << 20) /* for all bodies of a class */
 #define INFLATER_SIZE  40960             /* zlib's window and state */
 #define SPARE_BODY_MAX ((size_t)2 << 20)
@@ -34,7 +36,9 @@ static bool refuse_size(struct http_exchange *exchange) {
     (void)snprintf(message, sizeof message,
                    "the request body exceeds %zu bytes%s; %s",
                    size_max(exchange),
-                   exchange->body.gzip != NULL ? " after decompression" : "",
+                   exchange->body.gzip != NULL || exchange->body.is_snappy
+                       ? " after decompression"
+                       : "",
                    size_max(exchange) == exchange->server->config.body_max
                        ? "split it into several requests, or raise max-body"
                        : "only a write may be larger, so check the path");
@@ -196,6 +200,33 @@ static bool add_gzip(struct http_exchange *exchange, const char *bytes,
     return true;
 }
 
+/* ---- Snappy ------------------------------------------------------------- */
+
+static bool refuse_snappy(struct http_exchange *exchange) {
+    http_refuse(
+        exchange, 400, "snappy",
+        "invalid Snappy body: expected one complete block, without framing");
+    return false;
+}
+
+static bool expand_snappy(struct http_exchange *exchange) {
+    struct qres_buffer *bytes = &exchange->body.bytes;
+    struct qres_buffer block = *bytes;
+    size_t size;
+    bool is_valid;
+
+    if (!snappy_block_size(qres_buffer_view(&block), &size)) {
+        return refuse_snappy(exchange);
+    }
+    *bytes = (struct qres_buffer){0};
+    is_valid =
+        store(exchange, NULL, size) &&
+        (snappy_block_decode(qres_buffer_view(&block), bytes->data, size) ||
+         refuse_snappy(exchange));
+    qres_buffer_free(&block);
+    return is_valid;
+}
+
 /* ---- any body ----------------------------------------------------------- */
 
 static bool begin_encoding(struct http_exchange *exchange) {
@@ -207,6 +238,10 @@ static bool begin_encoding(struct http_exchange *exchange) {
     }
     if (strcasecmp(name, "gzip") == 0 || strcasecmp(name, "x-gzip") == 0) {
         return begin_gzip(exchange);
+    }
+    if (strcasecmp(name, "snappy") == 0 && exchange->flags.is_ingest) {
+        exchange->body.is_snappy = true;
+        return true;
     }
     (void)snprintf(message, sizeof message,
                    "unsupported Content-Encoding '%.40s': expected gzip or "
@@ -248,6 +283,9 @@ bool http_body_add(struct http_exchange *exchange, const char *bytes,
 bool http_body_end(struct http_exchange *exchange) {
     const struct http_body *body = &exchange->body;
 
+    if (body->is_snappy && body->received != 0) {
+        return expand_snappy(exchange);
+    }
     return body->gzip == NULL || body->received == 0 ||
            body->is_member_complete || refuse_gzip(exchange, "truncated data");
 }

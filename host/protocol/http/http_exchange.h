@@ -53,6 +53,7 @@ struct http_body {
     unsigned age_s;
     size_t lag; /* bytes by which it is behind BODY_RATE */
     bool is_member_complete;
+    bool is_snappy;  /* `bytes` is compressed until the body is complete */
     bool is_waiting; /* for memory, so its socket is not read */
 };
 

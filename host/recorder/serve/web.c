@@ -63,6 +63,8 @@ static const struct route {
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
     {HTTP_POST, "/write", .page = web_ingest_write, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v2/write", .page = web_ingest_write, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/prom/write", .page = web_ingest_prometheus,
+     .kind = HTTP_WRITE},
     {HTTP_GET, "/ping", .page = web_influx_ping, .kind = HTTP_HEALTH},
     {HTTP_GET, "/ready", .page = web_influx_ready, .kind = HTTP_HEALTH},
     {HTTP_GET, "/query", .page = web_influx_query},
@@ -159,7 +161,8 @@ static bool is_influx_path(void *context, const char *path) {
     const struct web *web = context;
 
     return web->config.settings->influx &&
-           (strcmp(path, "/write") == 0 || strcmp(path, "/api/v2/write") == 0 ||
+           (strcmp(path, "/write") == 0 || strncmp(path, "/api/v2/", 8) == 0 ||
+            strncmp(path, "/api/v1/prom/", 13) == 0 ||
             strcmp(path, "/ping") == 0 || strcmp(path, "/query") == 0 ||
             strcmp(path, "/ready") == 0 || strcmp(path, "/health") == 0);
 }
@@ -206,6 +209,11 @@ static bool screen_request(void *context, const struct http_request *request,
     const struct route *route = find_route(request, name, &methods);
 
     *kind = route != NULL ? route->kind : HTTP_READ;
+    if (route == NULL && methods == 0 &&
+        is_influx_path(context, request->path)) {
+        web_influx_refuse_path(exchange, request->path);
+        return false;
+    }
     if (*kind == HTTP_WRITE &&
         (request->is_read_only || settings->http_read_only)) {
         http_refuse(exchange, 403, "read-only",

@@ -64,3 +64,25 @@ void web_influx_ready(const struct web_call *call) {
         http_refuse(call->exchange, 503, "unwritten", reason);
     }
 }
+
+void web_influx_refuse_path(struct http_exchange *exchange, const char *path) {
+    static const struct {
+        const char *prefix;
+        const char *message;
+    } routes[] = {
+        {"/api/v2/query", "Flux is not supported; send InfluxQL to /query"},
+        {"/api/v2/buckets", "/api/v2/buckets is not supported; send SHOW "
+                            "DATABASES or CREATE DATABASE to /query"},
+        {"/api/v2/delete",
+         "/api/v2/delete is not supported; send a DELETE statement to /query"},
+        {"/api/v1/prom/read",
+         "Prometheus remote read is not supported; send InfluxQL to /query"},
+        {"",
+         "this InfluxDB route is not supported; GET /api lists the routes"}};
+    size_t at = 0;
+
+    while (strncmp(path, routes[at].prefix, strlen(routes[at].prefix)) != 0) {
+        at++;
+    }
+    http_refuse(exchange, 404, "path", routes[at].message);
+}

@@ -14,6 +14,7 @@
 #include "group_commit.h"
 #include "influxql.h"
 #include "line_protocol.h"
+#include "remote_write.h"
 #include "wall_clock.h"
 #include "web_parts.h"
 
@@ -43,6 +44,8 @@ struct web_write {
     size_t body_size;
     uint64_t sliced_ms;    /* when the last slice was parsed */
     struct qres_cell rest; /* of the body */
+    bool is_prometheus;    /* its samples count as lines */
+    struct remote_write samples;
     int64_t now_ns;
     int64_t precision_ns;
     uint64_t line_count; /* without comments and empty lines */
@@ -68,6 +71,7 @@ static void discard(void *context) {
     *at = write->next;
     http_return_body(write->exchange, &write->body);
     ARRAY_FREE(&write->marks);
+    remote_write_free(&write->samples);
     uv_close((uv_handle_t *)&write->timer, on_closed);
 }
 
@@ -120,8 +124,37 @@ static void reject(struct web_write *write, struct stream *stream,
     }
     ingest->rejected_count++;
     if (news_is_due(&ingest->logged_s, LOG_INTERVAL_S)) {
-        news("rejected line protocol from HTTP (%llu so far): %s",
+        news("rejected %s from HTTP (%llu so far): %s",
+             write->is_prometheus ? "a Prometheus sample" : "line protocol",
              (unsigned long long)ingest->rejected_count, fault->reason);
+    }
+}
+
+static void put_next_line(struct web_write *write,
+                          struct measurement_input *input,
+                          struct fault *fault) {
+    struct line_protocol *parser = &write->web->ingest.parser;
+    struct qres_cell line = line_protocol_next(&write->rest);
+    struct qres_cell name;
+    struct series_row row;
+
+    if (line.size != 0 &&
+        line_protocol_parse(parser, line, &name, &row, fault) == QRES_OK) {
+        (void)measurement_input_put(input, name, &row, parser->memo, fault);
+    }
+}
+
+static void put_next_sample(struct web_write *write,
+                            struct measurement_input *input,
+                            struct fault *fault) {
+    struct qres_cell name;
+    struct series_row row;
+
+    if (remote_write_next(&write->samples, &write->rest, &name, &row, fault) ==
+            QRES_OK &&
+        row.field_count != 0) {
+        (void)measurement_input_put(input, name, &row, &(struct row_memo){0},
+                                    fault);
     }
 }
 
@@ -137,20 +170,16 @@ static int put_lines(struct web_write *write, struct measurement_input *input,
     parser->now_ns = write->now_ns;
     parser->precision_ns = write->precision_ns;
     for (unsigned i = 0;
-         i < SLICE_LINE_COUNT && start - write->rest.size < SLICE_SIZE &&
+         write->rest.size != 0 && i < SLICE_LINE_COUNT &&
+         start - write->rest.size < SLICE_SIZE &&
          source_set_measurement_count(set) < stream_count + SLICE_NEW_STREAMS;
          i++) {
-        struct qres_cell line = line_protocol_next(&write->rest);
-        struct qres_cell name;
-        struct series_row row;
-
-        if (line.size == 0) {
-            break;
-        }
         write->line_count++;
         input->last = NULL;
-        if (line_protocol_parse(parser, line, &name, &row, fault) == QRES_OK) {
-            (void)measurement_input_put(input, name, &row, parser->memo, fault);
+        if (write->is_prometheus) {
+            put_next_sample(write, input, fault);
+        } else {
+            put_next_line(write, input, fault);
         }
         if (fault->result == QRES_E_DATA || fault->result == QRES_E_LIMIT) {
             reject(write, input->last, fault);
@@ -292,27 +321,11 @@ static struct web_write *begin_write(const struct web_call *call) {
     return write;
 }
 
-void web_ingest_write(const struct web_call *call) {
+static void begin_slices(const struct web_call *call, int64_t precision_ns,
+                         bool is_prometheus) {
     const struct source_set *set = call->web->config.status->set;
-    const char *precision = web_influx_parameter(call->request, "precision");
-    int64_t precision_ns =
-        precision[0] == '\0' ? 1 : influxql_unit(qres_cell_of(precision));
     struct web_write *write;
 
-    if (!web_influx_begin(call->web, call->exchange) ||
-        web_forward_take(call->web, call->request, call->exchange)) {
-        return;
-    }
-    if (precision_ns == 0 || precision_ns > HOUR_NS) {
-        char text[128];
-
-        (void)snprintf(text, sizeof text,
-                       "invalid precision '%.20s': expected ns, us, ms, s, m "
-                       "or h",
-                       precision);
-        http_refuse(call->exchange, 400, "invalid", text);
-        return;
-    }
     if (set->is_closed || source_set_is_full(set)) {
         http_refuse(
             call->exchange, 503, "busy",
@@ -329,7 +342,47 @@ void web_ingest_write(const struct web_call *call) {
         write->sliced_ms = uv_now(call->web->config.loop);
         write->now_ns = (int64_t)wall_clock_us() * 1000;
         write->precision_ns = precision_ns;
+        write->is_prometheus = is_prometheus;
         on_slice(&write->timer);
+    }
+}
+
+void web_ingest_write(const struct web_call *call) {
+    const char *precision = web_influx_parameter(call->request, "precision");
+    int64_t precision_ns =
+        precision[0] == '\0' ? 1 : influxql_unit(qres_cell_of(precision));
+
+    if (!web_influx_begin(call->web, call->exchange) ||
+        web_forward_take(call->web, call->request, call->exchange)) {
+        return;
+    }
+    if (precision_ns == 0 || precision_ns > HOUR_NS) {
+        char text[128];
+
+        (void)snprintf(text, sizeof text,
+                       "invalid precision '%.20s': expected ns, us, ms, s, m "
+                       "or h",
+                       precision);
+        http_refuse(call->exchange, 400, "invalid", text);
+        return;
+    }
+    begin_slices(call, precision_ns, false);
+}
+
+void web_ingest_prometheus(const struct web_call *call) {
+    const struct qres_cell body = {call->request->body,
+                                   call->request->body_size};
+    struct fault fault = {0};
+
+    if (!web_influx_begin(call->web, call->exchange)) {
+        return;
+    }
+    if (remote_write_check(body, &fault) == QRES_OK) {
+        begin_slices(call, 0, true);
+    } else if (fault.result == QRES_E_VERSION) {
+        http_refuse(call->exchange, 415, "type", fault.reason);
+    } else {
+        http_refuse(call->exchange, 400, "invalid", fault.reason);
     }
 }
 

@@ -120,6 +120,8 @@ web_page web_stream_query;
 /* web_influx.c */
 web_page web_influx_ping;
 web_page web_influx_ready;
+/* Answers a route that only InfluxDB has, and names the alternative. */
+void web_influx_refuse_path(struct http_exchange *exchange, const char *path);
 /* Adds InfluxDB's headers; false, after answering 404, if `influx` is off. */
 bool web_influx_begin(const struct web *web, struct http_exchange *exchange);
 /* The value of a parameter in the URL, or "". */
@@ -133,6 +135,7 @@ bool web_forward_take(struct web *web, const struct http_request *request,
 
 /* web_ingest.c */
 web_page web_ingest_write;
+web_page web_ingest_prometheus;
 web_page web_post;
 /* Rows were written, or cannot be. */
 void web_ingest_advance(struct web *web);
