@@ -45,6 +45,7 @@ nav:
           - guides/c-codec.md
       - Recorder:
           - guides/run-the-recorder.md
+          - guides/backup.md
           - guides/recorder-service.md
           - guides/home-assistant.md
           - guides/recorder-input.md

@@ -295,6 +295,24 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          1, 1,
          "qres node status\n"
          "qres node peers --json\n"},
+    [COMMAND_BACKUP] =
+        {"backup", "BACKUP",
+         "back up a recorder's state directory while it runs",
+         "Copies the state directory to the directory BACKUP, with every row "
+         "that was acknowledged before the command began. If BACKUP is an "
+         "earlier backup, only changed files are copied, and deleted data is "
+         "removed. An interrupted update leaves a backup that can be "
+         "restored.\n"
+         "Exits with status 1 if the state directory is damaged or has lost "
+         "data. An earlier backup then stays unchanged.",
+         1, 1, "qres backup --state /var/lib/qres /mnt/usb/qres\n"},
+    [COMMAND_RESTORE] =
+        {"restore", "BACKUP",
+         "restore a recorder's state directory from a backup",
+         "Verifies every file of BACKUP and copies it to the state directory, "
+         "which must be empty or missing. BACKUP is not changed. Exits with "
+         "status 1 if a file is damaged or missing.",
+         1, 1, "qres restore --state /var/lib/qres /mnt/usb/qres\n"},
     [COMMAND_SWARM] =
         {"swarm", "ACTION [NAME|FILE|FOLDER]",
          "create a swarm, or average a model through it",
@@ -426,6 +444,7 @@ command_run *const command_runs[COMMAND_COUNT] = {
     [COMMAND_GENE] = run_gene,           [COMMAND_STREAM] = run_stream,
     [COMMAND_WATCH] = run_watch,         [COMMAND_QUERY] = run_query,
     [COMMAND_FORECAST] = run_forecast,   [COMMAND_NODE] = run_node,
+    [COMMAND_BACKUP] = run_backup,       [COMMAND_RESTORE] = run_restore,
     [COMMAND_SWARM] = run_swarm,         [COMMAND_CERT] = run_cert,
     [COMMAND_PROOF] = run_proof,         [COMMAND_PRIVACY] = run_privacy,
     [COMMAND_HELP] = run_help,           [COMMAND_UPLINK] = run_uplink,

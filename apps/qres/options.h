@@ -159,6 +159,8 @@ enum command_id {
     COMMAND_QUERY,
     COMMAND_FORECAST,
     COMMAND_NODE,
+    COMMAND_BACKUP,
+    COMMAND_RESTORE,
     COMMAND_SWARM,
     COMMAND_CERT,
     COMMAND_PROOF,
@@ -197,6 +199,8 @@ enum exit_code run_query(const struct options *options);
 enum exit_code run_anomalies(const struct options *options);
 enum exit_code run_forecast(const struct options *options);
 enum exit_code run_node(const struct options *options);
+enum exit_code run_backup(const struct options *options);
+enum exit_code run_restore(const struct options *options);
 enum exit_code run_swarm(const struct options *options);
 enum exit_code run_cert(const struct options *options);
 enum exit_code run_proof(const struct options *options);

@@ -12,6 +12,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "backup.h"
 #include "cadence_scan.h"
 #include "child_process.h"
 #include "directory_owner.h"
@@ -150,6 +151,15 @@ static int record(struct recorder *recorder) {
                : run_result_say(recorder->set.sources, recorder->set.count);
 }
 
+static int take_over_backup(const char *state) {
+    struct fault fault = {0};
+
+    if (backup_promote(state, &fault) != QRES_OK) {
+        news("%s", fault.reason);
+    }
+    return fault.result;
+}
+
 /* Without a source, a misspelt state directory would go unnoticed. */
 static int maintain(const struct qresd_options *options, char *state) {
     const struct settings *settings = options->settings;
@@ -168,6 +178,7 @@ static int maintain(const struct qresd_options *options, char *state) {
         news("%s: %s", state, fault.reason);
         return fault.result;
     }
+    RETURN_IF_ERROR(take_over_backup(state));
     if (options->trust_clock) {
         RETURN_IF_ERROR(tending_trust_clock(state));
     }
@@ -211,7 +222,8 @@ static int run_recorder(struct recorder *recorder) {
         return QRESD_EXIT_IO;
     }
     settings_warn(&recorder->settings, recorder->state);
-    if (begin(recorder) != 0) {
+    if ((!recorder->is_test && take_over_backup(recorder->state) != QRES_OK) ||
+        begin(recorder) != 0) {
         free(recorder->state);
         return QRESD_EXIT_IO;
     }

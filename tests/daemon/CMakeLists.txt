@@ -99,6 +99,8 @@ if(http_server)
   long_recorder_test(influx influx test_influx.py 1000
     kills_lose_and_duplicate_nothing)
   if(pcre2)
+    recorder_test(backup GROUP extended ARGS 9)
+    long_recorder_test(backup backup test_backup.py 1)
     recorder_test(influxql GROUP main)
     recorder_test(influxql_databases GROUP main)
     recorder_test(rollups GROUP extended)

@@ -11,6 +11,7 @@
 
 #include "archive_paths.h"
 #include "archive_query.h"
+#include "backup.h"
 #include "choices.h"
 #include "dir_list.h"
 #include "influxql.h"
@@ -265,9 +266,15 @@ enum exit_code run_query(const struct options *options) {
     enum exit_code code = options->influxql != NULL
                               ? check_influxql_options(options)
                               : check_options(options);
+    struct fault fault = {0};
 
     if (state == NULL) {
         return EXIT_CODE_INTERNAL;
+    }
+    if (code == EXIT_CODE_DONE &&
+        backup_require_complete(state, &fault) != QRES_OK) {
+        say("%s", fault.reason);
+        code = EXIT_CODE_IO;
     }
     if (code == EXIT_CODE_DONE) {
         code = options->influxql != NULL     ? query_influxql(options, state)
