@@ -1,7 +1,7 @@
 /*
  * backup.c: backs up and restores a state directory.
  *
- * Module: backup. Spec: spec/backup.md.
+ * Module: backup. Spec: spec/backup_format.md.
  */
 /* NOLINTNEXTLINE(bugprone-reserved-identifier): declares realpath() */
 #define _XOPEN_SOURCE 700

@@ -1,7 +1,7 @@
 /*
  * backup.h: backs up and restores the state directory of a running recorder.
  *
- * Module: backup. Spec: spec/backup.md. Errors name their file.
+ * Module: backup. Spec: spec/backup_format.md. Errors name their file.
  */
 #ifndef QRES_BACKUP_H
 #define QRES_BACKUP_H

@@ -1,7 +1,7 @@
 /*
  * backup_list.c: the list of a backup's files.
  *
- * Module: backup. Spec: spec/backup.md 2.
+ * Module: backup. Spec: spec/backup_format.md 2.
  */
 #include "backup_list.h"
 

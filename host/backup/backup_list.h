@@ -1,7 +1,7 @@
 /*
  * backup_list.h: the list of a backup's files.
  *
- * Module: backup. Spec: spec/backup.md 2. Internal to the module.
+ * Module: backup. Spec: spec/backup_format.md 2. Internal to the module.
  */
 #ifndef QRES_BACKUP_LIST_H
 #define QRES_BACKUP_LIST_H

@@ -1,7 +1,7 @@
 /*
  * backup_target.h: replaces the content of a directory atomically.
  *
- * Module: backup. Spec: spec/backup.md 4. Internal to the module.
+ * Module: backup. Spec: spec/backup_format.md 4. Internal to the module.
  */
 #ifndef QRES_BACKUP_TARGET_H
 #define QRES_BACKUP_TARGET_H
