@@ -55,6 +55,7 @@ nav:
           - guides/explore.md
           - guides/query-the-recorder.md
           - guides/grafana.md
+          - guides/deleting.md
           - guides/forward.md
           - guides/many-sites.md
           - guides/connect-other-systems.md

@@ -129,6 +129,9 @@ int archive_pack(const char *path, struct archive_gain *gain,
 void archive_code_left(const char *state, const char *stream,
                        const char *last_day);
 
+/* Release 0.4 cached summaries of rows that were still stored. */
+void archive_remove_hour_cache(const char *state, const char *stream);
+
 /* "2026-12-20" as 20261220. */
 uint32_t archive_day_number(const char *day);
 

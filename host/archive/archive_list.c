@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "archive.h"
 #include "archive_paths.h"
@@ -264,4 +265,17 @@ int archive_count(const char *path, uint64_t *rows, struct fault *fault) {
     return result == QRES_OK || result == QRES_E_FOUND
                ? QRES_OK
                : fault_set(fault, result, "%s", error.text);
+}
+
+void archive_remove_hour_cache(const char *state, const char *stream) {
+    const char *path = STATE_PATH("%s/archive/%s/hours-cache", state, stream);
+    struct dir_list files;
+
+    if (dir_list_open(&files, path)) {
+        for (size_t i = 0; i < files.names.count; i++) {
+            dir_list_remove(&files, files.names.items[i]);
+        }
+        dir_list_close(&files);
+        (void)rmdir(path);
+    }
 }

@@ -17,6 +17,7 @@
 #include "archive.h"
 #include "chunks.h"
 #include "dir_list.h"
+#include "folder.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
 #include "state_file.h"
@@ -75,6 +76,9 @@ struct rollup_file rollup_of_segment(const struct segment_list *list,
             add_number(&hash, other->end_sequence);
             add_number(&hash, other->size);
         }
+    }
+    if (segment_deleted_part(list, segment) != DELETED_NONE) {
+        add_number(&hash, list->tombstones.serial);
     }
     add_modification_time(&hash, path);
     free(path);
@@ -271,4 +275,24 @@ int rollup_rename(const char *directory, struct rollup_file *file,
 
 void rollup_delete(const char *directory, const struct rollup_file *file) {
     (void)unlink(ROLLUP_PATH(directory, file));
+}
+
+int rollup_remove(const char *directory, const struct rollup_file *file,
+                  struct fault *fault) {
+    return unlink(ROLLUP_PATH(directory, file)) == 0 || errno == ENOENT
+               ? QRES_OK
+               : fault_system(fault, "cannot delete a rollup");
+}
+
+int rollup_list_remove_matched(const struct rollup_list *list,
+                               struct fault *fault) {
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->files[i].has_source) {
+            RETURN_IF_ERROR(
+                rollup_remove(list->directory, &list->files[i], fault));
+        }
+    }
+    return list->count == 0
+               ? QRES_OK
+               : folder_keep(ROLLUP_PATH(list->directory, list->files), fault);
 }

@@ -65,5 +65,11 @@ bool rollup_is_intact(const char *directory, const struct rollup_file *file);
 int rollup_rename(const char *directory, struct rollup_file *file,
                   uint32_t retained_day, struct fault *fault);
 void rollup_delete(const char *directory, const struct rollup_file *file);
+/* The same, but it reports a failure. It does not sync the directory. */
+int rollup_remove(const char *directory, const struct rollup_file *file,
+                  struct fault *fault);
+/* Durably deletes all versions for the sources that have been matched. */
+int rollup_list_remove_matched(const struct rollup_list *list,
+                               struct fault *fault);
 
 #endif

@@ -70,13 +70,19 @@ static bool needs_rollup(struct rollup_pass *pass,
                                 : is_damaged(pass, current)));
 }
 
+static bool awaits_purge(const struct segment_list *list, size_t index) {
+    return index < list->count &&
+           segment_deleted_part(list, &list->segments[index]) != DELETED_NONE;
+}
+
 static void visit_sources(struct rollup_pass *pass) {
     for (size_t i = 0; i < pass->catalog.files.count; i++) {
         bool has_tail;
         const struct rollup_file source =
             stream_catalog_rollup(&pass->catalog, i, &has_tail);
 
-        if (needs_rollup(pass, &source) && (!has_tail || pass->is_required)) {
+        if (needs_rollup(pass, &source) && (!has_tail || pass->is_required) &&
+            !awaits_purge(&pass->catalog.segments, i)) {
             write_rollup(pass, &source, i);
         }
     }

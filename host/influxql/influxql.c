@@ -5,6 +5,7 @@
  */
 #include "iql_catalog.h"
 #include "iql_database.h"
+#include "iql_delete.h"
 #include "iql_output.h"
 #include "iql_parser.h"
 #include "iql_select.h"
@@ -48,6 +49,10 @@ static const struct iql_form statement_forms[] = {
      IQL_CHANGES, IQL_OTHER},
     {"DROP RETENTION POLICY", iql_parse_drop_policy, iql_change_database,
      IQL_CHANGES, IQL_OTHER},
+    {"DELETE", iql_parse_delete, iql_delete, IQL_CHANGES, IQL_OTHER},
+    {"DROP SERIES", iql_parse_delete, iql_drop_series, IQL_CHANGES, IQL_OTHER},
+    {"DROP MEASUREMENT", iql_parse_drop_measurement, iql_delete, IQL_CHANGES,
+     IQL_OTHER},
     {0},
 };
 

@@ -260,7 +260,8 @@ static bool has_stream_files(const char *state, const char *stream) {
         segment_list_read(&segments, state, stream, &ignored) == QRES_OK &&
         archive_list(&days, state, stream, "0000-00-00", "9999-99-99",
                      &ignored) == QRES_OK &&
-        segments.count + days.count != 0;
+        segments.count + days.count != 0 &&
+        segments.tombstones.pending.count == 0;
 
     segment_list_free(&segments);
     archive_list_free(&days);

@@ -6,6 +6,7 @@
 #include "iql_database.h"
 
 #include "iql_catalog.h"
+#include "stream_delete.h"
 
 /* INF is 0. */
 static int64_t parse_policy_duration(struct iql_lexer *lexer) {
@@ -159,12 +160,6 @@ static void change_single_namespace(struct iql_query *query,
         iql_warn(query, "no rows are deleted, because all databases share one "
                         "namespace; see the setting separate-databases");
     }
-}
-
-static int stream_drop(const char *state, const char *stream,
-                       struct fault *fault) {
-    (void)state;
-    return fault_set(fault, QRES_E_ARG, "cannot delete the stream %s", stream);
 }
 
 void iql_change_database(struct iql_query *query,

@@ -104,6 +104,9 @@ if(http_server)
     recorder_test(influxql GROUP main)
     recorder_test(influxql_databases GROUP main)
     recorder_test(rollups GROUP extended)
+    recorder_test(delete GROUP peers)
+    long_recorder_test(delete durability test_delete.py 1 faults_in_series
+      faults_in_day_files rollups_follow_also_after_expiry)
     recorder_test(influxql_reference GROUP peers COST 30)
   endif()
   if(NOT QRES_SANITIZE) # daemon.influx covers the same routes

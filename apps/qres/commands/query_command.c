@@ -18,6 +18,7 @@
 #include "interrupt.h"
 #include "options.h"
 #include "state_folder.h"
+#include "stream_delete.h"
 #include "stream_name.h"
 #include "wall_clock.h"
 
@@ -69,6 +70,7 @@ static void say_counts(const struct archive_query *query,
 
 static enum exit_code list_streams(const char *state) {
     enum exit_code code = EXIT_CODE_NO;
+    struct dropped_probe probe = {0};
     struct dir_list streams;
     const char *stream;
 
@@ -80,13 +82,15 @@ static enum exit_code list_streams(const char *state) {
     while ((stream = dir_list_next(&streams)) != NULL) {
         char name[STREAM_NAME_SIZE];
 
-        if (stream_name_is_stored(stream)) {
+        if (stream_name_is_stored(stream) &&
+            !stream_is_dropped(&probe, state, stream)) {
             stream_name_show(stream, name);
             print_visible("%s\n", name);
             code = EXIT_CODE_DONE;
         }
     }
     dir_list_close(&streams);
+    series_log_free(&probe.log);
     if (code != EXIT_CODE_DONE) {
         say("no streams in the state directory %s; use --state to select "
             "another",

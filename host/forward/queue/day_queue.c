@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 
+#include "day_cuts.h"
 #include "day_reader.h"
 #include "qres/hash.h"
 #include "queue_kinds.h"
@@ -15,28 +16,46 @@
 /* A row without a timestamp has that of the row before it. */
 #define CONTEXT_ROW_COUNT 256
 
+#define CUT_COUNT_SHIFT 33 /* in a fingerprint */
+
 /* Sets the end and the fingerprint, unless the file has no rows. */
-static void identify(struct day_file *file, struct queue_mark *mark) {
+static void identify(struct day_file *file, struct day_cuts *cuts,
+                     struct queue_mark *mark) {
+    struct day_cuts before = {0};
     struct day_reader reader;
 
+    (void)day_cuts_read(&before, file->path, &file->damage);
     if (day_reader_open(&reader, file, (struct day_selection){0}) &&
         day_reader_next(&reader)) {
         mark->end = day_reader_count(&reader);
         mark->fingerprint =
-            1 + (uint64_t)qres_crc32c(0, reader.line.text, reader.line.size);
+            1 + (uint64_t)qres_crc32c(0, reader.line.text, reader.line.size) +
+            ((uint64_t)before.count << CUT_COUNT_SHIFT);
     }
     day_reader_close(&reader);
+    (void)day_cuts_read(cuts, file->path, &file->damage);
+    if (cuts->count != before.count) {
+        (void)fault_set(&file->damage, QRES_E_FOUND,
+                        "it has just been replaced");
+    }
+    qres_buffer_free(&before.bytes);
 }
 
 int day_queue_survey(const char *path, struct queue_mark *mark,
                      struct fault *fault) {
     struct queue_mark found = {.stamp = forward_day_stamp(path)};
     struct day_file file = {.path = path};
+    struct day_cuts cuts = {0};
 
     if (found.stamp != 0 && found.stamp == mark->stamp) {
         return QRES_OK;
     }
-    identify(&file, &found);
+    identify(&file, &cuts, &found);
+    found.position =
+        day_cuts_move(&cuts, (unsigned)(mark->fingerprint >> CUT_COUNT_SHIFT),
+                      (uint32_t)(mark->fingerprint - 1), mark->position);
+    found.position = found.position <= found.end ? found.position : 0;
+    qres_buffer_free(&cuts.bytes);
     day_file_free(&file);
     RETURN_IF_ERROR(day_file_report(&file, fault));
     if (found.fingerprint != mark->fingerprint) {
@@ -161,9 +180,11 @@ static int read_day_rows(struct day_read *read, uint64_t first) {
 static void read_file(struct day_read *read, uint64_t fingerprint) {
     struct day_file *file = &read->file;
     struct queue_mark found = {0};
+    struct day_cuts cuts = {0};
 
     query_clock_start(&read->clock, file->zone, query_time_day(file->path));
-    identify(file, &found);
+    identify(file, &cuts, &found);
+    qres_buffer_free(&cuts.bytes);
     if (found.fingerprint != fingerprint || found.end < read->window->end) {
         (void)fault_set(&file->damage, QRES_E_FOUND,
                         "it was deleted or replaced");

@@ -93,6 +93,7 @@ static int read_segment(struct window_read *read, const struct segment *segment,
 
     if (segment_reader_open(&reader, segment_path(&read->list, segment),
                             SEGMENT_LOADED, &own) == QRES_OK) {
+        segment_reader_hide_deleted(&reader, &read->list, segment);
         (void)read_rows(read, &reader, &own);
     }
     if (own.result != QRES_OK &&

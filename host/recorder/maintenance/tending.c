@@ -9,15 +9,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "archive.h"
+#include "deletion_notice.h"
 #include "dir_list.h"
 #include "log_checkpoint.h"
 #include "own_program.h"
 #include "retention.h"
 #include "review.h"
 #include "rollup_update.h"
+#include "segment_purge.h"
 #include "series_store.h"
+#include "state_file.h"
 #include "stream.h"
 #include "verdicts.h"
 #include "wall_clock.h"
@@ -243,6 +247,18 @@ static void compact_series(const struct upkeep *upkeep, const char *stream) {
     }
 }
 
+static void purge_deleted_rows(const struct upkeep *upkeep,
+                               const char *stream) {
+    struct fault fault = {0};
+
+    if (segment_purge_stream(upkeep->state, stream, UINT64_MAX, &fault) !=
+        QRES_OK) {
+        news("%s: cannot free the space of deleted rows: %s; will retry in an "
+             "hour",
+             stream, fault.reason);
+    }
+}
+
 static void recover_rollups(const struct upkeep *upkeep, const char *stream) {
     struct fault fault = {0};
 
@@ -345,6 +361,7 @@ int tend(const struct settings *settings, const char *state) {
 
     (void)uv_os_setpriority(0, UV_PRIORITY_LOW);
     visit_streams(&upkeep, recover_rollups);
+    visit_streams(&upkeep, purge_deleted_rows);
     checkpoint_unlocked_logs(state, NULL);
     result = review(settings, state);
     if (result == QRES_OK) {
@@ -509,10 +526,14 @@ void tending_trim(struct tending *tending, const struct settings *settings,
                   const char *state) {
     int64_t now_s = wall_clock_s();
     struct retention_clock clock;
+    const char *purge = STATE_PATH(PURGE_REQUEST_PATH, state);
     bool is_stepped;
 
     if (tending->clock_ms == 0) { /* before the first row */
         visit_streams(&(struct upkeep){.state = state}, recover_rollups);
+    }
+    if (access(purge, F_OK) == 0 && unlink(purge) == 0) {
+        tending->next_ms = 0;
     }
     tending->awaits_rollups =
         settings->keep_hours_days != 0 && has_limits(settings);

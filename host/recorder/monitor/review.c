@@ -81,20 +81,6 @@ static bool is_configured(const struct settings *settings, const char *stream) {
     return false;
 }
 
-/* Release 0.4 cached summaries of rows that were still stored. */
-static void remove_hour_cache(const char *state, const char *stream) {
-    const char *path = STATE_PATH("%s/archive/%s/hours-cache", state, stream);
-    struct dir_list files;
-
-    if (dir_list_open(&files, path)) {
-        for (size_t i = 0; i < files.names.count; i++) {
-            dir_list_remove(&files, files.names.items[i]);
-        }
-        dir_list_close(&files);
-        (void)rmdir(path);
-    }
-}
-
 /* Without `check`, only the old caches are removed. */
 static void visit_series_streams(struct check *check, const char *state) {
     struct dir_list streams;
@@ -106,7 +92,7 @@ static void visit_series_streams(struct check *check, const char *state) {
             if (check != NULL && !is_configured(check->settings, stream)) {
                 check_stream(check, stream, check->settings->count);
             }
-            remove_hour_cache(state, stream);
+            archive_remove_hour_cache(state, stream);
         }
     }
     dir_list_close(&streams);

@@ -45,6 +45,10 @@ static inline bool ns_range_is_empty(struct ns_range range) {
     return range.first > range.last;
 }
 
+static inline bool ns_range_is_all(struct ns_range range) {
+    return range.first == INT64_MIN && range.last == INT64_MAX;
+}
+
 /* The smallest range that includes both. Either may be NO_SPAN. */
 static inline struct ns_range ns_range_join(struct ns_range a,
                                             struct ns_range b) {

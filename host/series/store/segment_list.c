@@ -248,19 +248,58 @@ static int read_steadily(struct segment_list *list, struct fault *fault) {
                : result;
 }
 
+/* A deletion stores logged rows and raises the floor, which must agree. */
+static int read_with_tombstones(struct segment_list *list, const char *state,
+                                const char *stream, struct fault *fault) {
+    struct tombstones *all = &list->tombstones;
+    int result = QRES_E_FOUND;
+
+    for (unsigned i = 0; i < LIST_TRIES && result == QRES_E_FOUND; i++) {
+        RETURN_IF_ERROR(tombstones_read(all, state, stream, fault));
+        free(list->segments);
+        list->end_sequence = all->floor;
+        RETURN_IF_ERROR(read_steadily(list, fault));
+        result = tombstones_verify(all, state, stream, fault);
+    }
+    return fault_code(fault, result);
+}
+
 int segment_list_read(struct segment_list *list, const char *state,
                       const char *stream, struct fault *fault) {
     int result;
 
     *list = (struct segment_list){
         .directory = strdup(STATE_PATH(SEGMENT_DIRECTORY, state, stream))};
-    result = read_steadily(list, fault);
+    result = read_with_tombstones(list, state, stream, fault);
     drop_replaced(list);
     return result;
 }
 
+enum deleted_part segment_deleted_part(const struct segment_list *list,
+                                       const struct segment *segment) {
+    enum deleted_part part = DELETED_NONE;
+
+    for (size_t i = 0; i < list->tombstones.pending.count; i++) {
+        const struct tombstone *each = &list->tombstones.pending.items[i];
+        int64_t first_ns = segment_day_start_ns(segment->first_day);
+        int64_t last_ns =
+            ns_add(segment_day_start_ns(segment->last_day), DAY_NS - 1);
+
+        if (segment->end_sequence > each->bound ||
+            each->range.first > last_ns || each->range.last < first_ns) {
+            continue;
+        }
+        if (each->keys.count == 0 && each->range.first <= first_ns &&
+            each->range.last >= last_ns) {
+            return DELETED_ALL;
+        }
+        part = DELETED_SOME;
+    }
+    return part;
+}
+
 uint64_t segment_list_stored(const struct segment_list *list, uint32_t month) {
-    uint64_t end = 0;
+    uint64_t end = list->tombstones.floor;
 
     for (size_t i = list->count; i-- > 0;) {
         const struct segment *segment = &list->segments[i];
@@ -278,6 +317,7 @@ void segment_list_free(struct segment_list *list) {
     if (list->is_locked) {
         (void)close(list->lock);
     }
+    tombstones_free(&list->tombstones);
     free(list->directory);
     free(list->segments);
     *list = (struct segment_list){0};

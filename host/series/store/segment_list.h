@@ -7,7 +7,7 @@
 #ifndef QRES_SEGMENT_LIST_H
 #define QRES_SEGMENT_LIST_H
 
-#include "time_ranges.h"
+#include "tombstones.h"
 
 #define SEGMENT_DIRECTORY  "%s/archive/%s/series"
 #define SEGMENT_CLAIM_LOCK "record.lock"
@@ -30,6 +30,7 @@ struct segment_list {
     uint64_t end_sequence; /* of all segments, deleted ones included */
     bool has_leftovers;    /* replaced segments or temporary files */
     bool has_marker;       /* of `end_sequence`, created through this list */
+    struct tombstones tombstones;
     bool is_locked;
     int lock;
 };
@@ -92,7 +93,11 @@ int segment_list_lock(struct segment_list *list, const char *state,
 /* Durably creates the directory, and calls state_file_lock() for `name`. */
 int segment_lock(const char *state, const char *stream, const char *name,
                  const char *busy, struct fault *fault);
-/* The lowest sequence of a month that no segment covers. */
+enum deleted_part { DELETED_NONE, DELETED_SOME, DELETED_ALL };
+/* What the tombstones hide of a segment. DELETED_SOME may be none or all. */
+enum deleted_part segment_deleted_part(const struct segment_list *list,
+                                       const struct segment *segment);
+/* The lowest sequence of a month that is neither stored nor deleted. */
 uint64_t segment_list_stored(const struct segment_list *list, uint32_t month);
 /* For retention, under the lock: keeps the sequence from going backwards. */
 int segment_list_delete(struct segment_list *list,

@@ -103,6 +103,10 @@ static int add_to_merge(struct merge *merge, size_t index,
     if (all->count == MERGE_COUNT_MAX) {
         return QRES_E_SPACE;
     }
+    /* The tombstone would not apply to a result with later sequences. */
+    if (segment_deleted_part(merge->list, segment) != DELETED_NONE) {
+        return QRES_E_STATE;
+    }
     RETURN_IF_ERROR(segment_reader_open(
         reader, segment_path(merge->list, segment), SEGMENT_CLOSED, fault));
     if (all->count == 0 || reader->summary.oldest_day < all->oldest_day) {

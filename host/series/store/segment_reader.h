@@ -27,7 +27,19 @@ struct segment_reader {
     uint64_t group_cells;  /* of its largest row group */
     struct key_table keys; /* after segment_reader_keys() */
     bool is_damaged;       /* for the caller */
+    const struct tombstones *tombstones; /* that cursors apply; or NULL */
+    uint64_t end_sequence;               /* set along with them */
 };
+
+/* Call it after opening. The list must outlive the reader's cursors. */
+static inline void segment_reader_hide_deleted(struct segment_reader *reader,
+                                               const struct segment_list *list,
+                                               const struct segment *segment) {
+    if (segment_deleted_part(list, segment) != DELETED_NONE) {
+        reader->tombstones = &list->tombstones;
+        reader->end_sequence = segment->end_sequence;
+    }
+}
 
 static inline struct ns_range
 segment_times(const struct segment_reader *reader) {

@@ -450,32 +450,39 @@ void segment_writer_close(struct segment_writer *writer) {
     free(writer);
 }
 
-int segment_write(const struct segment_list *list, struct segment *segment,
-                  const struct series_sources *sources,
-                  const struct segment_summary *outline, struct fault *fault) {
+int segment_write_file(const char *path, const struct series_sources *sources,
+                       const struct segment_summary *outline, uint64_t *size,
+                       struct fault *fault) {
     const struct series_selection all = {.sources = *sources,
                                          .range = ALL_TIME,
                                          .fields = &outline->fields,
                                          .has_sequences = true};
-    char *path = segment_path(list, segment);
     struct series_cursor *cursor = NULL;
     struct segment_writer *writer;
     const struct series_run *run;
 
-    if (path == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
     if (segment_writer_open(&writer, path, outline, fault) == QRES_OK &&
         series_cursor_open(&cursor, &all, fault) == QRES_OK) {
         while ((run = series_cursor_next(cursor)) != NULL) {
             (void)segment_writer_put(writer, run, fault);
         }
         if (fault->result == QRES_OK) {
-            (void)segment_writer_finish(writer, &segment->size, fault);
+            (void)segment_writer_finish(writer, size, fault);
         }
     }
     series_cursor_close(cursor);
     segment_writer_close(writer);
-    free(path);
     return fault->result;
+}
+
+int segment_write(const struct segment_list *list, struct segment *segment,
+                  const struct series_sources *sources,
+                  const struct segment_summary *outline, struct fault *fault) {
+    char *path = segment_path(list, segment);
+    int result = path == NULL ? fault_memory(fault)
+                              : segment_write_file(path, sources, outline,
+                                                   &segment->size, fault);
+
+    free(path);
+    return result;
 }

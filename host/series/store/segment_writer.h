@@ -27,7 +27,11 @@ int segment_writer_finish(struct segment_writer *writer, uint64_t *size,
 /* Accepts NULL. */
 void segment_writer_close(struct segment_writer *writer);
 
-/* Writes all rows of some sources as `segment`, and sets its size. */
+/* Writes all rows of some sources to a file. */
+int segment_write_file(const char *path, const struct series_sources *sources,
+                       const struct segment_summary *outline, uint64_t *size,
+                       struct fault *fault);
+/* The same as `segment`, whose size it sets. */
 int segment_write(const struct segment_list *list, struct segment *segment,
                   const struct series_sources *sources,
                   const struct segment_summary *outline, struct fault *fault);

@@ -19,7 +19,7 @@ struct month_cells {
 /* The rows of one stream that no segment has. */
 struct checkpoint {
     const struct logged_stream *stream;
-    struct segment_list list;
+    const struct segment_list *list;
     ARRAY(struct month_cells) months; /* in order */
     size_t current;                   /* the month of the last row */
     struct ns_range times;            /* of that month */
@@ -63,7 +63,7 @@ static bool joins_next(const struct checkpoint *work,
            month[1].count <= SPARSE_CELLS_MAX &&
            segment_months_may_join(month[0].month, month[1].month,
                                    work->today) &&
-           work->first_sequence >= work->list.end_sequence;
+           work->first_sequence >= work->list->end_sequence;
 }
 
 static int store_range(const struct checkpoint *work, struct logged_range range,
@@ -71,7 +71,7 @@ static int store_range(const struct checkpoint *work, struct logged_range range,
     struct logged_rows rows = {0};
     struct segment_summary *summary = &rows.summary;
     int result =
-        logged_rows_sort(&rows, work->stream, range, &work->list, fault);
+        logged_rows_sort(&rows, work->stream, range, work->list, fault);
     struct segment segment = {
         .first_day = segment_day(series_seconds(summary->first_ns)),
         .last_day = segment_day(series_seconds(summary->last_ns)),
@@ -82,7 +82,7 @@ static int store_range(const struct checkpoint *work, struct logged_range range,
     summary->oldest_day = work->today;
     summary->is_quick = true;
     if (result == QRES_OK && summary->row_count != 0) {
-        result = segment_write(&work->list, &segment,
+        result = segment_write(work->list, &segment,
                                &(struct series_sources){.logged = &rows},
                                summary, fault);
     }
@@ -117,17 +117,16 @@ static int store_months(const struct checkpoint *work, struct ns_range times,
     return QRES_OK;
 }
 
-static int store_stream(const struct logged_stream *logged, const char *state,
-                        const char *stream, struct fault *fault) {
+int series_store_logged(const struct segment_list *list,
+                        const struct logged_stream *logged,
+                        struct fault *fault) {
     struct checkpoint work = {.stream = logged,
+                              .list = list,
                               .times = NO_SPAN,
                               .today = segment_day(wall_clock_s())};
-    int result = segment_list_lock(&work.list, state, stream, true, fault);
+    int result = logged_rows_visit(logged, LOGGED_ALL, list, count_in_month,
+                                   &work, fault);
 
-    if (result == QRES_OK) {
-        result = logged_rows_visit(logged, LOGGED_ALL, &work.list,
-                                   count_in_month, &work, fault);
-    }
     for (size_t i = 0; i < work.months.count && result == QRES_OK; i++) {
         const struct month_cells *months = work.months.items;
         uint32_t first = months[i].month;
@@ -139,7 +138,18 @@ static int store_stream(const struct logged_stream *logged, const char *state,
             &work, segment_month_times(first, months[i].month), fault);
     }
     ARRAY_FREE(&work.months);
-    segment_list_free(&work.list);
+    return result;
+}
+
+static int store_stream(const struct logged_stream *logged, const char *state,
+                        const char *stream, struct fault *fault) {
+    struct segment_list list;
+    int result = segment_list_lock(&list, state, stream, true, fault);
+
+    if (result == QRES_OK) {
+        result = series_store_logged(&list, logged, fault);
+    }
+    segment_list_free(&list);
     return result;
 }
 

@@ -13,6 +13,7 @@ struct cursor_source {
     struct u32_array pairs; /* of the selected tags */
     struct qres_buffer key_text;
     struct series_key key;
+    struct time_ranges deleted; /* of the key */
     const struct key_span *spans;
     size_t span_count;
     size_t first_span; /* of the key; `span_count` after the last one */
@@ -58,6 +59,7 @@ static void close_cursor_source(struct cursor_source *source) {
         segment_reader_rest(source->reader);
     }
     ARRAY_FREE(&source->pairs);
+    time_ranges_free(&source->deleted);
     qres_buffer_free(&source->key_text);
     *source = (struct cursor_source){0};
 }
@@ -88,6 +90,21 @@ static bool survey_key(const struct series_cursor *cursor,
     return matches && source->key.row_count != 0;
 }
 
+/* Sets `deleted`, and returns whether that has all selected times. */
+static bool find_deleted_times(struct cursor_source *source) {
+    const struct segment_reader *reader = source->reader;
+    struct ns_range same;
+
+    if (reader == NULL || reader->tombstones == NULL) {
+        return false;
+    }
+    source->deleted.list.size = 0;
+    tombstones_find(reader->tombstones, reader->end_sequence, source->key.text,
+                    &source->deleted);
+    return time_ranges_find(&source->deleted, source->key.times.first, &same) &&
+           same.last >= source->key.times.last;
+}
+
 /* Moves a source to its next selected key, or closes it. */
 static int advance_key(const struct series_cursor *cursor,
                        struct cursor_source *source) {
@@ -109,10 +126,11 @@ static int advance_key(const struct series_cursor *cursor,
         } else if (text->size != 0) {
             source->key.text = (struct qres_cell){text->data, text->size};
         }
-        if (source->pairs.count == selection->tag_count ||
-            series_key_matches(source->key.text, selection->tags,
-                               selection->tag_count)) {
-            return QRES_OK;
+        if ((source->pairs.count == selection->tag_count ||
+             series_key_matches(source->key.text, selection->tags,
+                                selection->tag_count)) &&
+            !find_deleted_times(source)) {
+            return source->deleted.lacks_memory ? QRES_E_MEMORY : QRES_OK;
         }
     }
     close_cursor_source(source);
@@ -496,6 +514,23 @@ static size_t find_direct_end(const struct series_cursor *cursor,
     return find_later_row(cursor, source, others_ns - 1);
 }
 
+/* If the next row is not deleted, it lowers `end_ns` to the next that is. */
+static bool skip_deleted_rows(const struct series_cursor *cursor,
+                              struct cursor_source *source, int64_t *end_ns) {
+    struct ns_range same;
+
+    if (time_ranges_find(&source->deleted,
+                         source_time(cursor, source, source->row), &same)) {
+        source->row++; /* progress even if a damaged group is not sorted */
+        source->row = find_later_row(cursor, source, same.last);
+        return true;
+    }
+    if (same.last < *end_ns) {
+        *end_ns = same.last + 1;
+    }
+    return false;
+}
+
 static int read_next_run(struct series_cursor *cursor) {
     struct cursor_source *source;
     int64_t others_ns;
@@ -508,6 +543,10 @@ static int read_next_run(struct series_cursor *cursor) {
 
         if (source->row == source->end_row) {
             result = enter_span(cursor, source);
+            continue;
+        }
+        if (source->deleted.list.size != 0 &&
+            skip_deleted_rows(cursor, source, &others_ns)) {
             continue;
         }
         end = find_direct_end(cursor, source, others_ns);

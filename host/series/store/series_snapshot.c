@@ -38,13 +38,15 @@ static int open_listed_segments(struct series_snapshot *snapshot,
         const struct segment *segment = &list->segments[i];
         struct fault damage = {0};
 
-        if (segment->last_day < first_day || segment->first_day > last_day) {
+        if (segment->last_day < first_day || segment->first_day > last_day ||
+            segment_deleted_part(list, segment) == DELETED_ALL) {
             continue;
         }
         if (series_snapshot_pin(snapshot, &sources->readers[at - 1],
                                 segment_path(list, segment),
                                 &damage) == QRES_OK) {
             snapshot->places[--at] = i;
+            segment_reader_hide_deleted(&sources->readers[at], list, segment);
         } else if (damage.result == QRES_E_FOUND ||
                    damage.result == QRES_E_MEMORY ||
                    ARRAY_PUSH(&snapshot->damage, damage) != QRES_OK) {
@@ -94,6 +96,11 @@ static int fill_snapshot(struct series_snapshot *snapshot,
         return QRES_E_MEMORY;
     }
     RETURN_IF_ERROR(open_listed_segments(snapshot, request->range, fault));
+    RETURN_IF_ERROR(tombstones_verify(&list->tombstones, request->state,
+                                      request->stream, fault));
+    if (list->tombstones.damage.result != QRES_OK) {
+        RETURN_IF_ERROR(ARRAY_PUSH(&snapshot->damage, list->tombstones.damage));
+    }
     RETURN_IF_ERROR(
         logged_rows_sort(&snapshot->logged, logged, range, list, fault));
     return summary_add_summary(&snapshot->summary, &snapshot->logged.summary);

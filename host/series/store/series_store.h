@@ -10,6 +10,8 @@
 
 #include "series_row.h"
 
+struct logged_stream;
+struct segment_list;
 struct series_log;
 
 /* The right to number the rows of a stream, which one process has at a time. */
@@ -59,6 +61,10 @@ bool series_store_is_claimed(const char *state, const char *stream);
  */
 int series_store_checkpoint(struct series_log *log, const char *state,
                             struct fault *fault);
+/* Its step for one stream. The locked list does not gain the new segments. */
+int series_store_logged(const struct segment_list *list,
+                        const struct logged_stream *logged,
+                        struct fault *fault);
 
 /* The limits of retention, which a merged segment must not outlive by much. */
 struct series_compaction {
