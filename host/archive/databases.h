@@ -150,10 +150,23 @@ int database_stream_for_write(const char *state, const char *database,
 /* As stream_name_resolve(), but cpu@db@policy finds cpu if it has that owner. */
 bool database_resolve_stream(const char *state, const char *typed,
                              char stream[STREAM_NAME_SIZE]);
+
+/* ---- durations ---------------------------------------------------------- */
+
+/* 0 stands for no limit. */
+static inline unsigned shorter_age_limit(unsigned a, unsigned b) {
+    return a == 0 || (b != 0 && b < a) ? b : a;
+}
+
+/* Both are 0 if no policy has a limit. */
+struct policy_days {
+    unsigned shortest;
+    unsigned longest;
+};
+
 /* The duration of the stream's policy in days, rounded up; 0: unlimited. */
 unsigned database_stream_days(const struct database_catalog *catalog,
                               const char *stream);
-/* The highest such value that a stream can have. */
-unsigned database_longest_days(const struct database_catalog *catalog);
+struct policy_days database_policy_days(const struct database_catalog *catalog);
 
 #endif

@@ -30,6 +30,7 @@ struct aged_file {
     struct rollup_file *rollup; /* the current one, or NULL */
     uint64_t size;              /* of both */
     uint32_t day;               /* from which its age counts */
+    bool is_past_policy;        /* older than the duration of its policy */
     bool is_spared;             /* by the guard */
 };
 
@@ -37,6 +38,7 @@ struct pass {
     const char *state;
     struct dir_list streams;
     ARRAY(struct stream_catalog) catalogs; /* numbered like them */
+    struct u32_array policy_days; /* the oldest that each keeps, or 0 */
     ARRAY(struct aged_file) files;
     char date[ARCHIVE_DAY_SIZE]; /* of today */
     uint32_t today;
@@ -107,8 +109,16 @@ static int redate(struct pass *pass, const struct aged_file *file,
                            file->stored->path);
 }
 
+/* The oldest day that an age limit keeps; 0 without a limit. */
+static uint32_t find_oldest_day(const struct retention_clock *clock,
+                                unsigned days) {
+    int64_t oldest_s = clock->now_s - retention_clock_days(clock, days) * DAY_S;
+
+    return days != 0 && oldest_s >= 0 ? segment_day(oldest_s) : 0;
+}
+
 static int add_files(struct pass *pass, struct stream_catalog *catalog,
-                     struct fault *fault) {
+                     uint32_t policy_day, struct fault *fault) {
     RETURN_IF_ERROR(
         stream_catalog_read_arrivals(catalog, pass->recent_day, fault));
     for (size_t i = 0; i < catalog->files.count; i++) {
@@ -130,6 +140,8 @@ static int add_files(struct pass *pass, struct stream_catalog *catalog,
         file.size =
             extent->size + (file.rollup != NULL ? file.rollup->size : 0);
         file.day = segment_expiry_day(extent);
+        file.is_past_policy =
+            file.day < policy_day && catalog_is_segment(file.stored);
         RETURN_IF_ERROR(fault_code(fault, ARRAY_PUSH(&pass->files, file)));
     }
     return QRES_OK;
@@ -158,10 +170,11 @@ static int compare_files(const void *left, const void *right) {
  * listed must not let the others fill the disk, so it is skipped. Without the
  * list of its rollups, rows would be deleted whose rollups are not retained.
  */
-static int list_files(struct pass *pass, struct retention_result *outcome,
-                      struct fault *fault) {
+static int list_files(struct pass *pass, const struct retention *limits,
+                      struct retention_result *outcome, struct fault *fault) {
     RETURN_IF_ERROR(archive_open_streams(&pass->streams, pass->state, fault));
-    if (ARRAY_PAD(&pass->catalogs, pass->streams.names.count) != QRES_OK) {
+    if (ARRAY_PAD(&pass->catalogs, pass->streams.names.count) != QRES_OK ||
+        ARRAY_PAD(&pass->policy_days, pass->streams.names.count) != QRES_OK) {
         return fault_memory(fault);
     }
     for (size_t i = 0; i < pass->catalogs.count; i++) {
@@ -169,15 +182,22 @@ static int list_files(struct pass *pass, struct retention_result *outcome,
         const char *stream = pass->streams.names.items[i];
         struct fault unlisted = {0};
         struct fault ignored = {0};
+        unsigned days = limits->databases != NULL
+                            ? database_stream_days(limits->databases, stream)
+                            : 0;
 
-        if (stream[0] == '.') {
+        if (stream[0] == '.' ||
+            (days == 0 && limits->days == 0 && limits->bytes == 0 &&
+             pass->misdated_last == 0)) {
             continue;
         }
+        pass->policy_days.items[i] = find_oldest_day(limits->clock, days);
         if (stream_catalog_read(
                 catalog, pass->state, stream,
                 pass->oldest_rollup_day != UINT32_MAX ? &unlisted : &ignored,
                 &unlisted) == QRES_OK) {
-            RETURN_IF_ERROR(add_files(pass, catalog, fault));
+            RETURN_IF_ERROR(
+                add_files(pass, catalog, pass->policy_days.items[i], fault));
         } else if (outcome->unlisted[0] == '\0' &&
                    archive_is_stream(&pass->streams, stream)) {
             memcpy(outcome->unlisted, stream, strlen(stream) + 1);
@@ -273,7 +293,7 @@ static bool replace_by_rollup(struct pass *pass, const struct aged_file *file) {
 
 static bool needs_rollup(const struct pass *pass,
                          const struct aged_file *file) {
-    return file->catalog->rollups.directory != NULL &&
+    return file->catalog->rollups.directory != NULL && !file->is_past_policy &&
            file->day >= pass->oldest_rollup_day;
 }
 
@@ -313,8 +333,6 @@ static bool expire(struct pass *pass, const struct aged_file *file,
 static void begin_pass(struct pass *pass, const struct retention *limits) {
     const struct retention_clock *clock = limits->clock;
     int64_t now_s = clock->now_s;
-    int64_t oldest_s =
-        now_s - retention_clock_days(clock, limits->days) * DAY_S;
     unsigned rollup_days = retention_clock_days(clock, limits->rollup_days);
 
     archive_day_of(now_s, pass->date);
@@ -325,14 +343,16 @@ static void begin_pass(struct pass *pass, const struct retention *limits) {
     pass->oldest_rollup_day = rollup_days == 0
                                   ? UINT32_MAX
                                   : segment_day(now_s - rollup_days * DAY_S);
-    if (limits->days != 0 && oldest_s >= 0) {
-        pass->oldest_day = segment_day(oldest_s);
-    }
+    pass->oldest_day = find_oldest_day(clock, limits->days);
     if (clock->misdated.last_s != 0) {
         pass->misdated_first = segment_day(clock->misdated.first_s);
         pass->misdated_last =
             segment_day(clock->misdated.last_s + MISDATED_MARGIN_S);
     }
+}
+
+static bool is_past_age(const struct pass *pass, const struct aged_file *file) {
+    return file->day < pass->oldest_day || file->is_past_policy;
 }
 
 static bool is_over_size(const struct retention *limits,
@@ -362,7 +382,7 @@ static bool delete_due(struct pass *pass, const struct retention *limits,
         struct aged_file *file = &pass->files.items[i];
         bool is_urgent = is_over_size(limits, result);
 
-        if ((file->day >= pass->oldest_day && !is_urgent) ||
+        if ((!is_past_age(pass, file) && !is_urgent) ||
             file->day >= pass->recent_day) {
             continue;
         }
@@ -388,7 +408,7 @@ static void delete_spared(struct pass *pass, const struct retention *limits,
         const struct aged_file *file = &pass->files.items[i];
 
         if (!file->is_spared || !(is_over_size(limits, result) ||
-                                  (file->day < pass->oldest_day &&
+                                  (is_past_age(pass, file) &&
                                    is_disk_nearly_full(file->stored->path)))) {
             continue;
         }
@@ -401,6 +421,24 @@ static void delete_spared(struct pass *pass, const struct retention *limits,
     }
 }
 
+/* Rollups that outlived their rows end with the duration of their policy. */
+static void delete_retained(const struct pass *pass,
+                            struct retention_result *result) {
+    for (size_t i = 0; i < pass->catalogs.count; i++) {
+        const struct rollup_list *rollups = &pass->catalogs.items[i].rollups;
+
+        for (size_t k = 0; k < rollups->count; k++) {
+            const struct rollup_file *file = &rollups->files[k];
+
+            if (file->retained_day != 0 && !file->has_source &&
+                file->retained_day < pass->policy_days.items[i]) {
+                rollup_delete(rollups->directory, file);
+                result->deleted++;
+            }
+        }
+    }
+}
+
 int retention_apply(const char *state, const struct retention *limits,
                     struct retention_result *result, struct fault *fault) {
     struct pass pass = {.state = state};
@@ -408,12 +446,15 @@ int retention_apply(const char *state, const struct retention *limits,
 
     *result = (struct retention_result){0};
     begin_pass(&pass, limits);
-    error = list_files(&pass, result, fault);
+    error = list_files(&pass, limits, result, fault);
     for (size_t i = 0; i < pass.files.count; i++) {
         result->bytes += pass.files.items[i].size;
     }
     if (error == QRES_OK && delete_due(&pass, limits, result)) {
         delete_spared(&pass, limits, result);
+    }
+    if (error == QRES_OK) {
+        delete_retained(&pass, result);
     }
     if (limits->guard.on_end != NULL) {
         limits->guard.on_end(limits->guard.context);
@@ -422,6 +463,7 @@ int retention_apply(const char *state, const struct retention *limits,
         stream_catalog_free(&pass.catalogs.items[i]);
     }
     ARRAY_FREE(&pass.catalogs);
+    ARRAY_FREE(&pass.policy_days);
     dir_list_close(&pass.streams);
     unlock_stream(&pass);
     ARRAY_FREE(&pass.files);

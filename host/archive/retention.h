@@ -8,6 +8,7 @@
 #define QRES_ARCHIVE_RETENTION_H
 
 #include "archive.h"
+#include "databases.h"
 #include "retention_clock.h"
 #include "stream_catalog.h"
 #include "stream_name.h"
@@ -39,6 +40,8 @@ struct retention {
      * has had its turn.
      */
     unsigned rollup_days;
+    /* Its policies limit both ages further for their streams; or NULL. */
+    const struct database_catalog *databases;
     bool has_maintenance_run;
     struct retention_guard guard; /* zeroed: none */
 };

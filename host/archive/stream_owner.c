@@ -5,7 +5,6 @@
  * stream, so rows stay in their database even if the catalog is lost.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -13,6 +12,7 @@
 #include "database_files.h"
 #include "dir_list.h"
 #include "folder.h"
+#include "series_store.h"
 #include "state_file.h"
 #include "time_ranges.h"
 
@@ -101,35 +101,45 @@ int stream_owner_read(const char *state, const char *stream,
                                  "archive/%.100s/owner is damaged", stream);
 }
 
+/* It writes a new file, since a failed sync cannot be repeated. */
 int stream_owner_sync(const char *state, const char *stream,
                       struct fault *fault) {
     const char *path = STATE_PATH(STREAM_OWNER_PATH, state, stream);
-    int file = open(path, O_RDONLY | O_CLOEXEC);
-    int result = QRES_OK;
+    struct qres_buffer text = {0};
+    int result;
+    int lock;
 
-    if (file < 0 ? errno != ENOENT
-                 : folder_sync_file(file) != 0 || folder_sync(path) != 0) {
-        result = fault_system(fault, "cannot sync the owner of the stream");
+    if (series_store_exists(state, stream)) {
+        return QRES_OK;
     }
-    if (file >= 0) {
-        (void)close(file);
+    lock = folder_lock(path);
+    if (lock < 0) {
+        return errno == ENOENT ? QRES_OK
+                               : fault_system(fault, "cannot lock the stream");
     }
+    result = state_file_read(path, &text, fault);
+    if (text.data != NULL) {
+        result = state_file_write(path, 0, qres_buffer_view(&text), fault);
+    }
+    (void)close(lock);
+    qres_buffer_free(&text);
     return result;
 }
 
 int stream_owner_release(const char *state, const char *stream,
                          struct fault *fault) {
     const char *path = STATE_PATH(STREAM_OWNER_PATH, state, stream);
-    int lock = folder_lock(OWNED_DIRECTORY(state, stream));
-    bool is_owned = access(path, F_OK) == 0;
+    int lock = folder_lock(path);
+    int result = QRES_OK;
 
-    if (lock >= 0) { /* it only had to wait for a reservation in progress */
+    if (access(path, F_OK) == 0 &&
+        (unlink(path) != 0 || folder_sync(path) != 0)) {
+        result = fault_system(fault, "cannot remove the owner of the stream");
+    }
+    if (lock >= 0) {
         (void)close(lock);
     }
-    return is_owned && ((unlink(path) != 0 && errno != ENOENT) ||
-                        folder_sync(path) != 0)
-               ? fault_system(fault, "cannot remove the owner of the stream")
-               : QRES_OK;
+    return result;
 }
 
 /* ---- writing ------------------------------------------------------------ */
@@ -163,10 +173,15 @@ static int reserve_plain_name(const char *state, const char *stream,
     int result;
     int lock;
 
+    if (!is_stream_vacant(state, stream)) {
+        return QRES_OK;
+    }
     (void)mkdir(STATE_PATH("%s/archive", state), 0777);
-    lock = folder_lock(OWNED_DIRECTORY(state, stream));
+    lock = mkdir(OWNED_DIRECTORY(state, stream), 0777) == 0 || errno == EEXIST
+               ? folder_lock(STATE_PATH(STREAM_OWNER_PATH, state, stream))
+               : -1;
     if (lock < 0) {
-        return fault_system(fault, "cannot lock the archive");
+        return fault_system(fault, "cannot create the stream");
     }
     result = stream_owner_read(state, stream, &current, fault);
     if (result == QRES_OK && current.database[0] == '\0' &&
@@ -364,8 +379,9 @@ static unsigned count_policy_days(const struct policy *policy) {
                : (unsigned)((policy->duration_ns - 1) / DAY_NS + 1);
 }
 
-unsigned database_longest_days(const struct database_catalog *catalog) {
-    unsigned longest = 0;
+struct policy_days
+database_policy_days(const struct database_catalog *catalog) {
+    struct policy_days all = {0, 0};
 
     for (size_t i = 0; catalog->is_separate && i < catalog->databases.count;
          i++) {
@@ -374,17 +390,18 @@ unsigned database_longest_days(const struct database_catalog *catalog) {
         for (size_t k = 0; k < database->policies.count; k++) {
             unsigned days = count_policy_days(&database->policies.items[k]);
 
-            longest = days > longest ? days : longest;
+            all.longest = days > all.longest ? days : all.longest;
+            all.shortest = shorter_age_limit(all.shortest, days);
         }
     }
-    return longest;
+    return all;
 }
 
 unsigned database_stream_days(const struct database_catalog *catalog,
                               const char *stream) {
     struct stream_owner owner;
 
-    if (database_longest_days(catalog) == 0) {
+    if (database_policy_days(catalog).longest == 0) {
         return 0;
     }
     (void)stream_owner_read(catalog->state, stream, &owner, &(struct fault){0});

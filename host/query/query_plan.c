@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "databases.h"
 #include "query_state.h"
 #include "series_store.h"
 #include "state_file.h"
@@ -32,7 +33,7 @@ static int add_part(struct archive_query *query, const char *stream) {
     part = &query->parts.items[query->parts.count - 1];
     memcpy(part->stream, stream, strlen(stream) + 1);
     if (query->parts.count > 1) {
-        (void)stream_name_unescape(stream, part->measurement);
+        (void)stream_name_measurement(stream, part->measurement);
     }
     return query_time_zone(&part->zone, query->request.state, stream,
                            query->fault);
@@ -60,7 +61,8 @@ static int find_parts(struct archive_query *query) {
     const char *suffix;
     int result;
 
-    if (!stream_name_resolve(query->request.stream, stream)) {
+    if (!database_resolve_stream(query->request.state, query->request.stream,
+                                 stream)) {
         return fault_set(query->fault, QRES_E_FOUND, "no such stream");
     }
     suffix = strrchr(stream, '.');

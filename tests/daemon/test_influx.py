@@ -125,7 +125,7 @@ def requests_of_telegraf(node):
     )
     for number, (path, encoding) in enumerate(
         itertools.product(
-            ("/write?db=telegraf", "/api/v2/write?bucket=b&org=o"),
+            ("/write?db=telegraf", "/api/v2/write?bucket=telegraf&org=o"),
             ({}, {"Content-Encoding": "gzip"}),
         )
     ):

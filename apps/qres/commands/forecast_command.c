@@ -10,6 +10,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
+#include "databases.h"
 #include "forecast_report.h"
 #include "options.h"
 #include "state_folder.h"
@@ -85,7 +86,8 @@ static bool is_file(const char *state, const char *name) {
     char *stream;
     bool is_stream;
 
-    if (!stream_name_resolve(name, stored) || strcmp(name, "-") == 0) {
+    if (!database_resolve_stream(state, name, stored) ||
+        strcmp(name, "-") == 0) {
         return true;
     }
     stream = archive_path(state, stored, NULL);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "archive.h"
+#include "databases.h"
 #include "files_dates.h"
 #include "files_types.h"
 #include "row_times.h"
@@ -455,7 +456,8 @@ static int add_series(struct hourly_reader *reader, const char *stream,
 
 static int add_stream(struct hourly_reader *reader, struct fault *fault) {
     char stream[STREAM_NAME_SIZE];
-    int result = stream_name_resolve(reader->request->source, stream)
+    int result = database_resolve_stream(reader->request->state,
+                                         reader->request->source, stream)
                      ? add_days(reader, stream, fault)
                      : fault_set(fault, QRES_E_FOUND, "no such stream");
 

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "databases.h"
+#include "state_folder.h"
 #include "archive.h"
 #include "near_word.h"
 #include "predictor_settings.h"
@@ -284,6 +286,8 @@ bool settings_target_stream(const struct settings *settings, const char *target,
     const char *column;
     size_t index = find_target(settings, target, &column);
     char typed[STREAM_NAME_SIZE];
+    char *state;
+    bool is_valid;
 
     if (index != settings->count) {
         (void)snprintf(name, STREAM_NAME_SIZE, "%s",
@@ -296,7 +300,10 @@ bool settings_target_stream(const struct settings *settings, const char *target,
     }
     (void)snprintf(typed, sizeof typed, "%.*s", (int)strcspn(target, ":"),
                    target);
-    return stream_name_resolve(typed, name);
+    state = state_folder(settings->state);
+    is_valid = state != NULL && database_resolve_stream(state, typed, name);
+    free(state);
+    return is_valid;
 }
 
 bool settings_has_speaker(const struct settings *settings,

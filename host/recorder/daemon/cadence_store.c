@@ -127,13 +127,17 @@ void cadence_store_open(struct cadence_store *store, struct source_set *set) {
     name_table_free(&fed);
 }
 
-/* Another recorder in the same state directory receives these measurements. */
+/*
+ * These measurements are not silent. Their rows go to another recorder in the
+ * same state directory, or to the stream of a database.
+ */
 static void withdraw_claimed(const struct source_set *set) {
     for (size_t i = set->settings->count; i < set->count; i++) {
         struct stream *stream = &set->sources[i].stream;
 
         if (set->sources[i].is_dormant && stream->cadence.last_s != 0 &&
-            series_store_is_claimed(set->config.state, stream->config.name)) {
+            (set->sources[i].is_superseded ||
+             series_store_is_claimed(set->config.state, stream->config.name))) {
             device_silence_withdraw(&stream->monitor.silence, wall_clock_s());
             stream_withdraw_cadence(stream);
         }

@@ -215,6 +215,7 @@ int recorder_start_timer(struct recorder *recorder) {
 static bool init_sources(struct recorder *recorder) {
     recorder->set =
         (struct source_set){.settings = &recorder->settings,
+                            .routes = &recorder->routes,
                             .config = {.state = recorder->state,
                                        .hook = &recorder->hook,
                                        .group = &recorder->group,
@@ -276,12 +277,15 @@ int recorder_open(struct recorder *recorder) {
         .hook = &recorder->hook,
         .interval_ms = settings_sync_ms(&recorder->settings)};
     if (!recorder->is_test) {
+        database_routes_open(&recorder->routes, recorder->state,
+                             recorder->settings.separate_databases);
         alert_store_open(&recorder->hook.alerts, recorder->state);
         group_commit_open(&recorder->group);
     }
     bad = !init_sources(recorder) || !learner_set_open(&recorder->learners) ||
           !open_forwarding(recorder);
     if (bad == 0 && !recorder->is_test) {
+        database_routes_warn(&recorder->set);
         cadence_store_open(&recorder->cadences, &recorder->set);
     }
     for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
@@ -312,6 +316,7 @@ int recorder_open(struct recorder *recorder) {
 void recorder_close(struct recorder *recorder) {
     cadence_store_close(&recorder->cadences);
     source_set_free(&recorder->set, !recorder->is_stopped);
+    database_routes_free(&recorder->routes);
     mqtt_link_free(recorder->mqtt);
     receiver_link_free(&recorder->receiving);
     forward_receiver_free(&recorder->receiver);

@@ -16,6 +16,7 @@
 
 struct recorder {
     struct settings settings;
+    struct database_routes routes;
     struct source_set set;
     struct group_commit group;
     uv_loop_t loop;

@@ -208,7 +208,7 @@ static int take_batch(struct forward_receiver *receiver,
         return QRES_E_IO;
     }
     reply->stream =
-        source_set_stream(receiver->set, NULL, request->measurement, fault);
+        source_set_stream(receiver->set, NULL, 0, request->measurement, fault);
     if (reply->stream == NULL) {
         return fault->result != QRES_OK ? fault->result : QRES_E_STATE;
     }

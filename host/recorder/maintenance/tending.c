@@ -204,6 +204,7 @@ struct upkeep {
     const char *state;
     int64_t now_s;
     unsigned rollup_days; /* keep-hours-days, in calendar days */
+    struct database_catalog databases;
 };
 
 static void compact_days(const struct upkeep *upkeep, const char *stream) {
@@ -234,6 +235,8 @@ static void compact_series(const struct upkeep *upkeep, const char *stream) {
         settings->keep_size == 0) {
         compaction.keep_days = 1;
     }
+    compaction.keep_days = shorter_age_limit(
+        compaction.keep_days, database_stream_days(&upkeep->databases, stream));
     if (series_store_compact(upkeep->state, stream, &compaction, &fault) !=
         QRES_OK) {
         news("%s: some series were not compacted: %s; their rows are kept, and "
@@ -295,21 +298,25 @@ static void visit_streams(const struct upkeep *upkeep,
 }
 
 static void load_clock(struct retention_clock *clock,
-                       const struct settings *settings, const char *state,
+                       const struct settings *settings,
+                       struct policy_days policies, const char *state,
                        int64_t now_s) {
+    unsigned days = settings->keep_days != 0 ? settings->keep_days
+                                             : settings->keep_hours_days;
+
     retention_clock_load(clock, state,
-                         settings->keep_days != 0 ? settings->keep_days
-                                                  : settings->keep_hours_days,
-                         now_s);
+                         shorter_age_limit(days, policies.shortest), now_s);
 }
 
 /* The time that the longest age limit leaves out; -1: the clock is behind. */
 static int64_t find_skipped_s(const struct retention_clock *clock,
-                              const struct settings *settings) {
+                              const struct settings *settings,
+                              struct policy_days policies) {
     unsigned days = settings->keep_days > settings->keep_hours_days
                         ? settings->keep_days
                         : settings->keep_hours_days;
 
+    days = policies.longest > days ? policies.longest : days;
     return (days != 0 || settings->keep_size != 0) &&
                    retention_clock_is_behind(clock)
                ? -1
@@ -339,24 +346,27 @@ static void limit_rollups(struct upkeep *upkeep) {
     const struct settings *settings = upkeep->settings;
     int64_t now_s = wall_clock_s();
     struct retention_clock clock;
+    const struct policy_days policies =
+        database_policy_days(&upkeep->databases);
     struct fault ignored = {0}; /* the recorder reports it */
 
     upkeep->now_s = now_s;
     if (settings->keep_hours_days == 0) {
         return;
     }
-    load_clock(&clock, settings, upkeep->state, now_s);
+    load_clock(&clock, settings, policies, upkeep->state, now_s);
     retention_clock_add(&clock, (struct clock_period){now_s, now_s});
     upkeep->rollup_days =
         retention_clock_days(&clock, settings->keep_hours_days);
     if (getenv(VERDICT_ALERTS_VARIABLE) == NULL) { /* no recorder started it */
         (void)retention_clock_save(&clock, upkeep->state, &ignored);
-        warn_of_clock(find_skipped_s(&clock, settings), now_s, upkeep->state);
+        warn_of_clock(find_skipped_s(&clock, settings, policies), now_s,
+                      upkeep->state);
     }
 }
 
 int tend(const struct settings *settings, const char *state) {
-    struct upkeep upkeep = {settings, state, wall_clock_s(), 0};
+    struct upkeep upkeep = {settings, state, .now_s = wall_clock_s()};
     int result;
 
     (void)uv_os_setpriority(0, UV_PRIORITY_LOW);
@@ -379,9 +389,11 @@ int tend(const struct settings *settings, const char *state) {
     if (settings->count == 0 && !settings_accept_measurements(settings)) {
         visit_streams(&upkeep, compact_days);
     }
+    (void)database_catalog_read(&upkeep.databases, state, &(struct fault){0});
     visit_streams(&upkeep, compact_series);
     limit_rollups(&upkeep);
     visit_streams(&upkeep, update_rollups);
+    database_catalog_free(&upkeep.databases);
     return fflush(stdout) == 0 ? result : QRES_E_IO;
 }
 
@@ -436,8 +448,8 @@ static void add_step(struct tending *tending, const struct settings *settings,
 
     tending->readings = (struct clock_period){now_s, now_s};
     retention_clock_add(clock, tending->readings);
-    if (has_limits(settings) && clock->misdated.last_s == 0 &&
-        from_s > STEPPED_S &&
+    if ((has_limits(settings) || tending->policies.longest != 0) &&
+        clock->misdated.last_s == 0 && from_s > STEPPED_S &&
         retention_clock_count_s(clock, from_s, now_s) > CLOCK_STEP_S) {
         retention_clock_add_misdated(
             clock, (struct clock_period){from_s - STEPPED_S, from_s});
@@ -452,7 +464,8 @@ static void save_clock(struct tending *tending,
 
     if (is_saved) {
         tending->readings.first_s = tending->readings.last_s;
-    } else if (!tending->has_warned_unsaved && settings->keep_days != 0) {
+    } else if (!tending->has_warned_unsaved &&
+               (settings->keep_days != 0 || tending->policies.longest != 0)) {
         news("warning: cannot record the clock in %s: %s; retention may wait "
              "after the next start",
              state, fault.reason);
@@ -464,7 +477,7 @@ static void save_clock(struct tending *tending,
 static void report_clock(struct tending *tending,
                          const struct retention_clock *clock,
                          const struct settings *settings, const char *state) {
-    int64_t skipped_s = find_skipped_s(clock, settings);
+    int64_t skipped_s = find_skipped_s(clock, settings, tending->policies);
 
     if (llabs(skipped_s - tending->warned_skipped_s) > CLOCK_STEP_S ||
         (skipped_s < 0) != (tending->warned_skipped_s < 0) ||
@@ -501,12 +514,14 @@ static void report_trim(struct tending *tending, const struct retention *limits,
 
 /* Returns whether it covered all streams. */
 static bool apply_limits(struct tending *tending,
+                         const struct database_catalog *databases,
                          const struct retention_clock *clock,
                          const struct settings *settings, const char *state) {
     const struct retention limits = {.clock = clock,
                                      .days = settings->keep_days,
                                      .bytes = settings->keep_size,
                                      .guard = tending->guard,
+                                     .databases = databases,
                                      .rollup_days = settings->keep_hours_days,
                                      .has_maintenance_run = tending->has_run};
     struct retention_result result;
@@ -527,6 +542,7 @@ void tending_trim(struct tending *tending, const struct settings *settings,
     int64_t now_s = wall_clock_s();
     struct retention_clock clock;
     const char *purge = STATE_PATH(PURGE_REQUEST_PATH, state);
+    struct database_catalog databases;
     bool is_stepped;
 
     if (tending->clock_ms == 0) { /* before the first row */
@@ -546,7 +562,10 @@ void tending_trim(struct tending *tending, const struct settings *settings,
     if (tending->trim_ticks++ % TRIM_TICKS != 0) {
         return;
     }
-    load_clock(&clock, settings, state, tending->readings.last_s);
+    (void)database_catalog_read(&databases, state, &(struct fault){0});
+    tending->policies = database_policy_days(&databases);
+    load_clock(&clock, settings, tending->policies, state,
+               tending->readings.last_s);
     retention_clock_add(&clock, tending->readings);
     if (is_stepped) {
         add_step(tending, settings, now_s, &clock);
@@ -555,10 +574,12 @@ void tending_trim(struct tending *tending, const struct settings *settings,
         retention_clock_skipped_s(&clock, ALERT_EXPIRY_S);
     report_clock(tending, &clock, settings, state);
     save_clock(tending, &clock, settings, state);
-    if (has_limits(settings) && !retention_clock_is_behind(&clock) &&
-        apply_limits(tending, &clock, settings, state) &&
+    if ((has_limits(settings) || tending->policies.longest != 0) &&
+        !retention_clock_is_behind(&clock) &&
+        apply_limits(tending, &databases, &clock, settings, state) &&
         clock.misdated.last_s != 0) {
         clock.misdated = (struct clock_period){0};
         save_clock(tending, &clock, settings, state);
     }
+    database_catalog_free(&databases);
 }

@@ -19,6 +19,7 @@ struct tending {
     struct child *child; /* NULL: it is not running */
     char *lasting;       /* "suspect oven: temp_c reads ...", a line each */
     uint64_t next_ms;    /* time of the loop */
+    struct policy_days policies; /* when retention last ran */
     struct retention_guard guard;
     unsigned trim_ticks;
     /* Readings of the wall clock that are not yet in its record. */

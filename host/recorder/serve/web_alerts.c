@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "databases.h"
 #include "web_parts.h"
 
 struct alert_query {
@@ -25,9 +26,11 @@ static bool parse_time(const char *text, int64_t *time_ms) {
     return errno == 0 && end != text && *end == '\0';
 }
 
-static bool parse_parameter(struct alert_query *query, const char *word) {
+static bool parse_parameter(struct alert_query *query, const char *state,
+                            const char *word) {
     if (strncmp(word, "stream=", strlen("stream=")) == 0) {
-        return stream_name_resolve(word + strlen("stream="), query->stream);
+        return database_resolve_stream(state, word + strlen("stream="),
+                                       query->stream);
     }
     if (strncmp(word, "from=", strlen("from=")) == 0) {
         return parse_time(word + strlen("from="), &query->from_ms);
@@ -79,7 +82,8 @@ void web_alerts(const struct web_call *call) {
     size_t size = 0;
 
     for (unsigned i = 0; i < call->request->word_count; i++) {
-        if (!parse_parameter(&query, call->request->words[i])) {
+        if (!parse_parameter(&query, call->web->config.status->state,
+                             call->request->words[i])) {
             http_refuse(call->exchange, 400, "query",
                         "invalid query parameter: expected stream=NAME, "
                         "active=yes, or from=MS or to=MS in Unix milliseconds");

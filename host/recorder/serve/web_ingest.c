@@ -48,6 +48,7 @@ struct web_write {
     struct remote_write samples;
     int64_t now_ns;
     int64_t precision_ns;
+    uint32_t writer;     /* see database_routes.h */
     uint64_t line_count; /* without comments and empty lines */
     uint64_t rejected_count;
     uint64_t first_rejected; /* counted from 1 */
@@ -256,7 +257,8 @@ static void advance(struct web_write *write) {
 static void on_slice(uv_timer_t *timer) {
     struct web_write *write = timer->data;
     struct source_set *set = write->web->config.status->set;
-    struct measurement_input input = {.set = set, .now_s = wall_clock_s()};
+    struct measurement_input input = {
+        .set = set, .now_s = wall_clock_s(), .writer = write->writer};
     struct fault fault = {0};
 
     http_extend_timeout(write->exchange, WAIT_MAX_S);
@@ -301,6 +303,34 @@ void web_ingest_advance(struct web *web) {
 
 /* ---- requests ----------------------------------------------------------- */
 
+/* False after refusing the request. A bucket is DATABASE[/POLICY]. */
+static bool select_database(struct web_write *write,
+                            const struct http_request *request) {
+    const char *database = web_influx_parameter(request, "db");
+    const char *policy = web_influx_parameter(request, "rp");
+    const char *bucket = web_influx_parameter(request, "bucket");
+    char name[DATABASE_NAME_SIZE]; /* if truncated, it is still too long */
+    struct fault fault = {0};
+
+    if (bucket[0] != '\0' && strcmp(request->path, "/api/v2/write") == 0) {
+        size_t size = strcspn(bucket, "/");
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)size, bucket);
+        database = name;
+        policy = bucket + size + (bucket[size] == '/');
+    }
+    if (database_routes_select(write->web->config.status->set->routes, database,
+                               policy, &write->writer, &fault) == QRES_OK) {
+        return true;
+    }
+    if (fault.result == QRES_E_LIMIT) {
+        refuse(write, 400, "invalid", fault.reason);
+    } else {
+        refuse(write, 503, "unwritten", fault.reason);
+    }
+    return false;
+}
+
 /* NULL after refusing the request. It has room for one mark. */
 static struct web_write *begin_write(const struct web_call *call) {
     struct web_write *write = calloc(1, sizeof *write);
@@ -335,7 +365,7 @@ static void begin_slices(const struct web_call *call, int64_t precision_ns,
         return;
     }
     write = begin_write(call);
-    if (write != NULL) {
+    if (write != NULL && select_database(write, call->request)) {
         write->body = http_take_body(call->exchange);
         write->body_size = write->body.size;
         write->rest = qres_buffer_view(&write->body);

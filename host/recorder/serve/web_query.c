@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "databases.h"
 #include "http_target.h"
 #include "influxql.h"
 #include "message_pack.h"
@@ -148,7 +149,8 @@ void web_stream_query(const struct web_call *call) {
                              : "text/csv";
         }
     }
-    if (stream_name_resolve(call->name, stream)) {
+    if (database_resolve_stream(call->web->config.status->state, call->name,
+                                stream)) {
         web_run_child(call->web, request, &child, call->exchange);
     } else {
         http_refuse(call->exchange, 404, "stream", NO_STREAM_TEXT);

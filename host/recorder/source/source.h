@@ -7,6 +7,7 @@
 #ifndef QRESD_SOURCE_H
 #define QRESD_SOURCE_H
 
+#include "database_routes.h"
 #include "device_message.h"
 #include "lines.h"
 #include "measurement_input.h"
@@ -27,6 +28,7 @@ struct source {
     uv_loop_t *loop;
     struct source_set *set; /* that it belongs to */
     struct measurement_input measurements;
+    struct series_writers series_writers;
     const struct uplink_settings *uplink_settings; /* NULL: it carries rows */
     struct uplink_input *uplinks;        /* with those, once it is open */
     struct predictive_input *predictive; /* if its stream has a link */
@@ -42,6 +44,7 @@ struct source {
     int read_error;       /* the errno that was logged last; or 0 */
     bool is_replayable;   /* the next run reads what this one leaves */
     bool is_dormant;      /* a measurement that only earlier runs received */
+    bool is_superseded;   /* since then, its rows go to a database's stream */
     bool is_open;
     bool is_over; /* no more input follows */
     bool has_logged_wait;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "parts.h"
+#include "state_file.h"
 #include "wall_clock.h"
 
 #define SWEEP_INTERVAL_S 86400
@@ -109,6 +110,7 @@ static int add_measurement(struct source_set *set, const char *name,
                            struct fault *fault) {
     size_t count = set->count;
     struct stream_setting setting = {.type = &measurement_source};
+    struct stream_owner owner;
     int result;
 
     if (has_day_files(set->config.state, name)) {
@@ -121,6 +123,10 @@ static int add_measurement(struct source_set *set, const char *name,
     } else {
         set->sources[count].own_name = setting.name;
         set->sources[count].is_open = true;
+        set->sources[count].stream.config.has_owner =
+            stream_owner_read(set->config.state, name, &owner,
+                              &(struct fault){0}) != QRES_OK ||
+            owner.database[0] != '\0';
     }
     return fault_code(fault, result);
 }
@@ -138,26 +144,16 @@ struct source *source_set_restore(struct source_set *set, const char *name) {
     return &set->sources[set->count - 1];
 }
 
-struct stream *source_set_stream(struct source_set *set,
-                                 const struct source *origin,
-                                 struct qres_cell measurement,
-                                 struct fault *fault) {
-    char name[STREAM_NAME_SIZE];
-    struct source *source;
-
+/* `source` has that name, or is NULL if there is none yet. */
+static struct stream *activate_stream(struct source_set *set,
+                                      const struct source *origin,
+                                      struct source *source, const char *name,
+                                      struct fault *fault) {
     if (set->is_closed) {
         (void)fault_set(fault, QRES_E_STATE,
                         "the recorder is stopping; retry later");
         return NULL;
     }
-    if (!stream_name_escape(measurement, name)) {
-        (void)fault_set(fault, QRES_E_LIMIT,
-                        "the measurement name exceeds %d bytes, counting 3 "
-                        "for each byte that is not a letter or digit",
-                        STREAM_NAME_MAX);
-        return NULL;
-    }
-    source = source_set_find(set, name);
     if ((source == NULL || source->is_dormant) &&
         check_stream_limit(set, fault) != QRES_OK) {
         return NULL;
@@ -175,6 +171,93 @@ struct stream *source_set_stream(struct source_set *set,
     set->dormant_count -= source->is_dormant;
     source->is_dormant = false;
     return &source->stream;
+}
+
+struct stream *source_set_named(struct source_set *set, const char *name,
+                                struct fault *fault) {
+    return activate_stream(set, NULL, source_set_find(set, name), name, fault);
+}
+
+static bool is_setting_for(const char *target, const char *stream) {
+    return target != NULL && strcspn(target, ":") == strlen(stream) &&
+           strncmp(target, stream, strlen(stream)) == 0;
+}
+
+/* Settings were resolved at the start, so their stream must get that name. */
+static bool has_qualified_setting(const struct settings *settings,
+                                  const struct stream_owner *owner,
+                                  struct qres_cell measurement) {
+    const char *name = STATE_PATH("%.*s@%s@%s", (int)measurement.size,
+                                  (const char *)measurement.text,
+                                  owner->database, owner->policy);
+    bool is_named = is_setting_for(settings->speaks, name);
+
+    for (size_t i = 0; i < settings->predictor_count; i++) {
+        is_named |= is_setting_for(settings->predictors[i].target, name);
+    }
+    return is_named;
+}
+
+static int choose_stream(const struct source_set *set,
+                         const struct stream_owner *owner,
+                         struct qres_cell measurement,
+                         char name[STREAM_NAME_SIZE], struct fault *fault) {
+    const char *state = set->config.state;
+    char plain[STREAM_NAME_SIZE];
+    struct source *holder = stream_name_escape(measurement, plain)
+                                ? source_set_find(set, plain)
+                                : NULL;
+    bool may_reserve =
+        holder == NULL && !set->is_closed &&
+        !has_qualified_setting(set->settings, owner, measurement) &&
+        check_stream_limit(set, &(struct fault){0}) == QRES_OK;
+
+    RETURN_IF_ERROR(stream_owner_route(state, owner, measurement, may_reserve,
+                                       name, fault));
+    if (strcmp(name, plain) == 0) {
+        return QRES_OK;
+    }
+    /* A measurement cannot begin under the name of a configured stream. */
+    if ((holder != NULL ? holder->type != &measurement_source
+                        : has_day_files(state, plain)) &&
+        !series_store_exists(state, name)) {
+        memcpy(name, plain, sizeof plain);
+    } else if (holder != NULL && holder->is_dormant &&
+               !holder->stream.config.has_owner) {
+        holder->is_superseded = true;
+    }
+    return QRES_OK;
+}
+
+struct stream *source_set_stream(struct source_set *set,
+                                 const struct source *origin, uint32_t writer,
+                                 struct qres_cell measurement,
+                                 struct fault *fault) {
+    uint32_t number = database_routes_find(set->routes, writer, measurement);
+    const struct stream_owner *owner;
+    size_t count = set->count;
+    char name[STREAM_NAME_SIZE];
+    struct stream *stream;
+
+    if (number != NAME_NONE) {
+        return activate_stream(set, origin, &set->sources[number],
+                               set->sources[number].stream.config.name, fault);
+    }
+    owner = database_routes_owner(set->routes, writer);
+    if (choose_stream(set, owner, measurement, name, fault) != QRES_OK) {
+        return NULL;
+    }
+    stream =
+        activate_stream(set, origin, source_set_find(set, name), name, fault);
+    if (stream == NULL) {
+        return NULL;
+    }
+    if (set->count != count) { /* another process may have just reserved it */
+        stream->config.has_owner = owner->database[0] != '\0';
+    }
+    database_routes_add(set->routes, writer, measurement,
+                        name_table_find(&set->names, qres_cell_of(name)));
+    return stream;
 }
 
 bool source_set_is_full(const struct source_set *set) {
@@ -225,6 +308,7 @@ void source_set_close(struct source_set *set) {
 
 void source_set_free(struct source_set *set, bool has_time) {
     for (size_t i = 0; i < set->count; i++) {
+        ARRAY_FREE(&set->sources[i].series_writers.writers);
         source_free(&set->sources[i], has_time);
     }
     free(set->sources);

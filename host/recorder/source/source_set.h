@@ -9,9 +9,10 @@
 
 #include "source.h"
 
-/* The caller fills in the first three. */
+/* The caller fills in the first four. */
 struct source_set {
     const struct settings *settings;
+    struct database_routes *routes;
     struct stream_config config; /* of every stream, but for name and budget */
     bool is_closed;              /* no more measurements are added */
 
@@ -33,14 +34,18 @@ int source_set_init(struct source_set *set);
 struct source *source_set_find(const struct source_set *set, const char *name);
 /*
  * The stream of a measurement, which is created if needed. `origin` is the
- * source that read the row, or NULL for HTTP. Returns NULL with QRES_E_DATA if
- * the stream belongs to another source, QRES_E_LIMIT, QRES_E_STATE if the set
- * is closed, or QRES_E_MEMORY. It does not check whether the stream is full.
+ * source that read the row, or NULL for HTTP; for `writer`, see
+ * database_routes.h. Returns NULL with QRES_E_DATA if the stream belongs to
+ * another source, QRES_E_LIMIT, QRES_E_STATE if the set is closed, QRES_E_IO or
+ * QRES_E_MEMORY. It does not check whether the stream is full.
  */
 struct stream *source_set_stream(struct source_set *set,
-                                 const struct source *origin,
+                                 const struct source *origin, uint32_t writer,
                                  struct qres_cell measurement,
                                  struct fault *fault);
+/* The same for the result of database_stream_for_write(). */
+struct stream *source_set_named(struct source_set *set, const char *name,
+                                struct fault *fault);
 /*
  * Adds the stream of a measurement that an earlier run received. Returns NULL
  * if that is not possible.

@@ -96,6 +96,7 @@ struct stream_config {
     bool is_test;              /* print the first row and store nothing */
     bool is_ordered; /* write rows in order of arrival, also across days */
     bool is_lossy;   /* input cannot wait, so buffer more before dropping it */
+    bool has_owner;  /* its rows belong to a database (databases.h) */
     bool is_predictive; /* the source reports silence and storms itself */
     const struct stream_checkpoint *checkpoint; /* or NULL */
     void *checkpoint_context;

@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "databases.h"
 #include "row_buffer.h"
 #include "uplink_journal.h"
 #include "wall_clock.h"
@@ -184,6 +185,27 @@ static int stage(struct stream *stream, struct archive *archive,
 
 /* ---- one buffer --------------------------------------------------------- */
 
+/* The record of the stream's owner must be true before its first row. */
+static int claim_series(struct stream *stream, struct fault *fault) {
+    const struct stream_config *config = &stream->config;
+    struct series_claim *claim = &stream->writer.claim;
+
+    if (stream->writer.has_claim) {
+        return series_claim_renew(claim, config->state, config->name, fault);
+    }
+    if (config->has_owner) {
+        RETURN_IF_ERROR(stream_owner_sync(config->state, config->name, fault));
+    }
+    RETURN_IF_ERROR(
+        series_claim_open(claim, config->state, config->name, fault));
+    if (!config->has_owner &&
+        stream_owner_release(config->state, config->name, fault) != QRES_OK) {
+        series_claim_close(claim);
+        return fault->result;
+    }
+    return QRES_OK;
+}
+
 static int append_series(struct stream *stream, struct fault *fault) {
     const struct stream_config *config = &stream->config;
     struct stream_writer *writer = &stream->writer;
@@ -195,10 +217,7 @@ static int append_series(struct stream *stream, struct fault *fault) {
                          "cannot store the series of %.60s: %s", config->name,
                          writer->unstored->reason);
     }
-    if ((writer->has_claim ? series_claim_renew : series_claim_open)(
-            &writer->claim, config->state, config->name, fault) != QRES_OK) {
-        return fault->result;
-    }
+    RETURN_IF_ERROR(claim_series(stream, fault));
     if (writer->claim.lock != old_lock) {
         claim_pool_offer(&config->group->batch.claims, &writer->claim,
                          config->state, config->name);
@@ -246,6 +265,10 @@ static int open_day(struct stream *stream, struct stream_archive *slot,
         char name[STREAM_NAME_SIZE];
 
         stream_archive_name(stream->config.name, buffer->content, name);
+        if (!stream->config.has_owner) {
+            RETURN_IF_ERROR(
+                stream_owner_release(stream->config.state, name, fault));
+        }
         RETURN_IF_ERROR(
             archive_open(archive, stream->config.state, name, fault));
         archive->coder = checkpoint_compress;

@@ -45,6 +45,7 @@ struct row_memo {
     /* These belong to recorder/stream. */
     void *stream;
     uint32_t first_series; /* NAME_NONE unless the others follow it */
+    uint32_t writer;       /* the database that `stream` is for */
 };
 
 /* The rows of one record. Zeroed is empty. */
