@@ -52,6 +52,7 @@ nav:
           - guides/mqtt.md
           - guides/receive-uplinks.md
           - guides/line-protocol.md
+          - guides/databases.md
           - guides/explore.md
           - guides/query-the-recorder.md
           - guides/grafana.md

@@ -23,6 +23,7 @@ list(APPEND of_host query_clock dates)
 list(APPEND of_host mqtt forward)
 list(APPEND of_host predictive)
 list(APPEND of_host learner)
+list(APPEND of_host databases)
 list(APPEND of_host roster scan)
 
 # link_target(program library)
