@@ -57,6 +57,7 @@ nav:
           - guides/query-the-recorder.md
           - guides/grafana.md
           - guides/deleting.md
+          - guides/downsampling.md
           - guides/forward.md
           - guides/many-sites.md
           - guides/connect-other-systems.md

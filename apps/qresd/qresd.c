@@ -260,6 +260,7 @@ static const struct {
     {STREAM_QUERY_OPTION, 3, stream_query_print},
     {INFLUXQL_OPTION, INFLUXQL_ARGUMENT_COUNT, influxql_print},
     {INFLUXQL_PACKED_OPTION, INFLUXQL_ARGUMENT_COUNT, influxql_print_packed},
+    {CONTINUOUS_OPTION, CONTINUOUS_ARGUMENT_COUNT, continuous_child_run},
     {CADENCE_SCAN_OPTION, 4, cadence_scan_print},
     {FIT_OPTION, 3, fit_child_run},
     {FORWARD_CHILD_OPTION, FORWARD_CHILD_ARGUMENT_COUNT, run_forwarder}};

@@ -6,15 +6,18 @@
 #include "iql_catalog.h"
 #include "iql_database.h"
 #include "iql_delete.h"
+#include "iql_continuous.h"
+#include "iql_into.h"
 #include "iql_output.h"
 #include "iql_parser.h"
 #include "iql_select.h"
 #include "iql_show.h"
+#include "row_delivery.h"
 
 static void run_select(struct iql_query *query, struct iql_statement *statement,
                        struct iql_output *output) {
     if (statement->target != NULL) {
-        iql_fail(query, "unsupported clause INTO");
+        iql_select_into(query, statement, output);
     } else {
         iql_select(query, statement, output);
     }
@@ -53,6 +56,12 @@ static const struct iql_form statement_forms[] = {
     {"DROP SERIES", iql_parse_delete, iql_drop_series, IQL_CHANGES, IQL_OTHER},
     {"DROP MEASUREMENT", iql_parse_drop_measurement, iql_delete, IQL_CHANGES,
      IQL_OTHER},
+    {"CREATE CONTINUOUS QUERY", iql_parse_continuous, iql_create_continuous,
+     IQL_CHANGES, IQL_OTHER},
+    {"DROP CONTINUOUS QUERY", iql_parse_continuous_name, iql_drop_continuous,
+     IQL_CHANGES, IQL_OTHER},
+    {"SHOW CONTINUOUS QUERIES", NULL, iql_show_continuous, IQL_READS,
+     IQL_OTHER},
     {0},
 };
 
@@ -70,27 +79,60 @@ static void run_statement(struct iql_query *query,
     if (statement->access != IQL_READS) {
         iql_catalog_close(query); /* the next statement sees the change */
     }
+    if (statement->access == IQL_CHANGES && statement->kind != IQL_SELECT) {
+        row_delivery_notify(query->request->state);
+    }
     iql_output_end_statement(output);
     name_table_free(&query->warnings);
 }
 
+/* A copy of years of rows must not stop halfway at the limit for queries. */
+static void prepare_changes(struct iql_query *query,
+                            const struct iql_statement *statement) {
+    const struct influxql_request *request = query->request;
+    bool has_change = false;
+
+    for (; statement != NULL && !request->is_read_only && iql_is_ok(query);
+         statement = statement->next) {
+        has_change |= statement->access != IQL_READS;
+        if (statement->target != NULL) {
+            query->control.timeout_s = 0;
+        }
+    }
+    if (has_change && request->before_change != NULL) {
+        (void)iql_check(query, request->before_change(request->context,
+                                                      &query->control.fault));
+    }
+}
+
+void iql_query_open(struct iql_query *query,
+                    const struct influxql_request *request) {
+    *query = (struct iql_query){.request = request};
+    query_control_start(&query->control, request->timeout_s);
+    query->control.spill_max = INFLUXQL_SPILL_SIZE * request->point_max;
+}
+
+void iql_query_close(struct iql_query *query) {
+    iql_catalog_close(query);
+    iql_release(query, NULL);
+    name_table_free(&query->warnings);
+}
+
 int influxql_run(const struct influxql_request *request, struct fault *fault) {
-    struct iql_query query = {.request = request};
+    struct iql_query query;
     struct iql_output output = {.query = &query};
     struct iql_statement *statement;
 
     QRES_ASSERT(request->write != NULL && request->epoch_ns >= 0);
-    query_control_start(&query.control, request->timeout_s);
-    query.control.spill_max = INFLUXQL_SPILL_SIZE * request->point_max;
+    iql_query_open(&query, request);
     statement = iql_parse(&query, statement_forms);
+    prepare_changes(&query, statement);
     for (; statement != NULL && iql_is_ok(&query);
          statement = statement->next) {
         run_statement(&query, statement, &output);
     }
     iql_output_close(&output);
-    iql_catalog_close(&query);
-    name_table_free(&query.warnings);
-    iql_release(&query, NULL);
+    iql_query_close(&query);
     *fault = query.control.fault;
     return fault->result;
 }

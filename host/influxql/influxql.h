@@ -33,10 +33,15 @@ struct influxql_request {
     /* With it: skips CREATE DATABASE, which release 0.4 accepted by GET. */
     bool skips_creation;
     bool marks_floats;  /* writes 21.0 instead of 21 */
-    unsigned timeout_s; /* 0: no limit */
+    unsigned timeout_s; /* 0: no limit, as for any request with INTO */
     uint64_t point_max; /* for each statement */
     output_sink *write;
     void (*on_warning)(void *context, const char *text); /* or NULL */
+    /*
+     * Optional. Called before the first statement if any of them can change the
+     * state. An error refuses the request.
+     */
+    int (*before_change)(void *context, struct fault *fault);
     void *context;
 };
 

@@ -7,6 +7,7 @@
 
 #include "iql_catalog.h"
 #include "stream_delete.h"
+#include "iql_continuous.h"
 
 /* INF is 0. */
 static int64_t parse_policy_duration(struct iql_lexer *lexer) {
@@ -171,6 +172,12 @@ void iql_change_database(struct iql_query *query,
     (void)output;
     if (change == NULL) {
         iql_warn(query, "CREATE DATABASE was skipped: it has a syntax error");
+        return;
+    }
+    if (change->action == DATABASE_DROP) {
+        iql_remove_continuous(query, change->database, NULL);
+    }
+    if (!iql_is_ok(query)) {
         return;
     }
     change->drop_stream = stream_drop;

@@ -29,6 +29,15 @@ static const struct binary_operator {
                  {"%", IQL_MODULO, 5},
                  {"&", IQL_BIT_AND, 5}};
 
+const char *iql_operator_text(enum iql_operator operation) {
+    const struct binary_operator *found = operators;
+
+    while (found->operation != operation) {
+        found++;
+    }
+    return found->text;
+}
+
 struct iql_node *iql_make_node(struct iql_query *query, struct iql_node node) {
     struct iql_node *made = iql_allocate(query, sizeof node, NULL);
 
@@ -179,6 +188,9 @@ static struct iql_node *parse_operand(struct iql_lexer *lexer) {
                  IQL_NESTING_MAX);
     } else if (iql_accept(lexer, "(")) {
         node = iql_parse_expression(lexer);
+        if (node != NULL) {
+            node->parentheses++;
+        }
         iql_expect(lexer, ")");
     } else if (iql_accept(lexer, "-")) {
         node = negate(lexer->query, parse_operand(lexer));

@@ -14,4 +14,6 @@ struct iql_node *iql_parse_list(struct iql_lexer *lexer, bool have_aliases);
 struct iql_node *iql_parse_regex(struct iql_lexer *lexer);
 struct iql_node *iql_parse_name(struct iql_lexer *lexer);
 
+const char *iql_operator_text(enum iql_operator operation);
+
 #endif

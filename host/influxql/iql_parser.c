@@ -126,6 +126,7 @@ static void parse_zone(struct iql_lexer *lexer,
                               &fault) != QRES_OK) {
         iql_fail(lexer->query, "tz(): %s", fault.reason);
     }
+    statement->zone_name = lexer->text;
     iql_next(lexer);
     iql_expect(lexer, ")");
 }

@@ -29,6 +29,11 @@ struct iql_query {
     struct name_table warnings; /* of the current statement */
 };
 
+void iql_query_open(struct iql_query *query,
+                    const struct influxql_request *request);
+/* Frees all of its memory. Its error remains. */
+void iql_query_close(struct iql_query *query);
+
 static inline bool iql_is_ok(const struct iql_query *query) {
     return query->control.fault.result == QRES_OK;
 }

@@ -241,23 +241,17 @@ static void run_plan(const struct iql_plan *plan, struct demand demand) {
 /* NOLINTEND(misc-no-recursion) */
 
 /* Aggregates come series by series, and other rows by time. */
-static void write_measurement(const struct iql_plan *plan,
-                              struct qres_cell name,
-                              struct iql_output *output) {
+void iql_select_rows(const struct iql_plan *plan, struct qres_cell name,
+                     struct row_sink *sink, bool is_ordered) {
     struct demand demand = {
         .measurement = name,
         .range = ALL_TIME,
-        .order = plan->has_aggregates ? ROWS_UNORDERED : order_of(plan),
-        .request = {.sink = &output->sink, .control = &plan->query->control}};
+        .order = plan->has_aggregates || !is_ordered ? ROWS_UNORDERED
+                                                     : order_of(plan),
+        .request = {.sink = sink, .control = &plan->query->control}};
     struct row_sorter sorter;
     const uint32_t *order;
 
-    iql_output_begin_table(
-        output,
-        (struct iql_table){.name = name,
-                           .columns = plan->columns,
-                           .plan = plan,
-                           .is_one_of_many = iql_has_many_measurements(plan)});
     open_sorter(&sorter, &demand, plan->dimensions.count != 0);
     sorter.value_count = plan->column_count;
     run_plan(plan, demand);
@@ -266,6 +260,18 @@ static void write_measurement(const struct iql_plan *plan,
         (void)iql_check(plan->query, row_sorter_group(&sorter, order));
     }
     close_sorter(plan->query, &sorter);
+}
+
+static void write_measurement(const struct iql_plan *plan,
+                              struct qres_cell name,
+                              struct iql_output *output) {
+    iql_output_begin_table(
+        output,
+        (struct iql_table){.name = name,
+                           .columns = plan->columns,
+                           .plan = plan,
+                           .is_one_of_many = iql_has_many_measurements(plan)});
+    iql_select_rows(plan, name, &output->sink, true);
 }
 
 void iql_select(struct iql_query *query, struct iql_statement *statement,

@@ -57,6 +57,7 @@ struct iql_node {
     enum iql_operator operation;
     unsigned cast; /* 0: none */
     unsigned height;
+    unsigned parentheses;  /* around it in the text */
     struct qres_cell name; /* with a NUL byte after it */
     struct qres_cell alias;
     struct series_value value;
@@ -142,6 +143,7 @@ struct iql_statement {
     struct iql_limit rows;
     struct iql_limit series;
     struct time_zone *zone; /* NULL: UTC */
+    struct qres_cell zone_name;
     struct iql_statement *next;
 };
 

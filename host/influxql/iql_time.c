@@ -159,6 +159,29 @@ struct ns_range iql_take_time_range(struct iql_query *query,
     return take_times(query, statement->zone, &statement->condition);
 }
 
+static void add_time_bound(struct iql_query *query, struct iql_node **condition,
+                           enum iql_operator operation, int64_t time_ns) {
+    const struct iql_node name = {.kind = IQL_NAME,
+                                  .name = qres_cell_of("time")};
+    const struct iql_node value = {.value = value_of_integer(time_ns)};
+    struct iql_node *bound =
+        iql_make_binary(query, operation, iql_make_node(query, name),
+                        iql_make_node(query, value));
+
+    *condition = *condition == NULL
+                     ? bound
+                     : iql_make_binary(query, IQL_AND, *condition, bound);
+}
+
+void iql_set_time_range(struct iql_query *query,
+                        struct iql_statement *statement,
+                        struct ns_range range) {
+    (void)iql_take_time_range(query, statement);
+    add_time_bound(query, &statement->condition, IQL_GREATER_EQUAL,
+                   range.first);
+    add_time_bound(query, &statement->condition, IQL_LESS_EQUAL, range.last);
+}
+
 /* ---- buckets ------------------------------------------------------------ */
 
 void iql_set_buckets(struct iql_query *query, struct iql_buckets *buckets,

@@ -20,6 +20,9 @@ struct iql_buckets {
  */
 struct ns_range iql_take_time_range(struct iql_query *query,
                                     struct iql_statement *statement);
+/* Replaces those comparisons. */
+void iql_set_time_range(struct iql_query *query,
+                        struct iql_statement *statement, struct ns_range range);
 /* Applies the arguments of time(). */
 void iql_set_buckets(struct iql_query *query, struct iql_buckets *buckets,
                      const struct iql_node *call);

@@ -171,6 +171,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
     code = NAMED_METRIC.sub(
         r"\1\2", read_code(serve / "web_streams.c") + read_code(serve / "web_metrics.c")
     )
+    code += read_code(serve / "continuous_timer.c")
     code += read_code(serve / "uplink_status.c")
     code += read_code(serve / "web_predictive.c")
     code += read_code(serve / "forward_status.c")

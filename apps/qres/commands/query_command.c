@@ -14,6 +14,7 @@
 #include "backup.h"
 #include "choices.h"
 #include "dir_list.h"
+#include "directory_owner.h"
 #include "influxql.h"
 #include "interrupt.h"
 #include "options.h"
@@ -28,6 +29,8 @@ struct query_output {
     struct output to;
     struct visible_rows visible;
     struct fault fault;
+    char *state; /* for InfluxQL, as is the next */
+    bool is_change;
 };
 
 static int write_rows(void *context, const void *bytes, size_t size) {
@@ -233,9 +236,23 @@ static void on_warning(void *context, const char *text) {
     say("warning: %s", text);
 }
 
+static int become_state_owner(void *context, struct fault *fault) {
+    struct query_output *output = context;
+    struct stat facts;
+
+    output->is_change = true;
+    if (output->to.fd != STDOUT_FILENO && geteuid() == 0 &&
+        stat(output->state, &facts) == 0 && facts.st_uid != 0) {
+        return fault_set(fault, QRES_E_ARG,
+                         "changes run as the owner of the state directory; "
+                         "redirect the output instead of using -o");
+    }
+    return directory_owner_adopt(output->state, fault);
+}
+
 static enum exit_code query_influxql(const struct options *options,
-                                     const char *state) {
-    struct query_output output = {.to = {.fd = -1}};
+                                     char *state) {
+    struct query_output output = {.to = {.fd = -1}, .state = state};
     const struct influxql_request request = {
         .state = state,
         .text = {(const uint8_t *)options->influxql, strlen(options->influxql)},
@@ -247,6 +264,7 @@ static enum exit_code query_influxql(const struct options *options,
         .point_max = INFLUXQL_POINT_MAX,
         .write = write_rows,
         .on_warning = on_warning,
+        .before_change = become_state_owner,
         .context = &output};
     struct fault fault = {0};
 
@@ -256,7 +274,7 @@ static enum exit_code query_influxql(const struct options *options,
     }
     if (open_output(&output, options) == QRES_OK &&
         influxql_run(&request, &fault) == QRES_OK && output.to.size == 0 &&
-        !options->quiet) {
+        !output.is_change && !options->quiet) {
         say("no rows match the query");
     }
     if (fault.result != QRES_OK && output.fault.result == QRES_OK) {

@@ -22,6 +22,7 @@ bool recorder_check_files(const struct settings *settings,
 
 void recorder_stop(struct recorder *recorder) {
     recorder->is_ending = true;
+    continuous_timer_stop(&recorder->continuous);
     source_set_close(&recorder->set);
 }
 
@@ -171,6 +172,7 @@ static void is_second(uv_timer_t *timer) {
     }
     if (!is_over && has_input_ended(recorder)) {
         source_set_close(&recorder->set);
+        continuous_timer_stop(&recorder->continuous);
         is_over = true;
     }
     is_done &= is_over;
@@ -179,6 +181,7 @@ static void is_second(uv_timer_t *timer) {
         (recorder->settings.count != 0 ||
          settings_accept_measurements(&recorder->settings))) {
         tending_tick(&recorder->tending);
+        continuous_timer_tick(&recorder->continuous, &recorder->set);
     }
     share_forecast(recorder, is_behind || is_over);
     is_done |= recorder->last_ticks >= LAST_TICKS;
@@ -197,6 +200,7 @@ static void is_second(uv_timer_t *timer) {
     membership_end(recorder->membership);
     status_close(&recorder->status, recorder->is_again);
     web_close(recorder->web);
+    row_inbox_close(&recorder->inbox);
     tending_stop(&recorder->tending);
     cadence_store_stop(&recorder->cadences);
     forecast_sharing_stop(recorder->forecast);
@@ -303,7 +307,9 @@ int recorder_open(struct recorder *recorder) {
         recorder->status.set = &recorder->set;
         recorder->status.mqtt = recorder->mqtt;
         recorder->status.tending = &recorder->tending;
+        recorder->status.continuous = &recorder->continuous;
         status_open(&recorder->status, &recorder->loop, recorder->state);
+        row_inbox_open(&recorder->inbox, &recorder->set);
         news("recording to %s", recorder->state);
         bad = !open_web(recorder);
         if (bad != 0) {

@@ -9,6 +9,7 @@
 #include "cadence_store.h"
 #include "forecast_sharing.h"
 #include "group_commit.h"
+#include "row_inbox.h"
 #include "source_set.h"
 #include "status.h"
 #include "tending.h"
@@ -31,6 +32,8 @@ struct recorder {
     struct forwarders forwarders;
     struct forward_receiver receiver;
     struct receiver_link receiving;
+    struct row_inbox inbox;
+    struct continuous_timer continuous;
     char *state;
     unsigned last_ticks; /* in vain, since all sources are over */
     bool is_test;

@@ -325,6 +325,14 @@ int stream_query_print(char **words) {
 
 /* ---- InfluxQL ----------------------------------------------------------- */
 
+static int lift_time_limits(void *context, struct fault *fault) {
+    (void)context;
+    (void)setitimer(ITIMER_PROF, &(struct itimerval){0}, NULL);
+    return putchar(QUERY_UNLIMITED) != EOF && fflush(stdout) == 0
+               ? QRES_OK
+               : fault_system(fault, "cannot answer the recorder");
+}
+
 static bool answer_influxql(char **words, bool is_packed) {
     struct answer answer = {0};
     const struct influxql_request request = {
@@ -338,6 +346,7 @@ static bool answer_influxql(char **words, bool is_packed) {
         .is_read_only = strcmp(words[6], "write") != 0,
         .skips_creation = strcmp(words[6], "skip") == 0,
         .policy = words[7],
+        .before_change = lift_time_limits,
         .parameters = words[8],
         .marks_floats = strcmp(words[9], "typed") == 0,
         .write = send_rows,

@@ -36,4 +36,7 @@ int influxql_print(char **words);
 /* As stream_query_print(), for one InfluxQL request in MessagePack. */
 int influxql_print_packed(char **words);
 
+/* Precedes the answer to a request that changes data, which may take long. */
+#define QUERY_UNLIMITED 'u'
+
 #endif

@@ -9,6 +9,7 @@
 
 #include <uv.h>
 
+#include "continuous_timer.h"
 #include "forwarders.h"
 #include "membership.h"
 #include "mqtt_link.h"
@@ -29,6 +30,7 @@ struct status {
     const struct mqtt_link *mqtt;  /* or NULL */
     const struct forwarders *forwarders;
     const struct receiver_link *receiving;
+    const struct continuous_timer *continuous;
     struct process_load load;
     uv_pipe_t socket;
     char *path;

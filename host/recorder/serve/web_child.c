@@ -18,6 +18,7 @@
 #define WORD_COUNT_MAX (HTTP_WORDS_MOST + 4)
 #define GRACE_S        60 /* that a connection stays open beyond a time limit */
 #define REUSE_MAX      1000 /* limits the fragmentation of its heap */
+#define UNLIMITED_S    (7 * 86400)
 #define PIECE_SIZE     16384
 #define REFUSAL_SIZE   400
 
@@ -107,16 +108,12 @@ static void on_end(void *context, const struct child_result *result) {
     start_waiting(process->web);
 }
 
-static size_t on_output(void *context, void *output, size_t size) {
-    struct query_process *process = context;
+static size_t pass_answer(struct query_process *process, char *bytes,
+                          size_t size) {
     struct reader *reader = process->reader;
-    char *bytes = output;
     size_t start = 0;
     bool is_last;
 
-    if (reader == NULL || reader->exchange == NULL) {
-        return size;
-    }
     is_last = reader->is_influxql && bytes[size - 1] == '\0';
     if (!reader->is_begun && bytes[0] == 'y') {
         reader->is_begun = true;
@@ -136,6 +133,21 @@ static size_t on_output(void *context, void *output, size_t size) {
         return 0; /* a refusal stays in the buffer */
     }
     return size;
+}
+
+static size_t on_output(void *context, void *output, size_t size) {
+    struct query_process *process = context;
+    const struct reader *reader = process->reader;
+    char *bytes = output;
+
+    if (reader == NULL || reader->exchange == NULL) {
+        return size;
+    }
+    if (reader->is_begun || bytes[0] != QUERY_UNLIMITED) {
+        return pass_answer(process, bytes, size);
+    }
+    http_extend_timeout(reader->exchange, UNLIMITED_S);
+    return size == 1 ? 1 : 1 + pass_answer(process, bytes + 1, size - 1);
 }
 
 static void go_on(void *context) {

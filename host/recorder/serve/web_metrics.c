@@ -307,6 +307,8 @@ void web_metrics(const struct web_call *call) {
         web_write_stream_metrics(call->web->config.status->set, out);
         uplink_status_write_metrics(call->web->config.status->set, out);
         web_write_predictive_metrics(call->web->config.status->set, out);
+        continuous_timer_write_metrics(call->web->config.status->continuous,
+                                       out);
         forward_status_write_metrics(call->web->config.status, out);
         if (call->web->config.status->membership != NULL) {
             write_membership(call->web->config.status->membership, asks, out);
