@@ -271,6 +271,15 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres query oven --from 2016-02-01 --to 2016-02-02 -o oven.csv\n"
          "qres query --influxql 'SELECT mean(power) FROM plugs GROUP BY "
          "time(1h)'\n"},
+    [COMMAND_CHECK] =
+        {"check", "", "check and repair the state directory of qresd",
+         "Verifies the stored rows of a running or stopped recorder, or of a "
+         "backup, and lists damaged files, missing files and earlier losses. "
+         "Changes nothing without --repair or --accept-loss. Exits with status "
+         "1 if a problem remains.",
+         0, 0,
+         "qres check --state /var/lib/qres\n"
+         "qres check --repair\n"},
     [COMMAND_FORECAST] =
         {"forecast", "STREAM|FILE", "forecast the next hours of a column",
          "Prints the expected hourly means of a recorded stream, or of a .qres "
@@ -448,5 +457,5 @@ command_run *const command_runs[COMMAND_COUNT] = {
     [COMMAND_SWARM] = run_swarm,         [COMMAND_CERT] = run_cert,
     [COMMAND_PROOF] = run_proof,         [COMMAND_PRIVACY] = run_privacy,
     [COMMAND_HELP] = run_help,           [COMMAND_UPLINK] = run_uplink,
-    [COMMAND_ANOMALIES] = run_anomalies,
+    [COMMAND_ANOMALIES] = run_anomalies, [COMMAND_CHECK] = run_check,
 };

@@ -436,9 +436,9 @@ static const struct cli_option last_option_table[] = {
      KNOWN_BY(CERT), 'f', OPTION_FLAG},
     {"json", NULL, NULL, "print the report as JSON on standard output",
      FIELD(json),
-     CODERS | KNOWN_BY(FORECAST) | KNOWN_BY(INFO) | KNOWN_BY(VERIFY) |
-         KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | DETECTORS | KNOWN_BY(PROOF) |
-         KNOWN_BY(PRIVACY),
+     CODERS | KNOWN_BY(FORECAST) | KNOWN_BY(INFO) | KNOWN_BY(CHECK) |
+         KNOWN_BY(VERIFY) | KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | DETECTORS |
+         KNOWN_BY(PROOF) | KNOWN_BY(PRIVACY),
      0, OPTION_FLAG},
     {"json", NULL, NULL,
      "print one line of JSON per row, or a JSON report with --summary",

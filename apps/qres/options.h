@@ -116,6 +116,8 @@ struct options {
     const char *validity; /* of certificates; NULL: the default */
     uint32_t like;        /* node whose sensor kind is shared; 0: not given */
     bool check;
+    bool repair;
+    bool accept_loss;
     struct uplink_options uplink;
     bool local;
     bool no_freshness;
@@ -157,6 +159,7 @@ enum command_id {
     COMMAND_ANOMALIES,
     COMMAND_WATCH,
     COMMAND_QUERY,
+    COMMAND_CHECK,
     COMMAND_FORECAST,
     COMMAND_NODE,
     COMMAND_BACKUP,
@@ -186,6 +189,7 @@ enum exit_code run_decompress(const struct options *options);
 enum exit_code run_append(const struct options *options);
 enum exit_code run_info(const struct options *options);
 enum exit_code run_verify(const struct options *options);
+enum exit_code run_check(const struct options *options);
 enum exit_code run_cat(const struct options *options);
 enum exit_code run_bench(const struct options *options);
 enum exit_code run_uplink(const struct options *options);

@@ -10,9 +10,15 @@ static const struct cli_option swarm_option_table[] = {
      "state directory of the recorder (default: $QRES_STATE, otherwise "
      "/var/lib/qres for root and ~/.local/state/qres for other users)",
      FIELD(state),
-     KNOWN_BY(FORECAST) | KNOWN_BY(QUERY) | KNOWN_BY(NODE) | KNOWN_BY(CERT) |
-         KNOWN_BY(BACKUP) | KNOWN_BY(RESTORE),
+     KNOWN_BY(BACKUP) | KNOWN_BY(RESTORE) | KNOWN_BY(CHECK) |
+         KNOWN_BY(FORECAST) | KNOWN_BY(QUERY) | KNOWN_BY(NODE) | KNOWN_BY(CERT),
      0, OPTION_TEXT},
+    {"repair", NULL, NULL,
+     "move damaged files to damage/files in the state directory, keep their "
+     "readable rows, and rebuild derived files",
+     FIELD(repair), KNOWN_BY(CHECK), 0, OPTION_FLAG},
+    {"accept-loss", NULL, NULL, "stop reporting missing files and lost rows",
+     FIELD(accept_loss), KNOWN_BY(CHECK), 0, OPTION_FLAG},
     {"nodes", "N", NULL,
      "for init: number of nodes, from 1 to 1000, or from 3 to 16 with "
      "--neighbours (required). With --vector or --forecast, at most 64 "

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "archive_paths.h"
+#include "day_manifest.h"
 #include "fold.h"
 
 #include "state_file.h"
@@ -109,6 +110,7 @@ int archive_code(const char *path, int tail, uint64_t size, const char *names,
     struct row_tail rows;
     struct row_text text;
     struct qres_buffer named = {0};
+    bool is_new = access(path, F_OK) != 0;
     int result = row_tail_borrow(&rows, path, tail, fault);
 
     if (result == QRES_OK && rows.saved != size) {
@@ -118,8 +120,7 @@ int archive_code(const char *path, int tail, uint64_t size, const char *names,
             "may be lost; check whether another program modified it");
     }
     text = rows.rows;
-    if (result == QRES_OK && text.kind == ROWS_ONLY &&
-        access(path, F_OK) != 0) {
+    if (result == QRES_OK && text.kind == ROWS_ONLY && is_new) {
         if (qres_buffer_put(&named, names, strlen(names)) != QRES_OK ||
             qres_buffer_put(&named, text.bytes, text.size) != QRES_OK) {
             result = fault_set(fault, QRES_E_MEMORY, "out of memory");
@@ -129,6 +130,9 @@ int archive_code(const char *path, int tail, uint64_t size, const char *names,
     }
     if (result == QRES_OK) {
         result = fold_rows(path, &rows, &text, &by_day, fault);
+    }
+    if (result == QRES_OK && is_new) {
+        day_manifest_add(path);
     }
     qres_buffer_free(&named);
     row_tail_close(&rows);

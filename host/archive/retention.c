@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "day_manifest.h"
 #include "dir_list.h"
 #include "row_tail.h"
 #include "series_log.h"
@@ -222,7 +223,7 @@ static bool delete_file(const struct pass *pass, const struct aged_file *file) {
     (void)row_tail_claim(&tail, file->stored->path, true, &ignored);
     if ((tail.fd < 0 || tail.is_own) &&
         access(TODAYS_ARRIVAL(pass, file), F_OK) != 0) {
-        is_deleted = unlink(file->stored->path) == 0;
+        is_deleted = day_manifest_unlink(file->stored->path) == 0;
         if (tail.is_own) {
             is_deleted |= unlink(tail.path) == 0;
         }
@@ -460,7 +461,14 @@ int retention_apply(const char *state, const struct retention *limits,
         limits->guard.on_end(limits->guard.context);
     }
     for (size_t i = 0; i < pass.catalogs.count; i++) {
-        stream_catalog_free(&pass.catalogs.items[i]);
+        struct stream_catalog *catalog = &pass.catalogs.items[i];
+
+        if (result->deleted != 0 &&
+            catalog->files.count > catalog->segments.count) {
+            (void)day_manifest_update(state, catalog->stream, false,
+                                      &(struct fault){0});
+        }
+        stream_catalog_free(catalog);
     }
     ARRAY_FREE(&pass.catalogs);
     ARRAY_FREE(&pass.policy_days);

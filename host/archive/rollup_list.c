@@ -227,8 +227,7 @@ void rollup_list_free(struct rollup_list *list) {
     *list = (struct rollup_list){0};
 }
 
-bool rollup_is_intact(const char *directory, const struct rollup_file *file) {
-    const char *path = ROLLUP_PATH(directory, file);
+bool stored_file_is_intact(const char *path) {
     struct fault fault = {0};
     struct chunk_head head = {0};
     uint8_t magic[QRES_MAGIC_SIZE] = {0};
@@ -253,6 +252,10 @@ bool rollup_is_intact(const char *directory, const struct rollup_file *file) {
     }
     input_close(&in);
     return is_intact && head.type == QRES_CHUNK_END;
+}
+
+bool rollup_is_intact(const char *directory, const struct rollup_file *file) {
+    return stored_file_is_intact(ROLLUP_PATH(directory, file));
 }
 
 int rollup_lock(const char *directory, bool waits) {

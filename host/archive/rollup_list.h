@@ -61,6 +61,8 @@ int rollup_lock(const char *directory, bool waits);
 char *rollup_path(const char *directory, const struct rollup_file *file);
 /* Verifies the checksums, without the memory that decoding requires. */
 bool rollup_is_intact(const char *directory, const struct rollup_file *file);
+/* The same for any .qres file. */
+bool stored_file_is_intact(const char *path);
 /* Durably changes `retained_day`. */
 int rollup_rename(const char *directory, struct rollup_file *file,
                   uint32_t retained_day, struct fault *fault);

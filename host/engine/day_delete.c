@@ -12,6 +12,7 @@
 
 #include "archive.h"
 #include "day_cuts.h"
+#include "day_manifest.h"
 #include "day_reader.h"
 #include "deletion_notice.h"
 #include "dir_list.h"
@@ -21,6 +22,7 @@
 #include "rollup_list.h"
 #include "segment_purge.h"
 #include "state_file.h"
+#include "stream_name.h"
 
 #define RELEASE_STEP_NS   20000000
 #define RELEASE_STEPS_MAX 1000
@@ -82,6 +84,15 @@ static int begin_day_copy(struct day_pass *pass,
     return qres_buffer_put(&pass->text, "\n", 1);
 }
 
+static int extend_day_runs(struct day_pass *pass, bool is_removed,
+                           uint64_t count) {
+    while (pass->runs.count == 0 || (pass->runs.count % 2 == 0) != is_removed) {
+        RETURN_IF_ERROR(ARRAY_PUSH(&pass->runs, 0));
+    }
+    pass->runs.items[pass->runs.count - 1] += count;
+    return QRES_OK;
+}
+
 static int sort_day_row(struct day_pass *pass, const struct day_reader *reader,
                         struct fault *fault) {
     struct qres_cell line = reader->line;
@@ -91,10 +102,7 @@ static int sort_day_row(struct day_pass *pass, const struct day_reader *reader,
     if (pass->runs.count == 0) {
         pass->first_sum = qres_crc32c(0, line.text, line.size);
     }
-    while (pass->runs.count == 0 || (pass->runs.count % 2 == 0) != is_removed) {
-        RETURN_IF_ERROR(ARRAY_PUSH(&pass->runs, 0));
-    }
-    pass->runs.items[pass->runs.count - 1]++;
+    RETURN_IF_ERROR(extend_day_runs(pass, is_removed, 1));
     if (is_removed) {
         return QRES_OK;
     }
@@ -225,7 +233,7 @@ static int remove_day_file(const char *path, struct row_tail *tail,
                            struct fault *fault) {
     RETURN_IF_ERROR(row_tail_clear(tail, fault));
     RETURN_IF_ERROR(row_tail_sync(tail, fault));
-    if (unlink(path) != 0 && errno != ENOENT) {
+    if (day_manifest_unlink(path) != 0 && errno != ENOENT) {
         return fault_system(fault, "cannot delete a day file");
     }
     (void)unlink(STATE_PATH(DAY_CUTS_PATH, path));
@@ -249,6 +257,17 @@ static int install_day_copy(const struct day_deletion *work, const char *path,
     return state_file_rename(pass->copy, path, work->fault);
 }
 
+/* Of an interrupted attempt. */
+static int discard_day_copy(const char *path, const char *copy,
+                            const struct day_cuts *cuts, struct fault *fault) {
+    if (cuts->has_incomplete) {
+        RETURN_IF_ERROR(day_cuts_write(cuts, path, fault));
+    }
+    return unlink(copy) == 0 || errno == ENOENT
+               ? QRES_OK
+               : fault_system(fault, "cannot delete a temporary file");
+}
+
 static int cut_day_file(const struct day_deletion *work, const char *path,
                         struct row_tail *tail, struct day_cuts *cuts) {
     struct day_pass pass = {
@@ -256,12 +275,7 @@ static int cut_day_file(const struct day_deletion *work, const char *path,
         .copy = STATE_PATH(DAY_REWRITE_PATH, path, cuts->count)};
     struct fault *fault = work->fault;
 
-    if (cuts->has_incomplete) {
-        RETURN_IF_ERROR(day_cuts_write(cuts, path, fault));
-    }
-    if (unlink(pass.copy) != 0 && errno != ENOENT) {
-        return fault_system(fault, "cannot delete a temporary file");
-    }
+    RETURN_IF_ERROR(discard_day_copy(path, pass.copy, cuts, fault));
     if (ns_range_is_all(work->range)) {
         /* This makes it atomic, but damage or a full disk must not stop it. */
         (void)fold_recover(path, tail, &day_rewrite_job, &(struct fault){0});
@@ -364,5 +378,113 @@ int day_delete(const char *state, const char *stream, struct ns_range range,
     }
     time_zone_close(work.zone);
     *has_deleted |= work.has_deleted;
+    return fault->result;
+}
+
+/* ---- damaged files (spec/damage.md 6) ----------------------------------- */
+
+static int copy_readable_groups(struct day_pass *pass,
+                                struct day_reader *reader,
+                                struct fault *fault) {
+    const struct printer *printer = &reader->printer;
+    uint64_t position = 0;
+
+    while (day_reader_group(reader)) {
+        uint64_t first =
+            printer->index.places.items[printer->next_place - 1].first_row;
+
+        if (first > position) {
+            RETURN_IF_ERROR(extend_day_runs(pass, true, first - position));
+        }
+        while (day_reader_row(reader)) {
+            RETURN_IF_ERROR(sort_day_row(pass, reader, fault));
+        }
+        position = printer->group_row;
+    }
+    RETURN_IF_ERROR(
+        extend_day_runs(pass, true, day_reader_count(reader) - position));
+    RETURN_IF_ERROR(extend_day_runs(pass, false, UINT32_MAX)); /* the tail */
+    return flush_kept_rows(pass, fault);
+}
+
+/* Reads the file without its tail, and finds out whether it has those rows. */
+static int copy_readable_day(struct day_pass *pass, struct day_file *file,
+                             const struct tail_fold *fold, bool *is_folded,
+                             struct fault *fault) {
+    struct day_reader reader = {0};
+    uint8_t *chunks;
+
+    RETURN_IF_ERROR(input_open(&file->in, file->path, fault));
+    file->is_open = true;
+    RETURN_IF_ERROR(fold_find(fold, &file->in, &chunks, fault));
+    *is_folded = chunks != NULL;
+    free(chunks);
+    if (!*is_folded && fold->size != 0 && fold->offset < file->in.size) {
+        file->in.size = fold->offset;
+    }
+    if (day_file_describe(file, false) &&
+        day_reader_open(&reader, file,
+                        (struct day_selection){.skips_damage = true})) {
+        (void)fault_code(fault, copy_readable_groups(pass, &reader, fault));
+    }
+    day_reader_close(&reader);
+    return file->damage.result == QRES_E_MEMORY ? fault_memory(fault)
+                                                : fault->result;
+}
+
+/* The mark of an interrupted append describes the old file. */
+static int install_salvaged_day(const struct day_deletion *work,
+                                const char *path, const struct day_pass *pass,
+                                struct day_cuts *cuts, struct row_tail *tail) {
+    RETURN_IF_ERROR(
+        tail->fold.size != 0
+            ? row_tail_mark(tail, &(struct tail_fold){0}, work->fault)
+            : row_tail_sync(tail, work->fault));
+    if (pass->kept_count != 0) {
+        return install_day_copy(work, path, pass, cuts);
+    }
+    if (day_manifest_unlink(path) != 0) {
+        return fault_system(work->fault, "cannot remove a day file");
+    }
+    (void)unlink(STATE_PATH(DAY_CUTS_PATH, path));
+    return folder_keep(path, work->fault);
+}
+
+int day_salvage(const char *state, const char *stream, const char *path,
+                day_salvage_notice *notice, void *context,
+                struct fault *fault) {
+    char *owner = STATE_PATH("%s", stream);
+    struct day_deletion work = {state, owner, NULL, NO_SPAN, -1, false, fault};
+    char copy[STATE_PATH_SIZE];
+    struct day_pass pass = {.removed = NO_SPAN, .copy = copy};
+    struct day_file file = {.path = path};
+    struct row_tail tail = {.fd = -1};
+    struct day_cuts cuts = {0};
+    bool is_folded = false;
+
+    if (stream_name_is_internal(owner)) {
+        *strrchr(owner, '.') = '\0';
+    }
+    if (take_day_file(&work, path, &tail) == QRES_OK &&
+        day_cuts_read(&cuts, path, fault) == QRES_OK &&
+        discard_day_copy(path,
+                         state_path(copy, DAY_REWRITE_PATH, path, cuts.count),
+                         &cuts, fault) == QRES_OK &&
+        copy_readable_day(&pass, &file, &tail.fold, &is_folded, fault) ==
+            QRES_OK &&
+        notice(context, pass.kept_count, file.damage.result != QRES_OK,
+               fault) == QRES_OK &&
+        (!is_folded || row_tail_clear(&tail, fault) == QRES_OK)) {
+        (void)fault_code(
+            fault, install_salvaged_day(&work, path, &pass, &cuts, &tail));
+    }
+    day_file_free(&file);
+    ARRAY_FREE(&pass.runs);
+    qres_buffer_free(&pass.text);
+    qres_buffer_free(&cuts.bytes);
+    row_tail_close(&tail);
+    if (work.pause >= 0) {
+        deletion_pause_end(state, work.pause);
+    }
     return fault->result;
 }

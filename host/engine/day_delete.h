@@ -1,7 +1,7 @@
 /*
  * day_delete.h: deletes rows from the day files of a stream.
  *
- * Module: engine. Internal to the module. Spec: spec/deletion.md 3.
+ * Module: engine. Spec: spec/deletion.md 3.
  */
 #ifndef QRES_DAY_DELETE_H
 #define QRES_DAY_DELETE_H
@@ -14,5 +14,15 @@
  */
 int day_delete(const char *state, const char *stream, struct ns_range range,
                bool *has_deleted, struct fault *fault);
+
+/* Must succeed before a damaged file is replaced. */
+typedef int day_salvage_notice(void *context, uint64_t kept_count, bool is_loss,
+                               struct fault *fault);
+/*
+ * Under the deletion lock: removes the unreadable rows of a day file, or the
+ * file if it has no others. The rows of its tail stay.
+ */
+int day_salvage(const char *state, const char *stream, const char *path,
+                day_salvage_notice *notice, void *context, struct fault *fault);
 
 #endif

@@ -24,6 +24,19 @@ struct scanned_day {
     ARRAY(struct series_value) values; /* of the requested fields */
 };
 
+/* As for a segment, the message names the file from its stream on. */
+static int report_day_damage(const struct day_file *file, struct fault *fault) {
+    const char *name = strrchr(file->path, '/');
+
+    while (name != file->path && name[-1] != '/') {
+        name--;
+    }
+    return file->damage.result == QRES_OK
+               ? QRES_OK
+               : fault_set(fault, file->damage.result, "%s: %s", name,
+                           file->damage.reason);
+}
+
 /* An empty tail without a file has neither columns nor rows. */
 static int open_day(struct scanned_day *day, struct fault *fault) {
     const char *path = day->file.path;
@@ -33,7 +46,7 @@ static int open_day(struct scanned_day *day, struct fault *fault) {
         (void)rollup_of_day(path, &has_tail);
         return !has_tail && access(path, F_OK) != 0
                    ? fault_set(fault, QRES_E_FOUND, "%s: no such file", path)
-                   : day_file_report(&day->file, fault);
+                   : report_day_damage(&day->file, fault);
     }
     RETURN_IF_ERROR(query_columns_open(&day->columns));
     query_columns_next_source(&day->columns);
@@ -66,7 +79,7 @@ int day_scan_fields(const char *path, struct segment_summary *schema,
         while (day_reader_bounds(&day.reader, &(struct day_bounds){0})) {
         }
         day_reader_close(&day.reader);
-        result = day_file_report(&day.file, fault);
+        result = report_day_damage(&day.file, fault);
     }
     for (uint32_t i = 1; i < day.columns.count && result == QRES_OK; i++) {
         const struct query_column *column = &day.columns.of[i];
@@ -176,6 +189,7 @@ static int pass_day(struct scanned_day *day, const struct time_ranges *times,
     (void)day_reader_open(&day->reader, &day->file,
                           (struct day_selection){.columns = day->selected,
                                                  .is_typed = true,
+                                                 .skips_damage = true,
                                                  .range = &range});
     while (day_reader_group(&day->reader)) {
         const int64_t *times_ns = request->sink->put_run != NULL
@@ -187,7 +201,7 @@ static int pass_day(struct scanned_day *day, const struct time_ranges *times,
                             : pass_group(day, times, request));
     }
     day_reader_close(&day->reader);
-    return day_file_report(&day->file, &request->control->fault);
+    return QRES_OK;
 }
 
 int day_scan(const char *path, const struct time_zone *zone,
@@ -195,15 +209,20 @@ int day_scan(const char *path, const struct time_zone *zone,
              const struct row_request *request) {
     struct scanned_day day = {.file = {.path = path, .zone = zone}};
     bool is_wanted = false;
+    struct fault damage = {0};
     int result =
         request->sink->select_key(request->sink, qres_cell_of(""), &is_wanted);
 
     if (result != QRES_OK || !is_wanted) {
         return result;
     }
-    result = open_day(&day, &request->control->fault);
-    if (result == QRES_OK && day.file.columns.count != 0) {
+    if (fault_code(&damage, open_day(&day, &damage)) == QRES_OK &&
+        day.file.columns.count != 0) {
         result = pass_day(&day, times, request);
+        (void)report_day_damage(&day.file, &damage);
+    }
+    if (result == QRES_OK) {
+        result = query_control_skip(request->control, &damage);
     }
     close_day(&day);
     return result == QRES_OK ? query_control_check(request->control) : result;

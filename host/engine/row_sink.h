@@ -7,6 +7,7 @@
 #ifndef QRES_ROW_SINK_H
 #define QRES_ROW_SINK_H
 
+#include "damage_report.h"
 #include "name_table.h"
 #include "series_run.h"
 #include "time_ranges.h"
@@ -46,14 +47,19 @@ enum read_order {
 /* What all stages of a query share. */
 struct query_control {
     struct fault fault;
-    struct fault damage; /* the first reason why a read was incomplete */
-    unsigned timeout_s;  /* 0: no limit */
-    uint64_t spill_max;  /* bytes of rows that a sorter holds; 0: no limit */
+    struct fault damage;        /* the first reason why a read was incomplete */
+    damage_callback *on_damage; /* NULL: an unreadable part is an error */
+    void *context;
+    unsigned timeout_s; /* 0: no limit */
+    uint64_t spill_max; /* bytes of rows that a sorter holds; 0: no limit */
     int64_t start_ms;
     unsigned step_count;
 };
 
 void query_control_start(struct query_control *control, unsigned timeout_s);
+/* Returns 0 if the query continues after this result of reading a file. */
+int query_control_skip(struct query_control *control,
+                       const struct fault *error);
 /* Returns 0, or QRES_E_LIMIT once the time is up. */
 int query_control_check(struct query_control *control);
 /* The same for loops with small steps; it rarely reads the clock. */
@@ -72,7 +78,7 @@ struct row_request {
     size_t tag_count;
     unsigned rollup_parts; /* bits 1 << enum rollup_part; 0: rows only */
     uint64_t key_limit; /* the rows per key that a sorted read needs; 0: all */
-    struct fault *damage; /* why unreadable series were skipped; NULL: fail */
+    struct fault *damage; /* why unreadable series were skipped; or NULL */
 };
 
 /* Passes on the rows that have a value. `values` is scratch for one row. */

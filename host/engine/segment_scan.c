@@ -62,9 +62,14 @@ static int pass_key(const struct stage_scan *scan,
 
 static bool skip_damage(void *context, struct segment_reader *reader,
                         const struct fault *damage, uint64_t row_count) {
+    const struct row_request *request = ((struct stage_scan *)context)->request;
+
     (void)reader;
     (void)row_count;
-    (void)fault_set(context, damage->result, "%s", damage->reason);
+    if (request->damage == NULL) {
+        return query_control_skip(request->control, damage) == QRES_OK;
+    }
+    (void)fault_set(request->damage, damage->result, "%s", damage->reason);
     return true;
 }
 
@@ -72,13 +77,11 @@ int segment_scan(const struct series_sources *sources,
                  const struct time_ranges *times, bool is_newest_first,
                  const struct row_request *request) {
     struct fault *fault = &request->control->fault;
-    struct series_selection selection = {
-        .sources = *sources,
-        .fields = request->fields,
-        .tags = request->tags,
-        .tag_count = request->tag_count,
-        .on_damage = request->damage != NULL ? skip_damage : NULL,
-        .context = request->damage};
+    struct series_selection selection = {.sources = *sources,
+                                         .fields = request->fields,
+                                         .tags = request->tags,
+                                         .tag_count = request->tag_count,
+                                         .on_damage = skip_damage};
     struct stage_scan scan = {
         .request = request,
         .times = times,
@@ -90,6 +93,7 @@ int segment_scan(const struct series_sources *sources,
     if (scan.values == NULL) {
         return QRES_E_MEMORY;
     }
+    selection.context = &scan;
     while (fault->result == QRES_OK && time_ranges_overlap(times, rest)) {
         const struct series_key *key;
 

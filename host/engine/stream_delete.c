@@ -150,6 +150,7 @@ static int add_tombstone(struct deletion_work *work, struct segment_list *list,
         if (all->damage.result != QRES_OK) {
             return fault_set(fault, QRES_E_DATA, "%s", all->damage.reason);
         }
+        series_store_note_gap(request->state, request->stream, list, logged);
         RETURN_IF_ERROR(series_store_logged(list, logged, fault));
     }
     tombstone->serial = all->serial + 1;

@@ -9,6 +9,7 @@
 #include "hour_rollup.h"
 #include "query_time.h"
 #include "rollup_list.h"
+#include "stream_losses.h"
 
 /* Reading a rollup takes about as long as reading so many rows per hour. */
 #define ROWS_PER_HOUR_MIN 4
@@ -73,14 +74,17 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
     const struct rollup_file name =
         retained != NULL ? *retained : rollup_of_day(path, &has_tail);
     struct snapshot_file *file;
+    struct fault damage = {0};
 
     RETURN_IF_ERROR(ARRAY_PAD(&snapshot->files, snapshot->files.count + 1));
     file = &snapshot->files.items[snapshot->files.count - 1];
     file->path = path;
-    if (path == NULL) {
-        RETURN_IF_ERROR(series_snapshot_pin(
-            &snapshot->series, &file->rollup,
-            rollup_path(opening->rollups.directory, &name), opening->fault));
+    if (path == NULL &&
+        series_snapshot_pin(&snapshot->series, &file->rollup,
+                            rollup_path(opening->rollups.directory, &name),
+                            &damage) != QRES_OK) {
+        snapshot->files.count--;
+        return query_control_skip(opening->control, &damage);
     }
     if (path == NULL ||
         (open_rollup(opening, &file->rollup, &name) && !has_tail)) {
@@ -89,8 +93,9 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
     } else {
         segment_reader_free(&file->rollup);
         file->times = times_of(&name);
-        RETURN_IF_ERROR(
-            day_scan_fields(path, &snapshot->schema, opening->fault));
+        (void)fault_code(&damage,
+                         day_scan_fields(path, &snapshot->schema, &damage));
+        RETURN_IF_ERROR(query_control_skip(opening->control, &damage));
     }
     time_ranges_add(&snapshot->times, path != NULL ? file->times : NO_SPAN);
     snapshot->span = ns_range_join(snapshot->span, file->times);
@@ -161,9 +166,9 @@ static int list_files(struct snapshot_opening *opening,
     }
     RETURN_IF_ERROR(fault->result);
     RETURN_IF_ERROR(series_snapshot_open(&snapshot->series, &request, fault));
-    if (snapshot->series.damage.count != 0) {
-        *fault = snapshot->series.damage.items[0];
-        return fault->result;
+    for (size_t i = 0; i < snapshot->series.damage.count; i++) {
+        RETURN_IF_ERROR(query_control_skip(opening->control,
+                                           &snapshot->series.damage.items[i]));
     }
     RETURN_IF_ERROR(rollup_list_read(&opening->rollups, state, stream, fault));
     return query_time_zone(&snapshot->zone, state, stream, fault);
@@ -190,6 +195,30 @@ static int open_files(struct snapshot_opening *opening, struct ns_range range) {
                ? QRES_E_MEMORY
                : summary_add_summary(&snapshot->schema,
                                      &snapshot->series.summary);
+}
+
+/* An earlier loss is final, so it does not make the read incomplete. */
+static int report_losses(const struct series_snapshot *series,
+                         const char *state, const char *stream,
+                         struct ns_range range, struct query_control *control) {
+    struct damage_list losses = {0};
+    int result = stream_losses_find(
+        state, stream, series->list.directory != NULL ? series : NULL, range,
+        &losses);
+
+    for (size_t i = 0; i < losses.count; i++) {
+        const struct damage_report *loss = &losses.items[i];
+
+        if (loss->kind == DAMAGE_MISSING) {
+            (void)fault_set(&control->damage, QRES_E_GAP, "%s: %s", loss->file,
+                            loss->reason);
+        }
+        if (control->on_damage != NULL) {
+            control->on_damage(control->context, NULL, loss);
+        }
+    }
+    ARRAY_FREE(&losses);
+    return result;
 }
 
 int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
@@ -219,6 +248,10 @@ int stream_snapshot_open_as(struct stream_snapshot *snapshot,
             result = open_files(&opening, request.range);
         }
         rollup_list_free(&opening.rollups);
+    }
+    if (result == QRES_OK) {
+        result = report_losses(&snapshot->series, request.state, request.stream,
+                               request.range, control);
     }
     return fault_code(&control->fault, result);
 }

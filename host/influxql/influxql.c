@@ -65,10 +65,27 @@ static const struct iql_form statement_forms[] = {
     {0},
 };
 
+static void warn_of_damage(void *context, const struct fault *error,
+                           const struct damage_report *loss) {
+    struct iql_query *query = context;
+
+    if (loss != NULL) {
+        iql_warn(query, DAMAGE_WARNING, loss->file, loss->reason);
+    } else {
+        iql_warn(query, DAMAGE_WARNING, "skipped damaged data", error->reason);
+    }
+    if (query->request->on_damage != NULL) {
+        query->request->on_damage(query->request->damage_context, error, loss);
+    }
+}
+
 static void run_statement(struct iql_query *query,
                           struct iql_statement *statement,
                           struct iql_output *output) {
     query->point_count = 0;
+    query->control.damage = (struct fault){0};
+    query->control.on_damage = warn_of_damage;
+    query->control.context = query;
     iql_output_begin_statement(output);
     if (statement->access != IQL_READS && query->request->is_read_only) {
         iql_warn(query, "%s was skipped; it requires POST and write access",
@@ -76,8 +93,9 @@ static void run_statement(struct iql_query *query,
     } else if (iql_check(query, query_control_check(&query->control))) {
         statement->form->run(query, statement, output);
     }
-    if (statement->access != IQL_READS) {
-        iql_catalog_close(query); /* the next statement sees the change */
+    /* The next statement sees the change, and gets its own warnings. */
+    if (statement->access != IQL_READS || query->warnings.count != 0) {
+        iql_catalog_close(query);
     }
     if (statement->access == IQL_CHANGES && statement->kind != IQL_SELECT) {
         row_delivery_notify(query->request->state);

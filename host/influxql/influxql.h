@@ -7,6 +7,7 @@
 #ifndef QRES_INFLUXQL_H
 #define QRES_INFLUXQL_H
 
+#include "damage_report.h"
 #include "output.h"
 #include "buffer.h"
 
@@ -42,6 +43,8 @@ struct influxql_request {
      * state. An error refuses the request.
      */
     int (*before_change)(void *context, struct fault *fault);
+    damage_callback *on_damage; /* besides the warning; or NULL */
+    void *damage_context;
     void *context;
 };
 

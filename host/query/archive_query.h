@@ -10,6 +10,7 @@
 #define QRES_ARCHIVE_QUERY_H
 
 #include "archive.h"
+#include "damage_report.h"
 #include "qres-files.h"
 #include "query_time.h"
 
@@ -33,6 +34,8 @@ struct query_request {
     /* A file cannot be read. Returns whether to read the others. */
     bool (*on_damage)(void *context, const struct qres_error *error);
     void *context;
+    /* Opening appends the missing files and losses in the range; or NULL. */
+    struct damage_list *losses;
 };
 
 struct query_counts {

@@ -262,6 +262,7 @@ bool day_reader_open(struct day_reader *reader, struct day_file *file,
     *reader = (struct day_reader){
         .file = file,
         .range = selection.range,
+        .skips_damage = selection.skips_damage,
         .job = {.format = &csv_format,
                 .chosen = selection.columns.items,
                 .chosen_count = (uint32_t)selection.columns.count,
@@ -356,7 +357,7 @@ static void skip_day_group(struct day_reader *reader) {
     reader->printer.next_place++;
 }
 
-bool day_reader_group(struct day_reader *reader) {
+static bool read_day_group(struct day_reader *reader) {
     struct fault *fault = &reader->fault;
     struct day_bounds bounds;
     bool has_more = true;
@@ -373,6 +374,22 @@ bool day_reader_group(struct day_reader *reader) {
                          printer_next(&reader->printer, &has_more, fault));
     }
     return fault->result == QRES_OK && has_more;
+}
+
+bool day_reader_group(struct day_reader *reader) {
+    for (;;) {
+        size_t place = reader->printer.next_place;
+
+        if (read_day_group(reader)) {
+            return true;
+        }
+        if (!reader->skips_damage || !fault_is_outside(reader->fault.result) ||
+            reader->printer.next_place == place) {
+            return false;
+        }
+        reader->file->damage = reader->fault;
+        reader->fault = (struct fault){0};
+    }
 }
 
 static void widen(int64_t *low, int64_t *high, int64_t value) {

@@ -50,6 +50,7 @@ struct day_selection {
      * than the time must have been described with types.
      */
     bool is_typed;
+    bool skips_damage; /* of a row group, which becomes that of the file */
     uint64_t first_row;
     uint64_t end_row;                /* 0: all */
     const struct query_range *range; /* allows row groups to be skipped */
@@ -84,6 +85,7 @@ struct day_reader {
     struct fault fault;            /* ends the reading */
 
     struct day_file *file;
+    bool skips_damage;
     const struct query_range *range;
     struct input in;
     struct print_job job;

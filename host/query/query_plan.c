@@ -9,6 +9,7 @@
 #include "query_state.h"
 #include "series_store.h"
 #include "state_file.h"
+#include "stream_losses.h"
 
 #define FIRST_DAY "0000-00-00"
 #define LAST_DAY  "9999-99-99"
@@ -125,9 +126,10 @@ static void add_steps(struct archive_query *query, struct query_day *day) {
     struct day_reader reader;
     struct day_bounds group;
 
-    (void)day_reader_open(
-        &reader, &day->file,
-        (struct day_selection){.is_time_only = true, .is_typed = true});
+    (void)day_reader_open(&reader, &day->file,
+                          (struct day_selection){.is_time_only = true,
+                                                 .is_typed = true,
+                                                 .skips_damage = true});
     day->before = reader.clock.previous;
     while (day_reader_bounds(&reader, &group)) {
         bool is_in_range =
@@ -165,6 +167,7 @@ static int add_file(struct archive_query *query, size_t part, size_t index) {
     RETURN_IF_ERROR(ARRAY_PAD(&query->days, count + 1));
     day = &query->days.items[count];
     day->part = (uint32_t)part;
+    day->selection.skips_damage = true;
     day->file.path = query->parts.items[part].files.paths[index];
     day->file.zone = query->parts.items[part].zone;
     if (day_file_describe(&day->file, query->request.form != QRES_CSV)) {
@@ -209,6 +212,22 @@ static int survey_files(struct archive_query *query, size_t index) {
                : result;
 }
 
+static int survey_losses(const struct archive_query *query,
+                         const struct query_part *part) {
+    const struct query_request *request = &query->request;
+    bool is_summarised = part->scan != NULL && query->summarised[0] != '\0';
+
+    return request->losses == NULL
+               ? QRES_OK
+               : stream_losses_find(
+                     request->state,
+                     is_summarised ? query->summarised : part->stream,
+                     part->scan != NULL ? &part->scan->snapshot : NULL,
+                     (struct ns_range){query->range.from.time_ns,
+                                       ns_add(query->range.to.time_ns, -1)},
+                     request->losses);
+}
+
 static int survey_parts(struct archive_query *query) {
     if (query->parts.count > 1) {
         RETURN_IF_ERROR(series_log_read(&query->log, query->request.state, NULL,
@@ -220,6 +239,7 @@ static int survey_parts(struct archive_query *query) {
         if (i == 0 || query_conditions_allow(query, part->measurement)) {
             RETURN_IF_ERROR(survey_files(query, i));
             RETURN_IF_ERROR(query_series_survey(query, part));
+            RETURN_IF_ERROR(survey_losses(query, part));
         }
     }
     return QRES_OK;

@@ -31,6 +31,7 @@ struct query_output {
     struct fault fault;
     char *state; /* for InfluxQL, as is the next */
     bool is_change;
+    int damage_result; /* of a file that InfluxQL skipped */
 };
 
 static int write_rows(void *context, const void *bytes, size_t size) {
@@ -180,6 +181,7 @@ static enum exit_code print_table(struct archive_query *query,
 static enum exit_code query_stream(const struct options *options,
                                    const char *state) {
     struct query_output output = {.to = {.fd = -1}};
+    struct damage_list losses = {0};
     const struct query_request request = {
         .state = state,
         .stream = options->operands[0],
@@ -194,6 +196,7 @@ static enum exit_code query_stream(const struct options *options,
         .form = choice_of_form(options),
         .write = write_rows,
         .on_damage = on_damage,
+        .losses = &losses,
         .context = &output};
     struct archive_query *query = NULL;
     const char *parameter = NULL;
@@ -206,6 +209,11 @@ static enum exit_code query_stream(const struct options *options,
         (void)fault_set(&fault, result,
                         "no such stream; `qres query` lists the streams");
     }
+    for (size_t i = 0; i < losses.count; i++) {
+        say("warning: " DAMAGE_WARNING, losses.items[i].file,
+            losses.items[i].reason);
+    }
+    ARRAY_FREE(&losses);
     code = result == QRES_OK ? print_table(query, &output, options)
                              : fault_say(&fault, request.stream);
     archive_query_close(query);
@@ -250,6 +258,15 @@ static int become_state_owner(void *context, struct fault *fault) {
     return directory_owner_adopt(output->state, fault);
 }
 
+static void on_skipped_damage(void *context, const struct fault *error,
+                              const struct damage_report *loss) {
+    struct query_output *output = context;
+
+    if (loss == NULL) {
+        output->damage_result = error->result;
+    }
+}
+
 static enum exit_code query_influxql(const struct options *options,
                                      char *state) {
     struct query_output output = {.to = {.fd = -1}, .state = state};
@@ -265,6 +282,8 @@ static enum exit_code query_influxql(const struct options *options,
         .write = write_rows,
         .on_warning = on_warning,
         .before_change = become_state_owner,
+        .on_damage = on_skipped_damage,
+        .damage_context = &output,
         .context = &output};
     struct fault fault = {0};
 
@@ -280,7 +299,9 @@ static enum exit_code query_influxql(const struct options *options,
     if (fault.result != QRES_OK && output.fault.result == QRES_OK) {
         say("--influxql: %s", fault.reason);
     }
-    return close_output(&output, options, fault.result);
+    return close_output(&output, options,
+                        fault.result != QRES_OK ? fault.result
+                                                : output.damage_result);
 }
 
 enum exit_code run_query(const struct options *options) {

@@ -30,6 +30,7 @@ struct run {
 
 struct snapshot {
     const struct shared_log_selection *selection;
+    void *context;
     struct input file;
     struct shared_log_header header;
     bool has_header;
@@ -106,6 +107,11 @@ static int keep_record(struct snapshot *snapshot,
 /* Takes the records that begin before `limit`, and moves `*at` past them. */
 static int search_window(struct snapshot *snapshot, struct qres_cell window,
                          size_t limit, size_t *at) {
+    const struct shared_log_selection *selection = snapshot->selection;
+    const struct shared_log_header wanted = {
+        snapshot->header.salt,
+        selection->on_released != NULL ? 0 : snapshot->header.first};
+
     while (*at < limit) {
         const uint8_t *found = memchr(
             window.text + *at, (uint8_t)snapshot->header.salt, limit - *at);
@@ -119,7 +125,16 @@ static int search_window(struct snapshot *snapshot, struct qres_cell window,
         *at = (size_t)(found - window.text);
         bytes = (struct qres_cell){found, window.size - *at};
         *at += 1;
-        if (!shared_log_frame_read(bytes, &snapshot->header, &frame)) {
+        if (!shared_log_frame_read(bytes, &wanted, &frame)) {
+            continue;
+        }
+        if (selection->on_released != NULL &&
+            frame.number < snapshot->header.first) {
+            RETURN_IF_ERROR(is_selected(selection, &frame.record)
+                                ? selection->on_released(snapshot->context,
+                                                         frame.name,
+                                                         frame.record.position)
+                                : QRES_OK);
             continue;
         }
         bytes.size =
@@ -178,6 +193,10 @@ static int search_ring(struct snapshot *snapshot, struct fault *fault) {
     struct shared_log_extent extent;
     size_t got;
 
+    if (snapshot->selection->on_released != NULL) {
+        return search_range(snapshot, SHARED_LOG_RING_OFFSET,
+                            SHARED_LOG_SIZE_MAX, fault);
+    }
     RETURN_IF_ERROR(input_read_at(&snapshot->file, SHARED_LOG_HEADER_SIZE,
                                   bytes, sizeof bytes, &got, fault));
     extent = shared_log_extent_read(bytes);
@@ -282,6 +301,11 @@ static int read_snapshot(const struct reading *reading, const char *file,
     if (result != QRES_OK) {
         return result;
     }
+    reading->selection->end_number = snapshot->header.first;
+    if (run_count != 0) {
+        reading->selection->end_number =
+            snapshot->runs.items[run_count - 1].last + 1;
+    }
     if (snapshot->has_data) {
         (void)fault_set(damage, QRES_E_DATA,
                         "the write-ahead log wal/%s is unreadable: both copies "
@@ -293,13 +317,16 @@ static int read_snapshot(const struct reading *reading, const char *file,
                         "%" PRIu64 " of its records are lost",
                         file, missing);
     }
-    return visit_runs(snapshot, run_count, reading->visit, reading->context,
-                      fault);
+    return reading->visit == NULL
+               ? QRES_OK
+               : visit_runs(snapshot, run_count, reading->visit,
+                            reading->context, fault);
 }
 
 static int read_log(void *context, const char *file, struct fault *fault) {
     const struct reading *reading = context;
-    struct snapshot snapshot = {.selection = reading->selection};
+    struct snapshot snapshot = {.selection = reading->selection,
+                                .context = reading->context};
     const char *path = SHARED_LOG_PATH(reading->state, file);
     int result;
 
@@ -358,7 +385,7 @@ int shared_log_select(const char *state, struct shared_log_selection *selection,
                       struct fault *fault) {
     struct reading reading = {state, selection, visit, context};
 
-    QRES_ASSERT(state != NULL && visit != NULL);
+    QRES_ASSERT(state != NULL);
     return selection->file != NULL
                ? read_log(&reading, selection->file, fault)
                : shared_log_list(state, read_log, &reading, fault);

@@ -37,6 +37,9 @@ struct shared_log_selection {
     const char *file;    /* only this log, such as "0.wal"; or NULL */
     const int *fd;       /* of that log, if it is open; or NULL */
     struct fault damage; /* out: QRES_E_DATA if durable records are missing */
+    uint64_t end_number; /* out: after the last record of the last log */
+    /* Gets the checkpointed records that are still in the ring; or NULL. */
+    int (*on_released)(void *context, const char *name, uint64_t position);
 };
 
 /*
@@ -46,6 +49,7 @@ struct shared_log_selection {
  * returns, and may be both. A directory without logs has no records. Damaged
  * records are skipped and reported in `selection->damage`. It needs memory only
  * for the selected records, and does not verify the payloads of the others.
+ * Without `visit`, it only looks for damage.
  */
 int shared_log_select(const char *state, struct shared_log_selection *selection,
                       shared_log_visit *visit, void *context,

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "folder.h"
@@ -38,6 +39,35 @@ static size_t round_to_page(size_t offset) {
 
 /* ---- the file ----------------------------------------------------------- */
 
+#if defined(__APPLE__)
+#define st_mtim st_mtimespec
+#endif
+
+/* 0 if the file was deleted. */
+static uint64_t read_modified_ns(const struct shared_log_writer *log) {
+    struct stat facts;
+
+    return fstat(log->fd, &facts) != 0 || facts.st_nlink == 0
+               ? 0
+               : (uint64_t)facts.st_mtim.tv_sec * 1000000000 +
+                     (uint64_t)facts.st_mtim.tv_nsec;
+}
+
+bool shared_log_is_touched(const struct shared_log_writer *log) {
+    return log->path != NULL &&
+           (log->is_suspect || read_modified_ns(log) != log->modified_ns);
+}
+
+static bool write_log_at(struct shared_log_writer *log, const uint8_t *bytes,
+                         size_t size, size_t offset) {
+    log->is_suspect = log->modified_ns != 0 && shared_log_is_touched(log);
+    if (!file_write_at(log->fd, bytes, size, offset)) {
+        return false;
+    }
+    log->modified_ns = read_modified_ns(log);
+    return true;
+}
+
 /* Page by page: the kernel caches a larger write as one unit of writeback. */
 static bool extend(struct shared_log_writer *log, size_t size) {
     static const uint8_t zeros[PAGE];
@@ -45,7 +75,7 @@ static bool extend(struct shared_log_writer *log, size_t size) {
     int error;
 
     for (size_t at = log->size; at < size && is_written; at += PAGE) {
-        is_written = file_write_at(log->fd, zeros, PAGE, at);
+        is_written = write_log_at(log, zeros, PAGE, at);
     }
     if (is_written && writeback_sync_data(log->fd) == 0) {
         log->size = size;
@@ -70,24 +100,37 @@ static bool grow(struct shared_log_writer *log, size_t needed) {
     return extend(log, size) || (errno != EIO && extend(log, least));
 }
 
-static bool write_header(const struct shared_log_writer *log, uint64_t first,
+static bool write_header(struct shared_log_writer *log, uint64_t first,
                          size_t copy) {
     const struct shared_log_header header = {log->salt, first};
     uint8_t bytes[SHARED_LOG_HEADER_SIZE];
 
     shared_log_header_put(&header, bytes);
-    return file_write_at(log->fd, bytes, sizeof bytes, copy * PAGE);
+    return write_log_at(log, bytes, sizeof bytes, copy * PAGE);
+}
+
+static bool has_all_records(const struct shared_log_writer *log) {
+    struct shared_log_selection all = {.file = log->file, .fd = &log->fd};
+
+    return shared_log_select("", &all, NULL, NULL, &(struct fault){0}) ==
+               QRES_OK &&
+           all.damage.result == QRES_OK && all.end_number >= log->end.number;
 }
 
 /* The size alone would miss a truncation after which the file has grown. */
-bool shared_log_is_lost(const struct shared_log_writer *log) {
+bool shared_log_is_lost(struct shared_log_writer *log) {
     uint8_t bytes[SHARED_LOG_HEADER_SIZE];
     struct shared_log_header header;
 
     if (log->path == NULL) {
         return false;
     }
-    return !folder_has_file(log->fd, log->path) ||
+    /* Later rows could refer to keys that only damaged records define. */
+    if (shared_log_is_touched(log)) {
+        log->modified_ns = read_modified_ns(log);
+        log->is_suspect = !has_all_records(log);
+    }
+    return log->is_suspect || !folder_has_file(log->fd, log->path) ||
            (log->size > RING &&
             lseek(log->fd, 0, SEEK_END) < (off_t)log->size) ||
            pread(log->fd, bytes, sizeof bytes, 0) != (ssize_t)sizeof bytes ||
@@ -183,6 +226,55 @@ void shared_log_close(struct shared_log_writer *log, bool is_checkpointed) {
     *log = (struct shared_log_writer){0};
 }
 
+/* The records of a deleted file are still readable through its descriptor. */
+static bool copy_ring(const struct shared_log_writer *log,
+                      struct shared_log_writer *copy) {
+    uint8_t page[PAGE];
+
+    for (size_t at = RING; at < log->size; at += PAGE) {
+        ssize_t got = pread(log->fd, page, PAGE, (off_t)at);
+
+        if (got > 0 && !write_log_at(copy, page, (size_t)got, at)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool restore_headers(struct shared_log_writer *log) {
+    static const uint8_t no_extent[SHARED_LOG_EXTENT_SIZE];
+
+    return write_header(log, log->begin.number, 0) &&
+           write_header(log, log->begin.number, 1) &&
+           write_log_at(log, no_extent, sizeof no_extent,
+                        SHARED_LOG_HEADER_SIZE) &&
+           writeback_sync_data(log->fd) == 0;
+}
+
+bool shared_log_salvage(struct shared_log_writer *log, const char *state) {
+    struct shared_log_writer copy;
+    bool is_intact;
+
+    if (folder_has_file(log->fd, log->path)) {
+        return restore_headers(log) && has_all_records(log);
+    }
+    if (log->begin.number == log->end.number) {
+        return true;
+    }
+    /* The log may have moved together with the state directory. */
+    if (access(STATE_PATH("%s/archive", state), F_OK) != 0 ||
+        shared_log_create(&copy, state, &(struct fault){0}) != QRES_OK) {
+        return false;
+    }
+    copy.salt = log->salt;
+    copy.begin = log->begin;
+    copy.end = log->end;
+    is_intact = copy_ring(log, &copy);
+    is_intact = restore_headers(&copy) && is_intact && has_all_records(&copy);
+    shared_log_close(&copy, false);
+    return is_intact;
+}
+
 /* ---- the ring ----------------------------------------------------------- */
 
 static bool is_wrapped(const struct shared_log_writer *log) {
@@ -267,7 +359,7 @@ static bool write_extent(struct shared_log_writer *log, size_t end,
     }
     log->extent_end = extent.end;
     shared_log_extent_put(extent, bytes);
-    return file_write_at(log->fd, bytes, sizeof bytes, SHARED_LOG_HEADER_SIZE);
+    return write_log_at(log, bytes, sizeof bytes, SHARED_LOG_HEADER_SIZE);
 }
 
 int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
@@ -283,7 +375,7 @@ int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
     offset = log->staged_offset;
     QRES_ASSERT(offset != 0);
     /* After a failed sync the kernel considers the pages clean. */
-    if (!file_write_at(log->fd, log->staged.data, size, offset) ||
+    if (!write_log_at(log, log->staged.data, size, offset) ||
         !write_extent(log, offset + size, offset < log->begin.offset) ||
         writeback_sync_data(log->fd) != 0) {
         log->extent_end = 0;

@@ -30,6 +30,8 @@ struct shared_log_writer {
     struct qres_buffer staged;    /* records of the next commit */
     uint32_t staged_count;
     size_t staged_offset; /* where a failed commit wrote them; otherwise 0 */
+    uint64_t modified_ns; /* of the file, after the last own write */
+    bool is_suspect;      /* another program wrote to it before that */
 };
 
 /* Creates and locks a new log in STATE/wal. Returns 0 or QRES_E_IO. */
@@ -53,7 +55,14 @@ size_t shared_log_capacity(const struct shared_log_writer *log);
 int shared_log_release(struct shared_log_writer *log,
                        const struct shared_log_mark *mark, struct fault *fault);
 /* Whether the file was deleted, moved, truncated or overwritten. */
-bool shared_log_is_lost(const struct shared_log_writer *log);
+bool shared_log_is_lost(struct shared_log_writer *log);
+/* A quick hint that another program has changed or deleted the file. */
+bool shared_log_is_touched(const struct shared_log_writer *log);
+/*
+ * Leaves the remains of a lost log where readers and recovery find them.
+ * Returns whether no record is missing. The caller then closes the log.
+ */
+bool shared_log_salvage(struct shared_log_writer *log, const char *state);
 /* Removes the file if the caller has checkpointed all of its records. */
 void shared_log_close(struct shared_log_writer *log, bool is_checkpointed);
 

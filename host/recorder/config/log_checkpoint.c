@@ -13,6 +13,7 @@
 
 #include "forward_receipts.h"
 #include "hook.h"
+#include "log_gaps.h"
 #include "name_table.h"
 #include "own_program.h"
 #include "recorded_names.h"
@@ -232,10 +233,17 @@ static void store_logs(const char *state, struct checkpoint_report *report) {
     struct shared_log_selection all = {0};
 
     (void)shared_log_list(state, claim_log, &logs, &report->fault);
+    if (logs.list.count != 0) {
+        struct damage_list gaps = {0};
+
+        (void)log_gaps_find(state, true, &gaps, &(struct fault){0});
+        ARRAY_FREE(&gaps);
+    }
     store_logged_tables(state, &all, report);
     store_logged_series(state, &all.damage, report);
     if (all.damage.result != QRES_OK) {
         news("%s", all.damage.reason);
+        damage_record_error(state, all.damage.result, all.damage.reason);
     }
     for (size_t i = 0; i < logs.list.count; i++) {
         struct shared_log_selection one = {.file = logs.list.items[i].file};
@@ -329,11 +337,19 @@ void checkpoint_unlocked_logs(const char *state,
 
 void checkpoint_deleted_log(const char *state, struct shared_log_writer *log) {
     struct shared_log_selection one = {.file = log->file, .fd = &log->fd};
+    bool is_intact = shared_log_salvage(log, state);
 
     store_logged_tables(state, &one, &(struct checkpoint_report){0});
-    news("the write-ahead log %s was deleted, moved or damaged, so its rows "
-         "may be lost",
-         log->path);
+    news("the write-ahead log %s was deleted, moved or damaged, %s", log->path,
+         is_intact ? "but its rows were saved" : "so its rows may be lost");
+    if (!is_intact && access(state, F_OK) == 0) {
+        (void)damage_record(
+            state,
+            damage_report_make(DAMAGE_LOST, STATE_PATH("wal/%s", log->file),
+                               "the write-ahead log was damaged while in use, "
+                               "so acknowledged rows may be lost"),
+            &(struct fault){0});
+    }
     shared_log_close(log, false);
 }
 

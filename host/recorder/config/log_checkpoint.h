@@ -32,7 +32,7 @@ void checkpoint_logs(const char *state, struct checkpoint_report *report);
 /* The same, if a log is unlocked. Without `report`, errors are logged. */
 void checkpoint_unlocked_logs(const char *state,
                               struct checkpoint_report *report);
-/* Stores the table rows of an open log in this process, and closes it. */
+/* Saves the remains of a lost log, records any loss, and closes the log. */
 void checkpoint_deleted_log(const char *state, struct shared_log_writer *log);
 archive_coder checkpoint_compress;
 

@@ -160,6 +160,9 @@ static void is_second(uv_timer_t *timer) {
     learner_set_tick(&recorder->learners, &recorder->loop);
     alert_store_tick(&recorder->hook.alerts, &recorder->loop);
     group_commit_tick(&recorder->group);
+    if (!recorder->is_test) {
+        damage_watch_update(&recorder->status.damage, recorder->state);
+    }
     for (size_t i = 0; i < recorder->set.count; i++) {
         was_busy |= recorder->set.sources[i].stream.is_busy;
         if (recorder->set.sources[i].part ==
@@ -334,6 +337,7 @@ void recorder_close(struct recorder *recorder) {
     (void)uv_loop_close(&recorder->loop);
     forecast_sharing_free(recorder->forecast);
     tending_free(&recorder->tending);
+    ARRAY_FREE(&recorder->status.damage.reports);
     alert_store_close(&recorder->hook.alerts);
     free(recorder->state);
     settings_free(&recorder->settings);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "archive.h"
+#include "damage_watch.h"
 #include "deletion_notice.h"
 #include "dir_list.h"
 #include "log_checkpoint.h"
@@ -373,6 +374,7 @@ int tend(const struct settings *settings, const char *state) {
     visit_streams(&upkeep, recover_rollups);
     visit_streams(&upkeep, purge_deleted_rows);
     checkpoint_unlocked_logs(state, NULL);
+    damage_audit(state, getenv(VERDICT_ALERTS_VARIABLE) != NULL);
     result = review(settings, state);
     if (result == QRES_OK) {
         (void)putchar(REVIEWED);

@@ -29,7 +29,10 @@
 /* The client gets either rows or one refusal. */
 struct answer {
     bool is_begun;
-    bool is_refused;
+    bool is_incomplete; /* as far as is known before the first row */
+    const char *state;
+    struct fault damage;
+    struct damage_list losses;
     struct fault fault;
 };
 
@@ -37,10 +40,24 @@ static int send_rows(void *context, const void *bytes, size_t size) {
     struct answer *answer = context;
 
     if (!answer->is_begun) {
-        (void)putchar('y');
+        (void)putchar(answer->is_incomplete ? 'w' : 'y');
         answer->is_begun = true;
     }
     return fwrite(bytes, 1, size, stdout) == size ? QRES_OK : QRES_E_IO;
+}
+
+/* Recording an earlier loss again could undo its acceptance. */
+static void record_losses(struct answer *answer) {
+    for (size_t i = answer->losses.count; i-- > 0;) {
+        if (answer->losses.items[i].kind == DAMAGE_LOST) {
+            ARRAY_REMOVE(&answer->losses, i, 1);
+        }
+    }
+    if (answer->losses.count != 0) {
+        (void)damage_list_update(answer->state, &answer->losses,
+                                 &(struct damage_list){0}, &(struct fault){0});
+    }
+    ARRAY_FREE(&answer->losses);
 }
 
 static void prepare_output(void) {
@@ -53,17 +70,16 @@ static void prepare_output(void) {
 /* ---- routes of a stream, which return the status and code of a refusal -- */
 
 /*
- * Before the first row the client can still get an error status. After it, the
- * other days are sent and the response ends without its last chunk.
+ * The readable rows are sent, and the response ends without its last chunk. If
+ * there are none, the client gets an error status.
  */
 static bool on_damage(void *context, const struct qres_error *error) {
     struct answer *answer = context;
 
-    if (!answer->is_begun && !answer->is_refused) {
-        (void)printf("n500 damaged %s", error->text);
-        answer->is_refused = true;
-    }
-    return answer->is_begun;
+    damage_record_error(answer->state, error->code, error->text);
+    (void)fault_set(&answer->damage, error->code, "%s", error->text);
+    answer->is_incomplete = true;
+    return true;
 }
 
 /* Whether a word starts with `name`. `*value` is the rest, or NULL if empty. */
@@ -87,6 +103,7 @@ static const char *answer_samples(struct answer *answer, char **words) {
                                     .prefix = "",
                                     .write = send_rows,
                                     .on_damage = on_damage,
+                                    .losses = &answer->losses,
                                     .context = answer};
     struct archive_query *query = NULL;
     const char *parameter = "";
@@ -114,6 +131,8 @@ static const char *answer_samples(struct answer *answer, char **words) {
         }
     }
     result = archive_query_open(&query, &request, &parameter, &answer->fault);
+    answer->is_incomplete |= answer->losses.count != 0;
+    record_losses(answer);
     if (result == QRES_OK) {
         result = archive_query_run(query, &counts, &answer->fault);
     }
@@ -121,6 +140,7 @@ static const char *answer_samples(struct answer *answer, char **words) {
     if (result == QRES_OK) {
         return NULL;
     }
+    (void)fault_set(&answer->fault, result, "%s", answer->damage.reason);
     return result == QRES_E_FOUND              ? "404 stream"
            : result != QRES_E_ARG              ? "500 damaged"
            : strcmp(parameter, "columns") == 0 ? "400 column"
@@ -307,7 +327,7 @@ static const char *answer_estimates(struct answer *answer, char **words) {
 }
 
 int stream_query_print(char **words) {
-    struct answer answer = {0};
+    struct answer answer = {.state = words[0]};
     const char *refusal;
 
     prepare_output();
@@ -317,7 +337,7 @@ int stream_query_print(char **words) {
                   : answer_estimates(&answer, words);
     if (refusal == NULL) {
         (void)send_rows(&answer, "", 0);
-    } else if (!answer.is_begun && !answer.is_refused) {
+    } else if (!answer.is_begun) {
         (void)printf("n%s %s", refusal, answer.fault.reason);
     }
     return fflush(stdout) != 0 || refusal != NULL;
@@ -333,8 +353,19 @@ static int lift_time_limits(void *context, struct fault *fault) {
                : fault_system(fault, "cannot answer the recorder");
 }
 
+static void on_influxql_damage(void *context, const struct fault *error,
+                               const struct damage_report *loss) {
+    struct answer *answer = context;
+
+    if (loss == NULL) {
+        damage_record_error(answer->state, error->result, error->reason);
+    } else {
+        (void)fault_code(&answer->damage, ARRAY_PUSH(&answer->losses, *loss));
+    }
+}
+
 static bool answer_influxql(char **words, bool is_packed) {
-    struct answer answer = {0};
+    struct answer answer = {.state = words[0]};
     const struct influxql_request request = {
         .state = words[0],
         .text = {(const uint8_t *)words[1], strlen(words[1])},
@@ -349,6 +380,8 @@ static bool answer_influxql(char **words, bool is_packed) {
         .before_change = lift_time_limits,
         .parameters = words[8],
         .marks_floats = strcmp(words[9], "typed") == 0,
+        .on_damage = on_influxql_damage,
+        .damage_context = &answer,
         .write = send_rows,
         .context = &answer};
     /* The engine cannot check the time during one regular-expression match. */
@@ -360,6 +393,7 @@ static bool answer_influxql(char **words, bool is_packed) {
     (void)setitimer(ITIMER_PROF, &cpu_time, NULL); /* SIGPROF is fatal */
     result = is_packed ? message_pack_run(&request, &fault)
                        : influxql_run(&request, &fault);
+    record_losses(&answer);
     if (!answer.is_begun) {
         (void)printf("n%s %s",
                      result == QRES_E_ARG     ? "400 invalid"

@@ -10,6 +10,7 @@
 #include <uv.h>
 
 #include "continuous_timer.h"
+#include "damage_watch.h"
 #include "forwarders.h"
 #include "membership.h"
 #include "mqtt_link.h"
@@ -32,6 +33,7 @@ struct status {
     const struct receiver_link *receiving;
     const struct continuous_timer *continuous;
     struct process_load load;
+    struct damage_watch damage;
     uv_pipe_t socket;
     char *path;
     uv_pipe_t check_socket; /* answers without a census */

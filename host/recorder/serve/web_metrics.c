@@ -290,6 +290,21 @@ static void write_mqtt(const struct mqtt_link *link, FILE *out) {
     }
 }
 
+static void write_damage_metrics(struct status *status, FILE *out) {
+    damage_watch_update(&status->damage, status->state);
+    metric_begin(
+        out, "qres_damage_reports", "gauge",
+        "Damaged files, missing files and losses that were not accepted.");
+    for (unsigned i = 0; i < DAMAGE_KIND_COUNT; i++) {
+        struct metric_label labels[] = {
+            {"kind", damage_kind_names[i], strlen(damage_kind_names[i])}};
+
+        metric_put(
+            out, "qres_damage_reports", labels, 1,
+            (double)damage_watch_count(&status->damage, (enum damage_kind)i));
+    }
+}
+
 void web_metrics(const struct web_call *call) {
     char *text = NULL;
     size_t size = 0;
@@ -301,6 +316,7 @@ void web_metrics(const struct web_call *call) {
     }
     if (out != NULL) {
         write_process(call->web, out);
+        write_damage_metrics(call->web->config.status, out);
         if (call->web->config.status->mqtt != NULL) {
             write_mqtt(call->web->config.status->mqtt, out);
         }

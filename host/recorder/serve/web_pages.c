@@ -13,8 +13,24 @@
 #include "series_listing.h"
 #include "web_parts.h"
 
+/* The status stays "ok", because a restart by a watchdog would not help. */
+static void write_health_damage(struct status *status, struct json *json) {
+    damage_watch_update(&status->damage, status->state);
+    if (status->damage.reports.count == 0) {
+        return;
+    }
+    json_text(json, "message",
+              "stored data is damaged or missing; run `qres check`");
+    json_open(json, "damage", '{');
+    for (unsigned i = 0; i < DAMAGE_KIND_COUNT; i++) {
+        json_count(json, damage_kind_names[i],
+                   damage_watch_count(&status->damage, (enum damage_kind)i));
+    }
+    json_close(json, '}');
+}
+
 void web_health(const struct web_call *call) {
-    char text[64];
+    char text[256];
     struct json json = {.memory = text, .memory_size = sizeof text};
     char reason[STATUS_REASON];
 
@@ -25,6 +41,7 @@ void web_health(const struct web_call *call) {
                 ->influx) { /* its clients require a name */
             json_text(&json, "name", "qres");
         }
+        write_health_damage(call->web->config.status, &json);
         json_close(&json, '}');
         http_answer(call->exchange, 200, HTTP_JSON, text, json.size);
     } else {

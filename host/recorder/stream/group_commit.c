@@ -116,6 +116,9 @@ static bool is_checkpoint_due(const struct group_commit *group) {
     if (batch->log.staged_count != 0 || batch->must_release) {
         return false;
     }
+    if (batch->loss_number != group->checkpoint.loss_number) {
+        return true;
+    }
     if (batch->report.fault.result != QRES_OK) {
         return (batch->report.count != 0 && batch->failure.result == QRES_OK &&
                 is_log_large(group)) ||
@@ -145,14 +148,21 @@ static void start_checkpoint(struct group_commit *group) {
         for (struct stream_archive *slot = stream->writer.archives;
              slot != NULL && !stream->is_busy; slot = slot->next) {
             archive_leave_if_moved(&slot->archive);
+            /* Closing the gap of a lost record requires the tail's lock. */
+            if (slot->commit_number < batch->loss_number &&
+                slot->archive.logged_size != 0) {
+                archive_leave(&slot->archive);
+            }
         }
     }
     checkpoint->work.data = group;
     checkpoint->is_storing =
         (batch->log.end.number != batch->log.begin.number ||
+         batch->loss_number != checkpoint->loss_number ||
          batch->report.fault.result != QRES_OK) &&
         uv_queue_work(group->hook->loop, &checkpoint->work, on_checkpoint_work,
                       on_checkpoint_done) == 0;
+    checkpoint->loss_number = batch->loss_number;
 }
 
 /*
@@ -518,8 +528,9 @@ void group_commit_open(struct group_commit *group) {
 }
 
 void group_commit_tick(struct group_commit *group) {
-    /* Until a commit has freed the ring, no further checkpoint starts. */
-    if (!group->is_committing && group->batch.must_release) {
+    /* Only a commit frees the ring, and finds out whether the log is lost. */
+    if (!group->is_committing && (group->batch.must_release ||
+                                  shared_log_is_touched(&group->batch.log))) {
         group->has_checkpoint_ended = true;
     }
     if (group->timer.data != NULL) {

@@ -38,7 +38,8 @@ struct log_checkpoint {
     bool seals;     /* commits wait for it, so that the log can be set aside */
     struct checkpoint_report report; /* the worker's */
     struct shared_log_mark mark;
-    uint32_t salt; /* of the log that the mark belongs to */
+    uint32_t salt;        /* of the log that the mark belongs to */
+    uint64_t loss_number; /* of the batch, when it started */
     uint64_t ended_ms;
 };
 

@@ -170,7 +170,7 @@ static void close_archives(struct stream *stream, bool has_time) {
     struct stream_archive *slot;
 
     for (slot = stream->writer.archives; slot != NULL; slot = slot->next) {
-        const struct shared_log_writer *log = &stream->config.group->batch.log;
+        struct shared_log_writer *log = &stream->config.group->batch.log;
 
         /* Compression would take uncommitted rows, and miss a deleted log. */
         has_time &= log->staged_count == 0 && !shared_log_is_lost(log);

@@ -14,6 +14,7 @@
 
 #include "dir_list.h"
 #include "folder.h"
+#include "manifest.h"
 #include "number.h"
 #include "state_file.h"
 
@@ -182,8 +183,6 @@ static bool is_temporary(const char *name) {
     return name[0] == '.' && strstr(name, ".qres") != NULL;
 }
 
-ARRAY_STRUCT(segment_array, struct segment);
-
 static int read_entries(struct segment_list *list, struct segment_array *found,
                         struct fault *fault) {
     struct dir_list entries;
@@ -248,6 +247,138 @@ static int read_steadily(struct segment_list *list, struct fault *fault) {
                : result;
 }
 
+/* ---- the manifest (spec/damage.md 2) ------------------------------------ */
+
+static bool has_segment(const struct segment *sorted, size_t count,
+                        const struct segment *segment) {
+    return count != 0 && bsearch(segment, sorted, count, sizeof *segment,
+                                 compare_segments) != NULL;
+}
+
+static bool is_covered(const struct segment_list *list,
+                       const struct segment *segment) {
+    for (size_t i = 0; i < list->count; i++) {
+        if (segment_month(list->segments[i].first_day) <=
+                segment_month(segment->first_day) &&
+            is_replaced(segment, &list->segments[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns whether all of it was readable. */
+static bool read_manifest(const char *path, struct segment_array *listed) {
+    struct string_array names = {0};
+    bool is_intact =
+        checked_lines_read(path, &names, &(struct fault){0}) == QRES_OK;
+
+    for (size_t i = 0; i < names.count; i++) {
+        struct segment segment;
+
+        is_intact &= parse_name(names.items[i], &segment) &&
+                     ARRAY_PUSH(listed, segment) == QRES_OK;
+    }
+    string_array_free(&names);
+    ARRAY_SORT(listed, compare_segments);
+    return is_intact;
+}
+
+/* A segment that was removed on purpose meanwhile is no longer listed. */
+static void confirm_missing(struct segment_list *list) {
+    struct segment_array listed = {0};
+
+    (void)read_manifest(list->manifest, &listed);
+    for (size_t i = list->missing.count; i-- > 0;) {
+        const struct segment *segment = &list->missing.items[i];
+
+        if (!has_segment(listed.items, listed.count, segment)) {
+            ARRAY_REMOVE(&list->missing, i, 1);
+        } else if (segment->end_sequence > list->end_sequence) {
+            list->end_sequence = segment->end_sequence;
+        }
+    }
+    ARRAY_FREE(&listed);
+}
+
+static int fill_segment_list(struct segment_list *list, struct fault *fault) {
+    struct segment_array listed = {0};
+    int result;
+
+    if (list->directory == NULL || list->manifest == NULL) {
+        return fault_memory(fault);
+    }
+    list->is_recorded = read_manifest(list->manifest, &listed);
+    result = read_steadily(list, fault);
+    drop_replaced(list);
+    for (size_t i = 0; i < listed.count && result == QRES_OK; i++) {
+        if (has_segment(list->segments, list->count, &listed.items[i])) {
+            continue;
+        }
+        if (is_covered(list, &listed.items[i])) {
+            list->is_recorded = false;
+        } else {
+            result = ARRAY_PUSH(&list->missing, listed.items[i]);
+        }
+    }
+    list->is_recorded &= listed.count == list->count + list->missing.count;
+    ARRAY_FREE(&listed);
+    if (list->missing.count != 0) {
+        confirm_missing(list);
+    }
+    return fault_code(fault, result);
+}
+
+static int name_segments(const struct segment *segments, size_t count,
+                         struct string_array *names) {
+    for (size_t i = 0; i < count; i++) {
+        RETURN_IF_ERROR(
+            string_array_add(names, SEGMENT_PATH("", &segments[i]) + 1));
+    }
+    return QRES_OK;
+}
+
+int segment_list_record(const struct segment_list *list, struct fault *fault) {
+    const struct segment_array *missing = &list->missing;
+    struct string_array names = {0};
+    int result =
+        name_segments(list->segments, list->count, &names) == QRES_OK &&
+                name_segments(missing->items, missing->count, &names) == QRES_OK
+            ? manifest_write(list->manifest, &names, missing->count != 0, fault)
+            : fault_memory(fault);
+
+    string_array_free(&names);
+    return result;
+}
+
+int segment_list_forget(struct segment_list *list, struct fault *fault) {
+    struct string_array names = {0};
+    int result =
+        name_segments(list->missing.items, list->missing.count, &names);
+
+    if (result == QRES_OK && !list->is_forgotten) {
+        result = manifest_reduce(list->manifest, &names, fault);
+        list->is_forgotten = result == QRES_OK;
+    }
+    string_array_free(&names);
+    return fault_code(fault, result);
+}
+
+/* After a failure, the manifest lags behind until the next writer. */
+static void update_manifest(const struct segment_list *list) {
+    struct segment_list now = {.directory = list->directory,
+                               .manifest = list->manifest};
+    struct fault ignored = {0};
+
+    if (fill_segment_list(&now, &ignored) == QRES_OK && !now.is_recorded) {
+        (void)segment_list_record(&now, &ignored);
+    }
+    free(now.segments);
+    ARRAY_FREE(&now.missing);
+}
+
+/* ---- the list ----------------------------------------------------------- */
+
 /* A deletion stores logged rows and raises the floor, which must agree. */
 static int read_with_tombstones(struct segment_list *list, const char *state,
                                 const char *stream, struct fault *fault) {
@@ -257,8 +388,9 @@ static int read_with_tombstones(struct segment_list *list, const char *state,
     for (unsigned i = 0; i < LIST_TRIES && result == QRES_E_FOUND; i++) {
         RETURN_IF_ERROR(tombstones_read(all, state, stream, fault));
         free(list->segments);
+        list->missing.count = 0;
         list->end_sequence = all->floor;
-        RETURN_IF_ERROR(read_steadily(list, fault));
+        RETURN_IF_ERROR(fill_segment_list(list, fault));
         result = tombstones_verify(all, state, stream, fault);
     }
     return fault_code(fault, result);
@@ -266,13 +398,10 @@ static int read_with_tombstones(struct segment_list *list, const char *state,
 
 int segment_list_read(struct segment_list *list, const char *state,
                       const char *stream, struct fault *fault) {
-    int result;
-
     *list = (struct segment_list){
-        .directory = strdup(STATE_PATH(SEGMENT_DIRECTORY, state, stream))};
-    result = read_with_tombstones(list, state, stream, fault);
-    drop_replaced(list);
-    return result;
+        .directory = strdup(STATE_PATH(SEGMENT_DIRECTORY, state, stream)),
+        .manifest = strdup(STATE_PATH(MANIFEST_OF_SERIES, state, stream))};
+    return read_with_tombstones(list, state, stream, fault);
 }
 
 enum deleted_part segment_deleted_part(const struct segment_list *list,
@@ -315,9 +444,12 @@ uint64_t segment_list_stored(const struct segment_list *list, uint32_t month) {
 
 void segment_list_free(struct segment_list *list) {
     if (list->is_locked) {
+        update_manifest(list);
         (void)close(list->lock);
     }
     tombstones_free(&list->tombstones);
+    ARRAY_FREE(&list->missing);
+    free(list->manifest);
     free(list->directory);
     free(list->segments);
     *list = (struct segment_list){0};
@@ -335,8 +467,7 @@ static void remove_leftovers(const struct segment_list *list) {
 
         if (is_temporary(entry) ||
             (parse_name(entry, &segment) &&
-             bsearch(&segment, list->segments, list->count, sizeof segment,
-                     compare_segments) == NULL)) {
+             !has_segment(list->segments, list->count, &segment))) {
             dir_list_remove(&entries, entry);
         }
     }
@@ -393,12 +524,29 @@ static int put_marker(const struct segment_list *list, struct fault *fault) {
     return QRES_OK;
 }
 
+int segment_list_skip_to(struct segment_list *list, uint64_t end,
+                         struct fault *fault) {
+    list->end_sequence = end > list->end_sequence ? end : list->end_sequence;
+    return put_marker(list, fault);
+}
+
+int segment_list_accept_loss(struct segment_list *list, struct fault *fault) {
+    if (list->missing.count == 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(put_marker(list, fault));
+    list->missing.count = 0;
+    list->is_forgotten = false;
+    return segment_list_forget(list, fault);
+}
+
 int segment_list_delete(struct segment_list *list,
                         const struct segment *segment, struct fault *fault) {
     if (!list->has_marker && segment->end_sequence == list->end_sequence) {
         RETURN_IF_ERROR(put_marker(list, fault));
         list->has_marker = true;
     }
+    RETURN_IF_ERROR(segment_list_forget(list, fault));
     return unlink(SEGMENT_PATH(list->directory, segment)) == 0
                ? QRES_OK
                : fault_system(fault, "cannot delete a series file");

@@ -1,8 +1,9 @@
 /*
  * segment_list.h: the names of a stream's segments.
  *
- * Module: series/store. Spec: spec/series.md 3.1. There is no catalogue: a name
- * tells which rows a segment has, and thereby which segments it replaces.
+ * Module: series/store. Spec: spec/series.md 3.1. A name tells which rows a
+ * segment has, and thereby which segments it replaces. The manifest only
+ * reveals missing segments.
  */
 #ifndef QRES_SEGMENT_LIST_H
 #define QRES_SEGMENT_LIST_H
@@ -23,13 +24,19 @@ struct segment {
     uint64_t size; /* bytes */
 };
 
+ARRAY_STRUCT(segment_array, struct segment);
+
 struct segment_list {
     char *directory;
-    struct segment *segments; /* [count], by first month and sequence */
+    char *manifest;               /* its path */
+    struct segment_array missing; /* listed there, and covered by no file */
+    struct segment *segments;     /* [count], by first month and sequence */
     size_t count;
     uint64_t end_sequence; /* of all segments, deleted ones included */
     bool has_leftovers;    /* replaced segments or temporary files */
     bool has_marker;       /* of `end_sequence`, created through this list */
+    bool is_recorded;      /* the manifest lists exactly these segments */
+    bool is_forgotten;     /* see segment_list_forget() */
     struct tombstones tombstones;
     bool is_locked;
     int lock;
@@ -108,6 +115,19 @@ int segment_list_delete(struct segment_list *list,
 int segment_list_redate(const struct segment_list *list,
                         const struct segment *segment, uint32_t arrival_day,
                         struct fault *fault);
+/*
+ * Under the lock, before segments are removed or narrowed by other means than
+ * segment_list_delete(): keeps them from being reported as missing.
+ */
+int segment_list_forget(struct segment_list *list, struct fault *fault);
+/* Under the lock: durably rules out the reuse of sequences below `end`. */
+int segment_list_skip_to(struct segment_list *list, uint64_t end,
+                         struct fault *fault);
+/* Under the lock: stops reporting the segments that are missing. */
+int segment_list_accept_loss(struct segment_list *list, struct fault *fault);
+/* Writes the list as the manifest. No other process may be changing segments. */
+int segment_list_record(const struct segment_list *list, struct fault *fault);
+/* A writer's list first updates the manifest. */
 void segment_list_free(struct segment_list *list);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include <unistd.h>
 
+#include "damage_report.h"
 #include "segment_writer.h"
 #include "series_snapshot.h"
 #include "series_store.h"
@@ -40,6 +41,8 @@ struct merge {
     const struct segment_list *list;
     const struct series_compaction *limits;
     bool is_piles_only;
+    struct damage_list damage;
+    size_t state_size; /* of the state directory in a path, with its slash */
     struct merge_totals {
         size_t count;
         struct segment joined;
@@ -92,6 +95,29 @@ static size_t measure_new_summary(struct segment_reader *reader) {
     return size;
 }
 
+static bool is_reported_damaged(const struct merge *merge,
+                                const struct segment *segment) {
+    char *path =
+        merge->damage.count != 0 ? segment_path(merge->list, segment) : NULL;
+    bool is_reported =
+        path != NULL && damage_list_has(&merge->damage, DAMAGE_UNREADABLE,
+                                        path + merge->state_size);
+
+    free(path);
+    return is_reported;
+}
+
+/* Such a name would hide the loss, and make a restored segment obsolete. */
+static bool overlaps_missing(const struct segment_list *list,
+                             const struct segment *joined) {
+    for (size_t i = 0; i < list->missing.count; i++) {
+        if (segments_overlap(&list->missing.items[i], joined)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns 0, QRES_E_SPACE beyond a size limit, or another reason to stop. */
 static int add_to_merge(struct merge *merge, size_t index,
                         struct fault *fault) {
@@ -106,6 +132,9 @@ static int add_to_merge(struct merge *merge, size_t index,
     /* The tombstone would not apply to a result with later sequences. */
     if (segment_deleted_part(merge->list, segment) != DELETED_NONE) {
         return QRES_E_STATE;
+    }
+    if (is_reported_damaged(merge, segment)) {
+        return QRES_E_DATA;
     }
     RETURN_IF_ERROR(segment_reader_open(
         reader, segment_path(merge->list, segment), SEGMENT_CLOSED, fault));
@@ -127,6 +156,9 @@ static int add_to_merge(struct merge *merge, size_t index,
             : reader->summary_size;
     if (all->count == 1) {
         return QRES_OK;
+    }
+    if (overlaps_missing(merge->list, &all->joined)) {
+        return QRES_E_GAP;
     }
     if (all->cells > MERGE_CELLS_MAX || all->joined.size > MERGE_SIZE_MAX ||
         all->decoded_cells > DECODED_CELLS_MAX ||
@@ -313,6 +345,8 @@ static int merge_all(const char *state, const char *stream, bool is_piles_only,
     }
     merge->limits = limits;
     merge->is_piles_only = is_piles_only;
+    merge->state_size = strlen(state) + 1;
+    (void)damage_list_read(&merge->damage, state, &(struct fault){0});
     (void)segment_list_read(&list, state, stream, fault);
     for (size_t first = 0; first + count_min <= list.count; first++) {
         struct fault unreadable = {0};
@@ -328,10 +362,14 @@ static int merge_all(const char *state, const char *stream, bool is_piles_only,
         step = step.result != QRES_OK ? step : unreadable;
         if (step.result != QRES_OK && step.result != QRES_E_FOUND) {
             (void)fault_set(fault, step.result, "%s", step.reason);
+            damage_record_error(state, step.result, step.reason);
+            merge->damage.count = 0;
+            (void)damage_list_read(&merge->damage, state, &(struct fault){0});
         }
     }
     segment_list_free(&list);
     clear_merge(merge);
+    ARRAY_FREE(&merge->damage);
     free(merge);
     return fault->result;
 }

@@ -3,6 +3,7 @@
  *
  * Module: series/store. Spec: spec/series.md 3.
  */
+#include "damage_report.h"
 #include "logged_rows.h"
 #include "segment_merge.h"
 #include "segment_writer.h"
@@ -117,6 +118,18 @@ static int store_months(const struct checkpoint *work, struct ns_range times,
     return QRES_OK;
 }
 
+void series_store_note_gap(const char *state, const char *stream,
+                           const struct segment_list *list,
+                           const struct logged_stream *logged) {
+    if (logged->first_sequence > list->end_sequence) {
+        (void)damage_record(
+            state,
+            damage_report_of_gap(stream,
+                                 logged->first_sequence - list->end_sequence),
+            &(struct fault){0});
+    }
+}
+
 int series_store_logged(const struct segment_list *list,
                         const struct logged_stream *logged,
                         struct fault *fault) {
@@ -147,6 +160,7 @@ static int store_stream(const struct logged_stream *logged, const char *state,
     int result = segment_list_lock(&list, state, stream, true, fault);
 
     if (result == QRES_OK) {
+        series_store_note_gap(state, stream, &list, logged);
         result = series_store_logged(&list, logged, fault);
     }
     segment_list_free(&list);

@@ -135,6 +135,9 @@ static int add_numbered(struct logged_stream *stream, uint64_t position,
         RETURN_IF_ERROR(add_definition(
             stream, &stream->scopes.items[record.scope].numbers, &in));
     }
+    if (stream->records.count == 0 || position < stream->first_sequence) {
+        stream->first_sequence = position;
+    }
     if (end > stream->end_sequence) {
         stream->end_sequence = end;
     }

@@ -41,6 +41,7 @@ struct logged_stream {
     struct name_table keys;
     struct name_table fields;
     ARRAY(struct logged_layout) layouts;
+    uint64_t first_sequence;
     uint64_t end_sequence;    /* after its last row */
     struct qres_buffer notes; /* of all records, joined */
     bool is_malformed;        /* its rows cannot be read */

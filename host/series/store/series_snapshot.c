@@ -87,6 +87,9 @@ static int fill_snapshot(struct series_snapshot *snapshot,
     snapshot->end_sequence = logged->end_sequence > list->end_sequence
                                  ? logged->end_sequence
                                  : list->end_sequence;
+    if (logged->first_sequence > list->end_sequence) {
+        snapshot->gap_count = logged->first_sequence - list->end_sequence;
+    }
     snapshot->pins_left = request->pins_files ? PINNED_MAX : 0;
     snapshot->places = calloc(list->count + 1, sizeof(size_t));
     snapshot->sources.readers =

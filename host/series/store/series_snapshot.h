@@ -30,6 +30,7 @@ struct series_snapshot {
     /* The reasons for missing rows: the log's, then one for each segment. */
     ARRAY(struct fault) damage;
     bool is_log_damaged;
+    uint64_t gap_count; /* of sequences between the segments and the log */
 
     struct series_log own_log;
     struct logged_rows logged;

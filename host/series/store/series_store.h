@@ -61,6 +61,10 @@ bool series_store_is_claimed(const char *state, const char *stream);
  */
 int series_store_checkpoint(struct series_log *log, const char *state,
                             struct fault *fault);
+/* Records a gap before the logged rows, which storing them would hide. */
+void series_store_note_gap(const char *state, const char *stream,
+                           const struct segment_list *list,
+                           const struct logged_stream *logged);
 /* Its step for one stream. The locked list does not gain the new segments. */
 int series_store_logged(const struct segment_list *list,
                         const struct logged_stream *logged,
