@@ -98,3 +98,10 @@ void deletion_pause_find(const char *state, char stream[STREAM_NAME_SIZE]) {
         (void)close(file);
     }
 }
+
+bool deletion_pause_covers(const char *requested, const char *stream) {
+    size_t length = strlen(requested);
+
+    return length != 0 && strncmp(stream, requested, length) == 0 &&
+           (stream[length] == '\0' || stream[length] == '.');
+}

@@ -36,5 +36,7 @@ int deletion_pause_begin(const char *state, const char *stream,
 void deletion_pause_end(const char *state, int descriptor);
 /* The stream of the current request, or "". */
 void deletion_pause_find(const char *state, char stream[STREAM_NAME_SIZE]);
+/* Whether a request applies to a stream, which may be a part of a table. */
+bool deletion_pause_covers(const char *requested, const char *stream);
 
 #endif

@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "day_cuts.h"
 #include "day_manifest.h"
 #include "dir_list.h"
 #include "row_tail.h"
@@ -224,6 +225,9 @@ static bool delete_file(const struct pass *pass, const struct aged_file *file) {
     if ((tail.fd < 0 || tail.is_own) &&
         access(TODAYS_ARRIVAL(pass, file), F_OK) != 0) {
         is_deleted = day_manifest_unlink(file->stored->path) == 0;
+        if (is_deleted) {
+            (void)unlink(STATE_PATH(DAY_CUTS_PATH, file->stored->path));
+        }
         if (tail.is_own) {
             is_deleted |= unlink(tail.path) == 0;
         }

@@ -165,7 +165,6 @@ static int verify_day_copy(const struct day_deletion *work,
 /* A position that counts the rows of a file would repeat input after a cut. */
 static int check_read_positions(const struct day_deletion *work,
                                 const char *file, struct fault *fault) {
-    size_t length = strlen(work->stream);
     struct dir_list positions;
     const char *name;
 
@@ -177,8 +176,7 @@ static int check_read_positions(const struct day_deletion *work,
     while ((name = dir_list_next(&positions)) != NULL) {
         struct qres_buffer text = {0};
 
-        if (strncmp(name, work->stream, length) == 0 &&
-            (name[length] == '\0' || name[length] == '.') &&
+        if (deletion_pause_covers(work->stream, name) &&
             state_file_read(STATE_PATH("%s/follow/%s", work->state, name),
                             &text, fault) == QRES_OK &&
             text.data != NULL && strstr((char *)text.data, file) != NULL) {

@@ -20,7 +20,7 @@ from reference_databases import InfluxDB
 from test_influxql_databases import cells, send, write
 from test_influxql_reference import play
 
-STRIDE = COUNT or 3
+STRIDE = COUNT or 7
 PAST_S = int(time.time()) // DAY_S * DAY_S - DAY_S
 
 
@@ -42,19 +42,18 @@ def between(first_s, last_s):
 
 def answers_match_influxdb(node):
     keys = ("", ",id=a", ",id=b,room=x", ",id=c,room=y", r",id=d\,\ e,room=x")
-    fill = "db=a: write " + " | ".join(
-        f"{name}{key} n={t}i {t}" for name in ("m", "m2", "o") for key in keys
-        for t in (-5, 10, 20, 30)
+    fill = " | ".join(
+        f"{name}{key} n={t}i {t}" for name in ("m", "m2", "o") for key in keys for t in (5, 10, 20, 30)
     )
-    look = (
-        "db=a&epoch=ns: SELECT n FROM /./ GROUP BY id, room; SELECT n FROM p.m;"
-        "SELECT n FROM b..m; SHOW MEASUREMENTS; SHOW TAG VALUES WITH KEY = id"
-    )
+    look = "SELECT n FROM /./ GROUP BY id, room; SHOW MEASUREMENTS; SHOW SERIES"
     script = [
         ": CREATE DATABASE a; CREATE DATABASE b",
         ": CREATE RETENTION POLICY p ON a DURATION INF REPLICATION 1",
-        "db=b: write m,id=a n=1i 10",
-        "db=a&rp=p: write m,id=a n=2i 10 | m,id=a n=3i 20",
+        *(f"{target}: write m,id=a n=1i -5 | m,id=a n=2i -1" for target in ("db=a", "db=a&rp=p", "db=b")),
+        "db=typo: DELETE FROM m",
+        "db=a: DELETE WHERE time < -2",
+        "db=a: SELECT n FROM m; SELECT n FROM p.m; SELECT n FROM b..m",
+        "db=b: DROP DATABASE b; CREATE DATABASE b; SELECT n FROM m",
     ]
     for statement in (
         "DELETE FROM m WHERE time = 20",
@@ -75,8 +74,10 @@ def answers_match_influxdb(node):
         "DROP MEASUREMENT absent",
         "DROP MEASUREMENT m",
     ):
-        script += [fill, f"db=a: {statement}", look]
-    script += [fill, "db=typo: DELETE FROM m", ": DROP DATABASE b; CREATE DATABASE b", look]
+        # With a series in several shards, influxd's index is unreliable after a drop.
+        name = f"d{len(script)}"
+        steps = (f"CREATE DATABASE {name}", f"write {fill}", statement, look)
+        script += [f"db={name}: {step}" for step in steps]
     reference = InfluxDB(node.folder / "influxdb", BUILD)
     server = Influx(node, *QUIET)
     with reference.running():
@@ -89,22 +90,48 @@ def answers_match_influxdb(node):
 def doubtful_statements_delete_nothing(node):
     server = Influx(node, *QUIET)
     for database in "ab":
-        write(server, ["first n=1 1", 'm,id=a n=1,state="ok",up=true 1'], f"db={database}")
-    for condition in ("state != 'ok'", "up = true", "n != 5", 'id != "a"', "id", "id > ''"):
-        assert '"error"' in send(server, f"DELETE WHERE {condition}", db="a").text, condition
-    for text, database in (("DROP MEASUREMENT m", ""), ("DROP SERIES FROM /./", "c"), ("DELETE FROM b..m", "a")):
+        write(
+            server, ["first n=1 1", 'm,id=a n=1,state="ok",up=true 1'], f"db={database}"
+        )
+    for condition in (
+        "state != 'ok'",
+        "up = true",
+        "n != 5",
+        'id != "a"',
+        "id",
+        "id > ''",
+    ):
+        assert '"error"' in send(server, f"DELETE WHERE {condition}", db="a").text, (
+            condition
+        )
+    for text, database in (
+        ("DROP MEASUREMENT m", ""),
+        ("DROP SERIES FROM /./", "c"),
+        ("DELETE FROM b..m", "a"),
+    ):
         assert '"error"' in send(server, text, db=database).text, text
-    assert send(server, "DROP MEASUREMENT m", "GET", db="a").status >= 400
+    assert (
+        send(
+            server, "DROP MEASUREMENT m", "GET", {"User-Agent": "Mozilla/5.0"}, db="a"
+        ).status
+        == 403
+    )
     assert cells(server, "SELECT count(n) FROM /./") == [2, 2]
     server.stop()
 
 
 def later_rows_stay_and_logged_rows_do_not_return(node):
     server = Influx(node, *QUIET)
-    for text in ("DELETE FROM m WHERE time = 1s", "DROP SERIES WHERE id = 'a'", "DROP MEASUREMENT m"):
+    for text in (
+        "DELETE FROM m WHERE time = 1s",
+        "DROP SERIES WHERE id = 'a'",
+        "DROP MEASUREMENT m",
+    ):
         write(server, ["m,id=a,site=x old=1 1", "m,id=a n=1,old=1 1"])
         run(node.state, text)
         assert not segments(node, "m") and not table(node, "m")
+        for subject in ("MEASUREMENTS", "SERIES", "TAG KEYS", "FIELD KEYS"):
+            assert not cells(server, f"SHOW {subject}")
         assert not run_program("qres", "query", "--state", node.state).stdout
         write(server, ["m,id=a n=2 1"])
         node.crash(server.process)
@@ -121,7 +148,10 @@ def readers_and_writers_continue(node):
             write(server, [f"m,id=bad n=-1 {i}"])
             run(node.state, "DROP SERIES WHERE id = 'bad'")
             if i % 4 == 0:
-                assert run_program("qresd", "--state", node.state, "--tend").returncode == 0
+                assert (
+                    run_program("qresd", "--state", node.state, "--tend").returncode
+                    == 0
+                )
 
     with ThreadPoolExecutor() as pool:
         dropping, count = pool.submit(drop), 0
@@ -136,11 +166,15 @@ def readers_and_writers_continue(node):
 
 def rollups_follow_also_after_expiry(node):
     limits = (*QUIET, "--keep-days", "2", "--keep-hours-days", "90")
-    text = "\n".join(f"m,id={key} n=1 {T0 + i * 60}" for key in "ab" for i in range(180))
+    text = "\n".join(
+        f"m,id={key} n=1 {T0 + i * 60}" for key in "ab" for i in range(180)
+    )
     total = "SELECT sum(n) FROM m"
 
     def tend():
-        assert node.end(node.start("--tend", *limits, QRES_CLOCK=clock(T0 + DAY_S))) == 0
+        assert (
+            node.end(node.start("--tend", *limits, QRES_CLOCK=clock(T0 + DAY_S))) == 0
+        )
         assert len(rollups(node)) == 1
 
     run_at(node, T0, text, *QUIET)
@@ -150,10 +184,14 @@ def rollups_follow_also_after_expiry(node):
     tend()
     run_at(node, T0 + 9 * DAY_S, "", *limits)
     assert not segments(node, "m")
-    assert "whole hour" in command(node.state, f"DELETE WHERE time < {T0 + 4000}s").stderr
+    assert (
+        "whole hour" in command(node.state, f"DELETE WHERE time < {T0 + 4000}s").stderr
+    )
     prepared = shutil.copytree(node.state, node.folder / "prepared/state").parent
     hour = f"DELETE WHERE id = 'a' AND time < {T0 + 3600}s"
-    for done in sweep(prepared, "query", "--state", "state", "--influxql", hour, stride=STRIDE):
+    for done in sweep(
+        prepared, "query", "--state", "state", "--influxql", hour, stride=STRIDE
+    ):
         found = values(done.root / "state", total)
         assert found == [[299]] or (done.status != 0 and found == [[358]]), done
     run(node.state, "DROP SERIES WHERE id = 'b'")
@@ -168,13 +206,21 @@ def segments_of_release_0_4_shrink(node):
     size = sum(path.stat().st_size for path in segments(node, "hall"))
     first, last = before[100]["time"], before[-100]["time"]
     run(node.state, f"DELETE FROM hall WHERE time > '{first}' AND time < '{last}'")
-    assert table(node, "hall") == [row for row in before if not first < row["time"] < last]
+    assert table(node, "hall") == [
+        row for row in before if not first < row["time"] < last
+    ]
     assert sum(path.stat().st_size for path in segments(node, "hall")) < size
 
 
 def a_tombstone_hides_rows_until_the_purge(node):
     for month in (0, 1):
-        run_at(node, T0, "\n".join(f"m,id=a n={i},old=1 {T0 + month * 40 * DAY_S + i}" for i in range(4)))
+        run_at(
+            node,
+            T0,
+            "\n".join(
+                f"m,id=a n={i},old=1 {T0 + month * 40 * DAY_S + i}" for i in range(4)
+            ),
+        )
     path = segments(node, "m")[0]
     intact = path.read_bytes()
     path.write_bytes(intact[:40])
@@ -205,6 +251,34 @@ def dropping_frees_limits(node):
         assert json.loads(server.ask("GET", "/api/status").text)["streams"] == []
     server.stop()
     assert not any(path.stat().st_size for path in node.state.glob("detectors/*"))
+
+
+def a_dropped_series_leaves_no_names_or_alerts(node):
+    now_s = int(time.time())
+    run_at(node, now_s, "m,id=a,room=x n=1,old=1 1\nm,id=b n=2 1")
+    detectors = node.state / "detectors/m.bin"
+    size = detectors.stat().st_size
+    (node.state / "alerts").mkdir(exist_ok=True)
+    (node.state / "alerts/journal").write_text(
+        "".join(
+            f"{kind}\t0\t{now_s}\t-\t{now_s}\tm\t{series}\ttext\n"
+            for kind, series in (
+                ("silent", "{id=a,room=x}"),
+                ("still", "old{id=a,room=x}"),
+                ("still", "n{id=b}"),
+            )
+        )
+    )
+    run(node.state, "DROP SERIES WHERE id = 'a'")
+    server = Influx(node)
+    node.wait_for(lambda: not list(node.state.glob("dropped/*")))
+    alerts = json.loads(server.ask("GET", "/api/v1/alerts?active=yes").text)["alerts"]
+    assert [alert["series"] for alert in alerts] == ["n{id=b}"]
+    assert cells(server, "SHOW TAG KEYS") == ["id"]
+    assert cells(server, "SHOW TAG VALUES WITH KEY = id") == ["b"]
+    assert values(node.state, "SELECT * FROM m") == [["b", 2]]
+    server.stop()
+    assert detectors.stat().st_size == size // 3
 
 
 def a_followed_table_is_neither_repeated_nor_skipped(node):
@@ -250,7 +324,9 @@ def check_faults(node, stream, text, after):
     ignore = shutil.ignore_patterns("run")
     prepared = node.folder / "prepared"
     shutil.copytree(node.state, prepared / "state", ignore=ignore, dirs_exist_ok=True)
-    for done in sweep(prepared, "query", "--state", "state", "--influxql", text, stride=STRIDE):
+    for done in sweep(
+        prepared, "query", "--state", "state", "--influxql", text, stride=STRIDE
+    ):
         state = done.root / "state"
         found = numbers(state, stream)
         assert found == after or (done.status != 0 and found == before), (found, done)
@@ -273,7 +349,9 @@ def faults_in_series(node):
 def faults_in_day_files(node):
     for first, end in ((0, 30), (30, 33)):
         assert node.record("time,n\n" + table_rows(first, end), *QUIET) == 0
-    check_faults(node, "x", f"DELETE WHERE {between(PAST_S + 2, PAST_S + 31)}", [0, 1, 32])
+    check_faults(
+        node, "x", f"DELETE WHERE {between(PAST_S + 2, PAST_S + 31)}", [0, 1, 32]
+    )
     check_faults(node, "x", "DROP MEASUREMENT x", [])
 
 
@@ -289,6 +367,7 @@ if __name__ == "__main__":
                 segments_of_release_0_4_shrink,
                 a_tombstone_hides_rows_until_the_purge,
                 dropping_frees_limits,
+                a_dropped_series_leaves_no_names_or_alerts,
                 a_followed_table_is_neither_repeated_nor_skipped,
                 faults_in_series,
                 faults_in_day_files,

@@ -19,6 +19,7 @@
 
 #define CADENCE_GAP_RANK    3 /* the two longest gaps may be outages */
 #define CADENCE_RECORD_SIZE (ALERT_TEXT_SIZE + 160)
+#define CADENCE_PATH        "%s/cadence/%s"
 #define CADENCE_STREAM      "-" /* the subject of a stream's own record */
 
 /* Zeroed is a start. */

@@ -18,7 +18,6 @@
 #include "state_file.h"
 #include "wall_clock.h"
 
-#define CADENCE_PATH     "%s/cadence/%s"
 #define SAVED_PREFIX     "saved\t"
 #define SCAN_TICK        3 /* a short run does not need the scan */
 #define SCAN_BUFFER_SIZE 65536
@@ -54,7 +53,8 @@ static void restore_record(struct cadence_store *store, const char *stream,
     }
     source = is_stream ? find_or_restore(store, stream)
                        : source_set_find(store->set, stream);
-    if (source == NULL || source->stream.config.is_predictive) {
+    if (source == NULL || source->is_dropped ||
+        source->stream.config.is_predictive) {
         return;
     }
     /* Stored rows do not show how they arrived. Only uplinks imply batches. */
@@ -247,13 +247,15 @@ static size_t collect_files(struct cadence_store *store, int64_t since_s) {
 
     for (size_t i = 0; i < store->set->count; i++) {
         const struct stream *stream = &store->set->sources[i].stream;
-        struct cadence_file file = {.stream = stream->config.name};
+        struct cadence_file file = {0};
 
         if (stream->config.is_predictive || stream->cadence.is_restored ||
             stream->cadence.last_s < since_s ||
             !cadence_is_known(&stream->cadence)) {
             continue;
         }
+        (void)snprintf(file.stream, sizeof file.stream, "%s",
+                       stream->config.name);
         if (format_file(stream, &file.text) != QRES_OK ||
             ARRAY_PUSH(&store->files, file) != QRES_OK) {
             qres_buffer_free(&file.text);

@@ -12,7 +12,7 @@
 
 /* The content of a file, for the worker. */
 struct cadence_file {
-    const char *stream;
+    char stream[STREAM_NAME_SIZE]; /* its source may be reused meanwhile */
     struct qres_buffer text;
 };
 

@@ -12,6 +12,7 @@
 #include "listening.h"
 #include "qres/fix.h"
 #include "row_delivery.h"
+#include "source_deletes.h"
 #include "state_file.h"
 
 #define INBOX_BACKLOG 64
@@ -49,10 +50,6 @@ static void end_call(struct inbox_call *call, enum inbox_reply reply,
 }
 
 /* ---- requests ----------------------------------------------------------- */
-
-static void notice_changes(struct source_set *set) {
-    (void)set;
-}
 
 /* Testing the claim could make the worker fail just as it takes it. */
 static bool is_writing_to(const struct stream *stream) {
@@ -128,7 +125,7 @@ static void advance_call(struct inbox_call *call) {
     struct source_set *set = call->inbox->set;
 
     if (call->request[0] == INBOX_NOTICE) {
-        notice_changes(set);
+        source_deletes_refresh(set);
         end_call(call, INBOX_DONE, "");
     } else if (call->stream == NULL) {
         if (set->is_closed ||

@@ -57,9 +57,9 @@ add_detector(struct detector_store *store, const struct stored_detector *from) {
     return detector;
 }
 
-/* The detector with the identifier of `from`, or else a copy of that. */
-static struct stored_detector *find_or_add(struct detector_store *store,
-                                           const struct stored_detector *from) {
+/* NULL if there is none, or if memory is lacking to complete `ids`. */
+static struct stored_detector *find_detector(struct detector_store *store,
+                                             const uint8_t *wanted) {
     struct qres_cell id = {NULL, DETECTOR_ID_SIZE};
     uint32_t number;
 
@@ -69,10 +69,19 @@ static struct stored_detector *find_or_add(struct detector_store *store,
             return NULL;
         }
     }
-    id.text = from->id;
+    id.text = wanted;
     number = name_table_find(&store->ids, id);
-    return number != NAME_NONE ? store->detectors.items[number]
-                               : add_detector(store, from);
+    return number != NAME_NONE ? store->detectors.items[number] : NULL;
+}
+
+/* The detector with the identifier of `from`, or else a copy of that. */
+static struct stored_detector *find_or_add(struct detector_store *store,
+                                           const struct stored_detector *from) {
+    struct stored_detector *found = find_detector(store, from->id);
+
+    return found != NULL || store->ids.count < store->detectors.count
+               ? found
+               : add_detector(store, from);
 }
 
 #define DETECTOR_PATH(store, extension)                                        \
@@ -139,26 +148,36 @@ static void sweep_detectors(struct detector_store *store, uint32_t elapsed_s) {
     }
 }
 
+static void load_detectors_once(struct detector_store *store) {
+    if (!store->is_loaded && store->saver->state != NULL) {
+        load_detectors(store);
+    }
+    store->is_loaded = true;
+}
+
+static void identify_detector(struct qres_cell name,
+                              uint8_t id[DETECTOR_ID_SIZE]) {
+    struct qres_blake3 hash;
+
+    qres_blake3_init(&hash);
+    qres_blake3_push(&hash, name.text, name.size);
+    qres_blake3_pull(&hash, 0, id, DETECTOR_ID_SIZE);
+}
+
 struct stored_detector *detector_store_claim(struct detector_store *store,
                                              struct qres_cell name,
                                              enum detector_claim claim) {
     struct stored_detector fresh = {.last_ns = INT64_MIN};
     struct stored_detector *found;
-    struct qres_blake3 hash;
 
-    if (!store->is_loaded && store->saver->state != NULL) {
-        load_detectors(store);
-    }
-    store->is_loaded = true;
+    load_detectors_once(store);
     /* Header rows that keep changing release detectors faster than ticks. */
     if (store->save == NULL &&
         ++store->claim_count > store->detectors.count / 2) {
         store->claim_count = 0;
         sweep_detectors(store, 0);
     }
-    qres_blake3_init(&hash);
-    qres_blake3_push(&hash, name.text, name.size);
-    qres_blake3_pull(&hash, 0, fresh.id, sizeof fresh.id);
+    identify_detector(name, fresh.id);
     /* Columns of the same name get consecutive identifiers. */
     while ((found = find_or_add(store, &fresh)) != NULL &&
            (found->claims & claim) != 0) {
@@ -169,6 +188,35 @@ struct stored_detector *detector_store_claim(struct detector_store *store,
         found->is_restored = false;
     }
     return found;
+}
+
+static void reset_detector(struct detector_store *store,
+                           struct stored_detector *detector) {
+    memset(&detector->state, 0, sizeof detector->state);
+    detector->last_ns = INT64_MIN;
+    detector->event_count = 0;
+    detector->idle_s = IDLE_MAX_S + 1;
+    store->has_changed = true;
+}
+
+void detector_store_forget(struct detector_store *store,
+                           struct qres_cell name) {
+    struct stored_detector *found;
+    uint8_t id[DETECTOR_ID_SIZE];
+
+    load_detectors_once(store);
+    identify_detector(name, id);
+    found = find_detector(store, id);
+    if (found != NULL) {
+        reset_detector(store, found);
+    }
+}
+
+void detector_store_forget_all(struct detector_store *store) {
+    load_detectors_once(store);
+    for (size_t i = 0; i < store->detectors.count; i++) {
+        reset_detector(store, store->detectors.items[i]);
+    }
 }
 
 /* ---- saving ------------------------------------------------------------- */

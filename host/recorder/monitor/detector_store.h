@@ -52,6 +52,9 @@ struct detector_store {
 struct stored_detector *detector_store_claim(struct detector_store *store,
                                              struct qres_cell name,
                                              enum detector_claim claim);
+/* Both reset detectors. The next sweep frees them unless they are claimed. */
+void detector_store_forget(struct detector_store *store, struct qres_cell name);
+void detector_store_forget_all(struct detector_store *store);
 /* Once a second: saves the detectors on a worker thread when that is due. */
 void detector_store_tick(struct detector_store *store, uv_loop_t *loop);
 /* Saves and frees all. Call it after the loop has ended. */

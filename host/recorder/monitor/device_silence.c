@@ -192,6 +192,15 @@ void device_silence_sweep(struct device_silence *silence,
     device_silence_free(&old);
 }
 
+void device_silence_forget(struct device_silence *silence, const char *label) {
+    uint32_t number = name_table_find(&silence->labels, qres_cell_of(label));
+
+    if (number != NAME_NONE) {
+        set_silent(silence, number, false);
+        silence->entries.items[number] = (struct silence_entry){0};
+    }
+}
+
 void device_silence_withdraw(struct device_silence *silence, int64_t now_s) {
     for (uint32_t i = 0; i < silence->entries.count; i++) {
         alert_store_end(&silence->hook->alerts, key_of(silence, i), now_s);

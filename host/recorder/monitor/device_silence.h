@@ -57,6 +57,8 @@ void device_silence_restore(struct device_silence *silence, const char *label,
  */
 void device_silence_sweep(struct device_silence *silence,
                           const struct name_table *keys);
+/* Resets a device, if it is known, so that the next sweep removes it. */
+void device_silence_forget(struct device_silence *silence, const char *label);
 /* Ends the alerts without an event, and forgets all devices. */
 void device_silence_withdraw(struct device_silence *silence, int64_t now_s);
 /* Keeps the first three members. */

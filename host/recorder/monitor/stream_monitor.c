@@ -763,6 +763,23 @@ void monitor_end(struct stream_monitor *monitor, int64_t now_s) {
     report_omitted(monitor, now_s);
 }
 
+void monitor_forget(struct stream_monitor *monitor) {
+    for (size_t i = 0; i < monitor->column_count; i++) {
+        gauge_unbind(&monitor->columns[i].gauge, CLAIM_COLUMN);
+    }
+    free(monitor->columns);
+    monitor->columns = NULL;
+    monitor->column_count = 0;
+    monitor->header = (struct qres_cell){0};
+    set_storm(monitor, &monitor->table, false);
+    monitor->table = (struct gauge_group){0};
+    for (size_t i = 0; i < monitor->devices.count; i++) {
+        monitor->devices.items[i].entry = 0;
+    }
+    device_silence_free(&monitor->silence);
+    detector_store_forget_all(&monitor->store);
+}
+
 void monitor_free(struct stream_monitor *monitor) {
     for (size_t i = 0; i < monitor->series.count; i++) {
         free(monitor->series.items[i].gauge);

@@ -92,12 +92,14 @@ void monitor_put_series(struct row_check *check, const uint32_t *numbers);
 void monitor_tick(struct stream_monitor *monitor, int64_t now_s);
 /* Call it after series_index_sweep(), with its result. */
 void monitor_renumber(struct stream_monitor *monitor, const uint32_t *moved);
+/* Resets the columns, devices and saved detectors of a dropped stream. */
+void monitor_forget(struct stream_monitor *monitor);
 /* As series_name_label(). */
 bool monitor_label(const struct stream_monitor *monitor, uint32_t number,
                    char out[SERIES_LABEL_SIZE]);
 /* No more rows follow: passes on the incomplete hour and omitted events. */
 void monitor_end(struct stream_monitor *monitor, int64_t now_s);
-/* Call it after the event loop has ended. */
+/* Its detectors must not be in the middle of a save. */
 void monitor_free(struct stream_monitor *monitor);
 
 #endif

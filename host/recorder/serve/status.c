@@ -116,7 +116,9 @@ static void write_stream(const struct status *status,
 void status_write_streams(const struct status *status, struct json *json) {
     json_open(json, "streams", '[');
     for (size_t i = 0; i < status->set->count; i++) {
-        write_stream(status, &status->set->sources[i], json);
+        if (!status->set->sources[i].is_dropped) {
+            write_stream(status, &status->set->sources[i], json);
+        }
     }
     json_close(json, ']');
 }

@@ -199,6 +199,9 @@ static void write_models(struct web *web, gauge_writer *write,
     for (size_t i = 0; i < set->count; i++) {
         char name[STREAM_NAME_SIZE];
 
+        if (set->sources[i].is_dropped) {
+            continue;
+        }
         stream_name_show(set->sources[i].stream.config.name, name);
         json_open(json, NULL, '{');
         json_text(json, "name", name);

@@ -100,7 +100,7 @@ static void write_streams(const struct source_set *set, FILE *out) {
             struct metric_label label = label_stream(stream, name);
             double value = read_stream_metric(stream, i);
 
-            if (!isnan(value)) {
+            if (!isnan(value) && !set->sources[k].is_dropped) {
                 metric_put(out, metric->name, &label, 1, value);
             }
         }

@@ -182,6 +182,11 @@ void database_routes_add(struct database_routes *routes, uint32_t writer,
     }
 }
 
+void database_routes_clear(struct database_routes *routes) {
+    name_table_free(&routes->keys);
+    routes->sources.count = 0;
+}
+
 /* ---- a single namespace ------------------------------------------------- */
 
 static void warn_of_shared_series(const struct stream *stream, uint32_t series,

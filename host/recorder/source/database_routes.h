@@ -54,6 +54,8 @@ uint32_t database_routes_find(const struct database_routes *routes,
                               uint32_t writer, struct qres_cell measurement);
 void database_routes_add(struct database_routes *routes, uint32_t writer,
                          struct qres_cell measurement, uint32_t source);
+/* Forgets all remembered sources. */
+void database_routes_clear(struct database_routes *routes);
 const struct stream_owner *
 database_routes_owner(const struct database_routes *routes, uint32_t writer);
 /* Warns if another writer wrote one of the series of the stream's last row. */

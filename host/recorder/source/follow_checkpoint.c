@@ -299,7 +299,9 @@ static int commit(void *context, struct fault *fault) {
     const struct qres_buffer *title = &next->title;
     int64_t now = wall_clock_s();
 
-    if (next->place.inode == 0 || !is_due(own, now)) {
+    if (next->place.inode == 0 ||
+        !(is_due(own, now) ||
+          stream_owner(&follow->source->stream)->writer.must_close)) {
         return QRES_OK;
     }
     saved->title.size = 0;

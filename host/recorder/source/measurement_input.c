@@ -145,7 +145,10 @@ int measurement_input_put(struct measurement_input *input,
     struct stream *into;
     bool is_known;
 
-    if (memo->writer != input->writer) {
+    /* Dropping a measurement starts a new generation. */
+    into = memo->stream;
+    if (memo->writer != input->writer ||
+        (into != NULL && memo->generation != into->numbering.generation + 1)) {
         *memo = (struct row_memo){.writer = input->writer};
     }
     if (memo->stream == NULL || input->set->is_closed) {

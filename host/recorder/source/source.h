@@ -45,6 +45,7 @@ struct source {
     bool is_replayable;   /* the next run reads what this one leaves */
     bool is_dormant;      /* a measurement that only earlier runs received */
     bool is_superseded;   /* since then, its rows go to a database's stream */
+    bool is_dropped;      /* dormant and unlisted; see source_set_drop() */
     bool is_open;
     bool is_over; /* no more input follows */
     bool has_logged_wait;

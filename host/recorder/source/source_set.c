@@ -17,16 +17,15 @@
 
 static const struct source_type measurement_source = {.key = "influx"};
 
-/* The source counts even after an error, so that it is closed and freed. */
-static int add_source(struct source_set *set,
-                      const struct stream_setting *setting) {
-    struct source *source = &set->sources[set->count];
+static size_t count_source_slots(const struct settings *settings) {
+    return settings->count + 2 * (size_t)settings->max_streams;
+}
+
+static int init_source_in_set(struct source_set *set, struct source *source,
+                              const struct stream_setting *setting) {
     struct stream_config config = set->config;
     char speaker[STREAM_NAME_SIZE];
 
-    if (name_table_add(&set->names, qres_cell_of(setting->name)) == NAME_NONE) {
-        return QRES_E_MEMORY;
-    }
     config.name = setting->name;
     config.sensitivity = settings_anomaly_sensitivity(set->settings);
     config.budget = &set->budget;
@@ -36,8 +35,16 @@ static int add_source(struct source_set *set,
         strcmp(speaker, setting->name) != 0) {
         config.swarm = NULL;
     }
-    set->count++;
     return source_init(source, setting, &config);
+}
+
+/* The source counts even after an error, so that it is closed and freed. */
+static int add_source(struct source_set *set,
+                      const struct stream_setting *setting) {
+    if (name_table_add(&set->names, qres_cell_of(setting->name)) == NAME_NONE) {
+        return QRES_E_MEMORY;
+    }
+    return init_source_in_set(set, &set->sources[set->count++], setting);
 }
 
 int source_set_init(struct source_set *set) {
@@ -47,8 +54,7 @@ int source_set_init(struct source_set *set) {
     set->budget.max = settings->max_series;
     set->swept_s = wall_clock_s();
     /* Pages of sources that are never used take no memory. */
-    set->sources = calloc(settings->count + 2 * (size_t)settings->max_streams,
-                          sizeof *set->sources);
+    set->sources = calloc(count_source_slots(settings), sizeof *set->sources);
     if (set->sources == NULL) {
         return QRES_E_MEMORY;
     }
@@ -106,42 +112,109 @@ static int check_stream_limit(const struct source_set *set,
     return QRES_OK;
 }
 
-static int add_measurement(struct source_set *set, const char *name,
-                           struct fault *fault) {
-    size_t count = set->count;
+/* The group commit, waiting requests and memos still refer to the stream. */
+static void clear_dropped_source(struct source *source) {
+    const struct stream_turn turn = source->stream.turn;
+    const struct stream_stats stats = source->stream.stats;
+    struct row_numbering numbering;
+
+    ARRAY_FREE(&source->series_writers.writers);
+    source_free(source, false);
+    numbering = source->stream.numbering;
+    *source = (struct source){
+        .stream = {.stats = stats, .turn = turn, .numbering = numbering}};
+}
+
+static int reuse_dropped_source(struct source_set *set,
+                                const struct stream_setting *setting,
+                                struct fault *fault) {
+    struct name_table names = {0};
+    struct source *found = NULL;
+
+    for (size_t i = 0; i < set->count; i++) {
+        struct source *each = &set->sources[i];
+
+        if (found == NULL && each->is_dropped &&
+            stream_is_durable(&each->stream) &&
+            each->stream.monitor.store.save == NULL) {
+            found = each;
+        }
+        (void)name_table_add(
+            &names, qres_cell_of(each == found ? setting->name
+                                               : each->stream.config.name));
+    }
+    if (found == NULL || names.count != set->count) {
+        name_table_free(&names);
+        return found != NULL
+                   ? QRES_E_MEMORY
+                   : fault_set(
+                         fault, QRES_E_STATE,
+                         "a dropped stream is still being closed; retry later");
+    }
+    name_table_free(&set->names);
+    set->names = names;
+    set->dormant_count--;
+    database_routes_clear(set->routes);
+    clear_dropped_source(found);
+    return init_source_in_set(set, found, setting);
+}
+
+/* The name must be new. Returns NULL after an error. */
+static struct source *add_measurement(struct source_set *set, const char *name,
+                                      struct fault *fault) {
     struct stream_setting setting = {.type = &measurement_source};
     struct stream_owner owner;
+    struct source *source;
     int result;
 
     if (has_day_files(set->config.state, name)) {
-        return refuse_foreign(name, fault);
+        (void)refuse_foreign(name, fault);
+        return NULL;
     }
     setting.name = strdup(name);
-    result = setting.name == NULL ? QRES_E_MEMORY : add_source(set, &setting);
-    if (set->count == count) {
+    result = setting.name == NULL ? QRES_E_MEMORY
+             : set->count < count_source_slots(set->settings)
+                 ? add_source(set, &setting)
+                 : reuse_dropped_source(set, &setting, fault);
+    source = source_set_find(set, name);
+    if (source == NULL) {
         free(setting.name);
     } else {
-        set->sources[count].own_name = setting.name;
-        set->sources[count].is_open = true;
-        set->sources[count].stream.config.has_owner =
+        source->own_name = setting.name;
+        source->is_open = true;
+        source->stream.config.has_owner =
             stream_owner_read(set->config.state, name, &owner,
                               &(struct fault){0}) != QRES_OK ||
             owner.database[0] != '\0';
     }
-    return fault_code(fault, result);
+    return fault_code(fault, result) == QRES_OK ? source : NULL;
 }
 
 struct source *source_set_restore(struct source_set *set, const char *name) {
-    struct fault ignored = {0};
+    struct source *source =
+        set->is_closed || set->restored_count == set->settings->max_streams
+            ? NULL
+            : add_measurement(set, name, &(struct fault){0});
 
-    if (set->is_closed || set->restored_count == set->settings->max_streams ||
-        add_measurement(set, name, &ignored) != QRES_OK) {
-        return NULL;
+    if (source != NULL) {
+        set->restored_count++;
+        set->dormant_count++;
+        source->is_dormant = true;
     }
-    set->restored_count++;
-    set->dormant_count++;
-    set->sources[set->count - 1].is_dormant = true;
-    return &set->sources[set->count - 1];
+    return source;
+}
+
+void source_set_drop(struct source_set *set, struct source *source) {
+    struct stream_writer *writer = &source->stream.writer;
+
+    QRES_ASSERT(source->own_name != NULL && stream_is_durable(&source->stream));
+    set->dormant_count += !source->is_dormant;
+    source->is_dormant = source->is_dropped = true;
+    if (writer->has_claim) {
+        series_claim_close(&writer->claim);
+        writer->has_claim = false;
+    }
+    row_numbering_reset(&source->stream.numbering);
 }
 
 /* `source` has that name, or is NULL if there is none yet. */
@@ -158,18 +231,16 @@ static struct stream *activate_stream(struct source_set *set,
         check_stream_limit(set, fault) != QRES_OK) {
         return NULL;
     }
-    if (source == NULL) {
-        if (add_measurement(set, name, fault) != QRES_OK) {
-            return NULL;
-        }
-        source = &set->sources[set->count - 1];
+    if (source == NULL &&
+        (source = add_measurement(set, name, fault)) == NULL) {
+        return NULL;
     }
     if (source->type != &measurement_source && source != origin) {
         (void)refuse_foreign(name, fault);
         return NULL;
     }
     set->dormant_count -= source->is_dormant;
-    source->is_dormant = false;
+    source->is_dormant = source->is_dropped = false;
     return &source->stream;
 }
 
@@ -235,7 +306,7 @@ struct stream *source_set_stream(struct source_set *set,
                                  struct fault *fault) {
     uint32_t number = database_routes_find(set->routes, writer, measurement);
     const struct stream_owner *owner;
-    size_t count = set->count;
+    struct source *known;
     char name[STREAM_NAME_SIZE];
     struct stream *stream;
 
@@ -247,12 +318,12 @@ struct stream *source_set_stream(struct source_set *set,
     if (choose_stream(set, owner, measurement, name, fault) != QRES_OK) {
         return NULL;
     }
-    stream =
-        activate_stream(set, origin, source_set_find(set, name), name, fault);
+    known = source_set_find(set, name);
+    stream = activate_stream(set, origin, known, name, fault);
     if (stream == NULL) {
         return NULL;
     }
-    if (set->count != count) { /* another process may have just reserved it */
+    if (known == NULL) { /* another process may have just reserved it */
         stream->config.has_owner = owner->database[0] != '\0';
     }
     database_routes_add(set->routes, writer, measurement,
@@ -272,7 +343,7 @@ bool source_set_is_full(const struct source_set *set) {
 
 /* ---- life cycle --------------------------------------------------------- */
 
-static void sweep_series(struct stream *stream) {
+void source_set_sweep(struct stream *stream) {
     uint32_t count = series_index_count(&stream->series);
     uint32_t *moved = count == 0 ? NULL : malloc(count * sizeof *moved);
 
@@ -293,7 +364,7 @@ void source_set_tick(struct source_set *set) {
     } else if (now_s - set->swept_s >= SWEEP_INTERVAL_S) {
         set->swept_s = now_s;
         for (size_t i = 0; i < set->count; i++) {
-            sweep_series(&set->sources[i].stream);
+            source_set_sweep(&set->sources[i].stream);
         }
     }
 }

@@ -19,7 +19,8 @@ struct source_set {
     struct source *sources; /* [count]; they never move */
     size_t count;
     size_t restored_count; /* see source_set_restore() */
-    size_t dormant_count;  /* of those; they are exempt from max-streams */
+    size_t
+        dormant_count; /* of those, and dropped ones; exempt from max-streams */
     struct series_budget budget;
     struct name_table names; /* of the streams, numbered like the sources */
     int64_t swept_s;
@@ -51,6 +52,13 @@ struct stream *source_set_named(struct source_set *set, const char *name,
  * if that is not possible.
  */
 struct source *source_set_restore(struct source_set *set, const char *name);
+/*
+ * Frees the place of a measurement whose rows are all durable and deleted.
+ * Another measurement may then take over its source.
+ */
+void source_set_drop(struct source_set *set, struct source *source);
+/* Forgets the series of a stream that are not marked as used. */
+void source_set_sweep(struct stream *stream);
 /* The streams that count towards max-streams. */
 static inline size_t
 source_set_measurement_count(const struct source_set *set) {

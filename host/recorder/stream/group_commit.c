@@ -276,6 +276,8 @@ static void finish_stream(struct stream *stream) {
     if (stream->writer.is_stalled) {
         return;
     }
+    stream->turn.is_paused =
+        stream->turn.must_pause && stream->writer.must_close;
     for (struct stream *each = stream; each != NULL; each = each->next_part) {
         for (unsigned i = 0; i < STREAM_INPUT_COUNT; i++) {
             each->stats.durable[i] += each->writer.appended[i];
@@ -323,6 +325,7 @@ static bool has_pending(const struct stream *stream) {
 
 static bool has_work(const struct stream *stream) {
     return has_pending(stream) || stream->writer.is_stalled ||
+           (stream->turn.must_pause && !stream->turn.is_paused) ||
            (stream->is_failing && !stream->is_recovering);
 }
 
@@ -345,7 +348,7 @@ static void enqueue_pending(struct stream *stream) {
 /* A stalled stream finishes its queue first, so that its rows are reported. */
 static bool is_ready(const struct group_commit *group,
                      const struct stream *stream) {
-    if (stream->is_busy ||
+    if (stream->is_busy || stream->turn.is_paused ||
         (group->is_crowded && stream->pending_size > PENDING_SIZE_MAX / 2)) {
         return false;
     }
@@ -384,6 +387,7 @@ static void start_commit(struct group_commit *group) {
              each = each->next_part) {
             enqueue_pending(each);
         }
+        stream->writer.must_close = stream->turn.must_pause;
         stream->turn.is_urgent = has_pending(stream);
         stream->is_busy = true;
         stream->turn.next_in_batch = batch->streams;
@@ -494,6 +498,15 @@ void stream_flush(struct stream *stream) {
     if (!stream->config.is_test &&
         (has_pending(owner) || (owner->is_failing && !owner->is_recovering))) {
         enlist(owner)->turn.is_urgent = true;
+        start_timer(stream->config.group, 0);
+    }
+}
+
+void stream_pause(struct stream *stream, bool must_pause) {
+    stream->turn.must_pause = must_pause;
+    if (must_pause != stream->turn.is_paused) {
+        stream->turn.is_paused = false;
+        enlist(stream)->turn.is_urgent = true;
         start_timer(stream->config.group, 0);
     }
 }

@@ -148,6 +148,7 @@ struct stream_writer {
     struct fault fault; /* of the last flush */
     bool is_stalled;    /* the log was full, so rows are left in the queue */
     bool is_behind;     /* has_backlog when the commit started */
+    bool must_close;    /* its day files, at the end of this commit */
 };
 
 /* The place of a stream that is not a part in its group commit. */
@@ -155,7 +156,9 @@ struct stream_turn {
     struct stream *next;          /* of all that ever had rows */
     struct stream *next_in_batch; /* of the running commit */
     bool is_listed;
-    bool is_urgent; /* it does not wait for the sync interval */
+    bool is_urgent;  /* it does not wait for the sync interval */
+    bool must_pause; /* see stream_pause() */
+    bool is_paused;
     bool needs_compression;
     bool has_failed_compression;
 };
@@ -272,6 +275,11 @@ void stream_release_files(struct stream *stream);
 void stream_flush(struct stream *stream);
 /* Once a second: the same if the interval has passed or a write has failed. */
 void stream_flush_if_due(struct stream *stream);
+/*
+ * For a deletion: commits the rows, closes the day files, and then only buffers
+ * rows until a call with `false`. Parts pause with their table.
+ */
+void stream_pause(struct stream *stream, bool must_pause);
 /* Worker: makes the rows that were appended so far durable. */
 int stream_sync(const struct stream *stream, struct fault *fault);
 /* Worker: lists the open files of the stream. Returns their number. */

@@ -374,6 +374,14 @@ static void append_queues(struct stream *stream) {
 static void save_positions(struct stream *stream) {
     struct stream_writer *writer = &stream->writer;
 
+    /* The positions then count the rows of no day file. */
+    if (writer->must_close && writer->fault.result == QRES_OK &&
+        !writer->is_stalled) {
+        for (struct stream_archive *slot = writer->archives; slot != NULL;
+             slot = slot->next) {
+            archive_leave(&slot->archive);
+        }
+    }
     for (struct stream *each = stream;
          each != NULL && writer->fault.result == QRES_OK && !writer->is_stalled;
          each = each->next_part) {
