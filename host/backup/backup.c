@@ -373,3 +373,40 @@ int backup_restore(const struct backup_request *request,
                ? backup_promote(request->state, fault)
                : result;
 }
+
+/* ---- checking ----------------------------------------------------------- */
+
+int backup_verify(const char *root, struct damage_list *found,
+                  struct fault *fault) {
+    struct backup_list list = {0};
+    int result = backup_has(root, "")
+                     ? backup_list_read(&list, root, "list", fault)
+                     : QRES_OK;
+
+    for (size_t i = 0; i < list.files.count && result == QRES_OK; i++) {
+        const struct backup_file *file = &list.files.items[i];
+        const char *name = backup_list_path(&list, i);
+
+        if (backup_is_directory(file) ||
+            damage_list_has(found, DAMAGE_UNREADABLE, name) ||
+            damage_list_has(found, DAMAGE_MISSING, name) ||
+            has_listed_content(STATE_PATH("%s/%s", root, name), file)) {
+            continue;
+        }
+        result = ARRAY_PUSH(
+            found, has_child(root, name)
+                       ? damage_report_make(DAMAGE_UNREADABLE, name,
+                                            "it has changed since the backup")
+                       : damage_report_of_missing(name));
+    }
+    backup_list_free(&list);
+    return fault_code(fault, result);
+}
+
+int backup_forbid_change(const char *state, struct fault *fault) {
+    return backup_has(state, "")
+               ? fault_set(
+                     fault, QRES_E_IO,
+                     "a backup cannot be changed; use `qres restore` first")
+               : QRES_OK;
+}

@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "fault.h"
+#include "damage_report.h"
 
 struct backup_request {
     const char *state;
@@ -42,6 +42,15 @@ int backup_create(const struct backup_request *request,
  */
 int backup_restore(const struct backup_request *request,
                    struct backup_report *report, struct fault *fault);
+
+/*
+ * Appends the files that differ from the list, unless `found` has them. Does
+ * nothing for a directory that is not a backup.
+ */
+int backup_verify(const char *root, struct damage_list *found,
+                  struct fault *fault);
+/* For writers of a state directory: fails if it is a backup. */
+int backup_forbid_change(const char *state, struct fault *fault);
 
 /* For readers of a state directory: fails if it is a half-written backup. */
 int backup_require_complete(const char *state, struct fault *fault);

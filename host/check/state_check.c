@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "archive.h"
+#include "backup.h"
+#include "continuous_list.h"
 #include "databases.h"
 #include "day_manifest.h"
 #include "dir_list.h"
@@ -371,6 +373,9 @@ int state_check_run(struct state_check *check) {
     examine_streams(check);
     (void)examine_file(check, &catalog_file_kind, NULL,
                        STATE_PATH(DATABASES_PATH, check->state));
+    (void)examine_file(check, &continuous_file_kind, NULL,
+                       STATE_PATH(CONTINUOUS_QUERIES_PATH, check->state));
+    (void)backup_verify(check->state, &check->problems, &check->fault);
     settle_reports(check);
     return check->fault.result;
 }

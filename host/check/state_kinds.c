@@ -5,6 +5,7 @@
  */
 #include <unistd.h>
 
+#include "continuous_list.h"
 #include "databases.h"
 #include "file_kinds.h"
 #include "segment_list.h"
@@ -139,3 +140,27 @@ static int repair_tombstone_file(struct examined_file *file,
 
 const struct file_kind tombstone_file_kind = {verify_tombstone_file,
                                               repair_tombstone_file, false};
+
+/* ---- continuous queries ------------------------------------------------- */
+
+static int verify_continuous_file(const struct examined_file *file,
+                                  struct fault *damage) {
+    struct continuous_list list = {0};
+    int result = continuous_list_read(&list, file->state, damage);
+
+    continuous_list_free(&list);
+    return result;
+}
+
+/* No statement replaces the damaged file, so this needs no lock. */
+static int repair_continuous_file(struct examined_file *file,
+                                  struct fault *fault) {
+    RETURN_IF_ERROR(examined_set_aside(
+        file, true,
+        "create the continuous queries again; their text is in damage/files",
+        fault));
+    return examined_remove(file, fault);
+}
+
+const struct file_kind continuous_file_kind = {verify_continuous_file,
+                                               repair_continuous_file, false};

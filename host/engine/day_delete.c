@@ -356,6 +356,14 @@ static void delete_in_archive(struct day_deletion *work, const char *archive) {
         (void)folder_keep(
             STATE_PATH("%s/archive/%s/%s", work->state, archive, first), fault);
     }
+    if (fault->result == QRES_OK &&
+        (days.count != 0 ||
+         access(STATE_PATH(MANIFEST_OF_DAYS, work->state, archive), F_OK) ==
+             0)) {
+        (void)day_manifest_update(work->state, archive,
+                                  ns_range_is_all(work->range),
+                                  &(struct fault){0});
+    }
     archive_list_free(&days);
 }
 

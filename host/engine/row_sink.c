@@ -23,7 +23,7 @@ int query_control_skip(struct query_control *control,
     }
     (void)fault_set(&control->damage, error->result, "%s", error->reason);
     control->on_damage(control->context, error, NULL);
-    return QRES_OK;
+    return control->fault.result;
 }
 
 int query_control_check(struct query_control *control) {

@@ -152,6 +152,8 @@ static int add_tombstone(struct deletion_work *work, struct segment_list *list,
         }
         series_store_note_gap(request->state, request->stream, list, logged);
         RETURN_IF_ERROR(series_store_logged(list, logged, fault));
+    } else {
+        RETURN_IF_ERROR(segment_list_accept_loss(list, fault));
     }
     tombstone->serial = all->serial + 1;
     tombstone->bound = all->floor = logged->end_sequence > list->end_sequence

@@ -120,6 +120,21 @@ static void skip_runs(const struct continuous_pass *pass, int64_t until_ns) {
 
 /* ---- runs --------------------------------------------------------------- */
 
+/* A failed run would never be repeated, so it uses the readable rows. */
+static void tolerate_damage(void *context, const struct fault *error,
+                            const struct damage_report *loss) {
+    struct iql_query *query = context;
+
+    query->control.damage = (struct fault){0};
+    if (loss == NULL && error->result == QRES_E_IO) { /* this is retried */
+        (void)fault_set(&query->control.fault, error->result, "%s",
+                        error->reason);
+    } else if (loss == NULL) {
+        damage_record_error(query->request->state, error->result,
+                            error->reason);
+    }
+}
+
 /* Planning consumes a statement, so each run parses its own. */
 static int compute_window(struct continuous_pass *pass,
                           struct ns_range window) {
@@ -128,6 +143,8 @@ static int compute_window(struct continuous_pass *pass,
     uint64_t row_count = 0;
 
     iql_query_open(&query, pass->request);
+    query.control.on_damage = tolerate_damage;
+    query.control.context = &query;
     continuous = iql_read_continuous(&query, pass->entry->text);
     if (continuous != NULL) {
         iql_set_time_range(&query, continuous->select, window);

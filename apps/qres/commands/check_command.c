@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+#include "backup.h"
 #include "directory_owner.h"
 #include "json_writer.h"
 #include "options.h"
@@ -70,7 +71,11 @@ static void print_check_summary(const struct state_check *check) {
         print_visible(
             "The original files are in damage/files in the state directory.\n");
     }
-    if (unreadable_count != 0) {
+    if (count != 0 &&
+        backup_forbid_change(check->state, &(struct fault){0}) != QRES_OK) {
+        print_visible(
+            "Make a new backup, or restore this one and repair the copy.\n");
+    } else if (unreadable_count != 0) {
         print_visible("Restore the damaged files from a backup, or %s.\n",
                       check->repairs
                           ? "remove the cause and try again"
@@ -110,7 +115,10 @@ enum exit_code run_check(const struct options *options) {
         return EXIT_CODE_INTERNAL;
     }
     /* As the owner, root also finds the files that the service cannot read. */
-    if (require_state(state, &check.fault) == QRES_OK &&
+    if (backup_require_complete(state, &check.fault) == QRES_OK &&
+        require_state(state, &check.fault) == QRES_OK &&
+        (!(check.repairs || check.accepts_loss) ||
+         backup_forbid_change(state, &check.fault) == QRES_OK) &&
         directory_owner_adopt(state, &check.fault) == QRES_OK) {
         (void)state_check_run(&check);
         if (options->json) {
