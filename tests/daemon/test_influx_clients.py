@@ -104,7 +104,7 @@ def version_1_client_queries(node):
     """DataFrameClient needs a ResultSet for a chunked query, not a generator."""
     server = start(node)
     client = influxdb.InfluxDBClient("127.0.0.1", server.port, "any", TOKEN, "home")
-    fields = {"a": 21.0, "b": -21, "c": 1e300, "d": True, "e": 'é"\n' * 1000, "f": ""}
+    fields = {"a": 21.0, "b": -21, "c": 1e300, "d": True, "e": 'é"\t' * 1000, "f": ""}
     point = {
         "measurement": "m",
         "tags": {"id": "it's"},
