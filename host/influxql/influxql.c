@@ -4,9 +4,9 @@
  * Module: influxql.
  */
 #include "iql_catalog.h"
+#include "iql_continuous.h"
 #include "iql_database.h"
 #include "iql_delete.h"
-#include "iql_continuous.h"
 #include "iql_into.h"
 #include "iql_output.h"
 #include "iql_parser.h"

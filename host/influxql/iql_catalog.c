@@ -116,9 +116,6 @@ static void check_deletion_reach(struct stream_search *search,
     }
     if (search->database[0] != '\0') {
         iql_fail(query, "database not found: %s", search->database);
-    } else if (search->policy != NULL) {
-        iql_fail(query, "database name required for the retention policy %s",
-                 search->policy);
     } else if (search->reached[0] != '\0' &&
                strcmp(search->reached, owner.database) != 0) {
         iql_fail(
@@ -168,7 +165,7 @@ static const char *choose_source_policy(const struct stream_search *search,
         statement->cardinality == CARDINALITY_EXACT) {
         return choose_given(source->policy, search->query->request->policy);
     }
-    return statement->kind == IQL_OTHER ? source->policy : NULL;
+    return NULL;
 }
 
 static void search_source(struct stream_search *search,

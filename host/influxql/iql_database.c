@@ -6,8 +6,8 @@
 #include "iql_database.h"
 
 #include "iql_catalog.h"
-#include "stream_delete.h"
 #include "iql_continuous.h"
+#include "stream_delete.h"
 
 /* INF is 0. */
 static int64_t parse_policy_duration(struct iql_lexer *lexer) {

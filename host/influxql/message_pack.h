@@ -13,6 +13,7 @@
 /*
  * As influxql_run() with INFLUXQL_JSON, but writes one MessagePack document
  * after the last statement. The error of a statement is only in that document.
+ * Only `write` receives the context of the request.
  */
 int message_pack_run(const struct influxql_request *request,
                      struct fault *fault);
