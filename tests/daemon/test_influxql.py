@@ -172,7 +172,8 @@ def command_prints_tables(node):
     (segment,) = node.state.glob("archive/m/series/*.qres")
     segment.write_bytes(segment.read_bytes()[:-40])
     done = command(node.state, text)
-    assert done.returncode != 0 and segment.name in done.stderr and not done.stdout
+    assert done.returncode != 0 and segment.name in done.stderr
+    assert done.stdout == "time,measurement,sum\n1970-01-01T00:00:00Z,n,3\n"
 
 
 def plain_rows_are_fields(node):
