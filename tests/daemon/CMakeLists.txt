@@ -114,7 +114,7 @@ if(http_server)
     long_recorder_test(delete durability test_delete.py 1 faults_in_series
       faults_in_day_files rollups_follow_also_after_expiry)
     recorder_test(databases GROUP extended)
-    long_recorder_test(databases databases test_databases.py 1
+    long_recorder_test(databases durability test_databases.py 1
       statements_survive_faults first_writes_survive_faults)
     recorder_test(influxql_reference GROUP peers COST 30)
   endif()

@@ -19,7 +19,7 @@ from harness import COUNT, DAY_S, ROOT, clock, main, trust_clock
 from influx_recorder import T0, Influx, column, rollups, run_at, segments, table
 from influxql_command import QUIET, command, values
 
-STRIDE = COUNT or 6
+STRIDE = COUNT or 12
 STATE_0_4 = ROOT / "tests/compat/released/0.4/stored/recorder/state.tar.gz"
 END_0_4_S = 1772582400  # 2026-03-04, after its last row
 
@@ -93,7 +93,7 @@ def dropping_spares_other_sources(node):
     lines = f"m,id=a v=5 {T0}\ny,id=a v=6 {T0}\n"
     assert node.end(node.start("--stdin", "y", *QUIET), lines) == 0
     server = Influx(node, *QUIET)
-    ask(server, "DROP DATABASE a")
+    ask(server, "DROP DATABASE a; CREATE DATABASE a")
     kept = [read(node.state, "a.." + name) for name in ("shared", "m", "other")]
     assert kept == [[1], [5], []], kept
     assert 4 in read(node.state, "x") and 6 in read(node.state, "y")

@@ -134,6 +134,11 @@ int database_routes_select(struct database_routes *routes, const char *database,
             return QRES_OK;
         }
     }
+    /* The policy may come from a change whose last sync failed. */
+    if (catalog->is_separate && catalog->is_stored) {
+        RETURN_IF_ERROR(
+            folder_keep(STATE_PATH(DATABASES_PATH, catalog->state), fault));
+    }
     memcpy(wanted.name.database, database, strlen(database) + 1);
     memcpy(wanted.name.policy, found->name, sizeof found->name);
     wanted.is_separate = catalog->is_separate;
