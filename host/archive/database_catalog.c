@@ -1,7 +1,7 @@
 /*
  * database_catalog.c: reads and writes the list of databases and policies.
  *
- * Module: archive. Spec: spec/databases.md 2.
+ * Module: archive. Spec: spec/database_catalog.md 2.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -107,6 +107,7 @@ int database_catalog_add(struct database_catalog *catalog, const char *database,
         database_name_copy(added.default_policy, policy->name);
         RETURN_IF_ERROR(ARRAY_PUSH(&catalog->databases, added));
         entry = &catalog->databases.items[catalog->databases.count - 1];
+        return ARRAY_PUSH(&entry->policies, *policy);
     }
     return database_find_policy(entry, policy->name) != NULL
                ? QRES_OK

@@ -1,8 +1,8 @@
 /*
  * database_change.c: creates, alters and drops databases and policies.
  *
- * Module: archive. Spec: spec/databases.md 3. Clients compare the messages with
- * those of InfluxDB 1.
+ * Module: archive. Spec: spec/database_catalog.md 3. Clients compare the
+ * messages with those of InfluxDB 1.
  */
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
 /*
  * database_files.h: what the files behind databases.h share.
  *
- * Module: archive. Spec: spec/databases.md.
+ * Module: archive. Spec: spec/database_catalog.md.
  */
 #ifndef QRES_DATABASE_FILES_H
 #define QRES_DATABASE_FILES_H

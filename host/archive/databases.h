@@ -1,9 +1,9 @@
 /*
  * databases.h: InfluxDB's databases and retention policies, and their streams.
  *
- * Module: archive. Spec: spec/databases.md. A stream is either *owned* by one
- * policy of one database, or *shared* by all. Names of databases and policies
- * are unescaped and never NULL; "" means that none was given.
+ * Module: archive. Spec: spec/database_catalog.md. A stream is either *owned*
+ * by one policy of one database, or *shared* by all. Names of databases and
+ * policies are unescaped and never NULL; "" means that none was given.
  */
 #ifndef QRES_DATABASES_H
 #define QRES_DATABASES_H
@@ -147,7 +147,7 @@ int database_stream_for_write(const char *state, const char *database,
                               char stream[STREAM_NAME_SIZE],
                               struct fault *fault);
 
-/* As stream_name_resolve(), but cpu@db@policy finds cpu if it has that owner. */
+/* As stream_name_resolve(), but cpu@db@policy finds cpu if that owns it. */
 bool database_resolve_stream(const char *state, const char *typed,
                              char stream[STREAM_NAME_SIZE]);
 

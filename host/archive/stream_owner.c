@@ -1,8 +1,8 @@
 /*
  * stream_owner.c: maps measurements of databases to streams, and back.
  *
- * Module: archive. Spec: spec/databases.md 1. The owner is recorded with the
- * stream, so rows stay in their database even if the catalog is lost.
+ * Module: archive. Spec: spec/database_catalog.md 1. The owner is recorded with
+ * the stream, so rows stay in their database even if the catalog is lost.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -54,7 +54,7 @@ static void print_qualifier(const struct stream_owner *owner,
     (void)stream_name_escape(qres_cell_of(owner->policy), out + size + 1);
 }
 
-/* Whether it never had rows. A power failure can leave part of a reservation. */
+/* Whether it never had rows. A power cut can leave part of a reservation. */
 static bool is_stream_vacant(const char *state, const char *stream) {
     struct dir_list files;
     const char *name;
@@ -266,7 +266,7 @@ static bool is_stream_visible(const char *state, const char *stream,
                  0));
 }
 
-/* The only names that a query in one policy can see, or that a namespace has. */
+/* The only names that a query in one policy or a single namespace can see. */
 static int list_candidates(const char *state, const char *plain,
                            const struct database *database, const char *policy,
                            struct string_array *names) {

@@ -1,7 +1,7 @@
 /*
  * database_routes.c: remembers which stream gets the rows of a database.
  *
- * Module: recorder/source. Spec: spec/databases.md 1 and 2.
+ * Module: recorder/source. Spec: spec/database_catalog.md 1 and 2.
  */
 #include "database_routes.h"
 

@@ -1,8 +1,8 @@
 /*
  * database_routes.h: remembers which stream gets the rows of a database.
  *
- * Module: recorder/source. Spec: spec/databases.md 1. A *writer* is the number
- * of a database and policy in this run; 0 stands for rows without a database.
+ * Module: recorder/source. Spec: spec/database_catalog.md 1. A *writer* is the
+ * number of a database and policy in this run; 0 stands for no database.
  */
 #ifndef QRESD_DATABASE_ROUTES_H
 #define QRESD_DATABASE_ROUTES_H

@@ -222,6 +222,7 @@ static struct stream *activate_stream(struct source_set *set,
                                       const struct source *origin,
                                       struct source *source, const char *name,
                                       struct fault *fault) {
+    QRES_ASSERT(set->sources != NULL);
     if (set->is_closed) {
         (void)fault_set(fault, QRES_E_STATE,
                         "the recorder is stopping; retry later");
