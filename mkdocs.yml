@@ -53,6 +53,7 @@ nav:
           - guides/receive-uplinks.md
           - guides/line-protocol.md
           - guides/databases.md
+          - guides/migrate-from-influxdb.md
           - guides/explore.md
           - guides/query-the-recorder.md
           - guides/grafana.md

@@ -116,6 +116,10 @@ if(http_server)
     recorder_test(databases GROUP extended)
     long_recorder_test(databases durability test_databases.py 1
       statements_survive_faults first_writes_survive_faults)
+    recorder_tests(peers migration remote_write)
+    long_recorder_test(import influx test_migration.py
+      large_import_loses_and_refuses_nothing)
+    long_recorder_test(export influx test_migration.py real_exports_are_imported)
     recorder_test(influxql_reference GROUP peers COST 30)
   endif()
   if(NOT QRES_SANITIZE) # daemon.influx covers the same routes

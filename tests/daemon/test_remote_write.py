@@ -13,7 +13,14 @@ import sys
 from urllib.parse import urlencode
 
 from forward_peers import Site, launch, secret_file, select
-from harness import BUILD, controlled_disk, free_ports, main, read_response, send_request
+from harness import (
+    BUILD,
+    controlled_disk,
+    free_ports,
+    main,
+    read_response,
+    send_request,
+)
 from influx_recorder import T0, TOKEN, Influx, column
 from reference_databases import InfluxDB
 
@@ -75,7 +82,9 @@ def samples_are_stored_as_by_influxdb(node):
     assert post(server, block).status == post(server, block).status == 204
     reference.request("POST", ROUTE, block)
     text = "SELECT * FROM /.*/"
-    answer = reference.request("GET", "/query?db=plant&epoch=ms&" + urlencode({"q": text}))
+    answer = reference.request(
+        "GET", "/query?db=plant&epoch=ms&" + urlencode({"q": text})
+    )
     expected = json.loads(answer)["results"][0]["series"]
     assert query(server, text) == expected, (query(server, text), expected)
 
@@ -129,7 +138,9 @@ def routes_check_the_token_first(node):
         assert post(server, b"\0", f"{ROUTE}&u=a&p={token}").status == status
     for path in "v2/query", "v2/buckets", "v2/delete", "v2/orgs", "v1/prom/read":
         assert server.ask("POST", f"/api/{path}", "{}").status == 401
-        response = server.ask("POST", f"/api/{path}", "{}", {"Authorization": f"Token {TOKEN}"})
+        response = server.ask(
+            "POST", f"/api/{path}", "{}", {"Authorization": f"Token {TOKEN}"}
+        )
         assert response.status == 404 and "not supported" in response.text
 
 

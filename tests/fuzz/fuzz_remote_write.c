@@ -1,5 +1,5 @@
 /*
- * fuzz_remote_write.c: any bytes as a Prometheus request, with or without Snappy.
+ * fuzz_remote_write.c: any bytes as a Prometheus request, plain or in Snappy.
  *
  * Tests: fuzz of protocol/message and protocol/http. Reading a checked request
  * ends, and every row satisfies the contract of series_row.h.

@@ -40,7 +40,7 @@ int series_claim_open(struct series_claim *claim, const char *state,
 int series_claim_renew(struct series_claim *claim, const char *state,
                        const char *stream, struct fault *fault);
 void series_claim_close(struct series_claim *claim);
-/* Moves an open claim to the pool if descriptors are scarce and it is able to. */
+/* Tries to move an open claim to the pool if descriptors are scarce. */
 void claim_pool_offer(struct claim_pool *pool, struct series_claim *claim,
                       const char *state, const char *stream);
 /* Its claims must be closed. */
