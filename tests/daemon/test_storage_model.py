@@ -1,0 +1,388 @@
+#!/usr/bin/env python3
+"""test_storage_model.py: random changes, kills and backups against a dictionary.
+
+Usage: test_storage_model.py BUILD SEEDS [seed_N...]. Prints TAP.
+
+After each step, every answer must equal that of the model, and `qres check` must
+find nothing. The same holds for each restored backup. A seed fixes the steps, but
+not the moments at which kills and concurrent maintenance take effect.
+"""
+
+import copy
+import http.client
+import json
+import os
+import random
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from datetime import datetime
+from functools import partial
+from itertools import product
+from urllib.parse import urlencode
+
+from harness import (
+    BUILD,
+    COUNT,
+    DAY_S,
+    HANG_LIMIT_S,
+    INSTANT_SYNC,
+    NORMAL_PRIORITY,
+    compile_library,
+    main,
+    preload_variables,
+    run_program,
+    stamp,
+)
+from influx_recorder import Influx
+
+DATABASES = ("a", "b")
+POLICIES = ("autogen", "r")
+OWNED = ("m", "n")
+SHARED = ("s", "t")  # series without a database, and a table
+TAGS = ("", "x", "y")
+START = 1706742000  # 2024-01-31T23:00:00Z
+HOURS = (START, START + 3600, START + 40 * DAY_S, START + 500 * DAY_S)
+AGGREGATES = (
+    "SELECT count(v), sum(v), min(v), max(v) FROM {}././ "
+    f"WHERE time >= {START - DAY_S}s AND time < {START + 502 * DAY_S}s "
+    "GROUP BY time(1d), id fill(none)"
+)
+
+
+class Model:
+    """Maps (database, policy, measurement) to {(tag, time): {field: value}}."""
+
+    def __init__(self):
+        self.streams = defaultdict(dict)
+
+    def stream(self, database, policy, name):
+        return self.streams[("", "", name) if name in SHARED else (database, policy, name)]
+
+    def write(self, place, points):
+        for key, fields in points:
+            self.stream(*place).setdefault(key, {}).update(fields)
+
+    def delete(self, database, policies, names, selects=lambda *_: True):
+        for policy, name in product(policies, names):
+            rows = self.stream(database, policy, name)
+            for key in [key for key in rows if selects(*key)]:
+                del rows[key]
+
+    def answers(self, database):
+        """Each statement and its rows, as `flatten` returns them."""
+        answers, series = {}, set()
+        for policy in POLICIES:
+            raw, days, last = [], defaultdict(list), {}
+            for name in OWNED + SHARED:
+                for (tag, at), row in sorted(self.stream(database, policy, name).items()):
+                    raw.append((name, tag, at, row.get("v"), row.get("w")))
+                    series.add((name, tag))
+                    if "v" in row:
+                        days[name, tag, at - at % DAY_S].append(row["v"])
+                        last[name, tag] = (name, tag, at, row["v"])
+            answers[f"SELECT v, w FROM {policy}././ GROUP BY id"] = raw
+            answers[f"SELECT last(v) FROM {policy}././ GROUP BY id"] = list(last.values())
+            answers[AGGREGATES.format(policy)] = [(*key, len(v), sum(v), min(v), max(v)) for key, v in days.items()]
+        return answers | {
+            "SHOW DATABASES": [("databases", "", name) for name in DATABASES],
+            "SHOW MEASUREMENTS": {("measurements", "", name) for name, _ in series},
+            "SHOW SERIES": [("", "", f"{name},id={tag}" if tag else name) for name, tag in series],
+            "SHOW TAG KEYS": {(name, "", "id") for name, tag in series if tag},
+            "SHOW TAG VALUES WITH KEY = id": [(name, "", "id", tag) for name, tag in series if tag],
+        }
+
+    def difference(self, ask):
+        """Describes the first wrong answer, or returns ""."""
+        for database in DATABASES:
+            answers = self.answers(database)
+            results = ask(database, ";".join(answers))
+            for (text, rows), result in zip(answers.items(), results, strict=True):
+                found = list(flatten(result))
+                if len(found) != len(rows) or set(found) != set(rows):
+                    return (
+                        f"{database}: {text}: {len(found)} rows for {len(rows)}; "
+                        f"missing {list(set(rows) - set(found))[:4]}, "
+                        f"surplus {list(set(found) - set(rows))[:4]}"
+                    )
+        return ""
+
+
+def flatten(result):
+    assert set(result) <= {"statement_id", "series"}, result
+    for series in result.get("series", ()):
+        for row in series.get("values", ()):
+            if series["columns"][0] == "time":
+                row[0] = int(datetime.fromisoformat(row[0]).timestamp())
+            yield (series.get("name", ""), series.get("tags", {}).get("id", ""), *row)
+
+
+class World:
+    """A recorder, its backup and their models. Changes return a repeatable action."""
+
+    def __init__(self, node, seed):
+        self.node = node
+        self.random = random.Random(seed)
+        self.model = Model()
+        self.saved = None
+        self.history = []
+        self.backup = node.folder / "backup"
+        self.preload = compile_library(INSTANT_SYNC + NORMAL_PRIORITY)
+        self.variables = os.environ | preload_variables(self.preload)
+        self.start()
+        for database in DATABASES:
+            self.ask(database, self.creation(database))
+
+    def start(self):
+        self.server = Influx(self.node, "--post", "t", "--watch-days", "0", preload=self.preload, new_session=True)
+
+    def kill(self):
+        os.killpg(self.server.process.pid, signal.SIGKILL)
+        self.node.end(self.server.process)
+
+    def run(self, *words):
+        done = run_program(*words, env=self.variables, errors="replace")
+        assert done.returncode == 0, (words, done.returncode, done.stdout, done.stderr)
+        return done.stdout
+
+    def run_and_kill(self, program, *words):
+        with subprocess.Popen([BUILD / program, *words], env=self.variables, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL, start_new_session=True) as process:
+            time.sleep(self.random.expovariate(50))
+            os.killpg(process.pid, signal.SIGKILL)
+            assert process.wait(HANG_LIMIT_S) in (0, -9), words
+
+    def ask(self, database, text):
+        response = self.server.write("", "/query?" + urlencode({"db": database, "q": text}))
+        assert response.status == 200 and '"error"' not in response.text, response.text
+        return response.json()["results"]
+
+    def ask_command(self, state, database, text):
+        words = ("--state", state, "--database", database, "--json", "--influxql", text)
+        return json.loads(self.run("qres", "query", *words))["results"]
+
+    def check(self, state, ask):
+        difference = self.model.difference(ask)
+        assert not difference, difference
+        self.run("qres", "check", "--state", state)
+
+    def check_files(self, state):
+        self.check(state, partial(self.ask_command, state))
+
+    # ---- changes ----
+
+    def draw_place(self, names):
+        return tuple(map(self.random.choice, (DATABASES, POLICIES, names)))
+
+    def draw_time(self):
+        return self.random.choice(HOURS) + 60 * self.random.randrange(60)
+
+    def draw_range(self):
+        return sorted((self.draw_time(), self.draw_time()))
+
+    def draw_tag_condition(self):
+        tag = self.random.choice(TAGS)
+        return self.random.choice((
+            (f"id = '{tag}'", {tag}),
+            (f"id != '{tag}'", set(TAGS) - {tag}),
+            ("id =~ /x|y/", {"x", "y"}),
+        ))
+
+    def statement(self, database, text):
+        uses_http = self.random.random() < 0.6
+        self.history.append(f"  {'HTTP' if uses_http else 'qres'} {database}: {text}")
+        ask = self.ask if uses_http else partial(self.ask_command, self.node.state)
+        return partial(ask, database, text)
+
+    @staticmethod
+    def creation(database):
+        return f"CREATE DATABASE {database}; CREATE RETENTION POLICY r ON {database} DURATION INF REPLICATION 1"
+
+    def write_points(self):
+        """Full hours get rollups, and the few distinct times cause corrections."""
+        draw = self.random
+        database, policy, name = place = self.draw_place((*OWNED, "s"))
+        keys = [(draw.choice(TAGS), self.draw_time()) for _ in range(draw.randint(1, 6))]
+        for hour in draw.sample(HOURS, draw.randrange(4)):
+            keys += product(draw.sample(TAGS, 2), range(hour, hour + 3600, 60))
+        points = [(key, {field: draw.randrange(1000) for field in draw.choice(("v", "vw", "w"))}) for key in keys]
+        self.model.write(place, points)
+        self.history.append(f"  {len(points)} points to {place}")
+        text = "".join(
+            f"{name}{tag and ',id='}{tag} " + ",".join(f"{field}={value}" for field, value in fields.items()) + f" {at}\n"
+            for (tag, at), fields in points
+        )
+        path = "/write?precision=s" + (name in OWNED) * f"&db={database}&rp={policy}"
+
+        def send():
+            response = self.server.write(text, path)
+            assert response.status == 204, response.text
+
+        return send
+
+    def delete_range(self):
+        database, _, name = self.draw_place(OWNED + SHARED + ("/./",))
+        first, last = self.draw_range()
+        text, tags = f"DELETE FROM {name} WHERE time >= {first}s AND time <= {last}s", TAGS
+        if name != "t" and self.random.random() < 0.5:
+            condition, tags = self.draw_tag_condition()
+            text += f" AND {condition}"
+        names = OWNED + SHARED if name == "/./" else [name]
+        self.model.delete(database, POLICIES, names, lambda tag, at: tag in tags and first <= at <= last)
+        return self.statement(database, text)
+
+    def drop_series(self):
+        database, _, name = self.draw_place((*OWNED, "s"))
+        condition, tags = self.draw_tag_condition()
+        self.model.delete(database, POLICIES, [name], lambda tag, _: tag in tags)
+        return self.statement(database, f"DROP SERIES FROM {name} WHERE {condition}")
+
+    def drop_measurement(self):
+        database, _, name = self.draw_place(OWNED + SHARED)
+        self.model.delete(database, POLICIES, [name])
+        return self.statement(database, f"DROP MEASUREMENT {name}")
+
+    def drop_namespace(self):
+        database = self.random.choice(DATABASES)
+        what, policies = self.random.choice((("DATABASE", POLICIES), ("RETENTION POLICY r ON", ["r"])))
+        self.model.delete(database, policies, OWNED)
+        return self.statement(database, f"DROP {what} {database}; {self.creation(database)}")
+
+    def select_into(self):
+        source, target = self.draw_place((*OWNED, "s")), self.draw_place(OWNED)
+        first, last = self.draw_range()
+        rows = self.model.stream(*source).items()
+        self.model.write(target, [row for row in rows if first <= row[0][1] <= last])
+        return self.statement(
+            source[0],
+            f"SELECT * INTO {'.'.join(target)} FROM {'.'.join(source)} "
+            f"WHERE time >= {first}s AND time <= {last}s GROUP BY *",
+        )
+
+    def draw_change(self):
+        changes = (self.write_points, self.delete_range, self.select_into, self.drop_series, self.drop_measurement, self.drop_namespace)
+        return self.random.choices(changes, (8, 4, 3, 2, 1, 1))[0]()
+
+    # ---- steps ----
+
+    def change(self):
+        self.draw_change()()
+
+    def post_table(self):
+        """Table rows never merge, so their times are new."""
+        rows = self.model.stream("", "", "t")
+        for count in (self.random.choice((3, 150)), 2):
+            times = {self.draw_time() for _ in range(count)} - {at for _, at in rows}
+            new = {("", at): {"v": self.random.randrange(1000)} for at in sorted(times)}
+            text = "".join(f"{stamp(at)},{row['v']}\n" for (_, at), row in new.items())
+            if new:
+                response = self.server.write("time,v\n" + text, "/api/v1/streams/t/samples", {"Content-Type": "text/csv"})
+                assert response.status in (200, 202), response.text
+                if response.status == 202:  # not durable yet
+                    self.restart()
+            rows.update(new)
+
+    def checkpoint(self):
+        self.run("qresd", "--checkpoint-logs", self.node.state)
+
+    def compact(self):
+        self.checkpoint()
+        self.run("qresd", "--state", self.node.state, "--tend", "--influx", "yes", "--http", "0", "--post", "t", "--watch-days", "0")
+
+    def change_during_compaction(self):
+        with ThreadPoolExecutor() as pool:
+            compaction = pool.submit(self.compact)
+            self.change()
+            self.change()
+            compaction.result()
+
+    def kill_compaction(self):
+        self.run_and_kill("qresd", "--checkpoint-logs", self.node.state)
+        self.run_and_kill("qresd", "--state", self.node.state, "--tend")
+
+    def restart(self):
+        self.server.stop()
+        self.start()
+
+    def change_after_kill(self):
+        self.kill()
+        action = self.random.choice((self.delete_range, self.drop_measurement, self.select_into))()
+        self.ask_command(self.node.state, *action.args[-2:])
+        self.check_files(self.node.state)
+        self.start()
+
+    def kill_during_change(self):
+        """As a client would, it repeats a change that was not acknowledged."""
+        action = self.draw_change()
+        is_acknowledged = False
+        with ThreadPoolExecutor() as pool:
+            attempt = pool.submit(action)
+            time.sleep(self.random.expovariate(100))
+            self.kill()
+            with suppress(AssertionError, OSError, http.client.HTTPException):
+                attempt.result()
+                is_acknowledged = True
+        self.run("qres", "check", "--state", self.node.state)
+        self.start()
+        if not is_acknowledged:
+            action()
+
+    def restore(self, state):
+        shutil.rmtree(state, ignore_errors=True)
+        self.run("qres", "restore", "--state", state, self.backup)
+        return state
+
+    def back_up(self):
+        words = ("qres", "backup", "--state", self.node.state, self.backup)
+        restored = self.node.folder / "restored"
+        if self.saved and self.random.random() < 0.4:
+            self.run_and_kill(*words)
+            if self.saved.difference(partial(self.ask_command, self.restore(restored))):
+                self.check_files(restored)
+        with ThreadPoolExecutor() as pool:
+            jobs = [pool.submit(self.run, *words)]
+            if self.random.random() < 0.5:
+                jobs.append(pool.submit(self.compact))
+            for job in jobs:
+                job.result()
+        self.saved = copy.deepcopy(self.model)
+        self.check_files(self.restore(restored))
+
+    def lose_the_disk(self):
+        self.kill()
+        self.restore(self.node.state)
+        self.model = copy.deepcopy(self.saved)
+        self.start()
+
+    def play(self):
+        steps = [self.change] * 6 + [self.back_up, self.kill_during_change] * 2
+        steps += [self.post_table, self.checkpoint, self.compact, self.change_during_compaction, self.kill_compaction, self.restart, self.change_after_kill]
+        steps = [*steps, *steps, self.lose_the_disk]
+        self.random.shuffle(steps)
+        for _ in range(12):
+            self.write_points()()
+        self.compact()
+        assert any(path.stat().st_size for path in self.node.state.glob("rollups/*/*"))
+        for step in (self.post_table, self.back_up, *steps):
+            self.history.append(step.__name__)
+            step()
+            self.check(self.node.state, self.ask)
+        self.server.stop()
+
+
+def run_seed(seed, node):
+    world = World(node, seed)
+    try:
+        world.play()
+    except AssertionError as error:
+        error.add_note("\n".join([*world.history, node.log]))
+        raise
+
+
+if __name__ == "__main__":
+    sys.exit(main((f"seed_{seed}", partial(run_seed, seed)) for seed in range(COUNT or 1)))
