@@ -227,31 +227,37 @@ void rollup_list_free(struct rollup_list *list) {
     *list = (struct rollup_list){0};
 }
 
-bool stored_file_is_intact(const char *path) {
+bool stored_content_is_intact(const struct input *in) {
     struct fault fault = {0};
     struct chunk_head head = {0};
     uint8_t magic[QRES_MAGIC_SIZE] = {0};
-    struct input in;
     size_t size;
-    bool is_open = input_open(&in, path, &fault) == QRES_OK;
     bool is_intact =
-        is_open &&
-        input_read_at(&in, 0, magic, sizeof magic, &size, &fault) == QRES_OK &&
+
+        input_read_at(in, 0, magic, sizeof magic, &size, &fault) == QRES_OK &&
         fault_magic(&fault, magic, "not a rollup") == QRES_OK;
 
-    for (uint64_t at = sizeof magic; is_intact && at < in.size;
+    for (uint64_t at = sizeof magic; is_intact && at < in->size;
          at += head.size) {
         struct qres_chunk_view view;
         uint8_t *chunk =
-            chunk_head_read(&in, at, &head, &fault)
-                ? chunk_read(&in, at, (size_t)head.size, &view, &fault)
+            chunk_head_read(in, at, &head, &fault)
+                ? chunk_read(in, at, (size_t)head.size, &view, &fault)
                 : NULL;
 
         is_intact = chunk != NULL;
         free(chunk);
     }
-    input_close(&in);
     return is_intact && head.type == QRES_CHUNK_END;
+}
+
+bool stored_file_is_intact(const char *path) {
+    struct input in;
+    bool is_intact = input_open(&in, path, &(struct fault){0}) == QRES_OK &&
+                     stored_content_is_intact(&in);
+
+    input_close(&in);
+    return is_intact;
 }
 
 bool rollup_is_intact(const char *directory, const struct rollup_file *file) {

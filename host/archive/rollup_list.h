@@ -63,6 +63,8 @@ char *rollup_path(const char *directory, const struct rollup_file *file);
 bool rollup_is_intact(const char *directory, const struct rollup_file *file);
 /* The same for any .qres file. */
 bool stored_file_is_intact(const char *path);
+struct input;
+bool stored_content_is_intact(const struct input *in);
 /* Durably changes `retained_day`. */
 int rollup_rename(const char *directory, struct rollup_file *file,
                   uint32_t retained_day, struct fault *fault);

@@ -218,6 +218,23 @@ static int compare_stream_with_backup(struct backup_job *job,
     return job->fault->result;
 }
 
+static int report_checked_problems(struct backup_job *job) {
+    struct damage_list found = {0};
+    int result = job->request->check(job->request->state, &found, job->fault);
+
+    for (size_t i = 0; i < found.count; i++) {
+        const struct damage_report *report = &found.items[i];
+
+        backup_job_problem(
+            job, report->kind == DAMAGE_LOST
+                     ? STATE_PATH("%s: %s", report->file, report->reason)
+                     : STATE_PATH("%s: %s in the state directory", report->file,
+                                  damage_kind_names[report->kind]));
+    }
+    ARRAY_FREE(&found);
+    return result;
+}
+
 static int find_source_problems(struct backup_job *job, bool has_earlier) {
     for (size_t i = 0; i < job->next.files.count; i++) {
         const struct backup_file *file = &job->next.files.items[i];
@@ -227,11 +244,8 @@ static int find_source_problems(struct backup_job *job, bool has_earlier) {
             backup_job_problem(
                 job, STATE_PATH("%s: damaged in the state directory", path));
         }
-        /* A repair makes the source look intact, but has not restored rows. */
         if (has_earlier && file->staged != 0 &&
-            (backup_path_is(path, "damage/reports*") ||
-             backup_path_is(path, "wal/*.damaged") ||
-             backup_path_is(path, "uplinks/*/damaged-*"))) {
+            backup_path_is(path, "uplinks/*/damaged-*")) {
             backup_job_problem(
                 job,
                 STATE_PATH("%s: damage was found since the last backup", path));
@@ -257,10 +271,12 @@ static int create_backup(struct backup_job *job) {
     RETURN_IF_ERROR(require_own_target(root, job->fault));
     RETURN_IF_ERROR(backup_target_open(&job->target, root, job->fault));
     RETURN_IF_ERROR(require_own_target(root, job->fault)); /* under the lock */
+    job->target.unsynced_max = job->request->open_files_max / 4;
     has_earlier = backup_has(root, "list");
     RETURN_IF_ERROR(has_earlier ? read_earlier_backup(job) : QRES_OK);
     identify_source(job);
     RETURN_IF_ERROR(backup_job_snapshot(job));
+    RETURN_IF_ERROR(report_checked_problems(job));
     RETURN_IF_ERROR(find_source_problems(job, has_earlier));
     return has_earlier && job->report->problem_count != 0 &&
                    !job->request->accepts_problems
@@ -335,6 +351,7 @@ static int restore_backup(struct backup_job *job) {
     RETURN_IF_ERROR(
         backup_target_open(&job->target, request->state, job->fault));
     RETURN_IF_ERROR(require_vacant_state(request->state, job->fault));
+    job->target.unsynced_max = request->open_files_max;
     job->next.time_s = list->time_s;
     for (size_t i = 0; i < list->files.count; i++) {
         RETURN_IF_ERROR(restore_listed_file(job, backup_list_path(list, i),

@@ -17,6 +17,9 @@ struct backup_request {
     bool verifies;         /* the content of the earlier backup */
     size_t open_files_max; /* that a snapshot may hold */
     void (*warn)(const char *text);
+    /* Lists the source's problems; it need not read the .qres files. */
+    int (*check)(const char *state, struct damage_list *found,
+                 struct fault *fault);
 };
 
 struct backup_report {

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "chunks.h"
+#include "rollup_list.h"
 
 bool backup_path_is(const char *path, const char *pattern) {
     return fnmatch(pattern, path, 0) == 0;
@@ -46,27 +47,6 @@ const struct backup_file *backup_job_find(const struct backup_job *job,
     return file != NULL && stamp != 0 && file->stamp == stamp ? file : NULL;
 }
 
-static bool has_intact_chunks(const struct input *input) {
-    struct fault ignored = {0};
-    struct chunk_head head = {0};
-    uint16_t format;
-
-    for (uint64_t at = QRES_MAGIC_SIZE; at < input->size; at += head.size) {
-        struct qres_chunk_view view;
-        uint8_t *chunk =
-            chunk_head_read(input, at, &head, &ignored)
-                ? chunk_read(input, at, (size_t)head.size, &view, &ignored)
-                : NULL;
-
-        if (chunk == NULL) {
-            return false;
-        }
-        free(chunk);
-    }
-    return head.type == QRES_CHUNK_END &&
-           magic_read(input, 0, &format, &ignored) == QRES_OK;
-}
-
 /* Checksums suffice: decoding would cost many times more than the copy. */
 static bool is_source_damaged(const struct backup_job *job, const char *path,
                               const struct input *input) {
@@ -75,14 +55,15 @@ static bool is_source_damaged(const struct backup_job *job, const char *path,
 
     if (backup_path_is(path, "rollups/*.rollup")) {
         return input->size != 0 && !backup_path_is(path, "*_0.rollup") &&
-               !has_intact_chunks(input);
+               !stored_content_is_intact(input);
     }
     /* A day file lacks its end during an append, and after a crash in one. */
     if (backup_path_is_day(path) &&
         !chunk_find_end(input, &index_offset, &(struct fault){0})) {
         return earlier != NULL && input->size <= earlier->size;
     }
-    return backup_path_is(path, "archive/*.qres") && !has_intact_chunks(input);
+    return backup_path_is(path, "archive/*.qres") &&
+           !stored_content_is_intact(input);
 }
 
 int backup_job_store(struct backup_job *job, const char *path,

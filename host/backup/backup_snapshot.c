@@ -524,11 +524,12 @@ static int hold_log_record(void *context,
     if (unit == NULL || unit->is_done) {
         return QRES_OK;
     }
+    RETURN_IF_ERROR(ARRAY_RESERVE(&unit->blocks, 1));
     block = malloc(name_size + record->payload.size);
-    if (block == NULL || ARRAY_PUSH(&unit->blocks, block) != QRES_OK) {
-        free(block);
+    if (block == NULL) {
         return fault_memory(fault);
     }
+    unit->blocks.items[unit->blocks.count++] = block;
     copy.name = memcpy(block, record->name, name_size);
     copy.payload.text =
         memcpy(block + name_size, record->payload.text, record->payload.size);

@@ -15,6 +15,7 @@
 #include "folder.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
+#include "writeback.h"
 
 #define TRANSFER_SIZE ((size_t)1 << 16)
 
@@ -166,23 +167,41 @@ int backup_digest(const struct input *input, uint64_t *digest,
     return transfer_bytes(input, -1, "", digest, fault);
 }
 
+static int sync_staged(struct backup_target *target, struct fault *fault) {
+    int result = QRES_OK;
+
+    while (target->unsynced_count != 0 && result == QRES_OK) {
+        int out = target->unsynced[--target->unsynced_count];
+
+        if (folder_sync_file(out) != 0) {
+            result = backup_fail(fault, target->root, "sync");
+        }
+        if (close(out) != 0) {
+            result = backup_fail(fault, target->root, "write");
+        }
+    }
+    return result;
+}
+
 int backup_target_stage(struct backup_target *target, const struct input *input,
                         struct backup_file *file, struct fault *fault) {
     const char *path =
         BACKUP_STAGED_PATH(target->root, target->staged_count + 1);
     int out = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    int result;
 
     file->staged = ++target->staged_count;
     if (out < 0) {
         return backup_fail(fault, path, "create");
     }
     give_to_owner(target, path);
-    result = transfer_bytes(input, out, target->root, &file->digest, fault);
-    if (result == QRES_OK && folder_sync_file(out) != 0) {
-        result = backup_fail(fault, target->root, "sync");
-    }
-    return close(out) == 0 ? result : backup_fail(fault, target->root, "write");
+    target->unsynced[target->unsynced_count++] = out;
+    RETURN_IF_ERROR(
+        transfer_bytes(input, out, target->root, &file->digest, fault));
+    writeback_begin(out, 0, input->size);
+    return target->unsynced_count < target->unsynced_max &&
+                   target->unsynced_count < BACKUP_UNSYNCED_MAX
+               ? QRES_OK
+               : sync_staged(target, fault);
 }
 
 /* ---- committing --------------------------------------------------------- */
@@ -288,12 +307,13 @@ static int require_distinct_names(const struct backup_list *list,
     return result;
 }
 
-int backup_target_commit(const struct backup_target *target,
+int backup_target_commit(struct backup_target *target,
                          const struct backup_list *list, struct fault *fault) {
     const char *pending = BACKUP_META_PATH(target->root, "pending");
     struct qres_buffer bytes = {0};
     int result;
 
+    RETURN_IF_ERROR(sync_staged(target, fault));
     if (backup_has(target->root, "LOCK")) {
         RETURN_IF_ERROR(require_distinct_names(list, fault));
     }
@@ -356,6 +376,9 @@ int backup_target_open(struct backup_target *target, const char *root,
 }
 
 void backup_target_close(struct backup_target *target) {
+    while (target->unsynced_count != 0) {
+        (void)close(target->unsynced[--target->unsynced_count]);
+    }
     if (target->lock < 0) {
         return;
     }

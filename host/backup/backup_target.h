@@ -18,11 +18,17 @@
     STATE_PATH("%s/" BACKUP_META "/new/%llu", root,                            \
                (unsigned long long)(number))
 
+#define BACKUP_UNSYNCED_MAX 256
+
 struct backup_target {
     const char *root;
     struct stat facts; /* of the root, whose owner gets all files */
     int lock;          /* negative if not held */
     uint64_t staged_count;
+    /* Files that are synced together share a commit of the disk's journal. */
+    int unsynced[BACKUP_UNSYNCED_MAX];
+    size_t unsynced_count;
+    size_t unsynced_max; /* descriptors that the caller can spare */
 };
 
 /* Records the failure in errno. */
@@ -43,7 +49,7 @@ int backup_target_open(struct backup_target *target, const char *root,
 /* Copies the first `input->size` bytes, and sets `digest` and `staged`. */
 int backup_target_stage(struct backup_target *target, const struct input *input,
                         struct backup_file *file, struct fault *fault);
-int backup_target_commit(const struct backup_target *target,
+int backup_target_commit(struct backup_target *target,
                          const struct backup_list *list, struct fault *fault);
 /* Discards staged files that were not committed. */
 void backup_target_close(struct backup_target *target);

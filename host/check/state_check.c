@@ -117,12 +117,13 @@ static bool examine_file(struct state_check *check,
                          const char *path) {
     struct examined_file file = {check->state, stream, path, ""};
     const char *name = examined_name(&file);
-    bool is_quick = check->is_audit && kind->is_table &&
+    bool is_quick = (check->is_audit || check->skips_tables) &&
+                    kind->is_table &&
                     !damage_list_has(&check->known, DAMAGE_UNREADABLE, name);
     struct fault damage;
     struct stat facts;
 
-    if (is_quick && !is_audit_due(check, name)) {
+    if (is_quick && (check->skips_tables || !is_audit_due(check, name))) {
         return true;
     }
     if (stat(path, &facts) == 0) {

@@ -13,6 +13,7 @@ struct state_check {
     const char *state;
     /* For maintenance: verifies a share of the files, and records the result. */
     bool is_audit;
+    bool skips_tables; /* for a backup, which verifies those that it copies */
     bool repairs;
     bool accepts_loss;
 

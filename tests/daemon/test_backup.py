@@ -34,6 +34,7 @@ from influx_recorder import T0, Influx, segments
 
 STRIDE = COUNT or 9
 USER = 4321
+DELETE_FIRST = f"DELETE WHERE time = {T0}s"
 
 # Like FAT, it has no links and no modes.
 PLAIN_DISK = """
@@ -182,6 +183,7 @@ def contains_acknowledged_rows_under_load(node):
 
 
 def check_resumption(node, follows, acknowledged, line_count):
+    qres("check", node.state)
     found = {name: values(node.state, name) for name in "mut"}
     for name, numbers in found.items():
         assert numbers[: acknowledged[name]] == list(range(acknowledged[name])), name
@@ -214,6 +216,9 @@ def updates_incrementally(node):
     tend(node.state)
     back_up(node)
     assert "copied 0 of" in back_up(node)
+    qres("query", node.state, "--influxql", DELETE_FIRST)  # keeps the file names
+    back_up(node)
+    assert contents(backup) == (list(range(1, 120)),) * 2
     stored = files(node.state / "archive").items()
     assert files(backup / "archive") == {
         name: data for name, data in stored if not re.search(r"\.lock$|/\.", name)
@@ -279,14 +284,24 @@ def refuses_wrong_directories(node):
 
 def keeps_the_good_copy(node):
     record(node, 0)
+    qres("query", node.state, "--influxql", DELETE_FIRST)
     record(node, 60, crashes=True)
     back_up(node)
     good = node.state.rename(node.folder / "good")
     before = files(node.folder / "backup")
     day = node.state / "archive/t/2023-11-14.qres"
+
+    def damage_and_repair():
+        flip_byte(segments(node, "m")[0])
+        run_program("qres", "check", "--state", node.state, "--repair")
+
     for harm in (
         lambda: flip_byte(segments(node, "m")[0]),
         lambda: os.truncate(segments(node, "m")[0], 0),
+        lambda: segments(node, "m")[0].unlink(),
+        damage_and_repair,
+        lambda: flip_byte(node.state / "deletes/m"),
+        lambda: [path.unlink() for path in day.parent.glob("2*")],
         lambda: flip_byte(day),
         lambda: os.truncate(day, 40),
         lambda: shutil.rmtree(node.state / "archive/m/series"),
@@ -394,6 +409,12 @@ def root_keeps_the_owner(node):
             raise tap.Skip("requires root") from error
         tend(node.state)
         assert not files(node.state / "wal")
+        for text in (
+            "SELECT * INTO copy FROM m GROUP BY *",
+            f"DELETE FROM copy WHERE time = {T0}s",
+        ):
+            qres("query", node.state, "--influxql", text)
+        qres("check", node.state, "--repair")
         back_up(node)
         assert owners(node.state) == owners(restore(node.folder)) == {USER}
         assert contents(node.state) == (list(range(first + 60)),) * 2

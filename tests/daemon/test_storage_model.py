@@ -62,7 +62,9 @@ class Model:
         self.streams = defaultdict(dict)
 
     def stream(self, database, policy, name):
-        return self.streams[("", "", name) if name in SHARED else (database, policy, name)]
+        return self.streams[
+            ("", "", name) if name in SHARED else (database, policy, name)
+        ]
 
     def write(self, place, points):
         for key, fields in points:
@@ -80,21 +82,31 @@ class Model:
         for policy in POLICIES:
             raw, days, last = [], defaultdict(list), {}
             for name in OWNED + SHARED:
-                for (tag, at), row in sorted(self.stream(database, policy, name).items()):
+                for (tag, at), row in sorted(
+                    self.stream(database, policy, name).items()
+                ):
                     raw.append((name, tag, at, row.get("v"), row.get("w")))
                     series.add((name, tag))
                     if "v" in row:
                         days[name, tag, at - at % DAY_S].append(row["v"])
                         last[name, tag] = (name, tag, at, row["v"])
             answers[f"SELECT v, w FROM {policy}././ GROUP BY id"] = raw
-            answers[f"SELECT last(v) FROM {policy}././ GROUP BY id"] = list(last.values())
-            answers[AGGREGATES.format(policy)] = [(*key, len(v), sum(v), min(v), max(v)) for key, v in days.items()]
+            answers[f"SELECT last(v) FROM {policy}././ GROUP BY id"] = list(
+                last.values()
+            )
+            answers[AGGREGATES.format(policy)] = [
+                (*key, len(v), sum(v), min(v), max(v)) for key, v in days.items()
+            ]
         return answers | {
             "SHOW DATABASES": [("databases", "", name) for name in DATABASES],
             "SHOW MEASUREMENTS": {("measurements", "", name) for name, _ in series},
-            "SHOW SERIES": [("", "", f"{name},id={tag}" if tag else name) for name, tag in series],
+            "SHOW SERIES": [
+                ("", "", f"{name},id={tag}" if tag else name) for name, tag in series
+            ],
             "SHOW TAG KEYS": {(name, "", "id") for name, tag in series if tag},
-            "SHOW TAG VALUES WITH KEY = id": [(name, "", "id", tag) for name, tag in series if tag],
+            "SHOW TAG VALUES WITH KEY = id": [
+                (name, "", "id", tag) for name, tag in series if tag
+            ],
         }
 
     def difference(self, ask):
@@ -139,7 +151,15 @@ class World:
             self.ask(database, self.creation(database))
 
     def start(self):
-        self.server = Influx(self.node, "--post", "t", "--watch-days", "0", preload=self.preload, new_session=True)
+        self.server = Influx(
+            self.node,
+            "--post",
+            "t",
+            "--watch-days",
+            "0",
+            preload=self.preload,
+            new_session=True,
+        )
 
     def kill(self):
         os.killpg(self.server.process.pid, signal.SIGKILL)
@@ -151,14 +171,21 @@ class World:
         return done.stdout
 
     def run_and_kill(self, program, *words):
-        with subprocess.Popen([BUILD / program, *words], env=self.variables, stdout=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL, start_new_session=True) as process:
+        with subprocess.Popen(
+            [BUILD / program, *words],
+            env=self.variables,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
+        ) as process:
             time.sleep(self.random.expovariate(50))
             os.killpg(process.pid, signal.SIGKILL)
             assert process.wait(HANG_LIMIT_S) in (0, -9), words
 
     def ask(self, database, text):
-        response = self.server.write("", "/query?" + urlencode({"db": database, "q": text}))
+        response = self.server.write(
+            "", "/query?" + urlencode({"db": database, "q": text})
+        )
         assert response.status == 200 and '"error"' not in response.text, response.text
         return response.json()["results"]
 
@@ -187,11 +214,13 @@ class World:
 
     def draw_tag_condition(self):
         tag = self.random.choice(TAGS)
-        return self.random.choice((
-            (f"id = '{tag}'", {tag}),
-            (f"id != '{tag}'", set(TAGS) - {tag}),
-            ("id =~ /x|y/", {"x", "y"}),
-        ))
+        return self.random.choice(
+            (
+                (f"id = '{tag}'", {tag}),
+                (f"id != '{tag}'", set(TAGS) - {tag}),
+                ("id =~ /x|y/", {"x", "y"}),
+            )
+        )
 
     def statement(self, database, text):
         uses_http = self.random.random() < 0.6
@@ -207,14 +236,27 @@ class World:
         """Full hours get rollups, and the few distinct times cause corrections."""
         draw = self.random
         database, policy, name = place = self.draw_place((*OWNED, "s"))
-        keys = [(draw.choice(TAGS), self.draw_time()) for _ in range(draw.randint(1, 6))]
+        keys = [
+            (draw.choice(TAGS), self.draw_time()) for _ in range(draw.randint(1, 6))
+        ]
         for hour in draw.sample(HOURS, draw.randrange(4)):
             keys += product(draw.sample(TAGS, 2), range(hour, hour + 3600, 60))
-        points = [(key, {field: draw.randrange(1000) for field in draw.choice(("v", "vw", "w"))}) for key in keys]
+        points = [
+            (
+                key,
+                {
+                    field: draw.randrange(1000)
+                    for field in draw.choice(("v", "vw", "w"))
+                },
+            )
+            for key in keys
+        ]
         self.model.write(place, points)
         self.history.append(f"  {len(points)} points to {place}")
         text = "".join(
-            f"{name}{tag and ',id='}{tag} " + ",".join(f"{field}={value}" for field, value in fields.items()) + f" {at}\n"
+            f"{name}{tag and ',id='}{tag} "
+            + ",".join(f"{field}={value}" for field, value in fields.items())
+            + f" {at}\n"
             for (tag, at), fields in points
         )
         path = "/write?precision=s" + (name in OWNED) * f"&db={database}&rp={policy}"
@@ -228,12 +270,20 @@ class World:
     def delete_range(self):
         database, _, name = self.draw_place(OWNED + SHARED + ("/./",))
         first, last = self.draw_range()
-        text, tags = f"DELETE FROM {name} WHERE time >= {first}s AND time <= {last}s", TAGS
+        text, tags = (
+            f"DELETE FROM {name} WHERE time >= {first}s AND time <= {last}s",
+            TAGS,
+        )
         if name != "t" and self.random.random() < 0.5:
             condition, tags = self.draw_tag_condition()
             text += f" AND {condition}"
         names = OWNED + SHARED if name == "/./" else [name]
-        self.model.delete(database, POLICIES, names, lambda tag, at: tag in tags and first <= at <= last)
+        self.model.delete(
+            database,
+            POLICIES,
+            names,
+            lambda tag, at: tag in tags and first <= at <= last,
+        )
         return self.statement(database, text)
 
     def drop_series(self):
@@ -249,9 +299,13 @@ class World:
 
     def drop_namespace(self):
         database = self.random.choice(DATABASES)
-        what, policies = self.random.choice((("DATABASE", POLICIES), ("RETENTION POLICY r ON", ["r"])))
+        what, policies = self.random.choice(
+            (("DATABASE", POLICIES), ("RETENTION POLICY r ON", ["r"]))
+        )
         self.model.delete(database, policies, OWNED)
-        return self.statement(database, f"DROP {what} {database}; {self.creation(database)}")
+        return self.statement(
+            database, f"DROP {what} {database}; {self.creation(database)}"
+        )
 
     def select_into(self):
         source, target = self.draw_place((*OWNED, "s")), self.draw_place(OWNED)
@@ -265,7 +319,14 @@ class World:
         )
 
     def draw_change(self):
-        changes = (self.write_points, self.delete_range, self.select_into, self.drop_series, self.drop_measurement, self.drop_namespace)
+        changes = (
+            self.write_points,
+            self.delete_range,
+            self.select_into,
+            self.drop_series,
+            self.drop_measurement,
+            self.drop_namespace,
+        )
         return self.random.choices(changes, (8, 4, 3, 2, 1, 1))[0]()
 
     # ---- steps ----
@@ -281,7 +342,11 @@ class World:
             new = {("", at): {"v": self.random.randrange(1000)} for at in sorted(times)}
             text = "".join(f"{stamp(at)},{row['v']}\n" for (_, at), row in new.items())
             if new:
-                response = self.server.write("time,v\n" + text, "/api/v1/streams/t/samples", {"Content-Type": "text/csv"})
+                response = self.server.write(
+                    "time,v\n" + text,
+                    "/api/v1/streams/t/samples",
+                    {"Content-Type": "text/csv"},
+                )
                 assert response.status in (200, 202), response.text
                 if response.status == 202:  # not durable yet
                     self.restart()
@@ -292,7 +357,20 @@ class World:
 
     def compact(self):
         self.checkpoint()
-        self.run("qresd", "--state", self.node.state, "--tend", "--influx", "yes", "--http", "0", "--post", "t", "--watch-days", "0")
+        self.run(
+            "qresd",
+            "--state",
+            self.node.state,
+            "--tend",
+            "--influx",
+            "yes",
+            "--http",
+            "0",
+            "--post",
+            "t",
+            "--watch-days",
+            "0",
+        )
 
     def change_during_compaction(self):
         with ThreadPoolExecutor() as pool:
@@ -311,7 +389,9 @@ class World:
 
     def change_after_kill(self):
         self.kill()
-        action = self.random.choice((self.delete_range, self.drop_measurement, self.select_into))()
+        action = self.random.choice(
+            (self.delete_range, self.drop_measurement, self.select_into)
+        )()
         self.ask_command(self.node.state, *action.args[-2:])
         self.check_files(self.node.state)
         self.start()
@@ -361,7 +441,15 @@ class World:
 
     def play(self):
         steps = [self.change] * 6 + [self.back_up, self.kill_during_change] * 2
-        steps += [self.post_table, self.checkpoint, self.compact, self.change_during_compaction, self.kill_compaction, self.restart, self.change_after_kill]
+        steps += [
+            self.post_table,
+            self.checkpoint,
+            self.compact,
+            self.change_during_compaction,
+            self.kill_compaction,
+            self.restart,
+            self.change_after_kill,
+        ]
         steps = [*steps, *steps, self.lose_the_disk]
         self.random.shuffle(steps)
         for _ in range(12):
@@ -385,4 +473,6 @@ def run_seed(seed, node):
 
 
 if __name__ == "__main__":
-    sys.exit(main((f"seed_{seed}", partial(run_seed, seed)) for seed in range(COUNT or 1)))
+    sys.exit(
+        main((f"seed_{seed}", partial(run_seed, seed)) for seed in range(COUNT or 1))
+    )

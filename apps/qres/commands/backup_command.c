@@ -11,12 +11,26 @@
 
 #include "backup.h"
 #include "options.h"
+#include "state_check.h"
 #include "state_folder.h"
 
 #define SNAPSHOT_FILES_WANTED 65536
 
 static void say_backup_warning(const char *text) {
     say("%s", text);
+}
+
+static int check_backup_source(const char *state, struct damage_list *found,
+                               struct fault *fault) {
+    struct state_check check = {.state = state, .skips_tables = true};
+
+    if (state_check_run(&check) != QRES_OK) {
+        *fault = check.fault;
+    }
+    *found = check.problems;
+    check.problems = (struct damage_list){0};
+    state_check_free(&check);
+    return fault->result;
 }
 
 /* Raises the limit on open files, and returns the snapshot's share. */
@@ -86,7 +100,8 @@ static enum exit_code run_backup_options(const struct options *options,
                                            .verifies = options->check,
                                            .open_files_max =
                                                reserve_open_files(),
-                                           .warn = say_backup_warning};
+                                           .warn = say_backup_warning,
+                                           .check = check_backup_source};
     enum exit_code code;
 
     if (state == NULL) {
