@@ -16,7 +16,7 @@ trap 'rm -f "$archive"' EXIT
 tar -cf "$archive" -C "$tree" --exclude node_modules --exclude __pycache__ \
     CHANGELOG.md CMakeLists.txt LICENSE apps bench/compare bench/peers.csv \
     bindings/duckdb bindings/wasm cmake core examples/recorder host include \
-    packaging sim tools web/dist
+    packaging samples sim tools web/dist
 mkdir -p "$1"
 tar -xf "$archive" -C "$1"
 
