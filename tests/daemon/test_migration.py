@@ -33,6 +33,10 @@ from harness import (
 from influx_recorder import T0, Influx, column, rollups, segments, table
 from reference_databases import InfluxDB
 
+sys.path.insert(0, str(ROOT / "spec/reference"))
+
+from recorded_series import read_stream
+
 DAY_S = 86400
 FILES = ROOT / "tests/daemon/migration"
 INSPECT = "github.com/influxdata/influxdb/cmd/influx_inspect@v1.8.10"
@@ -100,13 +104,18 @@ def points_without_tags_merge_everywhere(node):
 
 def stored_rows_without_tags_never_merge(node):
     """The files predate points: two rows at T0 in a segment, and two in the log."""
+
+    def read_classes():
+        return [row.row_class for row in read_stream(node.state, "m")]
+
     shutil.copytree(FILES / "untagged", node.state)
     assert column(node, "m", "v") == ["1", "2", "3", "4"]
     for value in "567":
         server = Influx(node)
         assert server.write(f"m v=0 {T0}\nm v={value} {T0}").status == 204
         assert column(node, "m", "v") == ["1", "2", "3", "4", value]
-        server.stop()
+        node.crash(server.process)
+        assert read_classes() == [1, 1, 1, 1, 2]
         node.tend("x")
     assert len(segments(node, "m")) < 3
     assert column(node, "m", "v") == ["1", "2", "3", "4", "7"]
