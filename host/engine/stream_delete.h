@@ -30,7 +30,7 @@ int stream_delete_check(const struct stream_deletion *deletion,
  * keep their size until segment_purge_stream().
  */
 int stream_delete(const struct stream_deletion *deletion, struct fault *fault);
-/* Deletes and purges all rows. The directory stays. The stream may be missing. */
+/* Deletes and purges all rows. The directory stays, if there is one. */
 int stream_drop(const char *state, const char *stream, struct fault *fault);
 
 /* The logs, which are read on first use. Zero it, and free `log`. */

@@ -43,13 +43,19 @@ def between(first_s, last_s):
 def answers_match_influxdb(node):
     keys = ("", ",id=a", ",id=b,room=x", ",id=c,room=y", r",id=d\,\ e,room=x")
     fill = " | ".join(
-        f"{name}{key} n={t}i {t}" for name in ("m", "m2", "o") for key in keys for t in (5, 10, 20, 30)
+        f"{name}{key} n={t}i {t}"
+        for name in ("m", "m2", "o")
+        for key in keys
+        for t in (5, 10, 20, 30)
     )
     look = "SELECT n FROM /./ GROUP BY id, room; SHOW MEASUREMENTS; SHOW SERIES"
     script = [
         ": CREATE DATABASE a; CREATE DATABASE b",
         ": CREATE RETENTION POLICY p ON a DURATION INF REPLICATION 1",
-        *(f"{target}: write m,id=a n=1i -5 | m,id=a n=2i -1" for target in ("db=a", "db=a&rp=p", "db=b")),
+        *(
+            f"{target}: write m,id=a n=1i -5 | m,id=a n=2i -1"
+            for target in ("db=a", "db=a&rp=p", "db=b")
+        ),
         "db=typo: DELETE FROM m",
         "db=a: DELETE WHERE time < -2",
         "db=a: SELECT n FROM m; SELECT n FROM p.m; SELECT n FROM b..m",
@@ -218,13 +224,15 @@ def a_tombstone_hides_rows_until_the_purge(node):
             node,
             T0,
             "\n".join(
-                f"m,id=a n={i},old=1 {T0 + month * 40 * DAY_S + i}" for i in range(4)
+                f"m,id=a n={i},old=1 {T0 + month * 500 * DAY_S + i}" for i in range(4)
             ),
         )
     path = segments(node, "m")[0]
     intact = path.read_bytes()
     path.write_bytes(intact[:40])
     assert "messages" in result(node.state, f"DELETE WHERE {between(T0 + 1, T0 + 2)}")
+    path.unlink()
+    node.tend("x", *QUIET)
     path.write_bytes(intact)
     assert numbers(node.state) == [0, 3, 0, 1, 2, 3]
     run_at(node, T0, f"m,id=a n=9 {T0 + 1}")
@@ -233,6 +241,20 @@ def a_tombstone_hides_rows_until_the_purge(node):
         assert numbers(node.state) == [0, 9, 3, 0, 1, 2, 3]
         node.tend("x", *QUIET)
         (node.state / "deletes/m").unlink(missing_ok=True)
+
+
+def deleted_files_are_not_lost_files(node):
+    assert node.record("time,n\n" + table_rows(0, 30), *QUIET) == 0
+    run_at(node, T0, "\n".join(f"m,id=a n=1 {T0 - i * 500 * DAY_S}" for i in range(3)))
+    run(node.state, f"DELETE FROM m WHERE time >= {T0}s")
+    assert run_program("qres", "check", "--state", node.state).returncode == 0
+    missing, damaged = segments(node, "m")
+    missing.unlink()
+    damaged.write_text("damaged")
+    next(node.state.glob("archive/x/*.qres")).unlink()
+    run(node.state, "DROP SERIES FROM m, x")
+    done = run_program("qres", "check", "--state", node.state)
+    assert done.returncode == 0, done
 
 
 def dropping_frees_limits(node):
@@ -366,6 +388,7 @@ if __name__ == "__main__":
                 rollups_follow_also_after_expiry,
                 segments_of_release_0_4_shrink,
                 a_tombstone_hides_rows_until_the_purge,
+                deleted_files_are_not_lost_files,
                 dropping_frees_limits,
                 a_dropped_series_leaves_no_names_or_alerts,
                 a_followed_table_is_neither_repeated_nor_skipped,

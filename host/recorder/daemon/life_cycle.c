@@ -9,7 +9,6 @@
 
 #include "heap.h"
 #include "settings_mqtt.h"
-#include "source_deletes.h"
 
 #define TICK_MS    1000
 #define LAST_TICKS 5 /* for a disk that is full when all is over */
@@ -157,7 +156,6 @@ static void is_second(uv_timer_t *timer) {
         tending_trim(&recorder->tending, &recorder->settings, recorder->state);
     }
     source_set_tick(&recorder->set);
-    source_deletes_refresh(&recorder->set);
     cadence_store_tick(&recorder->cadences);
     learner_set_tick(&recorder->learners, &recorder->loop);
     alert_store_tick(&recorder->hook.alerts, &recorder->loop);

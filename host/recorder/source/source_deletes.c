@@ -165,7 +165,7 @@ void source_deletes_refresh(struct source_set *set) {
         return;
     }
     follow_pause_request(set);
-    /* A notice that cannot be removed would reset the detectors every second. */
+    /* A notice that cannot be removed would reset detectors every second. */
     if (access(directory, W_OK) != 0) {
         return;
     }

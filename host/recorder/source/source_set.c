@@ -10,6 +10,7 @@
 
 #include "parts.h"
 #include "state_file.h"
+#include "source_deletes.h"
 #include "wall_clock.h"
 
 #define SWEEP_INTERVAL_S 86400
@@ -131,6 +132,7 @@ static int reuse_dropped_source(struct source_set *set,
     struct name_table names = {0};
     struct source *found = NULL;
 
+    QRES_ASSERT(set->sources != NULL);
     for (size_t i = 0; i < set->count; i++) {
         struct source *each = &set->sources[i];
 
@@ -360,6 +362,7 @@ void source_set_sweep(struct stream *stream) {
 void source_set_tick(struct source_set *set) {
     int64_t now_s = wall_clock_s();
 
+    source_deletes_refresh(set);
     if (now_s < set->swept_s) {
         set->swept_s = now_s;
     } else if (now_s - set->swept_s >= SWEEP_INTERVAL_S) {

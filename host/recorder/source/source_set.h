@@ -66,7 +66,7 @@ source_set_measurement_count(const struct source_set *set) {
 }
 /* Whether too many rows of measurements are waiting for the disk. */
 bool source_set_is_full(const struct source_set *set);
-/* Once a second: forgets series that have been idle for a day. */
+/* Once a second: follows deletions, and forgets series idle for a day. */
 void source_set_tick(struct source_set *set);
 /* Closes all sources, those that feed measurements first. */
 void source_set_close(struct source_set *set);

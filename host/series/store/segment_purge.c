@@ -246,7 +246,8 @@ static int purge_all_listed(struct stream_purge *purge,
     struct fault failure = {0};
 
     for (size_t i = 0; i < 2 * listed->count; i++) {
-        const struct segment *segment = &listed->segments[i % listed->count];
+        const struct segment *segment =
+            &listed->segments[i < listed->count ? i : i - listed->count];
         enum deleted_part part = i < listed->count ? DELETED_ALL : DELETED_SOME;
 
         if (segment_deleted_part(listed, segment) != part) {
@@ -259,6 +260,14 @@ static int purge_all_listed(struct stream_purge *purge,
         purge_overlapping(&purge->list, segment, &failure);
         if (part == DELETED_SOME) {
             unlock_purge(purge);
+        }
+    }
+    /* Its rows must stay deleted if the file is put back. */
+    for (size_t i = 0; i < listed->missing.count; i++) {
+        if (segment_deleted_part(listed, &listed->missing.items[i]) !=
+            DELETED_NONE) {
+            (void)fault_set(&failure, QRES_E_DATA,
+                            "a series file is missing; run `qres check`");
         }
     }
     return failure.result != QRES_OK

@@ -165,8 +165,10 @@ static int open_segment_source(struct series_cursor *cursor,
 static int open_log_source(struct series_cursor *cursor,
                            struct cursor_source *source) {
     const struct logged_rows *logged = cursor->selection.sources.logged;
-    const struct name_table *fields = &logged->stream->fields;
+    const struct name_table *fields;
 
+    QRES_ASSERT(logged != NULL);
+    fields = &logged->stream->fields;
     for (uint32_t i = 0; i < fields->count; i++) {
         RETURN_IF_ERROR(ARRAY_PUSH(&cursor->logged_fields,
                                    name_table_find(cursor->selection.fields,
