@@ -271,6 +271,7 @@ def refuses_wrong_directories(node):
         assert "in use" in back_up(node, status=3)
         restore(node.folder, status=3)
         assert "in use" in run_program("qresd", "--state", backup, "--tend").stderr
+    qres("query", backup, "--influxql", DELETE_FIRST, status=3)
     assert files(node.folder) == before
     qres("backup", restore(node.folder), backup)
     assert (

@@ -468,7 +468,8 @@ def run_seed(seed, node):
     try:
         world.play()
     except AssertionError as error:
-        error.add_note("\n".join([*world.history, node.log]))
+        # The report keeps only the last lines.
+        error.add_note("\n".join([node.log, *world.history, str(error)]))
         raise
 
 

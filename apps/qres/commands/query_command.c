@@ -249,6 +249,7 @@ static int become_state_owner(void *context, struct fault *fault) {
     struct stat facts;
 
     output->is_change = true;
+    RETURN_IF_ERROR(backup_forbid_change(output->state, fault));
     if (output->to.fd != STDOUT_FILENO && geteuid() == 0 &&
         stat(output->state, &facts) == 0 && facts.st_uid != 0) {
         return fault_set(fault, QRES_E_ARG,
