@@ -202,7 +202,10 @@ static int purge_listed(struct segment_list *list,
     return is_empty ? segment_list_delete(list, segment, fault) : fault->result;
 }
 
-/* Retention may have renamed or deleted it since it was listed. */
+/*
+ * Since it was listed, retention may have renamed or deleted it, and another
+ * process may have purged it.
+ */
 static void purge_overlapping(struct segment_list *list,
                               const struct segment *listed,
                               struct fault *failure) {
@@ -210,6 +213,7 @@ static void purge_overlapping(struct segment_list *list,
         struct fault own = {0};
 
         if (segments_overlap(&list->segments[i], listed) &&
+            segment_deleted_part(list, &list->segments[i]) != DELETED_NONE &&
             purge_listed(list, &list->segments[i], &own) != QRES_OK) {
             (void)fault_set(failure, own.result, "%s", own.reason);
         }
