@@ -55,14 +55,14 @@ static void log_about_query(const struct continuous_pass *pass,
     pass->request->on_warning(pass->request->context, text);
 }
 
-static int64_t earlier_of(int64_t a_ns, int64_t b_ns) {
+static int64_t least_ns_of(int64_t a_ns, int64_t b_ns) {
     return a_ns < b_ns ? a_ns : b_ns;
 }
 
 static void retry_pass(struct continuous_pass *pass) {
     pass->report.next_ns =
-        earlier_of(pass->report.next_ns,
-                   ns_add(pass->request->now_ns, CONTINUOUS_RETRY_NS));
+        least_ns_of(pass->report.next_ns,
+                    ns_add(pass->request->now_ns, CONTINUOUS_RETRY_NS));
 }
 
 /* ---- the schedule ------------------------------------------------------- */
@@ -77,7 +77,7 @@ static struct ns_range window_of_runs(const struct continuous_pass *pass,
                                       struct ns_range runs) {
     int64_t interval_ns = pass->buckets.interval_ns;
     int64_t lead_ns =
-        interval_ns - earlier_of(pass->runs.interval_ns, interval_ns);
+        interval_ns - least_ns_of(pass->runs.interval_ns, interval_ns);
     int64_t first_ns = ns_add(runs.first, interval_ns - pass->for_ns - 1);
     int64_t end_ns =
         iql_bucket(&pass->buckets, ns_add(runs.last, lead_ns)).first;
@@ -86,7 +86,7 @@ static struct ns_range window_of_runs(const struct continuous_pass *pass,
                              ns_add(end_ns, -1)};
 }
 
-/* If the clock returns to where it was, older buckets are not computed again. */
+/* If the clock returns to where it was, older buckets are not recomputed. */
 static void follow_clock_change(const struct continuous_pass *pass) {
     struct continuous_query *entry = pass->entry;
     int64_t now_ns = pass->request->now_ns;
@@ -173,7 +173,7 @@ static void run_due_steps(struct continuous_pass *pass) {
     int64_t step_ns =
         pass->for_ns < SERIES_SECOND_NS ? SERIES_SECOND_NS : pass->for_ns;
     int64_t oldest_ns =
-        now_ns - earlier_of(step_ns, now_ns / CATCH_UP_STEPS) * CATCH_UP_STEPS;
+        now_ns - least_ns_of(step_ns, now_ns / CATCH_UP_STEPS) * CATCH_UP_STEPS;
     struct ns_range runs;
 
     while ((runs.first = next_run_after(pass, pass->entry->done_ns)) <=
@@ -182,7 +182,7 @@ static void run_due_steps(struct continuous_pass *pass) {
         struct ns_range window;
         int result;
 
-        runs.last = earlier_of(now_ns, ns_add(runs.first, step_ns - 1));
+        runs.last = least_ns_of(now_ns, ns_add(runs.first, step_ns - 1));
         runs.last = iql_bucket(&pass->runs, runs.last).first;
         runs.last = runs.last < runs.first ? runs.first : runs.last;
         window = window_of_runs(pass, runs);
@@ -230,7 +230,7 @@ static bool run_continuous(struct continuous_pass *pass,
         set_schedule(pass, continuous);
         follow_clock_change(pass);
         run_due_steps(pass);
-        pass->report.next_ns = earlier_of(
+        pass->report.next_ns = least_ns_of(
             pass->report.next_ns, next_run_after(pass, pass->request->now_ns));
     }
     iql_query_close(&query);

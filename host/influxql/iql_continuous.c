@@ -290,7 +290,7 @@ static int begin_list_change(struct iql_query *query,
     return lock;
 }
 
-/* An unchanged list is written too, as an earlier try may not have synced it. */
+/* An unchanged list is written too: an earlier try may not have synced it. */
 static void end_list_change(struct iql_query *query,
                             struct continuous_list *list, int lock) {
     if (iql_is_ok(query)) {

@@ -271,6 +271,18 @@ uint64_t iql_store_result(struct iql_query *query,
     return count;
 }
 
+/* A rename must not drop the rollups of expired rows, which no copy has. */
+static void stop_before_deletion(struct iql_query *query,
+                                 const struct iql_statement *later) {
+    for (; later != NULL && query->warnings.count != 0; later = later->next) {
+        if (later->access == IQL_CHANGES && later->kind != IQL_SELECT) {
+            iql_fail(query, "the copy may be incomplete, so %s was not run: %s",
+                     later->form->keywords,
+                     (const char *)name_table_at(&query->warnings, 0).text);
+        }
+    }
+}
+
 void iql_select_into(struct iql_query *query, struct iql_statement *statement,
                      struct iql_output *output) {
     static const struct iql_node column = {
@@ -281,6 +293,7 @@ void iql_select_into(struct iql_query *query, struct iql_statement *statement,
     struct iql_plan *plan = iql_allocate(query, sizeof *plan, NULL);
     struct iql_statement *plain = iql_make_statement(query);
 
+    stop_before_deletion(query, statement->next);
     if (plan == NULL || !iql_is_ok(query)) {
         return;
     }

@@ -115,8 +115,8 @@ static void print_literal(struct iql_printer *printer,
     }
 }
 
-static void print_function_name(struct iql_printer *printer,
-                                struct qres_cell name) {
+static void print_call_name(struct iql_printer *printer,
+                            struct qres_cell name) {
     if (!is_bare_name(name) && !iql_is_word(name, "distinct")) {
         print_in_quotes(printer, name, '"');
         return;
@@ -148,8 +148,8 @@ static void print_leaf(struct iql_printer *printer,
     }
 }
 
-static void print_place(struct iql_printer *printer,
-                        const struct iql_source *source) {
+static void print_source_name(struct iql_printer *printer,
+                              const struct iql_source *source) {
     iql_print_name(printer, qres_cell_of(source->database));
     iql_print(printer, ".");
     iql_print_name(printer, qres_cell_of(source->policy));
@@ -222,7 +222,7 @@ static void print_expression(struct iql_printer *printer,
                          node->operation >= IQL_MULTIPLY &&
                              node->operation <= IQL_BIT_AND);
     } else if (node->kind == IQL_CALL) {
-        print_function_name(printer, node->name);
+        print_call_name(printer, node->name);
         iql_print(printer, "(");
         print_node_list(printer, "", node->left);
         iql_print(printer, ")");
@@ -252,13 +252,13 @@ void iql_print_select(struct iql_printer *printer,
     print_node_list(printer, "SELECT ", statement->fields);
     if (statement->target != NULL) {
         iql_print(printer, " INTO ");
-        print_place(printer, statement->target);
+        print_source_name(printer, statement->target);
     }
     for (const struct iql_source *source = statement->sources; source != NULL;
          source = source->next) {
         iql_print(printer, source == statement->sources ? " FROM " : ", ");
         if (source->subquery == NULL) {
-            print_place(printer, source);
+            print_source_name(printer, source);
         } else {
             iql_print(printer, "(");
             iql_print_select(printer, source->subquery);

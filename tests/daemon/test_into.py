@@ -24,6 +24,7 @@ from harness import (
     ROOT,
     clock,
     main,
+    run_at,
     run_program,
     wait_until,
 )
@@ -148,6 +149,18 @@ def a_damaged_source_is_not_renamed(node):
         assert "cannot read all of its source" in command(node.state, rename)
     path.write_bytes(intact)
     assert len(command(node.state, "SELECT * FROM a")) == 2
+
+
+def rollups_of_expired_rows_are_not_dropped(node):
+    run_at(node, T0, "".join(f"a,k=x v=1 {T0 - i}\n" for i in range(100)))
+    keep = ("--keep-days", "5", "--keep-hours-days", "100")
+    run_at(node, T0 + 3 * DAY_S, "", "--tend", *keep)
+    run_at(node, T0 + 9 * DAY_S, "", *keep)
+    assert not segments(node, "a")
+    assert "was not run" in command(
+        node.state, f"CREATE DATABASE d; {COPY}; DROP MEASUREMENT a"
+    )
+    assert command(node.state, "SELECT count(v) FROM a")[0][1] == 100
 
 
 def one_namespace_keeps_its_raw_rows(node):
@@ -320,6 +333,7 @@ CASES = [
     rows_reach_the_holder_of_the_claim,
     changes_require_the_writers_token,
     a_damaged_source_is_not_renamed,
+    rollups_of_expired_rows_are_not_dropped,
     one_namespace_keeps_its_raw_rows,
     the_stream_of_a_source_is_no_target,
     malformed_batches_are_refused,

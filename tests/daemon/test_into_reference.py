@@ -37,7 +37,7 @@ COPIES = [
     "difference(v) INTO {} FROM m",
     "max(w) INTO {} FROM (SELECT v + 1 AS w FROM m) GROUP BY h",
     *(
-        f"count(v), mean(v), count(s) INTO {{}} FROM m {RANGE} GROUP BY time(10s) {fill}"
+        f"count(v), sum(v), count(s) INTO {{}} FROM m {RANGE} GROUP BY time(10s) {fill}"
         for fill in ("", "fill(none)", "fill(7)", "fill(previous)", "fill(linear)")
     ),
 ]
