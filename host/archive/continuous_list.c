@@ -8,10 +8,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "database_files.h"
 #include "state_file.h"
+
+#ifdef __APPLE__
+#define st_mtim st_mtimespec
+#endif
 
 #define QUERIES_TITLE "qres continuous queries 1"
 #define RUNS_TITLE    "qres continuous runs 1"
@@ -149,19 +154,23 @@ void continuous_list_free(struct continuous_list *list) {
     qres_buffer_free(&list->text);
 }
 
-/* The checksum, as inode numbers are reused and file times can be coarse. */
+/* File times can be coarse; the checksum misses a change that is undone. */
 uint64_t continuous_list_version(const char *state) {
     int file =
         open(STATE_PATH(CONTINUOUS_QUERIES_PATH, state), O_RDONLY | O_CLOEXEC);
     uint64_t digits = 0;
+    struct stat facts;
 
     if (file < 0) {
         return errno != ENOENT && errno != ENOTDIR;
     }
     if (lseek(file, -(off_t)sizeof digits - 1, SEEK_END) < 0 ||
-        read(file, &digits, sizeof digits) < 0 || digits == 0) {
-        digits = 1;
+        read(file, &digits, sizeof digits) < 0 || fstat(file, &facts) != 0) {
+        digits = 0;
+    } else {
+        digits ^=
+            (uint64_t)facts.st_mtime << 32 | (uint64_t)facts.st_mtim.tv_nsec;
     }
     (void)close(file);
-    return digits;
+    return digits != 0 ? digits : 1;
 }

@@ -36,11 +36,13 @@ static struct iql_source with_defaults(const struct iql_query *query,
 void iql_complete_place(struct iql_query *query,
                         const struct database_catalog *catalog,
                         struct iql_source *place, const char *database) {
+    const struct iql_source full =
+        with_defaults(query, catalog, *place, database);
     const struct database *found;
 
-    *place = with_defaults(query, catalog, *place, database);
+    place->database = full.database;
     place->policy =
-        (const char *)iql_copy(query, qres_cell_of(place->policy)).text;
+        (const char *)iql_copy(query, qres_cell_of(full.policy)).text;
     found = database_find(catalog, place->database);
     if (place->database[0] == '\0') {
         iql_fail(query, "database name required; name it in the request, or "
