@@ -133,6 +133,8 @@ struct into_stage {
     bool has_rows; /* with that key */
     uint64_t series_count;
     uint64_t row_count;
+    int64_t last_ns; /* in this series of the source; or INT64_MIN */
+    bool has_equal_times;
     struct series_builder builder;
     struct row_delivery delivery;
 };
@@ -153,6 +155,7 @@ static int select_into_key(struct row_sink *sink, struct qres_cell key,
     struct into_stage *into = (struct into_stage *)sink;
 
     *is_wanted = true;
+    into->last_ns = INT64_MIN;
     if (qres_cell_same(key, qres_buffer_view(&into->key))) {
         return QRES_OK;
     }
@@ -215,6 +218,8 @@ static int put_into_row(struct row_sink *sink, int64_t time_ns,
         return fault->result;
     }
     RETURN_IF_ERROR(series_builder_finish(&into->builder, &row, fault));
+    into->has_equal_times |= row.time_ns == into->last_ns;
+    into->last_ns = row.time_ns;
     if (into->row_count++ == 0) {
         RETURN_IF_ERROR(database_stream_for_write(
             into->delivery.state, statement->target->database,
@@ -234,12 +239,20 @@ static uint64_t store_measurement(const struct iql_plan *plan,
     struct into_stage into = {
         .sink = {.select_key = select_into_key, .put_row = put_into_row},
         .plan = plan,
+        .last_ns = INT64_MIN,
         .measurement = target != NULL ? target->name : name,
         .delivery.state = query->request->state};
 
     iql_select_rows(plan, name, &into.sink,
                     series.count != 0 || series.offset != 0);
-    (void)is_source_intact(query);
+    /* Table rows, arrival times and untagged rows of release 0.4 can repeat. */
+    if (is_source_intact(query) && into.has_equal_times &&
+        iql_call_count(plan) == 0 && !plan->has_subquery) {
+        iql_warn(query,
+                 "%.*s has rows with equal tags and time; the copy keeps only "
+                 "the last value of each field",
+                 IQL_SHOWN(name));
+    }
     (void)row_delivery_close(&into.delivery, &query->control.fault);
     series_builder_free(&into.builder);
     qres_buffer_free(&into.key);
@@ -273,7 +286,7 @@ uint64_t iql_store_result(struct iql_query *query,
     return count;
 }
 
-/* A rename must not drop the rollups of expired rows, which no copy has. */
+/* A rename must not drop rows or rollups that the copy lacks. */
 static void stop_before_deletion(struct iql_query *query,
                                  const struct iql_statement *later) {
     for (; later != NULL && query->warnings.count != 0; later = later->next) {

@@ -163,6 +163,16 @@ def rollups_of_expired_rows_are_not_dropped(node):
     assert command(node.state, "SELECT count(v) FROM a")[0][1] == 100
 
 
+def rows_with_equal_times_are_not_dropped(node):
+    assert node.record(f"time,v\n{T0},1\n{T0},2\n", *QUIET) == 0
+    start(node, f"a,k=x v=1\na,k=x v=2\nc,k=x v=1 {T0}\nc,k=y v=2 {T0}").stop()
+    rename = "SELECT * INTO b FROM {0} GROUP BY *; DROP MEASUREMENT {0}"
+    for name in "ax":
+        assert "equal tags and time" in command(node.state, rename.format(name))
+        assert len(command(node.state, f"SELECT v FROM {name}")) == 2
+    assert command(node.state, rename.format("c")) == []
+
+
 def one_namespace_keeps_its_raw_rows(node):
     frozen = ROOT / "tests/compat/released/0.4/stored/recorder/state.tar.gz"
     with tarfile.open(frozen) as archive:
@@ -334,6 +344,7 @@ CASES = [
     changes_require_the_writers_token,
     a_damaged_source_is_not_renamed,
     rollups_of_expired_rows_are_not_dropped,
+    rows_with_equal_times_are_not_dropped,
     one_namespace_keeps_its_raw_rows,
     the_stream_of_a_source_is_no_target,
     malformed_batches_are_refused,
