@@ -104,7 +104,7 @@ static void run_statement(struct iql_query *query,
     name_table_free(&query->warnings);
 }
 
-/* A copy of years of rows must not stop halfway at the limit for queries. */
+/* A large copy or deletion must not stop halfway at the limit for queries. */
 static void prepare_changes(struct iql_query *query,
                             const struct iql_statement *statement) {
     const struct influxql_request *request = query->request;
@@ -113,7 +113,7 @@ static void prepare_changes(struct iql_query *query,
     for (; statement != NULL && !request->is_read_only && iql_is_ok(query);
          statement = statement->next) {
         has_change |= statement->access != IQL_READS;
-        if (statement->target != NULL) {
+        if (statement->access == IQL_CHANGES) {
             query->control.timeout_s = 0;
         }
     }

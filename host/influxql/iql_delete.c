@@ -159,14 +159,58 @@ static void refuse_field_names(struct delete_plan *plan) {
 
 /* ---- execution ---------------------------------------------------------- */
 
+/*
+ * Whether the statement selects a measurement only as a part of its database,
+ * and neither by name nor by a tag that the rows must have.
+ */
+static bool selects_by_database(struct delete_plan *plan,
+                                struct qres_cell measurement) {
+    const struct iql_statement *statement = plan->statement;
+
+    for (const struct iql_source *source = statement->sources; source != NULL;
+         source = source->next) {
+        if (source->measurement->kind == IQL_NAME &&
+            iql_selects(plan->query, source->measurement, measurement)) {
+            return false;
+        }
+    }
+    return iql_catalog_database(plan->query, statement)[0] != '\0' &&
+           (statement->condition == NULL ||
+            select_deleted_key(plan, qres_cell_of("")));
+}
+
+/* Emptying or trimming a database must keep the rows of other sources. */
+static void add_deleted_measurement(struct delete_plan *plan,
+                                    struct qres_cell measurement) {
+    struct iql_query *query = plan->query;
+    bool keeps_shared = selects_by_database(plan, measurement);
+    struct name_table streams = {0};
+
+    iql_catalog_streams(query, plan->statement, measurement, &streams);
+    for (uint32_t i = 0; i < streams.count && iql_is_ok(query); i++) {
+        struct qres_cell stream = name_table_at(&streams, i);
+        struct stream_owner owner;
+
+        if (keeps_shared &&
+            stream_owner_read(plan->deletion.state, (const char *)stream.text,
+                              &owner, &query->control.fault) == QRES_OK &&
+            owner.database[0] == '\0') {
+            iql_warn(query, "streams that all databases share were skipped; to "
+                            "delete their rows, name each measurement in FROM");
+        } else {
+            (void)iql_add_name(query, &plan->streams, stream);
+        }
+    }
+    name_table_free(&streams);
+}
+
 static void list_deleted_streams(struct delete_plan *plan) {
     struct name_table measurements = {0};
 
     iql_catalog_find(plan->query, plan->statement, &measurements);
     for (uint32_t i = 0; i < measurements.count && iql_is_ok(plan->query);
          i++) {
-        iql_catalog_streams(plan->query, plan->statement,
-                            name_table_at(&measurements, i), &plan->streams);
+        add_deleted_measurement(plan, name_table_at(&measurements, i));
     }
     name_table_free(&measurements);
 }

@@ -5,6 +5,7 @@ Usage: test_delete.py BUILD [STRIDE] [CASE...]. Prints TAP. With a STRIDE of 1,
 every kind of fault hits every I/O call.
 """
 
+import fcntl
 import json
 import shutil
 import sys
@@ -123,6 +124,35 @@ def doubtful_statements_delete_nothing(node):
         == 403
     )
     assert cells(server, "SELECT count(n) FROM /./") == [2, 2]
+    server.stop()
+
+
+def emptying_a_database_keeps_shared_streams(node):
+    server = Influx(node, *QUIET)
+    write(server, ["m,id=a n=1 1", "m n=2 2"])
+    for text in (
+        "DELETE WHERE time < now()",
+        "DROP SERIES FROM /.*/",
+        "DELETE WHERE id != 'b'",
+    ):
+        write(server, ["m n=3 3"], "db=a")
+        assert "were skipped" in send(server, text, db="a").text
+        assert cells(server, "SELECT n FROM m") == [1, 2]
+    assert cells(server, "DELETE WHERE id = 'a'; SELECT n FROM m", db="a") == [2]
+    assert cells(server, "DELETE FROM m; SELECT n FROM m", db="a") == []
+    server.stop()
+
+
+def deletions_outlast_the_query_limit(node):
+    server = Influx(node, *QUIET, "--max-query-seconds", "1")
+    write(server, ["m n=1 1", "o n=1 1"])
+    path = node.state / "deletes/.lock"
+    path.parent.mkdir(exist_ok=True)
+    with ThreadPoolExecutor() as pool, path.open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_SH)  # as a backup does
+        answer = pool.submit(cells, server, "DELETE FROM m; DELETE FROM o")
+        time.sleep(1.5)
+    assert answer.result() == [] and not numbers(node.state, "m, o")
     server.stop()
 
 
@@ -383,6 +413,8 @@ if __name__ == "__main__":
             [
                 *([answers_match_influxdb] if shutil.which("influxd") else []),
                 doubtful_statements_delete_nothing,
+                emptying_a_database_keeps_shared_streams,
+                deletions_outlast_the_query_limit,
                 later_rows_stay_and_logged_rows_do_not_return,
                 readers_and_writers_continue,
                 rollups_follow_also_after_expiry,
