@@ -87,11 +87,14 @@ static struct listed_entry describe_entry(const char *path, size_t index) {
 /* Loggers use any extension, so only those of other content are listed. */
 static bool may_name_table(const char *name) {
     static const char *const others[] = {
-        "~",    ".bak",  ".tmp", ".temp", ".part",   ".lock",   ".qres-tail",
-        ".md",  ".rst",  ".pdf", ".png",  ".jpg",    ".jpeg",   ".svg",
-        ".py",  ".pyc",  ".sh",  ".sql",  ".ipynb",  ".html",   ".qprior",
-        ".ini", ".conf", ".cfg", ".toml", ".yaml",   ".yml",    ".md5",
-        ".crc", ".swp",  ".r",   ".docx", ".sha256", ".duckdb", ".crdownload"};
+        "~",         ".bak",       ".tmp",    ".temp",   ".part",
+        ".lock",     ".qres-tail", ".md",     ".rst",    ".pdf",
+        ".png",      ".jpg",       ".jpeg",   ".svg",    ".py",
+        ".pyc",      ".sh",        ".sql",    ".ipynb",  ".html",
+        ".qprior",   ".ini",       ".conf",   ".cfg",    ".toml",
+        ".yaml",     ".yml",       ".md5",    ".crc",    ".swp",
+        ".r",        ".docx",      ".sha256", ".duckdb", ".crdownload",
+        ".qres.cuts"};
     size_t size = strlen(name);
 
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {

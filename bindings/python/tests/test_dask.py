@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 import unittest
+import warnings
 from pathlib import Path
 from unittest import mock
 
@@ -168,6 +169,20 @@ def test_series_of_a_running_recorder(directory):
     part = qres.read_dask(directory / "archive/air", ["n"], start="2025-02-02",
                           stop="2025-02-03", filters=[("room", "==", "r0")])
     assert part.npartitions == 1 and list(computed(part)["n"]) == [*range(768, 792, 3)]
+
+
+def test_deleted_rows(directory):
+    for stream, text in (("table", "time,n\n1735689600,1\n1735689601,2\n"),
+                         ("lines", "air,k=a n=1 1735689600\nair,k=a n=2 1735689601\n")):
+        with recorder(directory, stream) as process:
+            process.stdin.write(text)
+    command("query", "--state", directory, "--influxql",
+            "DELETE WHERE time = 1735689600s")
+    for source in ("air", "table", "table/*"):
+        with warnings.catch_warnings():
+            warnings.filterwarnings("error", ".*cuts")
+            frame = qres.read_dask(directory / "archive" / source)
+        assert list(computed(frame)["n"]) == [2]
 
 
 def test_central_archive_of_several_sites(directory):
