@@ -87,14 +87,11 @@ static struct listed_entry describe_entry(const char *path, size_t index) {
 /* Loggers use any extension, so only those of other content are listed. */
 static bool may_name_table(const char *name) {
     static const char *const others[] = {
-        "~",         ".bak",       ".tmp",    ".temp",   ".part",
-        ".lock",     ".qres-tail", ".md",     ".rst",    ".pdf",
-        ".png",      ".jpg",       ".jpeg",   ".svg",    ".py",
-        ".pyc",      ".sh",        ".sql",    ".ipynb",  ".html",
-        ".qprior",   ".ini",       ".conf",   ".cfg",    ".toml",
-        ".yaml",     ".yml",       ".md5",    ".crc",    ".swp",
-        ".r",        ".docx",      ".sha256", ".duckdb", ".crdownload",
-        ".qres.cuts"};
+        "~",    ".bak",  ".tmp", ".temp", ".part",   ".lock",   ".qres-tail",
+        ".md",  ".rst",  ".pdf", ".png",  ".jpg",    ".jpeg",   ".svg",
+        ".py",  ".pyc",  ".sh",  ".sql",  ".ipynb",  ".html",   ".qprior",
+        ".ini", ".conf", ".cfg", ".toml", ".yaml",   ".yml",    ".md5",
+        ".crc", ".swp",  ".r",   ".docx", ".sha256", ".duckdb", ".crdownload"};
     size_t size = strlen(name);
 
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
@@ -158,6 +155,18 @@ static bool belongs_to_recorder(const char *path, bool is_remote) {
     free(paths[0]);
     free(paths[1]);
     return is_found;
+}
+
+/* Of a deletion in a day file (spec/deletion.md 3.2): DAY.qres.cuts or .N~ */
+static bool belongs_to_deletion(const char *name) {
+    const char *rest = strstr(name, ".qres.");
+
+    if (rest == NULL) {
+        return false;
+    }
+    rest += strlen(".qres.");
+    return strcmp(rest, "cuts") == 0 ||
+           strcmp(rest + strspn(rest, "0123456789"), "~") == 0;
 }
 
 /* Appends the subdirectories to `queue`. True also if it cannot tell. */
@@ -321,7 +330,8 @@ static int collect_entries(const struct dataset_listing *listing,
         bool is_filtered = listing->origin >= DATASET_DIRECTORY;
         struct stat status;
 
-        if (is_filtered && name[0] == '.') {
+        if ((is_filtered && name[0] == '.') ||
+            (listing->origin != DATASET_LIST && belongs_to_deletion(name))) {
             continue;
         }
         if (is_filtered && (listing->is_remote ? strchr(name, '/') != NULL
