@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "database_files.h"
+#include "checked_file.h"
 #include "state_file.h"
 
 #ifdef __APPLE__
@@ -67,7 +67,7 @@ int continuous_list_parse(struct continuous_list *list,
     if (text->data == NULL) {
         return QRES_OK;
     }
-    if (!database_text_unseal(&body) ||
+    if (!checked_file_unseal(&body) ||
         strcmp(state_file_line(text, &at), title) != 0) {
         return QRES_E_DATA;
     }
@@ -122,7 +122,7 @@ static int print_continuous_file(const struct continuous_list *list,
                                        query->done_ns, query->ahead_ns)
                     : state_file_print(text, "%s\n", query->text));
     }
-    return database_text_seal(text);
+    return checked_file_seal(text);
 }
 
 static int write_continuous_file(const struct continuous_list *list,

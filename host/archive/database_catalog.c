@@ -11,7 +11,6 @@
 #include "archive.h"
 #include "database_files.h"
 #include "dir_list.h"
-#include "qres/hash.h"
 #include "state_file.h"
 #include "time_ranges.h"
 
@@ -19,27 +18,8 @@
 #define CATALOG_SEPARATE  "qres databases 1 separate"
 #define CATALOG_SHARED    "qres databases 1 shared"
 #define CATALOG_WORD_MAX  5
-#define SEAL_LINE_FORMAT  "%08" PRIx32 "\n"
-#define SEAL_LINE_SIZE    9
 
 /* ---- text --------------------------------------------------------------- */
-
-int database_text_seal(struct qres_buffer *text) {
-    return state_file_print(text, SEAL_LINE_FORMAT,
-                            qres_crc32c(0, text->data, text->size));
-}
-
-bool database_text_unseal(struct qres_cell *text) {
-    char expected[SEAL_LINE_SIZE + 1];
-
-    if (text->size <= SEAL_LINE_SIZE) {
-        return false;
-    }
-    text->size -= SEAL_LINE_SIZE;
-    (void)snprintf(expected, sizeof expected, SEAL_LINE_FORMAT,
-                   qres_crc32c(0, text->text, text->size));
-    return memcmp(expected, text->text + text->size, SEAL_LINE_SIZE) == 0;
-}
 
 bool database_name_decode(const char *word, char name[DATABASE_NAME_SIZE]) {
     char escaped[STREAM_NAME_SIZE];
@@ -109,9 +89,11 @@ int database_catalog_add(struct database_catalog *catalog, const char *database,
         entry = &catalog->databases.items[catalog->databases.count - 1];
         return ARRAY_PUSH(&entry->policies, *policy);
     }
-    return database_find_policy(entry, policy->name) != NULL
-               ? QRES_OK
-               : ARRAY_PUSH(&entry->policies, *policy);
+    RETURN_IF_ERROR(ARRAY_RESERVE(&entry->policies, 1));
+    if (database_find_policy(entry, policy->name) == NULL) {
+        entry->policies.items[entry->policies.count++] = *policy;
+    }
+    return QRES_OK;
 }
 
 void database_catalog_free(struct database_catalog *catalog) {
@@ -177,7 +159,7 @@ int database_catalog_parse(struct database_catalog *catalog,
     char *line;
     int result;
 
-    if (!database_text_unseal(&text) || text.text[text.size - 1] != '\n') {
+    if (!checked_file_unseal(&text) || text.text[text.size - 1] != '\n') {
         return QRES_E_DATA;
     }
     RETURN_IF_ERROR(qres_buffer_put(&lines, text.text, text.size));
@@ -327,7 +309,7 @@ int database_catalog_print(const struct database_catalog *catalog,
     for (size_t i = 0; i < catalog->databases.count; i++) {
         RETURN_IF_ERROR(print_database(text, &catalog->databases.items[i]));
     }
-    return database_text_seal(text);
+    return checked_file_seal(text);
 }
 
 int database_catalog_save(const struct database_catalog *catalog,

@@ -6,12 +6,8 @@
 #ifndef QRES_DATABASE_FILES_H
 #define QRES_DATABASE_FILES_H
 
+#include "checked_file.h"
 #include "databases.h"
-
-/* Appends the checksum line. Returns 0 or QRES_E_MEMORY. */
-int database_text_seal(struct qres_buffer *text);
-/* Removes the checksum line. False if it does not match. */
-bool database_text_unseal(struct qres_cell *text);
 
 /* False unless `word` is the escaped form of a name. */
 bool database_name_decode(const char *word, char name[DATABASE_NAME_SIZE]);

@@ -71,7 +71,7 @@ static bool is_stream_vacant(const char *state, const char *stream) {
 bool stream_owner_parse(struct qres_cell text, struct stream_owner *owner) {
     size_t skipped = strlen(OWNER_HEADER);
 
-    return text.size < STATE_PATH_SIZE && database_text_unseal(&text) &&
+    return text.size < STATE_PATH_SIZE && checked_file_unseal(&text) &&
            text.size > skipped &&
            memcmp(text.text, OWNER_HEADER, skipped) == 0 &&
            parse_qualifier(STATE_PATH("%.*s", (int)(text.size - skipped - 1),
@@ -157,7 +157,7 @@ static int write_owner(const char *state, const char *stream,
     print_qualifier(owner, qualifier);
     result =
         state_file_print(&text, OWNER_HEADER "%s\n", qualifier) == QRES_OK &&
-                database_text_seal(&text) == QRES_OK
+                checked_file_seal(&text) == QRES_OK
             ? state_file_cache(STATE_PATH(STREAM_OWNER_PATH, state, stream),
                                qres_buffer_view(&text), 0, fault)
             : fault_memory(fault);

@@ -7,8 +7,7 @@
 
 #include <inttypes.h>
 
-#include "qres/bits.h"
-#include "qres/hash.h"
+#include "checked_file.h"
 
 #define LIST_HEADER "qres backup 1 "
 #define LIST_NUMBER "%" PRIx64 " "
@@ -80,10 +79,8 @@ static int parse_list_record(struct backup_list *list, const char *at) {
 
 int backup_list_parse(struct backup_list *list, struct qres_cell bytes) {
     const char *at = (const char *)bytes.text;
-    size_t size = bytes.size > 4 ? bytes.size - 4 : 0;
 
-    if (size == 0 || at[size - 1] != '\0' ||
-        qres_load32(bytes.text + size) != qres_crc32c(0, bytes.text, size)) {
+    if (!checked_file_unseal(&bytes) || at[bytes.size - 1] != '\0') {
         return QRES_E_DATA;
     }
     if (strncmp(at, LIST_HEADER, strlen(LIST_HEADER)) != 0) {
@@ -95,7 +92,7 @@ int backup_list_parse(struct backup_list *list, struct qres_cell bytes) {
         !take_list_number(&at, &list->group)) {
         return QRES_E_DATA;
     }
-    while ((at += strlen(at) + 1) != (const char *)bytes.text + size) {
+    while ((at += strlen(at) + 1) != (const char *)bytes.text + bytes.size) {
         RETURN_IF_ERROR(parse_list_record(list, at));
     }
     return QRES_OK;
@@ -103,8 +100,6 @@ int backup_list_parse(struct backup_list *list, struct qres_cell bytes) {
 
 int backup_list_format(const struct backup_list *list,
                        struct qres_buffer *out) {
-    uint8_t sum[4];
-
     RETURN_IF_ERROR(state_file_print(
         out, LIST_HEADER LIST_NUMBER LIST_NUMBER LIST_NUMBER "%c", list->time_s,
         list->user, list->group, 0));
@@ -123,8 +118,7 @@ int backup_list_format(const struct backup_list *list,
             out, "p %s%c", (const char *)name_table_at(&list->problems, i).text,
             0));
     }
-    qres_store32(sum, qres_crc32c(0, out->data, out->size));
-    return qres_buffer_put(out, sum, sizeof sum);
+    return checked_file_seal(out);
 }
 
 int backup_list_read(struct backup_list *list, const char *root,

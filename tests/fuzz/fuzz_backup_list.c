@@ -5,9 +5,8 @@
  * names nothing outside the backup, and is accepted when written again.
  */
 #include "backup_list.h"
+#include "checked_file.h"
 #include "fuzz.h"
-#include "qres/bits.h"
-#include "qres/hash.h"
 
 static void check_list(const struct backup_list *list) {
     struct qres_buffer bytes = {0};
@@ -28,18 +27,14 @@ static void check_list(const struct backup_list *list) {
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct backup_list list = {0};
-    uint8_t *bytes = size != 0 ? malloc(size + 4) : NULL;
+    struct qres_buffer bytes = {0};
 
-    if (bytes == NULL) {
-        return 0;
-    }
-    memcpy(bytes, data, size);
-    qres_store32(bytes + size, qres_crc32c(0, data, size));
-    if (backup_list_parse(&list, (struct qres_cell){bytes, size + 4}) ==
-        QRES_OK) {
+    if (size != 0 && qres_buffer_put(&bytes, data, size) == QRES_OK &&
+        checked_file_seal(&bytes) == QRES_OK &&
+        backup_list_parse(&list, qres_buffer_view(&bytes)) == QRES_OK) {
         check_list(&list);
     }
     backup_list_free(&list);
-    free(bytes);
+    qres_buffer_free(&bytes);
     return 0;
 }

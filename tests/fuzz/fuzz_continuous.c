@@ -5,7 +5,7 @@
  * a definition does not change when it is parsed and printed a second time.
  */
 #include "continuous_list.h"
-#include "database_files.h"
+#include "checked_file.h"
 #include "fuzz.h"
 #include "iql_continuous.h"
 #include "iql_print.h"
@@ -46,7 +46,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         int result;
 
         FUZZ_REQUIRE(qres_buffer_put(&list.text, data, size) == QRES_OK);
-        FUZZ_REQUIRE(database_text_seal(&list.text) == QRES_OK);
+        FUZZ_REQUIRE(checked_file_seal(&list.text) == QRES_OK);
         result = continuous_list_parse(&list, &list.text, is_runs != 0);
         FUZZ_REQUIRE(result == QRES_OK || result == QRES_E_DATA);
         for (size_t i = 0; i < list.queries.count; i++) {

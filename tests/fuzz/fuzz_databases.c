@@ -47,7 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     try_typed_name(typed);
     try_catalog((struct qres_cell){data, size});
     if (size != 0 && qres_buffer_put(&sealed, data, size) == QRES_OK &&
-        database_text_seal(&sealed) == QRES_OK) {
+        checked_file_seal(&sealed) == QRES_OK) {
         try_catalog(qres_buffer_view(&sealed));
     }
     qres_buffer_free(&sealed);
