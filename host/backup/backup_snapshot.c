@@ -1,7 +1,8 @@
 /*
  * backup_snapshot.c: reads a state directory consistently while it changes.
  *
- * Module: backup. Spec: spec/backup_format.md 3. A busy directory is never at rest as
+ * Module: backup. Spec: spec/backup_format.md 3.
+ * A busy directory is never at rest as
  * a whole, but each of its streams often is. The snapshot therefore consists of
  * units, which are read optimistically and again if they have changed.
  */

@@ -1,7 +1,8 @@
 /*
  * backup_target.c: replaces the content of a directory atomically.
  *
- * Module: backup. Spec: spec/backup_format.md 4. It requires only renames and syncs:
+ * Module: backup. Spec: spec/backup_format.md 4.
+ * It requires only renames and syncs:
  * the list keeps the modes and times that a file system may lack.
  */
 #include "backup_target.h"

@@ -230,7 +230,10 @@ class World:
 
     @staticmethod
     def creation(database):
-        return f"CREATE DATABASE {database}; CREATE RETENTION POLICY r ON {database} DURATION INF REPLICATION 1"
+        return (
+            f"CREATE DATABASE {database}; "
+            f"CREATE RETENTION POLICY r ON {database} DURATION INF REPLICATION 1"
+        )
 
     def write_points(self):
         """Full hours get rollups, and the few distinct times cause corrections."""
