@@ -314,14 +314,14 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "restored.\n"
          "Exits with status 1 if the state directory is damaged or has lost "
          "data. An earlier backup then stays unchanged.",
-         1, 1, "qres backup --state /var/lib/qres /mnt/usb/qres\n"},
+         1, 1, "qres backup --state data copy\n"},
     [COMMAND_RESTORE] =
         {"restore", "BACKUP",
          "restore a recorder's state directory from a backup",
          "Verifies every file of BACKUP and copies it to the state directory, "
          "which must be empty or missing. BACKUP is not changed. Exits with "
          "status 1 if a file is damaged or missing.",
-         1, 1, "qres restore --state /var/lib/qres /mnt/usb/qres\n"},
+         1, 1, "qres restore --state restored copy\n"},
     [COMMAND_SWARM] =
         {"swarm", "ACTION [NAME|FILE|FOLDER]",
          "create a swarm, or average a model through it",
