@@ -12,7 +12,9 @@
 int day_manifest_missing(const char *state, const char *stream,
                          uint32_t first_day, uint32_t last_day,
                          struct string_array *missing);
-/* Adds the present files. If it `accepts` their loss, drops the missing ones. */
+/*
+ * Adds the present files. If it `accepts` their loss, drops the missing ones.
+ */
 int day_manifest_update(const char *state, const char *stream, bool accepts,
                         struct fault *fault);
 /* Updates the manifest for a new STATE/archive/STREAM/FILE, if possible. */

@@ -41,7 +41,7 @@ static void note_failed_step(struct state_check *check, const char *name,
     }
 }
 
-static void add_finding(struct state_check *check, struct damage_list *list,
+static void push_report(struct state_check *check, struct damage_list *list,
                         struct damage_report report) {
     (void)fault_code(&check->fault, ARRAY_PUSH(list, report));
 }
@@ -53,7 +53,7 @@ static void add_unreadable(struct state_check *check, const char *name,
         damage_report_make(DAMAGE_UNREADABLE, name, damage->reason);
 
     report.reason[strcspn(report.reason, ";")] = '\0';
-    add_finding(check, &check->problems, report);
+    push_report(check, &check->problems, report);
 }
 
 /* ---- one file ----------------------------------------------------------- */
@@ -104,7 +104,7 @@ static bool repair_examined(struct state_check *check,
     }
     note_failed_step(check, examined_name(file), &fault);
     if (fault.result == QRES_OK && file->outcome[0] != '\0') {
-        add_finding(check, &check->repaired,
+        push_report(check, &check->repaired,
                     damage_report_make(DAMAGE_UNREADABLE, examined_name(file),
                                        file->outcome));
     }
@@ -112,7 +112,7 @@ static bool repair_examined(struct state_check *check,
 }
 
 /* Returns false if the file remains damaged. */
-static bool examine_file(struct state_check *check,
+static bool examine_path(struct state_check *check,
                          const struct file_kind *kind, const char *stream,
                          const char *path) {
     struct examined_file file = {check->state, stream, path, ""};
@@ -154,11 +154,11 @@ static void examine_sources(struct state_check *check,
         const struct catalog_file *file = &catalog->files.items[i];
 
         if (catalog_is_segment(file)) {
-            (void)examine_file(check, &segment_file_kind, catalog->stream,
+            (void)examine_path(check, &segment_file_kind, catalog->stream,
                                file->path);
-        } else if (examine_file(check, &tail_file_kind, catalog->stream,
+        } else if (examine_path(check, &tail_file_kind, catalog->stream,
                                 STATE_PATH("%s-tail", file->path))) {
-            (void)examine_file(check, &day_file_kind, catalog->stream,
+            (void)examine_path(check, &day_file_kind, catalog->stream,
                                file->path);
         }
     }
@@ -174,10 +174,10 @@ static void examine_rollups(struct state_check *check,
         if (path == NULL) {
             (void)fault_memory(&check->fault);
         } else if (file->retained_day != 0) {
-            (void)examine_file(check, &retained_file_kind, catalog->stream,
+            (void)examine_path(check, &retained_file_kind, catalog->stream,
                                path);
         } else if (file->size != 0 && !check->is_audit) {
-            (void)examine_file(check, &rollup_file_kind, catalog->stream, path);
+            (void)examine_path(check, &rollup_file_kind, catalog->stream, path);
         }
         free(path);
     }
@@ -244,9 +244,9 @@ static void examine_stream(struct state_check *check, const char *stream) {
     struct fault fault = {0};
 
     check->stream_count += !stream_name_is_internal(stream);
-    (void)examine_file(check, &tombstone_file_kind, stream,
+    (void)examine_path(check, &tombstone_file_kind, stream,
                        STATE_PATH(TOMBSTONES_PATH, check->state, stream));
-    (void)examine_file(check, &owner_file_kind, stream,
+    (void)examine_path(check, &owner_file_kind, stream,
                        STATE_PATH(STREAM_OWNER_PATH, check->state, stream));
     if (stream_catalog_read(&catalog, check->state, stream, &unlisted,
                             &unlisted) != QRES_OK &&
@@ -262,7 +262,7 @@ static void examine_stream(struct state_check *check, const char *stream) {
         update_manifests(check, &catalog, &fault);
     }
     for (size_t i = 0; i < missing.count; i++) {
-        add_finding(check,
+        push_report(check,
                     check->accepts_loss && fault.result == QRES_OK
                         ? &check->accepted
                         : &check->problems,
@@ -312,7 +312,7 @@ static int examine_log(void *context, const char *file, struct fault *fault) {
     struct state_check *check = context;
 
     (void)fault;
-    (void)examine_file(check, &log_file_kind, NULL,
+    (void)examine_path(check, &log_file_kind, NULL,
                        SHARED_LOG_PATH(check->state, file));
     return QRES_OK;
 }
@@ -344,7 +344,7 @@ static void settle_reports(struct state_check *check) {
         if (report->kind == DAMAGE_LOST
                 ? accepts
                 : damage_list_has(&check->known, report->kind, report->file)) {
-            add_finding(check, &ended, *report);
+            push_report(check, &ended, *report);
         }
     }
     if (may_write(check)) {
@@ -355,7 +355,7 @@ static void settle_reports(struct state_check *check) {
         if (now.items[i].kind == DAMAGE_LOST &&
             !damage_list_has(&check->problems, DAMAGE_LOST,
                              now.items[i].file)) {
-            add_finding(check,
+            push_report(check,
                         accepts && fault.result == QRES_OK ? &check->accepted
                                                            : &check->problems,
                         now.items[i]);
@@ -372,9 +372,9 @@ int state_check_run(struct state_check *check) {
         examine_logs(check);
     }
     examine_streams(check);
-    (void)examine_file(check, &catalog_file_kind, NULL,
+    (void)examine_path(check, &catalog_file_kind, NULL,
                        STATE_PATH(DATABASES_PATH, check->state));
-    (void)examine_file(check, &continuous_file_kind, NULL,
+    (void)examine_path(check, &continuous_file_kind, NULL,
                        STATE_PATH(CONTINUOUS_QUERIES_PATH, check->state));
     (void)backup_verify(check->state, &check->problems, &check->fault);
     settle_reports(check);

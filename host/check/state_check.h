@@ -11,7 +11,9 @@
 /* Zeroed except for `state`, it verifies everything and writes nothing. */
 struct state_check {
     const char *state;
-    /* For maintenance: verifies a share of the files, and records the result. */
+    /*
+     * For maintenance: verifies a share of the files, and records the result.
+     */
     bool is_audit;
     bool skips_tables; /* for a backup, which verifies those that it copies */
     bool repairs;

@@ -100,7 +100,7 @@ if(http_server)
     kills_lose_and_duplicate_nothing)
   recorder_test(check GROUP extended COST 20)
   long_recorder_test(check durability test_check.py 1
-    interrupted_repair_destroys_and_hides_nothing)
+    interrupted_repair_destroys_and_hides_nothing crashes_are_no_loss)
   if(pcre2)
     recorder_test(backup GROUP extended ARGS 9)
     long_recorder_test(backup backup test_backup.py 1)

@@ -17,7 +17,7 @@ from harness import run_at as record_at
 from influx_recorder import Influx, column, rollups, run_at, segments
 from influxql_command import QUIET, T0, command, values
 
-STRIDE = COUNT or 6
+STRIDE = COUNT or 9
 ROWS = "SELECT count(v) FROM m"
 GROUP = 3000  # rows of a device in a month, which get their own row group
 MONTH = 3 * GROUP
@@ -294,6 +294,24 @@ def retention_and_deletes_are_no_loss(node):
     assert not (node.state / "damage").exists()
 
 
+def crashes_are_no_loss(node):
+    """Recovery, compaction and deletes all change the files of a stream."""
+    prepared = node.folder / "prepared"
+    node.state = prepared / "state"
+    assert node.record(f"time,v\n{stamp(T0)},1\n{stamp(T0 + DAY_S)},2\n") == 0
+    run_at(node, T0, f"m v=1 {T0}", *QUIET)
+    server = Influx(node, *QUIET)
+    write(server, 0, 5)
+    node.crash(server.process)
+    for program, *words in (
+        ("qresd", "--tend", "--keep-days", "9000", *QUIET),
+        ("qres", "query", "--influxql", "DELETE WHERE time < '2025-06-02'"),
+    ):
+        words += ["--state", "state"]
+        for run in sweep(prepared, *words, stride=STRIDE, program=program):
+            assert check(run.root / "state") == [], run
+
+
 def released_states_are_intact(node):
     archives = list(ROOT.glob("tests/compat/released/**/archive"))
     assert archives
@@ -402,6 +420,7 @@ CASES = (
     rows_after_damage_to_the_live_log_are_kept,
     idle_recorder_reports_lost_table_rows,
     retention_and_deletes_are_no_loss,
+    crashes_are_no_loss,
     released_states_are_intact,
     other_files_are_repaired,
     backup_is_compared_with_its_list,

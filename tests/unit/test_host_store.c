@@ -441,6 +441,7 @@ static void months_merge_around_interrupted_checkpoints(void **state) {
 
             if (list.segments[i].first_sequence >= 4 * (uint64_t)round &&
                 written++ != 0) {
+                expect_success(segment_list_forget(&list, &fault), &fault);
                 assert_int_equal(unlink(path), 0);
             }
             free(path);

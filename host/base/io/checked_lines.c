@@ -6,6 +6,7 @@
 #include "checked_lines.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <unistd.h>
 
@@ -51,10 +52,35 @@ int checked_lines_read(const char *path, struct string_array *lines,
     return fault_code(fault, result);
 }
 
+static int format_checked_lines(const struct string_array *lines,
+                                struct qres_buffer *text) {
+    for (size_t i = 0; i < lines->count; i++) {
+        RETURN_IF_ERROR(state_file_print(text, "%08" PRIx32 " %s\n",
+                                         sum_line(lines->items[i]),
+                                         lines->items[i]));
+    }
+    return QRES_OK;
+}
+
+bool checked_lines_shrink(const char *path, const struct string_array *lines) {
+    struct qres_buffer text = {0};
+    int file = open(path, O_WRONLY | O_CLOEXEC);
+    bool is_done = file >= 0 && format_checked_lines(lines, &text) == QRES_OK &&
+                   file_write_at(file, text.data, text.size, 0) &&
+                   ftruncate(file, (off_t)text.size) == 0 &&
+                   folder_sync_file(file) == 0 && folder_sync(path) == 0;
+
+    if (file >= 0) {
+        (void)close(file);
+    }
+    qres_buffer_free(&text);
+    return is_done;
+}
+
 int checked_lines_write(const char *path, const struct string_array *lines,
                         bool is_durable, struct fault *fault) {
     struct qres_buffer text = {0};
-    int result = QRES_OK;
+    int result;
 
     if (lines->count == 0) {
         return ((unlink(path) == 0 || errno == ENOENT) &&
@@ -64,10 +90,7 @@ int checked_lines_write(const char *path, const struct string_array *lines,
                    : fault_system(fault,
                                   STATE_PATH("%.120s: cannot remove", path));
     }
-    for (size_t i = 0; i < lines->count && result == QRES_OK; i++) {
-        result = state_file_print(&text, "%08" PRIx32 " %s\n",
-                                  sum_line(lines->items[i]), lines->items[i]);
-    }
+    result = format_checked_lines(lines, &text);
     if (result == QRES_OK) {
         result =
             is_durable

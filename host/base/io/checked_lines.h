@@ -22,5 +22,7 @@ int checked_lines_read(const char *path, struct string_array *lines,
 /* Replaces the file atomically, or removes it if there are no lines. */
 int checked_lines_write(const char *path, const struct string_array *lines,
                         bool is_durable, struct fault *fault);
+/* Durably overwrites a longer file in place, which needs no free space. */
+bool checked_lines_shrink(const char *path, const struct string_array *lines);
 
 #endif

@@ -29,6 +29,9 @@
 #define FIRST_SIZE_MAX ((size_t)4 << 20)
 #define COMMIT_MAX     ((size_t)1 << 20) /* bounds the memory */
 
+/* A network file system changes the modification time with each sync. */
+#define FALSE_HINTS_MAX 8
+
 static int write_failed(struct fault *fault) {
     return fault_system(fault, "cannot write the write-ahead log");
 }
@@ -54,7 +57,7 @@ static uint64_t read_modified_ns(const struct shared_log_writer *log) {
 }
 
 bool shared_log_is_touched(const struct shared_log_writer *log) {
-    return log->path != NULL &&
+    return log->path != NULL && log->false_hint_count < FALSE_HINTS_MAX &&
            (log->is_suspect || read_modified_ns(log) != log->modified_ns);
 }
 
@@ -129,6 +132,7 @@ bool shared_log_is_lost(struct shared_log_writer *log) {
     if (shared_log_is_touched(log)) {
         log->modified_ns = read_modified_ns(log);
         log->is_suspect = !has_all_records(log);
+        log->false_hint_count += !log->is_suspect;
     }
     return log->is_suspect || !folder_has_file(log->fd, log->path) ||
            (log->size > RING &&
@@ -414,6 +418,7 @@ int shared_log_release(struct shared_log_writer *log,
         }
     }
     log->begin = *mark;
+    log->false_hint_count = 0;
     /* An empty ring starts again, so that a quiet recorder's stays small. */
     if (log->begin.number == log->end.number && log->staged_count == 0) {
         log->begin.offset = log->end.offset = RING;

@@ -32,6 +32,7 @@ struct shared_log_writer {
     size_t staged_offset; /* where a failed commit wrote them; otherwise 0 */
     uint64_t modified_ns; /* of the file, after the last own write */
     bool is_suspect;      /* another program wrote to it before that */
+    unsigned false_hint_count; /* of those two, since the last checkpoint */
 };
 
 /* Creates and locks a new log in STATE/wal. Returns 0 or QRES_E_IO. */

@@ -22,7 +22,9 @@ struct damage_watch {
 void damage_watch_update(struct damage_watch *watch, const char *state);
 size_t damage_watch_count(const struct damage_watch *watch,
                           enum damage_kind kind);
-/* For maintenance. Without a recorder that `is_watching`, it logs the result. */
+/*
+ * For maintenance. Without a recorder that `is_watching`, it logs the result.
+ */
 void damage_audit(const char *state, bool is_watching);
 
 #endif

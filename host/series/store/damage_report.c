@@ -146,8 +146,8 @@ static int change_reports(struct damage_list *list,
     return QRES_OK;
 }
 
-static int write_reports(const struct damage_list *list, const char *state,
-                         struct fault *fault) {
+static int write_damage_list(const struct damage_list *list, const char *state,
+                             struct fault *fault) {
     struct string_array lines = {0};
     int result = QRES_OK;
 
@@ -185,7 +185,7 @@ int damage_list_update(const char *state, const struct damage_list *found,
             break;
         }
         if (lock >= 0) {
-            result = write_reports(&list, state, fault);
+            result = write_damage_list(&list, state, fault);
             break;
         }
         result = lock = state_file_lock(

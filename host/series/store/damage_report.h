@@ -35,7 +35,9 @@ struct damage_report {
 
 ARRAY_STRUCT(damage_list, struct damage_report);
 
-/* Gets either the error of a skipped part, or a missing file or earlier loss. */
+/*
+ * Gets either the error of a skipped part, or a missing file or earlier loss.
+ */
 typedef void damage_callback(void *context, const struct fault *error,
                              const struct damage_report *loss);
 

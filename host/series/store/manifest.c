@@ -45,13 +45,14 @@ int manifest_write(const char *path, struct string_array *names,
     return checked_lines_write(path, names, has_missing, fault);
 }
 
-/* Retention has to work on a full disk, where only the removal succeeds. */
+/* Retention has to work on a full disk, where no new file can be written. */
 int manifest_reduce(const char *path, const struct string_array *missing,
                     struct fault *fault) {
-    return missing->count != 0 &&
-                   checked_lines_write(path, missing, true,
-                                       &(struct fault){0}) == QRES_OK
-               ? QRES_OK
-               : checked_lines_write(path, &(struct string_array){0}, true,
-                                     fault);
+    if (missing->count != 0 &&
+        (checked_lines_write(path, missing, true, &(struct fault){0}) ==
+             QRES_OK ||
+         checked_lines_shrink(path, missing))) {
+        return QRES_OK;
+    }
+    return checked_lines_write(path, &(struct string_array){0}, true, fault);
 }

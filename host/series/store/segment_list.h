@@ -125,7 +125,9 @@ int segment_list_skip_to(struct segment_list *list, uint64_t end,
                          struct fault *fault);
 /* Under the lock: stops reporting the segments that are missing. */
 int segment_list_accept_loss(struct segment_list *list, struct fault *fault);
-/* Writes the list as the manifest. No other process may be changing segments. */
+/*
+ * Writes the list as the manifest. No other process may be changing segments.
+ */
 int segment_list_record(const struct segment_list *list, struct fault *fault);
 /* A writer's list first updates the manifest. */
 void segment_list_free(struct segment_list *list);
