@@ -263,7 +263,7 @@ async def use_dashboard(engine: Engine, scheme: str) -> None:
 
         query = partial(browser.post, url + "api/v1/query?db=home")
         assert (await browser.post(url + "write", data="door value=1")).status == 403
-        assert (await query(data={"q": "DELETE FROM door"})).status in (400, 403)
+        assert (await query(data={"q": "DELETE FROM door"})).status == 403
         count = {"q": "SELECT count(value) FROM door"}
         for headers in (
             {},
