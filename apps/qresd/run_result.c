@@ -61,7 +61,8 @@ static bool report_source(const struct source *source) {
     char name[STREAM_NAME_SIZE];
     bool has_loss = false;
 
-    stream_name_show(source->stream.config.name, name);
+    stream_name_list(source->stream.config.state, source->stream.config.name,
+                     name);
     add_stream(&tally, &source->stream);
     if (passed != 0) {
         news("%s: %llu row%s passed to the streams of measurements", name,

@@ -7,7 +7,9 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "state_file.h"
 #include "utf8.h"
 
 static const char hex_digits[] = "0123456789ABCDEF";
@@ -163,5 +165,19 @@ void stream_name_show(const char *stored, char out[STREAM_NAME_SIZE]) {
     if (!is_printable((const uint8_t *)out, size) ||
         !stream_name_resolve(out, resolved) || strcmp(resolved, stored) != 0) {
         (void)snprintf(out, STREAM_NAME_SIZE, "%s", stored);
+    }
+}
+
+void stream_name_list(const char *state, const char *stored,
+                      char out[STREAM_NAME_SIZE]) {
+    char qualified[STREAM_NAME_SIZE];
+    size_t size = stream_name_unescape(stored, out);
+
+    if (!is_qualified(out) || strchr(stored, '@') != NULL ||
+        !is_printable((const uint8_t *)out, size) ||
+        stream_name_is_internal(out) != stream_name_is_internal(stored) ||
+        !stream_name_resolve(out, qualified) ||
+        access(STATE_PATH("%s/archive/%s", state, qualified), F_OK) == 0) {
+        stream_name_show(stored, out);
     }
 }

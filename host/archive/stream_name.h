@@ -30,5 +30,11 @@ size_t stream_name_measurement(const char *stored, char out[STREAM_NAME_SIZE]);
 bool stream_name_resolve(const char *typed, char out[STREAM_NAME_SIZE]);
 /* The most readable name that resolves to `stored`, such as Küche. */
 void stream_name_show(const char *stored, char out[STREAM_NAME_SIZE]);
+/*
+ * The same for database_resolve_stream(): a measurement a@b@c keeps its @ signs
+ * unless a stream of a database has that name.
+ */
+void stream_name_list(const char *state, const char *stored,
+                      char out[STREAM_NAME_SIZE]);
 
 #endif

@@ -332,13 +332,22 @@ static bool is_shared_namespace(const char *state) {
     return !catalog.is_separate;
 }
 
+static bool has_plain_name(const char *state, const char *qualified) {
+    const char *plain =
+        STATE_PATH("%.*s", (int)strcspn(qualified, "@"), qualified);
+    struct stream_owner named;
+    struct stream_owner actual;
+
+    (void)stream_owner_read(state, qualified, &named, &(struct fault){0});
+    (void)stream_owner_read(state, plain, &actual, &(struct fault){0});
+    return is_same_owner(&named, &actual) ||
+           (actual.database[0] == '\0' && is_shared_namespace(state));
+}
+
 bool database_resolve_stream(const char *state, const char *typed,
                              char stream[STREAM_NAME_SIZE]) {
     char other[STREAM_NAME_SIZE];
     char suffix[sizeof ".hours"] = "";
-    struct stream_owner named;
-    struct stream_owner actual;
-    struct fault ignored = {0};
 
     if (!stream_name_resolve(typed, stream)) {
         return false;
@@ -354,16 +363,11 @@ bool database_resolve_stream(const char *state, const char *typed,
         const struct qres_cell literal = {(const uint8_t *)typed,
                                           strlen(typed) - strlen(suffix)};
 
-        (void)stream_owner_read(state, stream, &named, &ignored);
-        (void)snprintf(other, sizeof other, "%.*s", (int)strcspn(stream, "@"),
-                       stream);
-        (void)stream_owner_read(state, other, &actual, &ignored);
-        /* Otherwise a measurement may have @ signs in its own name. */
-        if (is_same_owner(&named, &actual) ||
-            (stream_name_escape(literal, other) &&
-             is_stream_present(state, other))) {
+        /* A measurement may have @ signs in its own name. */
+        if (stream_name_escape(literal, other) &&
+            is_stream_present(state, other)) {
             memcpy(stream, other, strlen(other) + 1);
-        } else if (actual.database[0] == '\0' && is_shared_namespace(state)) {
+        } else if (has_plain_name(state, stream)) {
             stream[strcspn(stream, "@")] = '\0';
         }
     }

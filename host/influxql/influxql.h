@@ -33,6 +33,8 @@ struct influxql_request {
     bool is_read_only; /* refuses all but SHOW, and SELECT without INTO */
     /* With it: skips CREATE DATABASE, which release 0.4 accepted by GET. */
     bool skips_creation;
+    /* With it: each stream is a measurement, under its listed name. */
+    bool names_streams;
     bool marks_floats;  /* writes 21.0 instead of 21 */
     unsigned timeout_s; /* 0: no limit, as for any request with INTO */
     uint64_t point_max; /* for each statement */

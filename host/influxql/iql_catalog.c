@@ -7,6 +7,9 @@
 #include "iql_catalog.h"
 
 #include <stdlib.h>
+#include <unistd.h>
+
+#include "state_file.h"
 
 #define PINNING_STREAM_MAX   4  /* of a measurement; bounds the open files */
 #define WHOLE_LOG_STREAM_MIN 16 /* for which the log is read only once */
@@ -200,6 +203,35 @@ static void search_source(struct stream_search *search,
     string_array_free(&streams);
 }
 
+/* The dashboard names streams as the status and the stream routes do. */
+static void search_listed_names(const struct stream_search *search,
+                                const struct iql_node *pattern) {
+    struct iql_query *query = search->query;
+    struct iql_streams *found = search->statement->streams;
+    const char *state = query->request->state;
+    struct string_array streams = {0};
+    char name[STREAM_NAME_SIZE];
+
+    if (pattern->kind != IQL_NAME) {
+        (void)database_list_streams(search->databases, "", NULL,
+                                    qres_cell_of(""), &streams,
+                                    &query->control.fault);
+    } else if (database_resolve_stream(state, (const char *)pattern->name.text,
+                                       name) &&
+               !stream_name_is_internal(name) &&
+               access(STATE_PATH("%s/archive/%s", state, name), F_OK) == 0) {
+        add_found_stream(query, found, pattern->name, name);
+    }
+    for (size_t i = 0; i < streams.count && iql_is_ok(query); i++) {
+        stream_name_list(state, streams.items[i], name);
+        if (iql_selects(query, pattern, qres_cell_of(name))) {
+            add_found_stream(query, found, qres_cell_of(name),
+                             streams.items[i]);
+        }
+    }
+    string_array_free(&streams);
+}
+
 void iql_catalog_find(struct iql_query *query, struct iql_statement *statement,
                       struct name_table *names) {
     struct stream_search search = {query, statement,
@@ -223,7 +255,11 @@ void iql_catalog_find(struct iql_query *query, struct iql_statement *statement,
         if (source->measurement->kind == IQL_NAME) {
             (void)iql_add_name(query, names, source->measurement->name);
         }
-        search_source(&search, source);
+        if (query->request->names_streams) {
+            search_listed_names(&search, source->measurement);
+        } else {
+            search_source(&search, source);
+        }
     }
     iql_add_names(query, names, &statement->streams->measurements);
 }

@@ -32,8 +32,8 @@ def put(server, parameters, value, time_s=T0, name="m"):
     assert response.status == 204, response.text
 
 
-def ask(server, text):
-    response = server.ask("POST", "/query?" + urlencode({"q": text}))
+def ask(server, text, route="/query?"):
+    response = server.ask("POST", route + urlencode({"q": text}))
     results = json.loads(response.text)["results"]
     assert not any("error" in each for each in results), results
     return [row for each in results[0].get("series", []) for row in each["values"]]
@@ -79,6 +79,25 @@ def each_policy_has_its_own_stream(node):
     assert table(node, "m@c@autogen") == []
     assert read(node.state, "b..m") == [14, 21]
     assert read(node.state, "m") == [12, 13, 14, 20, 21]
+
+
+def listed_names_select_one_stream(node):
+    server = Influx(node, *QUIET)
+    names = ["m", "m@b@Kü", "m%40b%40K%C3%BC", "a@b@c", "z", "z@@"]
+    put(server, "db=a", 0)
+    put(server, "db=b&rp=K%C3%BC", 1)
+    for value, name in enumerate(["m@b@Kü", *names[3:]], 2):
+        put(server, "", value, name=name)
+    metrics = server.ask("GET", "/metrics").text
+    dashboard = "/api/v1/query?names=streams&"
+    assert ask(server, "SHOW MEASUREMENTS", dashboard) == sorted([n] for n in names)
+    for value, name in enumerate(names):
+        assert f'stream="{name}"' in metrics, name
+        assert column(node, name, "v") == [str(value)], name
+        (row,) = ask(server, f'SELECT v FROM "{name}"', dashboard)
+        assert row[1] == value, name
+    assert server.ask("POST", dashboard + "q=DELETE+FROM+m").status == 403
+    server.stop()
 
 
 def dropping_spares_other_sources(node):
@@ -282,6 +301,7 @@ def first_writes_survive_faults(node):
 
 CASES = (
     each_policy_has_its_own_stream,
+    listed_names_select_one_stream,
     dropping_spares_other_sources,
     a_duration_is_the_retention,
     rollups_end_with_their_policy,

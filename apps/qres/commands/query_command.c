@@ -88,7 +88,7 @@ static enum exit_code list_streams(const char *state) {
 
         if (stream_name_is_stored(stream) &&
             !stream_is_dropped(&probe, state, stream)) {
-            stream_name_show(stream, name);
+            stream_name_list(state, stream, name);
             print_visible("%s\n", name);
             code = EXIT_CODE_DONE;
         }

@@ -376,6 +376,7 @@ static bool answer_influxql(char **words, bool is_packed) {
         .point_max = strtoul(words[5], NULL, 10),
         .is_read_only = strcmp(words[6], "write") != 0,
         .skips_creation = strcmp(words[6], "skip") == 0,
+        .names_streams = strcmp(words[6], "streams") == 0,
         .policy = words[7],
         .before_change = lift_time_limits,
         .parameters = words[8],

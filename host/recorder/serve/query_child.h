@@ -19,8 +19,8 @@
 int stream_query_print(char **words);
 
 /*
- * STATE TEXT DATABASE EPOCH SECONDS POINTS read|skip|write POLICY PARAMETERS
- * plain|typed
+ * STATE TEXT DATABASE EPOCH SECONDS POINTS read|streams|skip|write POLICY
+ * PARAMETERS plain|typed
  */
 #define INFLUXQL_PACKED_OPTION  "--influxql-msgpack"
 #define INFLUXQL_OPTION         "--influxql-json"

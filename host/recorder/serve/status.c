@@ -78,7 +78,7 @@ static void write_stream(const struct status *status,
     const struct stream *stream = &source->stream;
     char name[STREAM_NAME_SIZE];
 
-    stream_name_show(stream->config.name, name);
+    stream_name_list(stream->config.state, stream->config.name, name);
     json_open(json, NULL, '{');
     json_text(json, "name", name);
     json_text(json, "source",

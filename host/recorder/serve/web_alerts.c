@@ -11,6 +11,7 @@
 #include "web_parts.h"
 
 struct alert_query {
+    const char *state;
     char stream[STREAM_NAME_SIZE]; /* empty: all */
     int64_t from_ms;
     int64_t to_ms;
@@ -26,10 +27,9 @@ static bool parse_time(const char *text, int64_t *time_ms) {
     return errno == 0 && end != text && *end == '\0';
 }
 
-static bool parse_parameter(struct alert_query *query, const char *state,
-                            const char *word) {
+static bool parse_parameter(struct alert_query *query, const char *word) {
     if (strncmp(word, "stream=", strlen("stream=")) == 0) {
-        return database_resolve_stream(state, word + strlen("stream="),
+        return database_resolve_stream(query->state, word + strlen("stream="),
                                        query->stream);
     }
     if (strncmp(word, "from=", strlen("from=")) == 0) {
@@ -56,7 +56,7 @@ static void write_alert(void *context, struct alert *alert) {
         return;
     }
     if (strlen(stream) <= STREAM_NAME_MAX && stream_name_is_stored(stream)) {
-        stream_name_show(stream, shown);
+        stream_name_list(query->state, stream, shown);
         stream = shown;
     }
     json_open(json, NULL, '{');
@@ -76,14 +76,15 @@ static void write_alert(void *context, struct alert *alert) {
 
 void web_alerts(const struct web_call *call) {
     struct alert_store *store = &call->web->config.hook->alerts;
-    struct alert_query query = {.from_ms = INT64_MIN, .to_ms = INT64_MAX};
+    struct alert_query query = {.state = call->web->config.status->state,
+                                .from_ms = INT64_MIN,
+                                .to_ms = INT64_MAX};
     struct json *json = &query.json;
     char *text = NULL;
     size_t size = 0;
 
     for (unsigned i = 0; i < call->request->word_count; i++) {
-        if (!parse_parameter(&query, call->web->config.status->state,
-                             call->request->words[i])) {
+        if (!parse_parameter(&query, call->request->words[i])) {
             http_refuse(call->exchange, 400, "query",
                         "invalid query parameter: expected stream=NAME, "
                         "active=yes, or from=MS or to=MS in Unix milliseconds");

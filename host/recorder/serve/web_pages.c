@@ -202,7 +202,8 @@ static void write_models(struct web *web, gauge_writer *write,
         if (set->sources[i].is_dropped) {
             continue;
         }
-        stream_name_show(set->sources[i].stream.config.name, name);
+        stream_name_list(set->sources[i].stream.config.state,
+                         set->sources[i].stream.config.name, name);
         json_open(json, NULL, '{');
         json_text(json, "name", name);
         json_open(json, "columns", '[');

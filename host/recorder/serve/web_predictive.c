@@ -49,7 +49,8 @@ static void write_devices(const struct source_set *set, device_writer *put,
 
         for (size_t k = 0; input != NULL && k < input->router.slot_count; k++) {
             if (input->router.devices[k] != NULL) {
-                stream_name_show(input->stream->config.name, name);
+                stream_name_list(input->stream->config.state,
+                                 input->stream->config.name, name);
                 put(input->router.devices[k], text_label("stream", name), out);
             }
         }
@@ -63,7 +64,8 @@ static void write_rejected(const struct source_set *set, FILE *out) {
         struct metric_label label;
 
         if (input != NULL) {
-            stream_name_show(input->stream->config.name, name);
+            stream_name_list(input->stream->config.state,
+                             input->stream->config.name, name);
             label = text_label("stream", name);
             metric_put(out, "qres_predictive_rejected_total", &label, 1,
                        (double)input->rejected);

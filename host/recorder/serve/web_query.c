@@ -36,6 +36,9 @@ void web_refuse_long_query(struct http_exchange *exchange) {
  */
 static const char *choose_access(const struct settings *settings,
                                  const struct http_request *request) {
+    if (strcmp(web_influx_parameter(request, "names"), "streams") == 0) {
+        return "streams";
+    }
     if (request->is_read_only) {
         return "read";
     }

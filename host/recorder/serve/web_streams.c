@@ -84,7 +84,7 @@ static double read_stream_metric(const struct stream *stream, size_t metric) {
 /* `name` receives the text of the label. */
 static struct metric_label label_stream(const struct stream *stream,
                                         char name[STREAM_NAME_SIZE]) {
-    stream_name_show(stream->config.name, name);
+    stream_name_list(stream->config.state, stream->config.name, name);
     return (struct metric_label){"stream", name, strlen(name)};
 }
 

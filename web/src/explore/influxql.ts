@@ -23,7 +23,7 @@ export async function query<Row>(
 ): Promise<Result<Row>[][]> {
   if (statements.length === 0) return [];
   const { results } = await request<{ results: { series?: Result<Row>[]; error?: string }[] }>(
-    "query?epoch=ms",
+    "query?epoch=ms&names=streams",
     {
       method: "POST",
       headers: { "content-type": "application/x-www-form-urlencoded" },

@@ -38,7 +38,7 @@ async function query(statements: string[], signal: AbortSignal): Promise<Series[
   for (let first = 0; first < statements.length; first += STATEMENTS_MAX) {
     const q = statements.slice(first, first + STATEMENTS_MAX).join(";");
     const { results } = await fetchJson<{ results: { series?: Series[]; error?: string }[] }>(
-      "api/v1/query?epoch=ms",
+      "api/v1/query?epoch=ms&names=streams",
       ["results"],
       { signal, method: "POST", headers: FORM, body: new URLSearchParams({ q }) },
     );

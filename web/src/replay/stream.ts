@@ -24,7 +24,7 @@ interface Reply {
 
 async function query(q: string): Promise<Series[]> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const reply = await fetch(`api/v1/query?${new URLSearchParams({ q })}`, { signal })
+  const reply = await fetch(`api/v1/query?names=streams&${new URLSearchParams({ q })}`, { signal })
     .then((response) => response.json() as Promise<Reply>)
     .catch((): Reply => ({}));
   const result = reply.results?.[0];
