@@ -129,6 +129,21 @@ static void check_deletion_reach(struct stream_search *search,
     memcpy(search->reached, owner.database, sizeof search->reached);
 }
 
+/* Such a stream counts as shared. SELECT INTO must not copy it unnoticed. */
+static void report_unknown_owner(struct iql_query *query, const char *stream) {
+    struct stream_owner owner;
+    struct fault cause = {0};
+
+    if (stream_owner_read(query->request->state, stream, &owner, &cause) !=
+        QRES_OK) {
+        iql_warn(query,
+                 "%s, so the result may include rows of another database; run "
+                 "`qres check`",
+                 cause.reason);
+        query->control.damage = cause;
+    }
+}
+
 /* InfluxDB's errors. A shared stream is visible under any name, however. */
 static void check_source_names(const struct stream_search *search,
                                const struct string_array *streams) {
@@ -196,6 +211,9 @@ static void search_source(struct stream_search *search,
         }
         if (search->statement->kind == IQL_OTHER) {
             check_deletion_reach(search, streams.items[i]);
+        } else if (search->databases->is_separate &&
+                   search->database[0] != '\0') {
+            report_unknown_owner(query, streams.items[i]);
         }
         add_found_stream(query, search->statement->streams, name,
                          streams.items[i]);

@@ -177,6 +177,8 @@ def damage_deletes_nothing(node):
     catalog.write_bytes(intact)
     (node.state / "archive/m/owner").write_text("qres owner 1 a@hour\n00000000\n")
     run_at(node, T0 + 20 * DAY_S, "")
+    assert "owner is damaged" in command(node.state, "SELECT v FROM b..m").stderr
+    assert command(node.state, "SELECT v INTO b..n FROM b..m").returncode != 0
     execute(node.state, "DROP DATABASE a")
     assert read(node.state, "m") == [1, 2, 5, 6]
 
