@@ -35,9 +35,9 @@ function assertSummarises(line, rows) {
   });
 }
 
-async function write(lines) {
+async function write(lines, database = "") {
   const options = { method: "POST", body: lines.join("\n") };
-  assert.equal((await fetch(`${recorder.address}write?precision=ms`, options)).status, 204);
+  assert.equal((await fetch(`${recorder.address}write?precision=ms&db=${database}`, options)).status, 204);
 }
 
 withBrowser();
@@ -173,6 +173,16 @@ test("live rows appear, also after a restart; local times have their zone", () =
     },
     { losing: true, timezoneId: "Asia/Kolkata" },
   ));
+
+test("each database has its own chart and export", async () => {
+  await write([`meter power=2000 ${END - HOUR}`], "house");
+  await write([`meter power=350 ${END - HOUR}`], "garage");
+  await explore("stream=meter@garage@autogen&field=power", async (page) => {
+    const csv = stored("query", "meter@garage@autogen");
+    assertSummarises(await plotted(page, "readings power"), readings(csv));
+    assertSameBytes(await exported(page), csv);
+  });
+});
 
 test("without a recorder, it opens .qres files, and wide and long CSV files", () =>
   open("explore", async (page) => {

@@ -1,1 +1,0 @@
-import{Ft as e}from"./index-CZ4vlUEh.js";e();
