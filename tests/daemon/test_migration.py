@@ -320,7 +320,8 @@ def large_import_loses_and_refuses_nothing(node):
         return count
 
     check("imported")
-    node.tend("x")
+    tend = [BUILD / "qresd", "--state", node.state, "--tend"]
+    subprocess.run([*tend, "--stdin", "x"], input=b"", capture_output=True, check=True)
     server = Influx(node)
     limit_files(server, 1024)
     assert check("compacted") <= 4 * len(expected)

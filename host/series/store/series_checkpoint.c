@@ -12,6 +12,8 @@
 
 #define SPARSE_CELLS_MAX 16384 /* of a month that shares a segment */
 
+#define CHECKPOINT_MERGING_MS 60000
+
 struct month_cells {
     uint32_t month;
     uint64_t count;
@@ -167,6 +169,24 @@ static int store_stream(const struct logged_stream *logged, const char *state,
     return result;
 }
 
+/*
+ * In an import, thousands of streams are due at once while the importer waits.
+ * Later checkpoints merge the rest, and the hourly compaction reports failures.
+ */
+static void merge_logged_streams(const struct series_log *log,
+                                 const char *state) {
+    uint64_t end_ms = monotonic_ms() + CHECKPOINT_MERGING_MS;
+
+    for (uint32_t i = 0; i < log->names.count && monotonic_ms() < end_ms; i++) {
+        const char *stream = (const char *)name_table_at(&log->names, i).text;
+        struct fault ignored = {0};
+
+        if (log->streams.items[i].failure.result == QRES_OK) {
+            (void)segment_merge_recent(state, stream, &ignored);
+        }
+    }
+}
+
 int series_store_checkpoint(struct series_log *log, const char *state,
                             struct fault *fault) {
     RETURN_IF_ERROR(series_log_read(log, state, NULL, fault));
@@ -177,14 +197,6 @@ int series_store_checkpoint(struct series_log *log, const char *state,
         (void)fault_code(
             own, store_stream(&log->streams.items[i], state, stream, own));
     }
-    /* The rows are stored; the hourly compaction reports what fails here. */
-    for (uint32_t i = 0; i < log->names.count; i++) {
-        const char *stream = (const char *)name_table_at(&log->names, i).text;
-        struct fault ignored = {0};
-
-        if (log->streams.items[i].failure.result == QRES_OK) {
-            (void)segment_merge_recent(state, stream, &ignored);
-        }
-    }
+    merge_logged_streams(log, state);
     return QRES_OK;
 }
