@@ -278,8 +278,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "Changes nothing without --repair or --accept-loss. Exits with status "
          "1 if a problem remains.",
          0, 0,
-         "qres check --state /var/lib/qres\n"
-         "qres check --repair\n"},
+         "qres check --state data\n"
+         "qres check --state data --repair\n"},
     [COMMAND_FORECAST] =
         {"forecast", "STREAM|FILE", "forecast the next hours of a column",
          "Prints the expected hourly means of a recorded stream, or of a .qres "

@@ -32,6 +32,7 @@ SETUP = {
     "qres forecast": "if command -v qresd; then qresd --stdin oven <weather.csv; "
                      "else echo 'no qresd' >&2; exit 1; fi",
     "qres backup": "mkdir -p data/archive",
+    "qres check": "mkdir -p data/archive",
     "qres restore": "mkdir -p data/archive; qres backup --state data copy",
     "qres cert": "qres swarm init greenhouse --nodes 8",
     "qresd": "cp day1.csv oven.csv; "
