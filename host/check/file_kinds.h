@@ -37,6 +37,15 @@ static inline const char *examined_name(const struct examined_file *file) {
     return file->path + strlen(file->state) + 1;
 }
 
+enum failure_cause {
+    CAUSE_DAMAGE,    /* of its content, or of the disk below it */
+    CAUSE_NO_ACCESS, /* it may be intact, but is protected or too new */
+    CAUSE_TRANSIENT  /* such as a lack of memory or descriptors */
+};
+
+/* Why reading the file failed with `result`. Only damage justifies a repair. */
+enum failure_cause examined_cause(const struct examined_file *file, int result);
+
 /* Durably links or copies the file to STATE/damage/files. */
 int examined_keep(const struct examined_file *file, struct fault *fault);
 /*

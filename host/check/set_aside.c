@@ -4,6 +4,7 @@
  * Module: check. Spec: spec/damage.md 6.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,6 +13,49 @@
 #include "folder.h"
 
 #define ASIDE_LEVELS 5 /* as in damage/files/archive/STREAM/series */
+
+/* Returns the errno of reading the whole file, or 0. */
+static int find_read_error(const char *path) {
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    uint8_t bytes[4096];
+    ssize_t got;
+    int error;
+
+    if (fd < 0) {
+        return errno;
+    }
+    do {
+        got = read(fd, bytes, sizeof bytes);
+    } while (got > 0);
+    error = got < 0 ? errno : 0;
+    (void)close(fd);
+    return error;
+}
+
+enum failure_cause examined_cause(const struct examined_file *file,
+                                  int result) {
+    if (result != QRES_E_IO) {
+        return result == QRES_E_MEMORY    ? CAUSE_TRANSIENT
+               : result == QRES_E_VERSION ? CAUSE_NO_ACCESS
+                                          : CAUSE_DAMAGE;
+    }
+    switch (find_read_error(file->path)) {
+    case EIO:
+    case EBADMSG: /* a checksum of the file system */
+#ifdef EUCLEAN
+    case EUCLEAN:
+#endif
+        return CAUSE_DAMAGE;
+    case EACCES:
+    case EPERM:
+    case EISDIR:
+    case ENOTDIR:
+    case ELOOP:
+        return CAUSE_NO_ACCESS;
+    default:
+        return CAUSE_TRANSIENT;
+    }
+}
 
 /* Some file systems have no hard links. */
 static int copy_aside(const char *path, const char *kept, struct fault *fault) {

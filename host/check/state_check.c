@@ -80,23 +80,19 @@ static bool has_file_damage(const struct file_kind *kind,
     return true;
 }
 
-/* A file of a newer release, or one with a wrong mode, may well be intact. */
 static bool repair_examined(struct state_check *check,
                             const struct file_kind *kind,
                             struct examined_file *file, struct fault *damage) {
     struct fault fault = {0};
     int lock = -1;
 
-    if (damage->result == QRES_E_VERSION ||
-        (access(file->path, R_OK) != 0 && errno != ENOENT)) {
-        return false;
-    }
     /* This keeps deletes, backups and other repairs away from the stream. */
     if (file->stream != NULL) {
         lock = state_file_lock(STATE_PATH(DELETION_LOCK_PATH, check->state),
                                NULL, &fault);
     }
-    if (fault.result == QRES_OK && has_file_damage(kind, file, damage)) {
+    if (fault.result == QRES_OK && has_file_damage(kind, file, damage) &&
+        examined_cause(file, damage->result) == CAUSE_DAMAGE) {
         (void)fault_code(&fault, kind->repair(file, &fault));
     }
     if (lock >= 0) {
@@ -120,6 +116,7 @@ static bool examine_path(struct state_check *check,
     bool is_quick = (check->is_audit || check->skips_tables) &&
                     kind->is_table &&
                     !damage_list_has(&check->known, DAMAGE_UNREADABLE, name);
+    enum failure_cause cause;
     struct fault damage;
     struct stat facts;
 
@@ -136,11 +133,15 @@ static bool examine_path(struct state_check *check,
         !has_file_damage(kind, &file, &damage)) {
         return true;
     }
-    if (damage.result == QRES_E_MEMORY) {
+    cause = examined_cause(&file, damage.result);
+    if (cause == CAUSE_TRANSIENT) {
         note_failed_step(check, name, &damage);
-    } else if (check->repairs && repair_examined(check, kind, &file, &damage)) {
+    } else if (cause == CAUSE_DAMAGE && check->repairs &&
+               repair_examined(check, kind, &file, &damage)) {
         return true;
-    } else {
+    }
+    if (cause != CAUSE_TRANSIENT ||
+        damage_list_has(&check->known, DAMAGE_UNREADABLE, name)) {
         add_unreadable(check, name, &damage);
     }
     return false;

@@ -5,12 +5,29 @@
  */
 #include <unistd.h>
 
+#include "checked_file.h"
 #include "continuous_list.h"
 #include "databases.h"
 #include "file_kinds.h"
 #include "segment_list.h"
 #include "shared_log_format.h"
 #include "shared_log_writer.h"
+
+/* A file that its reader rejects is not damaged if its checksum is correct. */
+static int recognise_newer_file(const struct examined_file *file,
+                                struct fault *damage) {
+    struct qres_buffer bytes = {0};
+
+    if (damage->result == QRES_E_DATA &&
+        state_file_read(file->path, &bytes, &(struct fault){0}) == QRES_OK &&
+        checked_file_unseal(&(struct qres_cell){bytes.data, bytes.size})) {
+        *damage =
+            (struct fault){.result = QRES_E_VERSION,
+                           .reason = "written by a newer version of QRES"};
+    }
+    qres_buffer_free(&bytes);
+    return damage->result;
+}
 
 /* ---- logs --------------------------------------------------------------- */
 
@@ -78,7 +95,7 @@ static int verify_catalog_file(const struct examined_file *file,
         *damage = catalog.damage;
     }
     database_catalog_free(&catalog);
-    return damage->result;
+    return recognise_newer_file(file, damage);
 }
 
 static int repair_catalog_file(struct examined_file *file,
@@ -95,7 +112,8 @@ static int verify_owner_file(const struct examined_file *file,
                              struct fault *damage) {
     struct stream_owner owner;
 
-    return stream_owner_read(file->state, file->stream, &owner, damage);
+    (void)stream_owner_read(file->state, file->stream, &owner, damage);
+    return recognise_newer_file(file, damage);
 }
 
 static int repair_owner_file(struct examined_file *file, struct fault *fault) {
@@ -119,7 +137,7 @@ static int verify_tombstone_file(const struct examined_file *file,
         *damage = all.damage;
     }
     tombstones_free(&all);
-    return damage->result;
+    return recognise_newer_file(file, damage);
 }
 
 static int repair_tombstone_file(struct examined_file *file,
@@ -146,10 +164,10 @@ const struct file_kind tombstone_file_kind = {verify_tombstone_file,
 static int verify_continuous_file(const struct examined_file *file,
                                   struct fault *damage) {
     struct continuous_list list = {0};
-    int result = continuous_list_read(&list, file->state, damage);
 
+    (void)fault_code(damage, continuous_list_read(&list, file->state, damage));
     continuous_list_free(&list);
-    return result;
+    return recognise_newer_file(file, damage);
 }
 
 /* No statement replaces the damaged file, so this needs no lock. */

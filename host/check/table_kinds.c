@@ -51,24 +51,30 @@ static int verify_segment_file(const struct examined_file *file,
     return damage->result;
 }
 
+struct unsaved_rows {
+    const struct examined_file *file;
+    uint64_t count;
+};
+
 static bool count_unsaved(void *context, struct segment_reader *reader,
                           const struct fault *damage, uint64_t row_count) {
+    struct unsaved_rows *lost = context;
+
     (void)reader;
-    (void)damage;
-    *(uint64_t *)context += row_count;
-    return true;
+    lost->count += row_count;
+    return examined_cause(lost->file, damage->result) == CAUSE_DAMAGE;
 }
 
 static int save_readable_rows(struct examined_file *file,
                               struct segment_reader *reader, bool *has_rows,
                               struct fault *fault) {
-    uint64_t lost_count = 0;
+    struct unsaved_rows lost = {file, 0};
     const struct series_selection all = {.sources = {reader, 1, NULL},
                                          .range = ALL_TIME,
                                          .fields = &reader->summary.fields,
                                          .has_sequences = true,
                                          .on_damage = count_unsaved,
-                                         .context = &lost_count};
+                                         .context = &lost};
     struct series_cursor *cursor = NULL;
     struct segment_writer *writer;
     const struct series_run *run;
@@ -83,9 +89,9 @@ static int save_readable_rows(struct examined_file *file,
     }
     if (fault->result == QRES_OK && *has_rows &&
         examined_set_aside(
-            file, lost_count != 0,
+            file, lost.count != 0,
             STATE_PATH("%" PRIu64 " of its %" PRIu64 " rows were unreadable",
-                       lost_count, reader->summary.table_row_count),
+                       lost.count, reader->summary.table_row_count),
             fault) == QRES_OK) {
         (void)segment_writer_finish(writer, &(uint64_t){0}, fault);
     }
@@ -98,14 +104,15 @@ static int save_readable_rows(struct examined_file *file,
 static bool salvage_segment_file(struct examined_file *file,
                                  struct fault *fault) {
     struct segment_reader reader;
+    struct fault unopened = {0};
     bool has_rows = false;
     int result = segment_reader_open(&reader, strdup(file->path),
-                                     SEGMENT_LOADED, &(struct fault){0});
+                                     SEGMENT_LOADED, &unopened);
 
     if (result == QRES_OK) {
         (void)save_readable_rows(file, &reader, &has_rows, fault);
-    } else if (result == QRES_E_MEMORY) {
-        (void)fault_memory(fault);
+    } else if (examined_cause(file, result) != CAUSE_DAMAGE) {
+        (void)fault_set(fault, result, "%s", unopened.reason);
     }
     segment_reader_free(&reader);
     return result != QRES_E_FOUND && fault->result == QRES_OK && !has_rows &&

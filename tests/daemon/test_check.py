@@ -374,6 +374,18 @@ def other_files_are_repaired(node):
     assert len(rollups(node)) == 1 and count(node.state) == (99, "")
 
 
+def newer_files_are_not_repaired(node):
+    store_days(node)
+    newer = b"version 2\n6854cec5\n"  # with its checksum
+    names = ("databases/catalog", "archive/x/owner", "deletes/x", "continuous/queries")
+    files = [node.state / name for name in names]
+    for path in files:
+        path.parent.mkdir(exist_ok=True)
+        path.write_bytes(newer)
+    assert check(node.state, "--repair") == sorted(("damaged", p.name) for p in files)
+    assert all(path.read_bytes() == newer for path in files)
+
+
 def interrupted_repair_destroys_and_hides_nothing(node):
     prepared = node.folder / "prepared"
     node.state = prepared / "state"
@@ -423,6 +435,7 @@ CASES = (
     crashes_are_no_loss,
     released_states_are_intact,
     other_files_are_repaired,
+    newer_files_are_not_repaired,
     backup_is_compared_with_its_list,
     open_day_is_repaired_with_its_tail,
 )
