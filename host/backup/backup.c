@@ -307,17 +307,57 @@ static int restore_listed_file(struct backup_job *job, const char *name,
         return backup_list_put(&job->next, name, listed);
     }
     if (input_open(&input, path, &cause) != QRES_OK) {
+        input_close(&input);
         backup_job_problem(job, STATE_PATH("%s: %s", placed, cause.reason));
         return QRES_OK;
     }
     result = backup_target_stage(&job->target, &input, &file, job->fault);
+    /* A bad sector of the backup must not cost the other files. */
+    if (result != QRES_OK &&
+        backup_digest(&input, &file.digest, &cause) != QRES_OK &&
+        strcmp(cause.reason, job->fault->reason) == 0) {
+        *job->fault = (struct fault){0};
+        backup_job_problem(job, cause.reason);
+    }
     input_close(&input);
-    RETURN_IF_ERROR(result);
+    if (result != QRES_OK) {
+        return job->fault->result;
+    }
     if (file.digest != listed->digest) {
         backup_job_problem(job,
                            STATE_PATH("%s: damaged in the backup", placed));
     }
     return backup_list_put(&job->next, name, &file);
+}
+
+/* The restored directory has no manifests, so no check would miss them. */
+static int record_unrestored_files(const struct backup_job *job) {
+    static const char *const created[] = {"damage", DAMAGE_REPORTS_FILE,
+                                          (DAMAGE_REPORTS_FILE ".lock")};
+    const char *state = job->request->state;
+    struct damage_list lost = {0};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < job->earlier.files.count && result == QRES_OK; i++) {
+        const char *name = backup_list_path(&job->earlier, i);
+
+        if (backup_list_find(&job->next, name) == NULL) {
+            result = ARRAY_PUSH(
+                &lost, damage_report_make(
+                           DAMAGE_LOST, name,
+                           "it was missing or unreadable in the backup"));
+        }
+    }
+    if (result == QRES_OK && lost.count != 0) {
+        result = damage_list_update(state, &lost, &(struct damage_list){0},
+                                    job->fault);
+        for (size_t i = 0; i < sizeof created / sizeof *created; i++) {
+            backup_target_give(&job->target,
+                               STATE_PATH("%s/%s", state, created[i]));
+        }
+    }
+    ARRAY_FREE(&lost);
+    return result;
 }
 
 static int require_vacant_state(const char *state, struct fault *fault) {
@@ -357,9 +397,11 @@ static int restore_backup(struct backup_job *job) {
         RETURN_IF_ERROR(restore_listed_file(job, backup_list_path(list, i),
                                             &list->files.items[i]));
     }
-    return job->report->problem_count != 0 && !request->accepts_problems
-               ? QRES_OK
-               : commit_backup_job(job);
+    if (job->report->problem_count != 0 && !request->accepts_problems) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(commit_backup_job(job));
+    return record_unrestored_files(job);
 }
 
 int backup_restore(const struct backup_request *request,

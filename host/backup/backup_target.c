@@ -63,9 +63,7 @@ int backup_require_complete(const char *state, struct fault *fault) {
                : backup_require_list(state, fault);
 }
 
-/* Only root can do so, and only on some file systems. */
-static void give_to_owner(const struct backup_target *target,
-                          const char *path) {
+void backup_target_give(const struct backup_target *target, const char *path) {
     if (geteuid() == 0 && target->facts.st_uid != 0) {
         (void)!lchown(path, target->facts.st_uid, target->facts.st_gid);
     }
@@ -83,7 +81,7 @@ static int make_owned_directory(const struct backup_target *target,
         return fault_set(fault, QRES_E_IO,
                          "%.140s: not a directory; move it elsewhere", path);
     }
-    give_to_owner(target, path);
+    backup_target_give(target, path);
     return QRES_OK;
 }
 
@@ -194,10 +192,13 @@ int backup_target_stage(struct backup_target *target, const struct input *input,
     if (out < 0) {
         return backup_fail(fault, path, "create");
     }
-    give_to_owner(target, path);
+    backup_target_give(target, path);
+    if (transfer_bytes(input, out, target->root, &file->digest, fault) !=
+        QRES_OK) {
+        (void)close(out);
+        return fault->result;
+    }
     target->unsynced[target->unsynced_count++] = out;
-    RETURN_IF_ERROR(
-        transfer_bytes(input, out, target->root, &file->digest, fault));
     writeback_begin(out, 0, input->size);
     return target->unsynced_count < target->unsynced_max &&
                    target->unsynced_count < BACKUP_UNSYNCED_MAX
@@ -324,7 +325,7 @@ int backup_target_commit(struct backup_target *target,
         result = state_file_write(pending, 0, qres_buffer_view(&bytes), fault);
     }
     qres_buffer_free(&bytes);
-    give_to_owner(target, pending);
+    backup_target_give(target, pending);
     return result == QRES_OK ? move_into_place(target, list, fault) : result;
 }
 
@@ -342,7 +343,7 @@ static int lock_target(struct backup_target *target, struct fault *fault) {
     if (target->lock < 0) {
         return fault->result = QRES_E_IO;
     }
-    give_to_owner(target, path);
+    backup_target_give(target, path);
     return folder_has_file(target->lock, path)
                ? QRES_OK
                : fault_set(fault, QRES_E_IO, "%s", busy);

@@ -53,5 +53,7 @@ int backup_target_commit(struct backup_target *target,
                          const struct backup_list *list, struct fault *fault);
 /* Discards staged files that were not committed. */
 void backup_target_close(struct backup_target *target);
+/* Gives a file to the target's owner, if the user and file system can. */
+void backup_target_give(const struct backup_target *target, const char *path);
 
 #endif

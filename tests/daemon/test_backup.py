@@ -45,6 +45,22 @@ int fchmod(void) { return errno = EPERM, -1; }
 int futimens(void) { return errno = EPERM, -1; }
 """
 
+# Reads of the segments fail.
+UNREADABLE_SEGMENTS = """
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/uio.h>
+#include <unistd.h>
+ssize_t pread64(int fd, void *out, size_t size, off64_t at) {
+    char link[40], path[4096] = "";
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    if (readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/m/series/"))
+        return errno = ETIMEDOUT, -1;
+    return preadv64(fd, &(struct iovec){out, size}, 1, at);
+}
+"""
+
 
 def qres(command, state, *words, status=0, preload=None, **options):
     variables = preload_variables(preload or compile_library(INSTANT_SYNC))
@@ -320,6 +336,19 @@ def keeps_the_good_copy(node):
     assert "copied" in qres("backup", node.state, node.folder / "new", status=1).stderr
 
 
+def read_errors_cost_no_other_data(node):
+    record(node, 0)
+    back_up(node)
+    failing = compile_library(UNREADABLE_SEGMENTS)
+    before = contents(node.state)
+    qres("check", node.state, "--repair", status=3, preload=failing)
+    assert contents(node.state) == before
+    restore(node.folder, status=1, preload=failing)
+    state = restore(node.folder, "--force", preload=failing)
+    assert values(state, "t") == list(range(60))
+    assert segments(node, "m")[0].name in qres("check", state, status=1).stdout
+
+
 def finds_damage_in_the_backup(node):
     record(node, 0)
     back_up(node)
@@ -431,6 +460,7 @@ CASES = (
     refuses_wrong_directories,
     keeps_the_good_copy,
     finds_damage_in_the_backup,
+    read_errors_cost_no_other_data,
     root_keeps_the_owner,
 )
 
