@@ -187,6 +187,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
             "`swarm`",
             label("state", literals(initialiser(code, "states"))),
         ],
+        "qres_damage_reports": [label("kind", ["damaged", "missing", "lost"])],
         "qres_slot_delivery_seconds": ["`swarm`"],
         "qres_mqtt_skipped_total": [label("reason", mqtt_skip_reasons(root))],
     }
