@@ -224,7 +224,8 @@ static void apply_attributes(const char *path, const struct backup_file *file) {
         if ((facts.st_mode & 0777) != mode) {
             (void)fchmod(fd, mode);
         }
-        if (!backup_is_directory(file) && facts.st_mtime != times[1].tv_sec) {
+        if (!backup_is_directory(file) &&
+            (facts.st_mtime != times[1].tv_sec || facts.st_mtim.tv_nsec != 0)) {
             (void)futimens(fd, times);
         }
     }
