@@ -280,7 +280,9 @@ class World:
         if name != "t" and self.random.random() < 0.5:
             condition, tags = self.draw_tag_condition()
             text += f" AND {condition}"
-        names = OWNED + SHARED if name == "/./" else [name]
+        # A pattern reaches shared streams only if the condition requires a tag.
+        matched = OWNED if "" in tags else OWNED + SHARED
+        names = matched if name == "/./" else [name]
         self.model.delete(
             database,
             POLICIES,
