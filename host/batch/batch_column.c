@@ -85,12 +85,14 @@ int batch_column_put(struct batch_column *column,
 int batch_column_repeat(struct batch_column *column, size_t count) {
     size_t rows = batch_column_rows(column);
     int64_t *ends = column->ends.items;
-    size_t start = (size_t)ends[rows - 1];
+    size_t end_count = column->width == 0 ? count : 0;
+    size_t start = column->width == 0 ? (size_t)ends[rows - 1]
+                                      : (rows - 1) * column->width;
     size_t size = column->values.size - start;
     size_t total = (count + 1) * size;
 
     if (qres_buffer_put(&column->values, NULL, count * size) != QRES_OK ||
-        ARRAY_EXTEND(&column->ends, count) != QRES_OK ||
+        ARRAY_EXTEND(&column->ends, end_count) != QRES_OK ||
         qres_buffer_put(&column->marks, NULL, count) != QRES_OK) {
         return QRES_E_MEMORY;
     }
@@ -100,7 +102,7 @@ int batch_column_repeat(struct batch_column *column, size_t count) {
         memcpy(text + done, text, done < total - done ? done : total - done);
     }
     ends = column->ends.items;
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < end_count; i++) {
         ends[rows + 1 + i] = (int64_t)(start + (i + 2) * size);
     }
     memset(column->marks.data + rows, column->marks.data[rows - 1], count);

@@ -38,7 +38,7 @@ static inline void batch_column_swap(struct batch_column *a,
 /* The value must be null or fit the column's kind. */
 int batch_column_put(struct batch_column *column,
                      const struct batch_value *value);
-/* Appends `count` copies of the last row of a column of strings. */
+/* Appends `count` copies of the last row. */
 int batch_column_repeat(struct batch_column *column, size_t count);
 /* Appends rows of the same kind. */
 int batch_column_append(struct batch_column *column,

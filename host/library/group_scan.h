@@ -12,6 +12,13 @@
 #include "batch_filter.h"
 #include "files_rows.h"
 
+/* Where one file has a column of the table. */
+struct scan_origin {
+    uint32_t column; /* of the file; UINT32_MAX: it is not stored */
+    /* Otherwise one row of the column's type for all rows; NULL: null. */
+    const struct qres_cells *constant;
+};
+
 /* The table to scan. What it points to must outlive the scan. */
 struct scan_table {
     const struct qres_field *fields;
@@ -25,6 +32,9 @@ struct scan_table {
     /* The statistics of a whole file, to skip it unopened; or NULL. */
     struct qres_statistics (*summarize)(const void *context, uint64_t index,
                                         uint32_t field);
+    /* NULL: columns are matched by name. `summarize` covers the constants. */
+    struct scan_origin (*locate)(const void *context, uint64_t index,
+                                 uint32_t field);
     const void *context;
     const struct qres_options *options; /* for threads and memory_max */
 };

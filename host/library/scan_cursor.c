@@ -39,22 +39,32 @@ static int move_cursor_to(struct scan_cursor *cursor, uint64_t index,
     return table->open_file(table->context, index, &cursor->file, fault);
 }
 
+static struct scan_origin locate_column(const struct scan_cursor *cursor,
+                                        uint32_t column) {
+    const struct scan_table *table = &cursor->plan->table;
+    uint32_t field = cursor->plan->columns[column].field;
+    uint32_t available = cursor->file->printer.column_count;
+
+    if (table->locate != NULL) {
+        return table->locate(table->context, cursor->file_index, field);
+    }
+    field = scan_find_field(cursor->file->fields, available,
+                            table->fields[field].name, field);
+    return (struct scan_origin){field != available ? field : NOT_DECODED, NULL};
+}
+
 /* Lists the file's columns for a decoder, and returns their number. */
 static uint32_t list_decoded(struct scan_cursor *cursor, bool is_tested,
                              uint32_t *chosen) {
     const struct scan_plan *plan = cursor->plan;
-    const struct qres_file *file = cursor->file;
     uint32_t *positions = cursor->decoders[is_tested].positions;
-    uint32_t available = file->printer.column_count;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < plan->column_count; i++) {
-        uint32_t field =
-            scan_find_field(file->fields, available, plan->kept.fields[i].name,
-                            plan->columns[i].field);
+        uint32_t field = locate_column(cursor, i).column;
 
         positions[i] = NOT_DECODED;
-        if (plan->columns[i].is_tested == is_tested && field != available) {
+        if (plan->columns[i].is_tested == is_tested && field != NOT_DECODED) {
             positions[i] = count;
             chosen[count++] = field;
         }
@@ -122,7 +132,9 @@ static int get_tested_statistics(struct scan_cursor *cursor, uint32_t column,
     struct batch_type stored;
 
     if (at == NOT_DECODED) {
-        *out = (struct qres_statistics){.may_have_nulls = 1};
+        if (locate_column(cursor, column).constant == NULL) {
+            *out = (struct qres_statistics){.may_have_nulls = 1};
+        } /* or else it keeps the summary of the file */
         return QRES_OK;
     }
     stored = batch_type_of(&rows->fields[at], &rows->types[at]);
@@ -188,11 +200,32 @@ static void exchange_columns(const struct scan_plan *plan,
     }
 }
 
-/* Gives a column the type of the table, or nulls if the file lacks it. */
-static int complete_column(const struct scan_plan *plan,
+/* Fills a column that the file does not store. */
+static int fill_column(const struct scan_cursor *cursor, uint32_t column,
+                       size_t count, struct batch_column *out) {
+    const struct batch_value null = {.form = BATCH_NULL};
+    const struct scan_table *table = &cursor->plan->table;
+    const struct scan_column *own = &cursor->plan->columns[column];
+    const struct batch_view view = {
+        batch_type_of(&table->fields[own->field], &table->types[own->field]),
+        locate_column(cursor, column).constant, 1};
+    size_t row;
+
+    if (count == 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(view.cells == NULL ? batch_column_put(out, &null)
+                    : out->kind == QRES_F64
+                        ? batch_cast_real(&view, out)
+                        : batch_cast(&view, &own->type, out, &row));
+    return batch_column_repeat(out, count - 1);
+}
+
+/* Gives a column the type of the table. */
+static int complete_column(const struct scan_cursor *cursor,
                            struct scan_decoder *decoder, uint32_t column,
                            struct scan_batch *batch) {
-    const struct batch_value null = {.form = BATCH_NULL};
+    const struct scan_plan *plan = cursor->plan;
     const struct batch_type *type = &plan->columns[column].type;
     struct batch_column *out = &batch->columns.of[column];
     struct qres_rows *rows = decoder->rows;
@@ -201,10 +234,7 @@ static int complete_column(const struct scan_plan *plan,
     int result = QRES_OK;
 
     if (at == NOT_DECODED) {
-        for (uint64_t row = 0; row < rows->count && result == QRES_OK; row++) {
-            result = batch_column_put(out, &null);
-        }
-        return result;
+        return fill_column(cursor, column, (size_t)rows->count, out);
     }
     if (!needs_no_cast(rows, at, type)) {
         struct qres_cells cells;
@@ -246,7 +276,7 @@ static int decode_scan_columns(struct scan_cursor *cursor, bool is_tested,
     exchange_columns(plan, decoder, batch);
     for (uint32_t i = 0; i < plan->column_count && result == QRES_OK; i++) {
         if (plan->columns[i].is_tested == is_tested) {
-            result = complete_column(plan, decoder, i, batch);
+            result = complete_column(cursor, decoder, i, batch);
         }
     }
     batch->counts = decoder->rows->counts;
