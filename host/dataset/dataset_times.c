@@ -205,7 +205,6 @@ static bool is_typed_table(const struct qres_file *file) {
     struct source_format source = {0};
     struct fault ignored = {0};
     struct file_reader reader;
-    struct file_chunk chunk;
     struct input in;
     bool is_typed;
 
@@ -215,13 +214,9 @@ static bool is_typed_table(const struct qres_file *file) {
     if (files_input(file, true, &in, &ignored) != QRES_OK) {
         return false;
     }
-    input_seek(&in, 0);
-    is_typed =
-        file_reader_open(&reader, &in, NULL, &ignored) == QRES_OK &&
-        file_reader_next(&reader, &chunk, &ignored) == QRES_OK &&
-        reader.has_schema &&
-        source_format_read(&reader.schema, &source, &ignored) == QRES_OK &&
-        source.kind == SOURCE_TYPED;
+    is_typed = file_reader_start(&reader, &in, NULL, 0, &source, &ignored) ==
+                   QRES_OK &&
+               source.kind == SOURCE_TYPED;
     file_reader_close(&reader);
     return is_typed;
 }

@@ -486,6 +486,37 @@ int file_reader_next(struct file_reader *reader, struct file_chunk *chunk,
                                         qres_result_text(result));
 }
 
+int file_reader_at(struct file_reader *reader, uint64_t offset, unsigned type,
+                   struct file_chunk *chunk, struct fault *fault) {
+    if (!reader->is_sequential || reader->offset + reader->current != offset) {
+        file_reader_seek(reader, offset);
+    }
+    RETURN_IF_ERROR(file_reader_next(reader, chunk, fault));
+    return chunk->view.type == type
+               ? QRES_OK
+               : fault_at(
+                     fault, QRES_E_DATA, offset,
+                     "corrupt INDEX chunk: no %s chunk at the listed offset",
+                     chunk_name(type));
+}
+
+int file_reader_start(struct file_reader *reader, struct input *in,
+                      const struct qres_prior *known, uint64_t offset,
+                      struct source_format *source, struct fault *fault) {
+    struct file_chunk chunk;
+
+    input_seek(in, 0);
+    RETURN_IF_ERROR(file_reader_open(reader, in, known, fault));
+    if (offset != 0) {
+        file_reader_seek(reader, offset);
+    }
+    RETURN_IF_ERROR(file_reader_next(reader, &chunk, fault));
+    return reader->has_schema
+               ? source_format_read(&reader->schema, source, fault)
+               : fault_at(fault, QRES_E_DATA, chunk.offset,
+                          "corrupt file: expected a SCHEMA chunk");
+}
+
 void file_reader_close(struct file_reader *reader) {
     qres_dialect_free(&reader->dialect);
     free(reader->own);

@@ -15,6 +15,8 @@
 
 #define FILE_CHUNK_MAX ((size_t)32 << 20)
 
+struct source_format;
+
 struct file_reader {
     struct input *in;
     const uint8_t *bytes; /* read and not yet dropped: [start..end) */
@@ -48,6 +50,7 @@ struct file_reader {
     bool lacks_prior; /* it is named, but not the one given */
     bool has_schema;
     bool skips;            /* it has been moved, so it reads little ahead */
+    bool is_sequential;    /* file_reader_at keeps what was read ahead */
     bool is_complete;      /* the last chunk was END */
     uint64_t index_offset; /* that END's */
 };
@@ -80,6 +83,13 @@ struct file_page {
 int file_reader_open(struct file_reader *reader, struct input *in,
                      const struct qres_prior *known, struct fault *fault);
 /*
+ * Opens the input from its beginning, and reads the SCHEMA at `offset`, or the
+ * first one if that is 0. Close the reader in any case.
+ */
+int file_reader_start(struct file_reader *reader, struct input *in,
+                      const struct qres_prior *known, uint64_t offset,
+                      struct source_format *source, struct fault *fault);
+/*
  * Reads with the schema and prior of another reader, which must keep them
  * meanwhile: for groups whose chunks that one has read.
  */
@@ -101,6 +111,9 @@ int file_reader_next(struct file_reader *reader, struct file_chunk *chunk,
 int file_reader_refuse(const struct file_reader *reader, struct fault *fault);
 /* Goes to another chunk; the input must be able to seek. */
 void file_reader_seek(struct file_reader *reader, uint64_t offset);
+/* Reads the chunk that an index lists at `offset`, which must have `type`. */
+int file_reader_at(struct file_reader *reader, uint64_t offset, unsigned type,
+                   struct file_chunk *chunk, struct fault *fault);
 int file_reader_group(struct file_reader *reader,
                       const struct file_chunk *chunk, struct file_group *group,
                       struct fault *fault);

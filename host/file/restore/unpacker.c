@@ -23,30 +23,22 @@
 /* The header of an array to which rows were appended is in the last note. */
 static int find_last_note(struct restorer *restorer, struct qres_array *array,
                           struct fault *fault) {
-    struct input *in = restorer->job->in;
+    struct input in = *restorer->job->in;
     struct group_index index;
     struct file_reader reader;
-    struct file_chunk chunk;
     struct source_format source;
-    uint64_t position = in->offset;
-    int result = group_index_read(&index, in, GROUP_INDEX_NO_COLUMN, fault);
+    int result = group_index_read(&index, &in, GROUP_INDEX_NO_COLUMN, fault);
 
     if (result == QRES_OK &&
         index.schema_offset > restorer->reader.schema_offset) {
-        input_seek(in, 0);
-        result = file_reader_open(&reader, in, NULL, fault);
-        file_reader_seek(&reader, index.schema_offset);
+        result = file_reader_start(&reader, &in, NULL, index.schema_offset,
+                                   &source, fault);
         if (result == QRES_OK) {
-            result = file_reader_next(&reader, &chunk, fault);
-        }
-        if (result == QRES_OK &&
-            source_format_read(&reader.schema, &source, fault) == QRES_OK) {
             qres_array_free(array);
             result =
                 qres_array_unpack(array, source.detail, source.detail_size);
         }
         file_reader_close(&reader);
-        input_seek(in, position);
     }
     group_index_free(&index);
     return result;

@@ -130,20 +130,14 @@ static int read_last_schema(struct typed_table *last, const struct input *in,
                             struct fault *fault) {
     struct input own = *in;
     struct file_reader reader;
-    struct file_chunk chunk;
-    int result;
+    struct source_format source;
+    int result = file_reader_start(
+        &reader, &own, NULL,
+        index->places.items[index->places.count - 1].group.schema_offset,
+        &source, fault);
 
-    input_seek(&own, 0);
-    result = file_reader_open(&reader, &own, NULL, fault);
     if (result == QRES_OK) {
-        file_reader_seek(
-            &reader,
-            index->places.items[index->places.count - 1].group.schema_offset);
-        result = file_reader_next(&reader, &chunk, fault);
-    }
-    if (result == QRES_OK) {
-        result = reader.has_schema ? typed_table_schema(last, &reader, fault)
-                                   : QRES_E_DATA;
+        result = typed_table_schema(last, &reader, fault);
     }
     file_reader_close(&reader);
     return result;
