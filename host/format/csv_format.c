@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cell_quotes.h"
 #include "meaning.h"
 #include "native_only.h"
 #include "row_reader.h"
@@ -112,54 +113,20 @@ int csv_put_cell(const struct format_writer *writer, uint32_t column,
                : value_printer_put(printed, value, out);
 }
 
-static int csv_put_row(const struct format_writer *writer,
-                       const struct printed_column *columns,
-                       const struct qres_cells *cells, uint64_t row,
-                       struct qres_buffer *out) {
-    bool is_alone = writer->count == 1 && !writer->is_array;
-    int result = QRES_OK;
+static int put_csv_value(struct format_writer *writer, uint32_t column,
+                         const struct batch_value *value) {
+    const struct printed_column *columns = writer->state;
 
-    for (uint32_t i = 0; i < writer->count && result == QRES_OK; i++) {
-        struct batch_value value =
-            batch_value_at(&columns[i].type, &cells[i], row);
-
-        result = csv_put_cell(writer, i, &columns[i], &value, is_alone, out);
-        if (result == QRES_OK) {
-            result =
-                qres_buffer_put(out, i + 1 < writer->count ? "," : "\n", 1);
-        }
-    }
-    return result;
+    return csv_put_cell(writer, column, &columns[column], value,
+                        writer->count == 1 && !writer->is_array, &writer->text);
 }
 
 static int csv_begin(struct format_writer *writer) {
     uint32_t lines;
-    int result;
 
-    writer->state = calloc(writer->count, sizeof(struct printed_column));
-    result = writer->state != NULL
-                 ? csv_put_header(writer, &writer->text, &lines)
-                 : QRES_E_MEMORY;
-    return result == QRES_OK ? format_flush(writer, 0) : result;
-}
-
-static int csv_write(struct format_writer *writer,
-                     const struct qres_batch *batch) {
-    struct printed_column *columns = writer->state;
-    int result = QRES_OK;
-
-    value_printer_prepare(writer, batch, columns);
-    for (uint64_t row = 0; row < batch->row_count && result == QRES_OK; row++) {
-        result = csv_put_row(writer, columns, batch->cells, row, &writer->text);
-        if (result == QRES_OK) {
-            result = format_flush(writer, FORMAT_FLUSH_SIZE);
-        }
-    }
-    return result == QRES_OK ? format_flush(writer, 0) : result;
-}
-
-static void csv_close(struct format_writer *writer) {
-    free(writer->state);
+    RETURN_IF_ERROR(value_printer_begin(writer));
+    RETURN_IF_ERROR(csv_put_header(writer, &writer->text, &lines));
+    return format_flush(writer, 0);
 }
 
 /* ---- reading ------------------------------------------------------------ */
@@ -177,21 +144,11 @@ static int add_csv_cell(struct csv_input *in, struct qres_span span,
                         struct batch_column *column) {
     struct batch_value value = {.form = BATCH_TEXT,
                                 .text = {in->text.text + span.from, span.size}};
-    const uint8_t *text = value.text.text;
 
-    if (span.size < 2 || text[0] != '"' || text[span.size - 1] != '"') {
-        value.form = is_null_text(value.text) ? BATCH_NULL : BATCH_TEXT;
-        return batch_column_put(column, &value);
+    if (!cell_has_quotes(value.text) && is_null_text(value.text)) {
+        value.form = BATCH_NULL;
     }
-    in->unquoted.size = 0;
-    if (qres_buffer_put(&in->unquoted, NULL, span.size) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    value.text = (struct qres_cell){in->unquoted.data, 0};
-    for (size_t i = 1; i + 1 < span.size; i++) {
-        in->unquoted.data[value.text.size++] = text[i];
-        i += text[i] == '"' && i + 2 < span.size && text[i + 1] == '"';
-    }
+    RETURN_IF_ERROR(cell_unquote_into(&value.text, &in->unquoted));
     return batch_column_put(column, &value);
 }
 
@@ -274,9 +231,9 @@ static int csv_read(struct qres_cell input, uint32_t column_count,
 
 const struct format_entry csv_format = {.name = "csv",
                                         .extensions = ".csv ",
-                                        .keeps_text = true,
+                                        .row_end = "\n",
                                         .detect = csv_detect,
                                         .read = NATIVE_FUNCTION(csv_read),
                                         .begin = csv_begin,
-                                        .write = csv_write,
-                                        .close = csv_close};
+                                        .write = value_printer_write,
+                                        .put_value = put_csv_value};

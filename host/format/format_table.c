@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "json_text.h"
+
 /* Content is matched from the last entry to the first: CSV accepts any text. */
 static const struct format_entry *const format_entries[] = {
     [QRES_CSV] = &csv_format,
@@ -49,6 +51,36 @@ enum qres_form format_form_of_path(const char *path) {
     return QRES_ORIGINAL;
 }
 
+int format_write_table(struct format_writer *writer,
+                       int (*pass)(void *context, struct format_writer *writer,
+                                   format_take *take),
+                       void *context) {
+    const struct format_entry *format = writer->format;
+
+    if (format->survey != NULL) {
+        RETURN_IF_ERROR(pass(context, writer, format->survey));
+    }
+    RETURN_IF_ERROR(format->begin(writer));
+    return pass(context, writer, format->write);
+}
+
+int format_add_prefix(struct format_writer *writer, struct qres_cell name) {
+    size_t column = writer->prefixes.count;
+    struct qres_buffer *prefix;
+
+    RETURN_IF_ERROR(ARRAY_PAD(&writer->prefixes, column + 1));
+    prefix = &writer->prefixes.items[column];
+    if (writer->format == &csv_format) {
+        return qres_buffer_put(
+            prefix, writer->delimiter != 0 ? &writer->delimiter : ",",
+            column != 0);
+    }
+    RETURN_IF_ERROR(
+        qres_buffer_put(prefix, column == 0 ? "{" : ", ", column == 0 ? 1 : 2));
+    RETURN_IF_ERROR(json_put_quoted(prefix, name));
+    return qres_buffer_put(prefix, ": ", 2);
+}
+
 int format_flush(struct format_writer *writer, size_t least) {
     size_t size = writer->text.size;
 
@@ -60,8 +92,10 @@ int format_flush(struct format_writer *writer, size_t least) {
 }
 
 void format_close(struct format_writer *writer) {
-    if (writer->state != NULL) {
+    if (writer->state != NULL && writer->format->close != NULL) {
         writer->format->close(writer);
     }
+    free(writer->state);
+    unique_names_free(&writer->prefixes);
     qres_buffer_free(&writer->text);
 }

@@ -139,13 +139,9 @@ static const char *npy_descr(const struct npy_column *column) {
 
 /* ---- header ------------------------------------------------------------- */
 
-static int put_npy_text(struct qres_buffer *out, const char *text) {
-    return qres_buffer_put(out, text, strlen(text));
-}
-
 /* A Python string literal. */
-static int put_npy_name(struct qres_buffer *out, const char *name) {
-    int result = put_npy_text(out, "('");
+static int put_npy_name(struct format_writer *writer, const char *name) {
+    int result = format_put(writer, "('");
 
     for (; *name != '\0' && result == QRES_OK; name++) {
         char escaped[8] = {*name};
@@ -154,7 +150,7 @@ static int put_npy_name(struct qres_buffer *out, const char *name) {
             (void)snprintf(escaped, sizeof escaped,
                            (uint8_t)*name < ' ' ? "\\x%02x" : "\\%c", *name);
         }
-        result = put_npy_text(out, escaped);
+        result = format_put(writer, escaped);
     }
     return result;
 }
@@ -179,14 +175,14 @@ static int put_npy_fields(struct format_writer *writer, bool merges) {
             continue;
         }
         if (end == i + 1) {
-            result = put_npy_name(&writer->text, writer->fields[i].name);
+            result = put_npy_name(writer, writer->fields[i].name);
             (void)snprintf(tail, sizeof tail, "', '%s'), ", descr);
         } else {
             (void)snprintf(tail, sizeof tail, "('%u:%u', '%s', (%u,)), ",
                            (unsigned)i, (unsigned)end, descr,
                            (unsigned)(end - i));
         }
-        result = result == QRES_OK ? put_npy_text(&writer->text, tail) : result;
+        result = result == QRES_OK ? format_put(writer, tail) : result;
     }
     return result;
 }
@@ -207,13 +203,13 @@ static int put_records(struct format_writer *writer, bool merges) {
                    "], 'fortran_order': False, 'shape': (%llu,), }",
                    (unsigned long long)state->row_count);
     if (result == QRES_OK) {
-        result = put_npy_text(out, tail);
+        result = format_put(writer, tail);
     }
     while (result == QRES_OK && out->size % 64 != 63) {
-        result = put_npy_text(out, " ");
+        result = format_put(writer, " ");
     }
     if (result == QRES_OK) {
-        result = put_npy_text(out, "\n");
+        result = format_put(writer, "\n");
     }
     if (result == QRES_OK) {
         qres_store32(out->data + 8, (uint32_t)(out->size - NPY_PREFIX_SIZE));
@@ -350,7 +346,6 @@ static void npy_close(struct format_writer *writer) {
 
     batch_column_free(&state->reals);
     ARRAY_FREE(&state->cells);
-    free(state);
 }
 
 const struct format_entry npy_format = {.name = "npy",

@@ -48,3 +48,34 @@ int value_printer_put(const struct printed_column *column,
                                  batch_text_write(&column->type, value,
                                                   column->decimals, text));
 }
+
+int value_printer_begin(struct format_writer *writer) {
+    for (uint32_t i = 0; i < writer->count; i++) {
+        RETURN_IF_ERROR(
+            format_add_prefix(writer, qres_cell_of(writer->fields[i].name)));
+    }
+    writer->state = calloc(writer->count + 1u, sizeof(struct printed_column));
+    return writer->state != NULL ? QRES_OK : QRES_E_MEMORY;
+}
+
+int value_printer_write(struct format_writer *writer,
+                        const struct qres_batch *batch) {
+    const struct format_entry *format = writer->format;
+    const size_t end_size = strlen(format->row_end);
+    struct printed_column *columns = writer->state;
+
+    value_printer_prepare(writer, batch, columns);
+    for (uint64_t row = 0; row < batch->row_count; row++) {
+        for (uint32_t i = 0; i < writer->count; i++) {
+            struct batch_value value =
+                batch_value_at(&columns[i].type, &batch->cells[i], row);
+
+            RETURN_IF_ERROR(format_put_prefix(writer, i));
+            RETURN_IF_ERROR(format->put_value(writer, i, &value));
+        }
+        RETURN_IF_ERROR(
+            qres_buffer_put(&writer->text, format->row_end, end_size));
+        RETURN_IF_ERROR(format_flush(writer, FORMAT_FLUSH_SIZE));
+    }
+    return format_flush(writer, 0);
+}

@@ -22,6 +22,10 @@ void value_printer_prepare(const struct format_writer *writer,
 int value_printer_put(const struct printed_column *column,
                       const struct batch_value *value, struct qres_buffer *out);
 
+/* Steps of both text formats. Their state is a printed_column per column. */
+int value_printer_begin(struct format_writer *writer);
+format_take value_printer_write;
+
 static inline bool
 value_printer_is_string(const struct printed_column *column) {
     return column->type.kind == QRES_TEXT &&

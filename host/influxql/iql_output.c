@@ -52,18 +52,14 @@ static inline void put(struct iql_output *output, const char *text) {
 
 static void put_string(struct iql_output *output, struct qres_cell string) {
     struct qres_buffer *text = &output->text;
-    size_t start = text->size;
     int result;
 
     if (format_of(output) == INFLUXQL_CSV) {
         result = string.size == 0
                      ? QRES_OK
                      : csv_put_string(text, string.text, string.size);
-    } else if ((result = qres_buffer_put(text, NULL,
-                                         JSON_QUOTE_BOUND(string.size) + 1)) ==
-               QRES_OK) {
-        text->size = start + json_quote(string.text, string.size,
-                                        (char *)text->data + start);
+    } else {
+        result = json_put_quoted(text, string);
     }
     (void)iql_check(output->query, result);
 }

@@ -236,7 +236,7 @@ static int export_rows(struct export *export,
                        struct print_job *job,
                        const struct format_entry *format) {
     struct qres_counts counts = {0};
-    int result = format->keeps_text
+    int result = format->row_end != NULL
                      ? print_export(export, job, format, &counts)
                      : write_batches(export, *selection, format, &counts);
 

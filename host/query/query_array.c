@@ -256,9 +256,9 @@ static int fill_batch(struct query_array *array, size_t row_count) {
     return batch_columns_lend(&array->batch, row_count);
 }
 
-static int pass_batches(struct query_array *array, struct format_writer *writer,
-                        int (*take)(struct format_writer *writer,
-                                    const struct qres_batch *batch)) {
+static int pass_batches(void *context, struct format_writer *writer,
+                        format_take *take) {
+    struct query_array *array = context;
     size_t row_size = writer->count * SAVED_CELL_SIZE;
     struct qres_batch batch = {0};
     struct input file;
@@ -298,13 +298,7 @@ int query_array_write(struct query_array *array, output_sink *write,
         }
     }
     if (result == QRES_OK) {
-        result = pass_batches(array, &writer, npy_format.survey);
-    }
-    if (result == QRES_OK) {
-        result = npy_format.begin(&writer);
-    }
-    if (result == QRES_OK) {
-        result = pass_batches(array, &writer, npy_format.write);
+        result = format_write_table(&writer, pass_batches, array);
     }
     format_close(&writer);
     return output_finish(&out, fault_code(array->fault, result), array->fault);

@@ -33,30 +33,6 @@ size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
     return value_format(value, out);
 }
 
-static bool is_quoted(struct qres_cell text) {
-    return text.size >= 2 && text.text[0] == '"' &&
-           text.text[text.size - 1] == '"';
-}
-
-int query_cell_unquote(struct qres_cell *text, struct qres_buffer *room) {
-    size_t size = 0;
-
-    if (!is_quoted(*text)) {
-        return QRES_OK;
-    }
-    room->size = 0;
-    if (qres_buffer_put(room, NULL, text->size) != QRES_OK) {
-        return QRES_E_MEMORY;
-    }
-    for (size_t i = 1; i + 1 < text->size; i++) {
-        room->data[size++] = text->text[i];
-        i += text->text[i] == '"' && i + 2 < text->size &&
-             text->text[i + 1] == '"';
-    }
-    *text = (struct qres_cell){room->data, size};
-    return QRES_OK;
-}
-
 struct qres_cell query_cell_trim(struct qres_cell text) {
     while (text.size != 0 && text.text[0] == ' ') {
         text = (struct qres_cell){text.text + 1, text.size - 1};
@@ -85,7 +61,7 @@ enum stored_kind query_cell_classify(const struct stored_format *format,
                                      struct qres_cell text,
                                      char literal[QRES_SHAPE_CELL_MAX]) {
     const struct qres_meaning *meaning = &format->meaning;
-    bool is_string = is_quoted(text);
+    bool is_string = cell_has_quotes(text);
     struct qres_cell bare;
 
     if (text.size == 0 || qres_meaning_is_null(meaning, text)) {
@@ -128,7 +104,7 @@ int query_cell_value(const struct stored_format *format, struct qres_cell cell,
         }
     }
     *value = (struct series_value){.type = SERIES_STRING, .text = cell};
-    return query_cell_unquote(&value->text, room);
+    return cell_unquote_into(&value->text, room);
 }
 
 unsigned query_cell_types(const struct stored_format *format) {

@@ -7,6 +7,7 @@
 #define QRES_QUERY_CELL_H
 
 #include "batch_text.h"
+#include "cell_quotes.h"
 #include "meaning.h"
 #include "series_run.h"
 
@@ -27,8 +28,6 @@ struct query_cell {
 /* Formats a number, Boolean or time as in CSV. Returns the size. */
 size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
                         char out[BATCH_TEXT_SIZE]);
-/* A cell of CSV without its quotes. The result may point into `room`. */
-int query_cell_unquote(struct qres_cell *text, struct qres_buffer *room);
 /* Without the spaces around it. */
 struct qres_cell query_cell_trim(struct qres_cell text);
 

@@ -125,7 +125,7 @@ static int match_one(struct archive_query *query,
     }
     if (left != 0 && cell->format != NULL) {
         text = query_cell_trim(cell->value.text);
-        result = query_cell_unquote(&text, &query->room);
+        result = cell_unquote_into(&text, &query->room);
     } else if (left != 0 && cell->value.type == SERIES_STRING) {
         text = cell->value.text;
     } else if (left != 0) {

@@ -21,7 +21,7 @@ static void check(struct query_writer *writer, int result) {
 }
 
 static void put(struct query_writer *writer, const void *bytes, size_t size) {
-    check(writer, qres_buffer_put(&writer->text, bytes, size));
+    check(writer, qres_buffer_put(&writer->rows.text, bytes, size));
 }
 
 static void put_typed(struct query_writer *writer,
@@ -38,18 +38,18 @@ static void end_csv_cell(struct query_writer *writer, size_t start) {
     struct qres_buffer *escaped = &writer->escaped;
     struct qres_cell text;
 
-    if (!writer->escapes_formulas || writer->text.size == start) {
+    if (!writer->escapes_formulas || writer->rows.text.size == start) {
         return;
     }
-    text = (struct qres_cell){writer->text.data + start,
-                              writer->text.size - start};
+    text = (struct qres_cell){writer->rows.text.data + start,
+                              writer->rows.text.size - start};
     escaped->size = 0;
-    check(writer, query_cell_unquote(&text, &writer->unquoted));
+    check(writer, cell_unquote_into(&text, &writer->unquoted));
     check(writer, formula_escape(text, escaped));
     if (escaped->size != text.size) {
-        writer->text.size = start;
+        writer->rows.text.size = start;
         check(writer,
-              csv_put_string(&writer->text, escaped->data, escaped->size));
+              csv_put_string(&writer->rows.text, escaped->data, escaped->size));
     }
 }
 
@@ -58,12 +58,12 @@ static void put_header(struct query_writer *writer) {
 
     for (uint32_t i = 0; i < columns->output_count; i++) {
         const struct query_column *column = &columns->of[columns->output[i]];
-        size_t start = writer->text.size;
+        size_t start = writer->rows.text.size;
 
         if (column->heading.size != 0) {
             put(writer, column->heading.data, column->heading.size);
         } else {
-            check(writer, csv_put_string(&writer->text, column->title.data,
+            check(writer, csv_put_string(&writer->rows.text, column->title.data,
                                          column->title.size));
         }
         end_csv_cell(writer, start);
@@ -74,12 +74,12 @@ static void put_header(struct query_writer *writer) {
 static void put_csv_cell(struct query_writer *writer,
                          const struct query_cell *cell) {
     const struct series_value *value = &cell->value;
-    size_t start = writer->text.size;
+    size_t start = writer->rows.text.size;
 
     if (cell->format != NULL) {
         put(writer, value->text.text, value->text.size);
     } else if (value->type == SERIES_STRING) {
-        check(writer, csv_put_string(&writer->text, value->text.text,
+        check(writer, csv_put_string(&writer->rows.text, value->text.text,
                                      value->text.size));
     } else {
         put_typed(writer, cell);
@@ -87,49 +87,7 @@ static void put_csv_cell(struct query_writer *writer,
     end_csv_cell(writer, start);
 }
 
-static void put_csv_row(struct query_writer *writer) {
-    uint32_t count = writer->columns->output_count;
-
-    if (writer->row_count == 0) {
-        put_header(writer);
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        if (writer->slots[i] != NULL) {
-            put_csv_cell(writer, writer->slots[i]);
-        }
-        put(writer, i + 1 < count ? "," : "\n", 1);
-    }
-}
-
 /* ---- JSON Lines --------------------------------------------------------- */
-
-static void put_json_string(struct query_writer *writer,
-                            struct qres_cell text) {
-    size_t before = writer->text.size;
-
-    put(writer, NULL, JSON_QUOTE_BOUND(text.size));
-    if (writer->result == QRES_OK) {
-        writer->text.size =
-            before + json_quote(text.text, text.size,
-                                (char *)writer->text.data + before);
-    }
-}
-
-static void make_keys(struct query_writer *writer) {
-    const struct query_columns *columns = writer->columns;
-
-    for (uint32_t i = 0; i < columns->output_count; i++) {
-        const struct qres_buffer *title =
-            &columns->of[columns->output[i]].title;
-
-        put(writer, i == 0 ? "{" : ", ", i == 0 ? 1 : 2);
-        put_json_string(writer, (struct qres_cell){title->data, title->size});
-        put(writer, ": ", 2);
-        writer->key_ends[i + 1] = writer->text.size;
-    }
-    writer->keys = writer->text;
-    writer->text = (struct qres_buffer){0};
-}
 
 static void put_stored_json(struct query_writer *writer,
                             const struct query_cell *cell) {
@@ -144,8 +102,8 @@ static void put_stored_json(struct query_writer *writer,
         put(writer, literal, strlen(literal));
         break;
     case STORED_STRING:
-        check(writer, query_cell_unquote(&text, &writer->unquoted));
-        put_json_string(writer, text);
+        check(writer, cell_unquote_into(&text, &writer->unquoted));
+        check(writer, json_put_quoted(&writer->rows.text, text));
         break;
     }
 }
@@ -157,7 +115,7 @@ static void put_json_cell(struct query_writer *writer,
     } else if (cell->format != NULL) {
         put_stored_json(writer, cell);
     } else if (cell->value.type == SERIES_STRING) {
-        put_json_string(writer, cell->value.text);
+        check(writer, json_put_quoted(&writer->rows.text, cell->value.text));
     } else {
         /* JSON has neither times nor infinities. */
         size_t quotes = cell->is_time || (cell->value.type == SERIES_FLOAT &&
@@ -169,26 +127,22 @@ static void put_json_cell(struct query_writer *writer,
     }
 }
 
-static void put_json_row(struct query_writer *writer) {
-    for (uint32_t i = 0; i < writer->columns->output_count; i++) {
-        put(writer, writer->keys.data + writer->key_ends[i],
-            writer->key_ends[i + 1] - writer->key_ends[i]);
-        put_json_cell(writer, writer->slots[i]);
-    }
-    put(writer, "}\n", 2);
-}
-
 /* ---- rows --------------------------------------------------------------- */
 
 int query_writer_open(struct query_writer *writer) {
-    size_t count = writer->columns->output_count;
+    const struct query_columns *columns = writer->columns;
 
-    writer->slots = calloc(count, sizeof(const struct query_cell *));
-    writer->key_ends = calloc(count + 1, sizeof *writer->key_ends);
-    if (writer->slots == NULL || writer->key_ends == NULL) {
+    writer->rows.format = format_of_form(writer->form);
+    for (uint32_t i = 0; i < columns->output_count; i++) {
+        check(writer,
+              format_add_prefix(
+                  &writer->rows,
+                  qres_buffer_view(&columns->of[columns->output[i]].title)));
+    }
+    writer->slots =
+        calloc(columns->output_count + 1u, sizeof(const struct query_cell *));
+    if (writer->slots == NULL) {
         check(writer, QRES_E_MEMORY);
-    } else if (writer->form == QRES_JSONL) {
-        make_keys(writer);
     } else if (writer->form == QRES_NPY) {
         check(writer,
               query_array_open(&writer->array, writer->columns, writer->fault));
@@ -198,8 +152,9 @@ int query_writer_open(struct query_writer *writer) {
 
 static int end_row(struct query_writer *writer) {
     writer->row_count++;
-    return writer->text.size >= FORMAT_FLUSH_SIZE ? query_writer_flush(writer)
-                                                  : writer->result;
+    return writer->rows.text.size >= FORMAT_FLUSH_SIZE
+               ? query_writer_flush(writer)
+               : writer->result;
 }
 
 int query_writer_row(struct query_writer *writer, int64_t time_ns,
@@ -217,14 +172,19 @@ int query_writer_row(struct query_writer *writer, int64_t time_ns,
             writer->slots[position] = &cells[i];
         }
     }
-    if (writer->form == QRES_CSV) {
-        put_csv_row(writer);
-    } else {
-        put_json_row(writer);
+    if (writer->form == QRES_CSV && writer->row_count == 0) {
+        put_header(writer);
     }
     for (uint32_t i = 0; i < columns->output_count; i++) {
+        check(writer, format_put_prefix(&writer->rows, i));
+        if (writer->form != QRES_CSV) {
+            put_json_cell(writer, writer->slots[i]);
+        } else if (writer->slots[i] != NULL) {
+            put_csv_cell(writer, writer->slots[i]);
+        }
         writer->slots[i] = NULL;
     }
+    check(writer, format_put(&writer->rows, writer->rows.format->row_end));
     return end_row(writer);
 }
 
@@ -239,7 +199,7 @@ int query_writer_line(struct query_writer *writer, struct qres_cell line,
     }
     put(writer, NULL, size);
     if (writer->result == QRES_OK) {
-        uint8_t *out = writer->text.data + writer->text.size - size;
+        uint8_t *out = writer->rows.text.data + writer->rows.text.size - size;
 
         memcpy(out, line.text, line.size);
         memset(out + line.size, ',', commas);
@@ -249,11 +209,11 @@ int query_writer_line(struct query_writer *writer, struct qres_cell line,
 }
 
 int query_writer_flush(struct query_writer *writer) {
-    if (writer->result == QRES_OK && writer->text.size != 0) {
-        check(writer, writer->write(writer->context, writer->text.data,
-                                    writer->text.size));
+    if (writer->result == QRES_OK && writer->rows.text.size != 0) {
+        check(writer, writer->write(writer->context, writer->rows.text.data,
+                                    writer->rows.text.size));
     }
-    writer->text.size = 0;
+    writer->rows.text.size = 0;
     return writer->result;
 }
 
@@ -269,10 +229,8 @@ int query_writer_finish(struct query_writer *writer) {
 
 void query_writer_close(struct query_writer *writer) {
     query_array_close(writer->array);
-    qres_buffer_free(&writer->text);
-    qres_buffer_free(&writer->keys);
+    format_close(&writer->rows);
     qres_buffer_free(&writer->unquoted);
     qres_buffer_free(&writer->escaped);
-    free(writer->key_ends);
     free((void *)writer->slots);
 }

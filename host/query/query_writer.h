@@ -6,7 +6,7 @@
 #ifndef QRES_QUERY_WRITER_H
 #define QRES_QUERY_WRITER_H
 
-#include "output.h"
+#include "format_table.h"
 #include "query_cell.h"
 #include "query_columns.h"
 
@@ -25,9 +25,7 @@ struct query_writer {
     uint64_t row_count;
     int result; /* the first error, which all functions return */
     const struct query_cell **slots; /* [output_count] of the current row */
-    struct qres_buffer text;         /* not yet written */
-    struct qres_buffer keys;         /* `{"a": `, `, "b": ` and so on */
-    size_t *key_ends;                /* [output_count + 1] */
+    struct format_writer rows;       /* its text is not yet written */
     struct qres_buffer unquoted;
     struct qres_buffer escaped;
     struct query_array *array;

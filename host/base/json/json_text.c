@@ -77,3 +77,14 @@ int json_is_number(const uint8_t *text, size_t size) {
     }
     return at == size;
 }
+
+int json_put_quoted(struct qres_buffer *out, struct qres_cell text) {
+    size_t before = out->size;
+    int result = qres_buffer_put(out, NULL, JSON_QUOTE_BOUND(text.size));
+
+    if (result == QRES_OK) {
+        out->size = before + json_quote(text.text, text.size,
+                                        (char *)out->data + before);
+    }
+    return result;
+}

@@ -10,6 +10,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "buffer.h"
+
 /*
  * Escapes the character or invalid byte at `text` into at most 7 bytes of
  * `out`. Returns the number of bytes consumed.
@@ -22,6 +24,8 @@ size_t json_escape_next(const uint8_t *text, size_t rest, char *out,
  */
 #define JSON_QUOTE_BOUND(size) (6 * (size) + 2)
 size_t json_quote(const uint8_t *text, size_t size, char *out);
+/* Appends the same. Returns 0 or QRES_E_MEMORY. */
+int json_put_quoted(struct qres_buffer *out, struct qres_cell text);
 /* Whether the text is a number as JSON spells them. */
 int json_is_number(const uint8_t *text, size_t size);
 

@@ -575,7 +575,7 @@ int printer_open(struct printer *printer, const struct print_job *job,
     int result;
 
     QRES_ASSERT(job->format == NULL ? job->take != NULL
-                                    : job->format->keeps_text);
+                                    : job->format->row_end != NULL);
     memset(printer, 0, sizeof *printer);
     memset(counts, 0, sizeof *counts);
     printer->job = job;
