@@ -19,56 +19,9 @@
 struct time_search {
     int64_t from_ns;
     int64_t to_ns;
-    struct qres_moment first; /* of the rows found */
-    struct qres_moment last;
-    uint64_t found_count;
+    struct time_span found;
     struct qres_counts counts;
 };
-
-static void add_found_time(struct time_search *search,
-                           const struct qres_moment *moment) {
-    int64_t instant = qres_moment_utc(moment);
-
-    if (search->found_count == 0 || instant < qres_moment_utc(&search->first)) {
-        search->first = *moment;
-    }
-    if (search->found_count == 0 || instant > qres_moment_utc(&search->last)) {
-        search->last = *moment;
-    }
-    search->found_count++;
-}
-
-static int take_group_times(void *context, struct printer *printer) {
-    const struct time_rows *rows = &printer->filters[0].rows;
-
-    /* The printer reads no times if the index proves that all are in range. */
-    if (printer->is_within_times) {
-        RETURN_IF_ERROR(selection_rows_by_time(printer));
-    }
-    for (uint32_t row = 0; row < printer->group_rows; row++) {
-        struct qres_moment moment;
-
-        if (printer->mask[row] == 0) {
-            continue;
-        }
-        if (printer->source.kind == SOURCE_CSV) {
-            moment = rows->moments[row];
-        } else {
-            (void)typed_times_at(&printer->typed_times, &printer->typed,
-                                 rows->key.format, row, &moment);
-        }
-        add_found_time(context, &moment);
-    }
-    printer->is_chosen[printer->chosen[0]] = false;
-    return QRES_OK;
-}
-
-static int ignore_row(void *context, struct printer *printer, uint32_t row) {
-    (void)context;
-    (void)printer;
-    (void)row;
-    return QRES_OK;
-}
 
 /* Returns false if the table has no timestamps, and after an error. */
 static bool search_times(const struct qres_file *file, uint64_t first_row,
@@ -85,18 +38,13 @@ static bool search_times(const struct qres_file *file, uint64_t first_row,
     struct fault ignored = {0};
     struct printer printer;
     struct print_job job;
-    bool more = true;
     int result = files_select(file, &selection, &job, &ignored);
 
     if (result != QRES_OK) {
         free(job.chosen);
         return false;
     }
-    input_seek(&in, 0);
     job.in = &in;
-    job.take = ignore_row;
-    job.take_columns = take_group_times;
-    job.context = search;
     result = printer_open(&printer, &job, &search->counts, &ignored);
     for (unsigned i = 0; i < printer.filter_count; i++) {
         printer.filters[i].from =
@@ -104,35 +52,36 @@ static bool search_times(const struct qres_file *file, uint64_t first_row,
         printer.filters[i].to =
             (struct qres_moment){search->to_ns + 1, 0, true};
     }
-    while (result == QRES_OK && printer.filter_count != 0 && more) {
-        result = printer_next(&printer, &more, &ignored);
+    if (result == QRES_OK) {
+        result = selection_time_span(&printer, &search->found);
     }
     printer_close(&printer);
     free(job.chosen);
-    return result == QRES_OK && !more;
+    return result == QRES_OK;
 }
 
 static void check_overlap(const struct qres_file *file, uint64_t first_row,
                           const struct time_search *added,
                           char out[DATASET_TIMES_TEXT_SIZE]) {
-    struct time_search stored = {.from_ns = qres_moment_utc(&added->first),
-                                 .to_ns = qres_moment_utc(&added->last)};
+    struct time_search stored = {.from_ns =
+                                     qres_moment_utc(&added->found.first),
+                                 .to_ns = qres_moment_utc(&added->found.last)};
     char first[QRES_MOMENT_TEXT_SIZE];
     char last[QRES_MOMENT_TEXT_SIZE];
 
     /* Times of day without a date recur. */
     if (qres_moment_parts(added->counts.time_format) == QRES_MOMENT_CLOCK ||
-        !search_times(file, 0, first_row, &stored) || stored.found_count == 0) {
+        !search_times(file, 0, first_row, &stored) || stored.found.known == 0) {
         return;
     }
-    qres_moment_write(&stored.first, first);
-    qres_moment_write(&stored.last, last);
+    qres_moment_write(&stored.found.first, first);
+    qres_moment_write(&stored.found.last, last);
     (void)snprintf(out, DATASET_TIMES_TEXT_SIZE,
                    "the appended timestamps overlap %llu stored row%s, from %s "
                    "to %s; if the same data was appended before, the file now "
                    "contains duplicate rows",
-                   (unsigned long long)stored.found_count,
-                   stored.found_count == 1 ? "" : "s", first, last);
+                   (unsigned long long)stored.found.known,
+                   stored.found.known == 1 ? "" : "s", first, last);
 }
 
 static void check_new_rows(const struct qres_file *file, uint64_t first_row,
@@ -155,7 +104,7 @@ static void check_new_rows(const struct qres_file *file, uint64_t first_row,
                        timeless == 1 ? " has" : "s have",
                        added.counts.time_name, timeless == 1 ? "it" : "them");
     }
-    if (added.found_count != 0 && first_row != 0) {
+    if (added.found.known != 0 && first_row != 0) {
         check_overlap(file, first_row, &added, warnings->overlap);
     }
 }

@@ -396,8 +396,7 @@ static int copy_readable_groups(struct day_pass *pass,
     uint64_t position = 0;
 
     while (day_reader_group(reader)) {
-        uint64_t first =
-            printer->index.places.items[printer->next_place - 1].first_row;
+        uint64_t first = printer->group_row;
 
         if (first > position) {
             RETURN_IF_ERROR(extend_day_runs(pass, true, first - position));
@@ -405,7 +404,7 @@ static int copy_readable_groups(struct day_pass *pass,
         while (day_reader_row(reader)) {
             RETURN_IF_ERROR(sort_day_row(pass, reader, fault));
         }
-        position = printer->group_row;
+        position = first + printer->group_rows;
     }
     RETURN_IF_ERROR(
         extend_day_runs(pass, true, day_reader_count(reader) - position));

@@ -7,15 +7,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "field_names.h"
 #include "files_dates.h"
 #include "files_rows.h"
 #include "native_only.h"
+#include "text_export.h"
 #include "unpacker.h"
 
 struct export {
     const struct qres_file *file;
     struct input in; /* with a position of its own */
     struct output out;
+    struct qres_selection selection;
+    struct qres_rows *rows;         /* of a binary format */
     struct unconverted unconverted; /* of JSON Lines */
     struct fault fault;
 };
@@ -130,7 +134,6 @@ static int print_export(struct export *export, struct print_job *job,
     char warning[ENCODING_WARNING_SIZE] = "";
     int result = files_input(export->file, whole, &export->in, &export->fault);
 
-    input_seek(&export->in, 0);
     job->unconverted = &export->unconverted;
     job->in = &export->in;
     job->out = &export->out;
@@ -146,46 +149,43 @@ static int print_export(struct export *export, struct print_job *job,
     return result;
 }
 
-static int pass_batches(struct qres_rows *rows, struct format_writer *writer,
-                        bool is_survey) {
-    int result = files_rows_next(rows);
-
-    while (result == QRES_OK && rows->batch.row_count != 0) {
-        result = is_survey ? writer->format->survey(writer, &rows->batch)
-                           : writer->format->write(writer, &rows->batch);
-        result = result == QRES_OK ? files_rows_next(rows) : result;
+static int pass_rows(struct qres_rows *rows, struct format_writer *writer,
+                     format_take *take) {
+    while (files_rows_next(rows) == QRES_OK && rows->batch.row_count != 0) {
+        RETURN_IF_ERROR(take(writer, &rows->batch));
     }
-    if (rows->fault.result != QRES_OK && writer->fault->result == QRES_OK) {
-        *writer->fault = rows->fault;
-    }
-    return result;
+    *writer->fault = rows->fault;
+    return rows->fault.result;
 }
 
-/* An intact array has no nulls to look for, and its index tells its size. */
-static int survey_batches(const struct qres_rows *rows,
-                          const struct qres_selection *selection,
-                          struct format_writer *writer) {
-    const struct printer *printer = &rows->printer;
-    uint64_t count = rows->file->info.row_count;
+static int pass_batches(void *context, struct format_writer *writer,
+                        format_take *take) {
+    struct export *export = context;
+    const struct printer *printer = &export->rows->printer;
+    uint64_t count = export->file->info.row_count;
     uint64_t end = printer->end_row < count ? printer->end_row : count;
     struct qres_batch all = {
         NULL, end > printer->first_row ? end - printer->first_row : 0, 0};
     struct qres_rows *again;
     int result;
 
-    if (writer->is_array && printer->index.is_complete) {
-        return writer->format->survey(writer, &all);
+    if (take != writer->format->survey) {
+        return pass_rows(export->rows, writer, take);
     }
-    result =
-        files_rows_open(rows->file, selection, true, &again, writer->fault);
+    /* An intact array has no nulls to look for, and its index has its size. */
+    if (writer->is_array && printer->index.is_complete) {
+        return take(writer, &all);
+    }
+    result = files_rows_open(export->file, &export->selection, true, &again,
+                             writer->fault);
     if (result == QRES_OK) {
-        result = pass_batches(again, writer, true);
+        result = pass_rows(again, writer, take);
     }
     qres_rows_close(again);
     return result;
 }
 
-static int write_batches(struct export *export, struct qres_selection selection,
+static int write_batches(struct export *export,
                          const struct format_entry *format,
                          struct qres_counts *counts) {
     struct format_writer writer = {
@@ -193,41 +193,27 @@ static int write_batches(struct export *export, struct qres_selection selection,
     struct qres_rows *rows;
     int result;
 
-    selection.batch_rows = 0;
-    selection.counts = NULL;
-    result =
-        files_rows_open(export->file, &selection, true, &rows, &export->fault);
-    if (result == QRES_OK) {
-        writer.fields = rows->fields;
-        writer.types = rows->types;
-        writer.count = rows->columns.count;
-        writer.is_array = rows->printer.typed.is_array;
-        writer.counts = &rows->counts;
-        result = printer_name_fields(&rows->printer, rows->fields);
-    }
-    if (result == QRES_OK && format->survey != NULL) {
-        result = survey_batches(rows, &selection, &writer);
-    }
-    if (result == QRES_OK) {
-        const struct printer *printer = &rows->printer;
-
-        rows->counts.doubtful_times =
-            printer->times.other.count != 0 &&
-            printer->is_chosen[printer->times.key.columns[0]];
-        result = format->begin(&writer);
-    }
-    if (result == QRES_OK) {
-        result = pass_batches(rows, &writer, false);
-    }
+    export->selection.batch_rows = 0;
+    export->selection.counts = NULL;
+    RETURN_IF_ERROR(files_rows_open(export->file, &export->selection, true,
+                                    &export->rows, &export->fault));
+    rows = export->rows;
+    RETURN_IF_ERROR(field_names_make(&rows->printer, rows->fields));
+    writer.fields = rows->fields;
+    writer.types = rows->types;
+    writer.count = rows->columns.count;
+    writer.is_array = rows->printer.typed.is_array;
+    writer.counts = &rows->counts;
+    rows->counts.doubtful_times =
+        rows->printer.times.other.count != 0 &&
+        rows->printer.is_chosen[rows->printer.times.key.columns[0]];
+    result = format_write_table(&writer, pass_batches, export);
     if (result == QRES_OK) {
         files_say_cells(export->file, &rows->unconverted, "written as null");
         files_dates_notify_guess(export->file, &rows->printer);
     }
-    if (rows != NULL) {
-        *counts = rows->counts;
-    }
+    *counts = rows->counts;
     format_close(&writer);
-    qres_rows_close(rows);
     return result;
 }
 
@@ -238,13 +224,14 @@ static int export_rows(struct export *export,
     struct qres_counts counts = {0};
     int result = format->row_end != NULL
                      ? print_export(export, job, format, &counts)
-                     : write_batches(export, *selection, format, &counts);
+                     : write_batches(export, format, &counts);
 
     if (result == QRES_OK) {
         say_left_out(export->file, &counts);
         files_say_cells(export->file, &export->unconverted,
                         "written as text or null");
     }
+    qres_rows_close(export->rows);
     unconverted_free(&export->unconverted);
     if (selection->counts != NULL) {
         *selection->counts = counts;
@@ -259,6 +246,7 @@ static int run(struct export *export, const struct qres_selection *selection,
     struct print_job job;
     int result = files_select(export->file, selection, &job, &export->fault);
 
+    export->selection = *selection;
     job.converts_syntax = NATIVE_ONLY(form == QRES_CSV);
     if (result == QRES_OK && NATIVE_ONLY(selection->filter_count != 0)) {
         result = fault_set(&export->fault, QRES_E_ARG,

@@ -370,18 +370,10 @@ int files_input(const struct qres_file *file, bool whole, struct input *in,
 
 /* ---- the file ----------------------------------------------------------- */
 
-static int take_nothing(void *context, struct printer *printer, uint32_t row) {
-    (void)context;
-    (void)printer;
-    (void)row;
-    return QRES_OK;
-}
-
 static int look(struct qres_file *file, struct fault *fault) {
     int result = QRES_OK;
 
     file->job.in = &file->qres;
-    file->job.take = take_nothing;
     file->job.time = file->time;
     file->job.column_types = file->hints.column_types;
     file->job.prior = &file->prior.prior;

@@ -10,12 +10,6 @@
 #include "files_door.h"
 #include "qres-scan.h"
 
-/* How a column of a text table is gathered. */
-struct gathered {
-    bool is_taken; /* of the group at hand; see files_rows_columns */
-    const struct qres_meaning *meaning;
-};
-
 struct qres_rows {
     struct qres_file *file;
     struct input in; /* with a position of its own */
@@ -34,7 +28,7 @@ struct qres_rows {
     /* The chosen columns as they are returned, [printer.chosen_count] each: */
     struct qres_field *fields;
     struct qres_logical *types;
-    struct gathered *gathered;
+    const struct qres_meaning **meanings; /* of the cells of a text table */
     struct batch_columns columns; /* rows that were read and not yet dropped */
     struct batch_column stored;   /* of a typed column before `as` applies */
     uint64_t count;               /* rows gathered */
@@ -77,19 +71,13 @@ int files_rows_statistics(struct qres_rows *rows, uint32_t index,
 bool files_rows_are_well_formed(const struct qres_rows *rows,
                                 const struct qres_row_group *part);
 
-/* Whether the values of a chosen column are not its stored numbers. */
+/* files_numbers.c. Whether the values of a column are not its stored numbers. */
 bool files_rows_needs_texts(const struct qres_rows *rows, uint32_t index);
 /* Describes a chosen column of a text table for column_numbers.h. */
 struct column_numbers files_rows_numbers(struct qres_rows *rows,
                                          uint32_t index);
 
-/* The cell of printer.row[index] behind its column's others, from its text. */
-int files_rows_cell(struct qres_rows *rows, uint32_t index);
-
-/*
- * Takes whole columns of a group where the numbers that are stored say what
- * their texts do: that is ten times as fast. See print_take_columns.
- */
-int files_rows_columns(void *context, struct printer *printer);
+/* Appends the rows that printer_next selected to `columns`. */
+int files_rows_take_group(struct qres_rows *rows);
 
 #endif

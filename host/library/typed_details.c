@@ -33,42 +33,6 @@ void typed_details_column(const struct typed_table *table, uint32_t column,
     out->max_error = table->storage[column].bound;
 }
 
-static int take_no_row(void *context, struct printer *printer, uint32_t row) {
-    (void)context;
-    (void)printer;
-    (void)row;
-    return QRES_OK;
-}
-
-static int widen_span(void *context, struct printer *printer) {
-    struct time_span *span = context;
-    int result = typed_times_read(&printer->typed_times, &printer->typed,
-                                  &printer->reader, printer->fault);
-
-    for (uint32_t row = 0; result == QRES_OK && row < printer->group_rows;
-         row++) {
-        struct qres_moment moment;
-
-        if (typed_times_at(&printer->typed_times, &printer->typed,
-                           printer->times.key.format, row,
-                           &moment) != TIME_KNOWN ||
-            moment.clock_ns == QRES_MOMENT_FAR ||
-            moment.clock_ns == -QRES_MOMENT_FAR) {
-            continue;
-        }
-        if (span->known == 0 ||
-            qres_moment_utc(&moment) < qres_moment_utc(&span->first)) {
-            span->first = moment;
-        }
-        if (span->known == 0 ||
-            qres_moment_utc(&moment) > qres_moment_utc(&span->last)) {
-            span->last = moment;
-        }
-        span->known = 1;
-    }
-    return result;
-}
-
 int typed_details_times(const struct qres_file *file, struct input *in,
                         struct typed_table *table, struct time_columns *times,
                         struct time_span *span, struct fault *fault) {
@@ -77,20 +41,14 @@ int typed_details_times(const struct qres_file *file, struct input *in,
                                   .infer_times = typed_infer_times,
                                   .file = file,
                                   .wants_times = true,
-                                  .prior = &file->prior.prior,
-                                  .take = take_no_row,
-                                  .take_columns = widen_span,
-                                  .context = span};
+                                  .prior = &file->prior.prior};
     struct qres_counts counts;
     struct printer printer;
-    bool more = true;
-    int result;
+    int result = printer_open(&printer, &job, &counts, fault);
 
-    input_seek(in, 0);
-    result = printer_open(&printer, &job, &counts, fault);
     *times = printer.times;
-    while (result == QRES_OK && more && times->key.count != 0) {
-        result = printer_next(&printer, &more, fault);
+    if (result == QRES_OK) {
+        result = selection_time_span(&printer, span);
     }
     if (result == QRES_OK) {
         result = typed_table_finalize(table, in, &printer.index, fault);

@@ -10,6 +10,7 @@
 
 #include "files_door.h"
 #include "table_head.h"
+#include "text_export.h"
 
 /* The first rows are examined, up to so many cells. */
 #define SAMPLE_CELLS_MAX ((uint32_t)1 << 20)

@@ -169,13 +169,13 @@ selected_format(const struct day_reader *reader, uint32_t index) {
 }
 
 /* A cell that is neither a float nor null requires the text of its column. */
-static int parse_day_number(void *context, uint32_t index, int64_t *bits,
+static int parse_day_number(void *context, uint32_t index,
+                            struct qres_cell cell, int64_t *bits,
                             uint8_t *mark) {
     struct day_reader *reader = context;
     struct series_value value;
 
-    RETURN_IF_ERROR(query_cell_value(selected_format(reader, index),
-                                     qres_buffer_view(&reader->printer.texts),
+    RETURN_IF_ERROR(query_cell_value(selected_format(reader, index), cell,
                                      &reader->cells.items[index].room, &value));
     *mark = value.type == SERIES_FLOAT;
     *bits = *mark != 0 ? value.integer : 0;
@@ -203,10 +203,12 @@ static bool take_day_numbers(struct day_reader *reader, uint32_t index) {
 }
 
 /* The printer leaves out the cells of the columns that this takes. */
-static int take_day_columns(void *context, struct printer *printer) {
-    struct day_reader *reader = context;
+static int take_day_columns(struct day_reader *reader) {
+    struct printer *printer = &reader->printer;
 
-    if (printer->table.group.odd.size != 0 || printer->spelled.how.swaps) {
+    if (!reader->is_typed || printer->source.kind != SOURCE_CSV ||
+        printer->group_rows == 0 || printer->table.group.odd.size != 0 ||
+        printer->spelled.how.swaps) {
         return QRES_OK;
     }
     reader->numeric_rows =
@@ -219,7 +221,6 @@ static int take_day_columns(void *context, struct printer *printer) {
         cells->is_numeric =
             i == 0 ? take_day_times(reader) : take_day_numbers(reader, i);
         printer->is_chosen[printer->chosen[i]] = !cells->is_numeric;
-        printer->row[i].size = 0;
     }
     return QRES_OK;
 }
@@ -244,14 +245,14 @@ static int open_day_printer(struct day_reader *reader) {
         return reader->fault.result;
     }
     reader->in = reader->file->in;
-    input_seek(&reader->in, 0);
     reader->job.in = &reader->in;
     reader->job.out = &reader->text;
     RETURN_IF_ERROR(
         printer_open(printer, &reader->job, &reader->counts, &reader->fault));
     RETURN_IF_ERROR(ARRAY_PAD(&reader->cells, printer->column_count + 1));
-    return printer->source.kind == SOURCE_CSV ? QRES_OK
-                                              : printer_begin_typed(printer);
+    return reader->job.format == &csv_format
+               ? text_export_open(&reader->export, printer, false)
+               : QRES_OK;
 }
 
 bool day_reader_open(struct day_reader *reader, struct day_file *file,
@@ -262,14 +263,13 @@ bool day_reader_open(struct day_reader *reader, struct day_file *file,
     *reader = (struct day_reader){
         .file = file,
         .range = selection.range,
+        .is_typed = selection.is_typed,
         .skips_damage = selection.skips_damage,
         .job = {.format = &csv_format,
                 .chosen = selection.columns.items,
                 .chosen_count = (uint32_t)selection.columns.count,
                 .first_row = selection.first_row,
-                .end_row = selection.end_row,
-                .take_columns = selection.is_typed ? take_day_columns : NULL,
-                .context = reader}};
+                .end_row = selection.end_row}};
     query_clock_start(&reader->clock, file->zone, query_time_day(file->path));
     return fault_code(&reader->fault, open_day_printer(reader)) == QRES_OK;
 }
@@ -291,6 +291,7 @@ void day_reader_close(struct day_reader *reader) {
     if (reader->printer.job != NULL) {
         printer_close(&reader->printer);
     }
+    typed_export_close(&reader->export.table);
     group_index_free(&reader->time_index);
     output_close(&reader->text);
     qres_buffer_free(&reader->converted);
@@ -368,12 +369,12 @@ static bool read_day_group(struct day_reader *reader) {
     }
     reader->at = 0;
     reader->next = reader->numeric_rows = 0;
-    if (fault->result == QRES_OK &&
-        output_restart(&reader->text, 0, fault) == QRES_OK) {
-        (void)fault_code(fault,
-                         printer_next(&reader->printer, &has_more, fault));
-    }
-    return fault->result == QRES_OK && has_more;
+    return fault->result == QRES_OK &&
+           output_restart(&reader->text, 0, fault) == QRES_OK &&
+           fault_code(fault, printer_next(&reader->printer, &has_more,
+                                          fault)) == QRES_OK &&
+           has_more && fault_code(fault, take_day_columns(reader)) == QRES_OK &&
+           fault_code(fault, text_export_group(&reader->export)) == QRES_OK;
 }
 
 bool day_reader_group(struct day_reader *reader) {
@@ -410,7 +411,7 @@ bool day_reader_bounds(struct day_reader *reader, struct day_bounds *bounds) {
     if (!day_reader_group(reader)) {
         return false;
     }
-    bounds->end_row = reader->printer.group_row;
+    bounds->end_row = reader->printer.group_row + reader->printer.group_rows;
     if (day_reader_is_numeric(reader, 0)) {
         place_time_ends(reader, bounds);
         query_clock_follow(&reader->clock, &reader->ends[1]);

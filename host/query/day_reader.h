@@ -9,9 +9,9 @@
 #ifndef QRES_DAY_READER_H
 #define QRES_DAY_READER_H
 
-#include "printer.h"
 #include "query_cell.h"
 #include "query_time.h"
+#include "text_export.h"
 
 struct day_column {
     struct qres_cell heading; /* its cell of the header row */
@@ -85,6 +85,7 @@ struct day_reader {
     struct fault fault;            /* ends the reading */
 
     struct day_file *file;
+    bool is_typed;
     bool skips_damage;
     const struct query_range *range;
     struct input in;
@@ -92,6 +93,7 @@ struct day_reader {
     uint32_t time_column; /* 0, for job.chosen */
     struct qres_counts counts;
     struct printer printer;
+    struct text_export export;
     struct group_index time_index; /* with the ranges of the timestamps */
     struct output text;            /* of the current row group */
     size_t at;                     /* of its next line */

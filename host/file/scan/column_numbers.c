@@ -100,17 +100,10 @@ static bool read_number(uint64_t kind, const struct qres_shape *shape,
 int column_numbers_parse(const struct column_numbers *numbers,
                          const uint8_t *text, size_t size, int64_t *value,
                          uint8_t *mark) {
-    struct printer *printer = numbers->printer;
-    int result;
+    const struct qres_cell cell = {size != 0 ? text : (const uint8_t *)"",
+                                   size};
 
-    printer->texts.size = 0;
-    result = qres_buffer_put(&printer->texts, text, size);
-    printer->row[numbers->index] = (struct printed_cell){0, size};
-    if (result == QRES_OK) {
-        result = numbers->read(numbers->context, numbers->index, value, mark);
-    }
-    printer->texts.size = 0;
-    return result;
+    return numbers->read(numbers->context, numbers->index, cell, value, mark);
 }
 
 /*

@@ -10,9 +10,9 @@
 #include "printer.h"
 #include "qres-files.h"
 
-/* What the text in printer->row[index] says; *mark = 0: it is no value. */
-typedef int column_text(void *context, uint32_t index, int64_t *value,
-                        uint8_t *mark);
+/* Parses a cell; *mark = 0: it is null. QRES_E_RANGE: it is not a number. */
+typedef int column_text(void *context, uint32_t index, struct qres_cell cell,
+                        int64_t *value, uint8_t *mark);
 
 struct column_numbers {
     struct printer *printer;

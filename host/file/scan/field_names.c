@@ -34,20 +34,26 @@ static int put_clean(struct qres_buffer *out, const char *name) {
     return result;
 }
 
-int field_names_make(struct printer *printer) {
-    int result = QRES_OK;
+int field_names_make(struct printer *printer, struct qres_field *fields) {
+    struct unique_names *names = &printer->names;
+    char name[COLUMN_NAME_SIZE];
 
-    for (uint32_t i = 0; result == QRES_OK && i < printer->chosen_count; i++) {
-        char name[COLUMN_NAME_SIZE];
-
-        result = put_clean(
-            &printer->names[i],
-            column_name(&printer->reader.schema, printer->chosen[i], name));
+    if (printer->source.kind == SOURCE_TYPED) {
+        return QRES_OK;
     }
-    return result != QRES_OK
-               ? result
-               : unique_names_number(printer->names, printer->chosen_count,
-                                     UNIQUE_ALL_BY_INDEX);
+    RETURN_IF_ERROR(ARRAY_PAD(names, printer->chosen_count));
+    for (size_t i = 0; i < names->count; i++) {
+        RETURN_IF_ERROR(
+            put_clean(&names->items[i], column_name(&printer->reader.schema,
+                                                    printer->chosen[i], name)));
+    }
+    RETURN_IF_ERROR(
+        unique_names_number(names->items, names->count, UNIQUE_ALL_BY_INDEX));
+    for (size_t i = 0; i < names->count; i++) {
+        RETURN_IF_ERROR(qres_buffer_put(&names->items[i], "", 1));
+        fields[i].name = (const char *)names->items[i].data;
+    }
+    return QRES_OK;
 }
 
 /* ---- fields of the library ---------------------------------------------- */

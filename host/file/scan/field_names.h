@@ -9,10 +9,11 @@
 #include "printer.h"
 
 /*
- * Fills printer->names with UTF-8. A name that comes twice would hide a column
- * in JSON and is refused by NumPy: each gets the number of its column.
+ * Names the chosen columns in UTF-8, with strings that the printer owns. A
+ * repeated name would hide a column in JSON and is refused by NumPy, so it gets
+ * the number of its column.
  */
-int field_names_make(struct printer *printer);
+int field_names_make(struct printer *printer, struct qres_field *fields);
 
 /*
  * Appends the names in the first line of a table that pushed rows made,

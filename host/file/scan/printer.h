@@ -1,13 +1,15 @@
 /*
  * printer.h: walks the chosen rows and columns of a .qres file.
  *
- * Module: file/scan. A text table is printed from its cells, which keeps their
- * format. Typed tables and arrays are decoded into column batches.
+ * Module: file/scan. printer_next loads one row group and marks its selected
+ * rows. The caller then decodes whole columns (typed_table.h, column_numbers.h)
+ * or gets the cells of each row from printer_rows.
  */
 #ifndef QRES_FILE_PRINTER_H
 #define QRES_FILE_PRINTER_H
 
 #include "file_meanings.h"
+#include "format_table.h"
 #include "page_directory.h"
 #include "source_format.h"
 #include "group_index.h"
@@ -18,22 +20,12 @@
 #include "schema_record.h"
 #include "table_encoding.h"
 #include "table_restorer.h"
-#include "time_columns.h"
+#include "time_span.h"
 #include "file_reader.h"
-#include "typed_export.h"
 #include "typed_times.h"
 #include "unconverted.h"
 
 struct printer;
-
-/* A row of a text table, in printer->row. */
-typedef int print_take(void *context, struct printer *printer, uint32_t row);
-/*
- * Sees each group with printer->mask: in printer->typed, or in
- * printer->table.group before its rows. There it clears printer->is_chosen of
- * columns that it took, and `take` gets the texts of the others only.
- */
-typedef int print_take_columns(void *context, struct printer *printer);
 
 /*
  * Finds the numbers or strings that say the time in a typed table. `given` has
@@ -46,7 +38,7 @@ typedef int print_infer_times(const struct qres_file *file,
 struct print_job {
     struct input *in;
     struct output *out;
-    const struct format_entry *format; /* one that keeps text; NULL: `take` */
+    const struct format_entry *format; /* of text_export.h; or NULL */
     const char *columns;               /* "A,B"; NULL: all */
     const char *rows;                  /* "I:J"; NULL: all */
     const char *from;                  /* times; NULL: all */
@@ -66,10 +58,7 @@ struct print_job {
     uint32_t *chosen; /* [chosen_count] columns; NULL: see `columns` */
     uint32_t chosen_count;
     uint64_t first_row;
-    uint64_t end_row;                 /* 0: all */
-    print_take *take;                 /* without a format */
-    print_take_columns *take_columns; /* likewise */
-    void *context;
+    uint64_t end_row;         /* 0: all */
     struct progress progress; /* told of the groups */
     /*
      * A printer of the same file with all columns and no format: what it
@@ -80,12 +69,7 @@ struct print_job {
     char *encoding_warning; /* [ENCODING_WARNING_SIZE] */
 };
 
-int print_rows(const struct print_job *job, struct qres_counts *counts,
-               struct fault *fault);
-/*
- * The same group by group, for `take` and an input that can seek. All three
- * structs stay until printer_close(), which follows an error as well.
- */
+/* The structs must outlive the printer. Close it also after an error. */
 int printer_open(struct printer *printer, const struct print_job *job,
                  struct qres_counts *counts, struct fault *fault);
 /*
@@ -93,10 +77,18 @@ int printer_open(struct printer *printer, const struct print_job *job,
  * output is CSV, and overrides them with those of the job.
  */
 int printer_find_types(struct printer *printer, struct fault *fault);
-/* With a format, a typed table needs this before its first row group. */
-int printer_begin_typed(struct printer *printer);
-/* *more becomes false when there was no group left. */
+/*
+ * Loads the next row group in the range of rows, or clears *more. group_rows is
+ * 0 at the end, and for a row group that the index rules out.
+ */
 int printer_next(struct printer *printer, bool *more, struct fault *fault);
+/*
+ * Counts the selected rows of that group. In a text table, calls `take` for
+ * each with the cells of the columns that are still marked in `is_chosen`;
+ * verbatim rows go to the output of the job instead.
+ */
+int printer_rows(struct printer *printer, int (*take)(void *context),
+                 void *context);
 /* Puts the schema of a row group in force. */
 int printer_adopt(struct printer *printer, const struct group_place *place,
                   struct fault *fault);
@@ -105,11 +97,6 @@ size_t printer_find_place(const struct printer *printer, uint64_t row);
 void printer_close(struct printer *printer);
 
 /* ---- its state ---------------------------------------------------------- */
-
-struct printed_cell {
-    size_t from; /* in printer->texts */
-    size_t size;
-};
 
 /* A reading of the times, and what it makes of --from and --to. */
 struct time_filter {
@@ -129,7 +116,6 @@ struct printer {
     struct table_restorer table;    /* SOURCE_CSV */
     struct typed_table typed;       /* all other kinds */
     struct table_encoding encoding; /* SOURCE_CSV */
-    struct typed_export export;
     struct typed_times typed_times;
     struct qres_table_decoder *text;
     struct rewritten spelled; /* whole rows, as they were */
@@ -148,6 +134,7 @@ struct printer {
     bool *is_chosen;      /* [column_count] */
     bool *is_decoded;     /* [column_count] chosen, or the time */
     bool is_whole;        /* all columns in their order */
+    bool is_verbatim;     /* whole rows are printed as in the original */
     bool is_json;         /* cells are values of JSON */
     bool is_converted;    /* JSON or aligned text becomes CSV */
 
@@ -167,16 +154,29 @@ struct printer {
     bool is_within_times; /* the time range contains the whole group */
     uint8_t *mask;        /* [rows] of the group: 1: print */
     size_t mask_room;
-    struct printed_cell *row;  /* [chosen_count] */
-    uint32_t row_index;        /* of that row, in the group */
-    struct qres_buffer texts;  /* of one row */
-    struct qres_buffer line;   /* as printed */
-    struct qres_buffer *names; /* [chosen_count] as JSON strings */
+    struct qres_span *row;      /* [chosen_count] in `texts` */
+    uint32_t row_index;         /* of that row, in the group */
+    struct qres_buffer texts;   /* of one row */
+    int (*take)(void *context); /* see printer_rows */
+    void *context;
+    struct unique_names names; /* see field_names_make */
 };
+
+/* A cell of the current row, in UTF-8. `index` is in printer->chosen. */
+static inline struct qres_cell printer_cell(const struct printer *printer,
+                                            uint32_t index) {
+    struct qres_span span = printer->row[index];
+
+    return span.size != 0
+               ? (struct qres_cell){printer->texts.data + span.from, span.size}
+               : qres_cell_of("");
+}
+/* The string that the cell stands for. It overwrites the cell. */
+struct qres_cell printer_unquote(struct printer *printer, uint32_t index);
 
 /* What to print: resolves columns, rows and times. Needs the schema. */
 int selection_begin(struct printer *printer, struct fault *fault);
-int selection_rows(struct printer *printer, uint32_t rows);
+int selection_rows(struct printer *printer);
 /* False if no row of the place can be wanted. */
 bool selection_has_place(const struct printer *printer,
                          const struct group_place *place);
@@ -190,6 +190,11 @@ int selection_find_format(struct printer *printer, struct table_groups *groups,
                           struct fault *fault);
 int selection_times(struct printer *printer, struct fault *fault);
 int selection_rows_by_time(struct printer *printer);
+/*
+ * Reads all selected rows, and counts those with a time in span->known. A text
+ * table requires a time range.
+ */
+int selection_time_span(struct printer *printer, struct time_span *span);
 /* Whether the statistics prove that every row is within the time range. */
 bool selection_covers_place(const struct printer *printer,
                             const struct group_place *place);
@@ -200,17 +205,11 @@ bool selection_has_place_by_time(const struct printer *printer,
 bool selection_is_combined(const struct printer *printer, uint32_t column);
 /* That timestamp for printer->row; NULL: the row has none. */
 const struct qres_moment *selection_combined(const struct printer *printer);
-/* Nanoseconds since 1970 of a cell of printer->row; INT64_MIN: none. */
-int64_t selection_time_ns(const struct printer *printer, uint32_t index);
+/* Nanoseconds since 1970 of a cell; INT64_MIN: none. */
+int64_t selection_time_ns(const struct printer *printer, uint32_t index,
+                          struct qres_cell cell);
 
 /* The mask of the current group; NULL if all of its rows are chosen. */
 const uint8_t *printer_mask(const struct printer *printer);
-/* Gives the chosen fields unique names in UTF-8, which the printer owns. */
-int printer_name_fields(struct printer *printer, struct qres_field *fields);
-
-/* text_form.c: what comes before the rows of a text table, and one row. */
-int form_begin(struct printer *printer);
-int form_text_row(struct printer *printer);
-void form_odd_row(struct printer *printer, struct qres_cell line);
 
 #endif

@@ -25,9 +25,6 @@ static int take_column(struct printer *printer, uint32_t column,
     printer->chosen[printer->chosen_count++] = column;
     printer->is_chosen[column] = true;
     printer->is_decoded[column] = true;
-    if (column > printer->last_chosen) {
-        printer->last_chosen = column;
-    }
     return QRES_OK;
 }
 
@@ -97,10 +94,9 @@ static int choose_columns(struct printer *printer, struct fault *fault) {
     printer->is_chosen = calloc(room, sizeof *printer->is_chosen);
     printer->is_decoded = calloc(room, sizeof *printer->is_decoded);
     printer->row = calloc(room, sizeof *printer->row);
-    printer->names = calloc(room, sizeof *printer->names);
     if (printer->chosen == NULL || printer->positions == NULL ||
         printer->is_chosen == NULL || printer->is_decoded == NULL ||
-        printer->row == NULL || printer->names == NULL) {
+        printer->row == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     memset(printer->positions, 0xff, room * sizeof *printer->positions);
@@ -179,7 +175,8 @@ int selection_begin(struct printer *printer, struct fault *fault) {
 
 /* ---- in a group --------------------------------------------------------- */
 
-int selection_rows(struct printer *printer, uint32_t rows) {
+int selection_rows(struct printer *printer) {
+    uint32_t rows = printer->group_rows;
     uint64_t first = printer->first_row > printer->group_row
                          ? printer->first_row - printer->group_row
                          : 0;
@@ -187,6 +184,10 @@ int selection_rows(struct printer *printer, uint32_t rows) {
                        ? printer->end_row - printer->group_row
                        : 0;
 
+    if (rows > printer->mask_room) {
+        RETURN_IF_ERROR(
+            array_grow(&printer->mask, &printer->mask_room, 0, rows, 1));
+    }
     end = end < rows ? end : rows;
     memset(printer->mask, 0, rows);
     if (first < end) {

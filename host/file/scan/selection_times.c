@@ -46,23 +46,14 @@ static bool read_bound(const char *format, const char *text,
              qres_moment_read("%H:%M", cell, moment)));
 }
 
-static int read_bounds(struct time_filter *filter, const struct print_job *job,
-                       struct fault *fault) {
-    const char *format = filter->rows.key.format;
-
-    if (job->from != NULL && !read_bound(format, job->from, &filter->from)) {
-        return fault_set(fault, QRES_E_ARG,
-                         "invalid --from value '%.60s': expected a time such "
-                         "as 2025-06-01 12:00 or in the format %s",
-                         job->from, format);
-    }
-    if (job->to != NULL && !read_bound(format, job->to, &filter->to)) {
-        return fault_set(fault, QRES_E_ARG,
-                         "invalid --to value '%.60s': expected a time such as "
-                         "2025-06-01 12:00 or in the format %s",
-                         job->to, format);
-    }
-    return QRES_OK;
+static int parse_bound(const char *option, const char *text, const char *format,
+                       struct qres_moment *moment, struct fault *fault) {
+    return text == NULL || read_bound(format, text, moment)
+               ? QRES_OK
+               : fault_set(fault, QRES_E_ARG,
+                           "invalid %s value '%.60s': expected a time such "
+                           "as 2025-06-01 12:00 or in the format %s",
+                           option, text, format);
 }
 
 /* ---- the columns -------------------------------------------------------- */
@@ -71,7 +62,7 @@ static int refuse(const struct printer *printer,
                   const struct time_columns *times, struct fault *fault) {
     char name[COLUMN_NAME_SIZE];
 
-    if (printer->column_count == 0) {
+    if (printer->column_count == 0 || printer->typed.is_array) {
         return fault_set(fault, QRES_E_ARG,
                          "--from and --to require a timestamp column, but the "
                          "file has none; select by row number instead");
@@ -139,63 +130,55 @@ static void take_recorded_times(struct printer *printer,
 }
 
 static int find_times(struct printer *printer, struct time_columns *times,
-                      struct fault *fault) {
+                      bool *has_rows, struct fault *fault) {
     const struct print_job *job = printer->job;
     struct table_groups groups;
-    bool has_rows;
     int result;
 
     if (job->known != NULL) {
         *times = job->known->times;
         memcpy(printer->time_formats, job->known->time_formats,
                printer->column_count * sizeof *printer->time_formats);
-        has_rows = job->known->index.places.count != 0;
-        result = QRES_OK;
-    } else if (selection_has_recorded_times(printer)) {
-        take_recorded_times(printer, times);
-        has_rows = true;
-        result = QRES_OK;
-    } else {
-        result = table_groups_open(&groups, job->in, job->prior, fault);
-        if (result == QRES_OK) {
-            result = time_columns_find(times, &groups, &job->time, fault);
-        }
-        if (result == QRES_OK && has_types(job)) {
-            result = find_formats(printer, &groups, times, fault);
-        }
-        has_rows = groups.index.places.count != 0;
-        table_groups_close(&groups);
+        *has_rows = job->known->index.places.count != 0;
+        return QRES_OK;
     }
-    return result == QRES_OK && times->key.count == 0 && has_rows &&
-                   NATIVE_ONLY(job->from != NULL || job->to != NULL)
-               ? refuse(printer, times, fault)
-               : result;
+    if (selection_has_recorded_times(printer)) {
+        take_recorded_times(printer, times);
+        return QRES_OK;
+    }
+    result = table_groups_open(&groups, job->in, job->prior, fault);
+    if (result == QRES_OK) {
+        result = time_columns_find(times, &groups, &job->time, fault);
+    }
+    if (result == QRES_OK && has_types(job)) {
+        result = find_formats(printer, &groups, times, fault);
+    }
+    *has_rows = groups.index.places.count != 0;
+    table_groups_close(&groups);
+    return result;
+}
+
+/* The columns of the key are decoded even if they are not selected. */
+static int open_key_reader(struct printer *printer, struct time_rows *rows,
+                           const struct time_key *key) {
+    for (uint32_t i = 0; i < key->count; i++) {
+        printer->is_decoded[key->columns[i]] = true;
+    }
+    rows->key = *key;
+    return printer->source.kind == SOURCE_CSV
+               ? time_rows_open(rows, &printer->table.dialect, key)
+               : QRES_OK;
 }
 
 static int add_filter(struct printer *printer, const struct time_key *key,
                       struct fault *fault) {
-    struct time_filter *filter = &printer->filters[printer->filter_count];
-    int result = time_rows_open(&filter->rows, &printer->table.dialect, key);
+    struct time_filter *filter = &printer->filters[printer->filter_count++];
 
-    if (result != QRES_OK) {
-        return fault_set(fault, result, "cannot read timestamps: %s",
-                         qres_result_text(result));
-    }
-    for (uint32_t i = 0; i < key->count; i++) {
-        printer->is_decoded[key->columns[i]] = true;
-    }
-    printer->filter_count++;
-    return read_bounds(filter, printer->job, fault);
-}
-
-/* What --from and --to are about. */
-static int open_filters(struct printer *printer,
-                        const struct time_columns *times, struct fault *fault) {
-    int result = add_filter(printer, &times->key, fault);
-
-    return result == QRES_OK && times->other.count != 0
-               ? add_filter(printer, &times->other, fault)
-               : result;
+    RETURN_IF_ERROR(open_key_reader(printer, &filter->rows, key));
+    RETURN_IF_ERROR(parse_bound("--from", printer->job->from, key->format,
+                                &filter->from, fault));
+    return parse_bound("--to", printer->job->to, key->format, &filter->to,
+                       fault);
 }
 
 static void note_times(struct printer *printer,
@@ -233,24 +216,6 @@ static int find_typed_times(struct printer *printer, struct fault *fault) {
             job->infer_times(job->file, &typed->key, &printer->times, fault);
         typed->key = printer->times.key;
     }
-    if (result == QRES_OK && printer->times.key.count != 0) {
-        note_times(printer, &printer->times);
-    }
-    if (result != QRES_OK || !is_span || !has_rows) {
-        return result;
-    }
-    if (printer->times.key.count == 0) {
-        return refuse(printer, &printer->times, fault);
-    }
-    for (uint32_t i = 0; i < typed->key.count; i++) {
-        printer->is_decoded[typed->key.columns[i]] = true;
-    }
-    printer->filters[0].rows.key = typed->key;
-    printer->filters[1].rows.key = printer->times.other;
-    printer->filter_count = printer->times.other.count != 0 ? 2 : 1;
-    for (unsigned i = 0; i < printer->filter_count && result == QRES_OK; i++) {
-        result = read_bounds(&printer->filters[i], job, fault);
-    }
     return result;
 }
 
@@ -269,18 +234,11 @@ bool selection_is_combined(const struct printer *printer, uint32_t column) {
     return false;
 }
 
-/* A combined timestamp also needs the other columns of the key. */
-static int open_combined(struct printer *printer, struct fault *fault) {
-    const struct time_key *key = &printer->times.key;
-
+static int open_combined(struct printer *printer) {
     for (uint32_t i = 0; i < printer->chosen_count; i++) {
         if (selection_is_combined(printer, printer->chosen[i])) {
-            for (uint32_t k = 0; k < key->count; k++) {
-                printer->is_decoded[key->columns[k]] = true;
-            }
-            return fault_code(fault,
-                              time_rows_open(&printer->combined,
-                                             &printer->table.dialect, key));
+            return open_key_reader(printer, &printer->combined,
+                                   &printer->times.key);
         }
     }
     return QRES_OK;
@@ -304,7 +262,7 @@ int selection_times(struct printer *printer, struct fault *fault) {
         NATIVE_ONLY(printer->types != NULL && job->format != &csv_format &&
                     strchr(printer->types, COLUMN_TYPE_TIMESTAMP) != NULL);
     struct time_columns *times = &printer->times;
-    int result;
+    bool has_rows = true;
 
     printer->time_formats = calloc((size_t)printer->column_count + 1,
                                    sizeof *printer->time_formats);
@@ -312,50 +270,30 @@ int selection_times(struct printer *printer, struct fault *fault) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     if (printer->source.kind == SOURCE_TYPED && job->in->can_seek) {
-        return find_typed_times(printer, fault);
+        RETURN_IF_ERROR(find_typed_times(printer, fault));
+        is_span = is_span && printer->index.places.count != 0;
+    } else if (printer->source.kind == SOURCE_CSV && job->in->can_seek &&
+               (is_span || has_types(job) || may_combine)) {
+        RETURN_IF_ERROR(find_times(printer, times, &has_rows, fault));
     }
-    if (!is_span && (!(has_types(job) || may_combine) || !job->in->can_seek ||
-                     printer->source.kind != SOURCE_CSV)) {
-        return QRES_OK;
+    if (times->key.count == 0) {
+        return is_span && has_rows ? refuse(printer, times, fault) : QRES_OK;
     }
-    if (printer->source.kind != SOURCE_CSV) {
-        return fault_set(fault, QRES_E_ARG,
-                         "--from and --to require a timestamp column, but the "
-                         "file has none; select by row number instead");
+    note_times(printer, times);
+    if (may_combine) {
+        RETURN_IF_ERROR(open_combined(printer));
     }
-    result = find_times(printer, times, fault);
-    if (result == QRES_OK && times->key.count != 0) {
-        note_times(printer, times);
+    if (is_span) {
+        RETURN_IF_ERROR(add_filter(printer, &times->key, fault));
     }
-    if (result == QRES_OK && may_combine) {
-        result = open_combined(printer, fault);
-    }
-    return result == QRES_OK && is_span && times->key.count != 0
-               ? open_filters(printer, times, fault)
-               : result;
+    return is_span && times->other.count != 0
+               ? add_filter(printer, &times->other, fault)
+               : QRES_OK;
 }
 
-static bool selection_instant(const struct printer *printer, uint32_t index,
-                              int64_t *time_ns) {
-    const struct printed_cell *place = &printer->row[index];
-    struct qres_cell cell = {printer->texts.data + place->from, place->size};
-    struct qres_moment moment;
-
-    if (place->size == 0 ||
-        !qres_moment_read_cell(printer->time_formats[printer->chosen[index]],
-                               cell, &moment) ||
-        moment.clock_ns == QRES_MOMENT_FAR ||
-        moment.clock_ns == -QRES_MOMENT_FAR) {
-        return false;
-    }
-    *time_ns = qres_moment_utc(&moment);
-    return true;
-}
-
-int64_t selection_time_ns(const struct printer *printer, uint32_t index) {
+int64_t selection_time_ns(const struct printer *printer, uint32_t index,
+                          struct qres_cell cell) {
     uint32_t column = printer->chosen[index];
-    const struct printed_cell *place = &printer->row[index];
-    struct qres_cell cell = {printer->texts.data + place->from, place->size};
     struct qres_moment own;
     int64_t time_ns;
 
@@ -365,8 +303,11 @@ int64_t selection_time_ns(const struct printer *printer, uint32_t index) {
         return moment != NULL ? qres_moment_utc(moment) : INT64_MIN;
     }
     if (printer->time_formats[column][0] != '\0') {
-        if (selection_instant(printer, index, &time_ns)) {
-            return time_ns;
+        if (cell.size != 0 &&
+            qres_moment_read_cell(printer->time_formats[column], cell, &own) &&
+            own.clock_ns != QRES_MOMENT_FAR &&
+            own.clock_ns != -QRES_MOMENT_FAR) {
+            return qres_moment_utc(&own);
         }
         /* A duration outgrows the format of a time of day. */
         if (!NATIVE_ONLY(qres_moment_parts(printer->time_formats[column]) ==
@@ -378,10 +319,10 @@ int64_t selection_time_ns(const struct printer *printer, uint32_t index) {
             return qres_moment_utc(&own);
         }
     }
-    return place->size != 0 && qres_meaning_time(
-                                   file_meanings_of(&printer->meanings, column),
-                                   &printer->table.group.column[column].shape,
-                                   cell, &time_ns)
+    return cell.size != 0 && qres_meaning_time(
+                                 file_meanings_of(&printer->meanings, column),
+                                 &printer->table.group.column[column].shape,
+                                 cell, &time_ns)
                ? time_ns
                : INT64_MIN; /* not a time */
 }
@@ -408,70 +349,79 @@ static bool is_in_span(const struct print_job *job,
            (job->to == NULL || compare(first, &filter->to) < 0);
 }
 
-static bool is_within(const struct print_job *job,
-                      const struct time_filter *filter, uint32_t row) {
-    const struct qres_moment *moment = &filter->rows.moments[row];
-
-    return filter->rows.states[row] == TIME_KNOWN &&
-           is_in_span(job, filter, moment, moment);
-}
-
-static void count_left_out(struct qres_counts *counts, uint8_t state) {
-    counts->timeless_rows += state == TIME_MISSING;
-    counts->unread_rows += state == TIME_OTHER;
-    counts->odd_rows += state == TIME_ODD;
-}
-
-static int select_typed_rows(struct printer *printer) {
-    struct typed_table *table = &printer->typed;
-    int result = typed_times_read(&printer->typed_times, table,
-                                  &printer->reader, printer->fault);
-
-    for (uint32_t row = 0; result == QRES_OK && row < table->rows; row++) {
-        bool is_in[2] = {false, false};
-
-        for (unsigned i = 0;
-             i < printer->filter_count && printer->mask[row] != 0; i++) {
-            const struct time_filter *filter = &printer->filters[i];
-            struct qres_moment moment;
-            uint8_t state =
-                typed_times_at(&printer->typed_times, table,
-                               filter->rows.key.format, row, &moment);
-
-            count_left_out(printer->counts, i == 0 ? state : TIME_KNOWN);
-            is_in[i] = state == TIME_KNOWN &&
-                       is_in_span(printer->job, filter, &moment, &moment);
-        }
-        printer->counts->doubtful_rows +=
-            printer->filter_count > 1 && is_in[0] != is_in[1];
-        printer->mask[row] = is_in[0];
+static int read_group_times(struct printer *printer) {
+    if (printer->source.kind == SOURCE_TYPED) {
+        return typed_times_read(&printer->typed_times, &printer->typed,
+                                &printer->reader, printer->fault);
     }
-    return result;
+    for (unsigned i = 0; i < printer->filter_count; i++) {
+        RETURN_IF_ERROR(
+            time_rows_read(&printer->filters[i].rows, &printer->table.group));
+    }
+    return QRES_OK;
+}
+
+/* Returns an enum time_state. Reading 1 is the other order of day and month. */
+static uint8_t get_row_time(const struct printer *printer, unsigned reading,
+                            uint32_t row, struct qres_moment *moment) {
+    const struct time_rows *rows = &printer->filters[reading].rows;
+
+    if (printer->source.kind == SOURCE_TYPED) {
+        return typed_times_at(&printer->typed_times, &printer->typed,
+                              reading == 0 ? printer->times.key.format
+                                           : rows->key.format,
+                              row, moment);
+    }
+    *moment = rows->moments[row];
+    return rows->states[row];
 }
 
 int selection_rows_by_time(struct printer *printer) {
-    const struct qres_table_group *group = &printer->table.group;
-    int result = QRES_OK;
+    struct qres_counts *counts = printer->counts;
 
-    if (printer->source.kind == SOURCE_TYPED) {
-        return select_typed_rows(printer);
-    }
-    for (unsigned i = 0; i < printer->filter_count && result == QRES_OK; i++) {
-        result = time_rows_read(&printer->filters[i].rows, group);
-    }
-    for (uint32_t row = 0; result == QRES_OK && row < group->rows; row++) {
-        bool is_in = is_within(printer->job, &printer->filters[0], row);
+    RETURN_IF_ERROR(read_group_times(printer));
+    for (uint32_t row = 0; row < printer->group_rows; row++) {
+        struct qres_moment time;
+        uint8_t state;
 
         if (printer->mask[row] == 0) {
             continue;
         }
-        count_left_out(printer->counts, printer->filters[0].rows.states[row]);
-        printer->counts->doubtful_rows +=
-            printer->filter_count > 1 &&
-            is_in != is_within(printer->job, &printer->filters[1], row);
-        printer->mask[row] = is_in;
+        state = get_row_time(printer, 0, row, &time);
+        counts->timeless_rows += state == TIME_MISSING;
+        counts->unread_rows += state == TIME_OTHER;
+        counts->odd_rows += state == TIME_ODD;
+        printer->mask[row] =
+            state == TIME_KNOWN &&
+            is_in_span(printer->job, &printer->filters[0], &time, &time);
+        if (printer->filter_count > 1) {
+            bool is_in =
+                get_row_time(printer, 1, row, &time) == TIME_KNOWN &&
+                is_in_span(printer->job, &printer->filters[1], &time, &time);
+
+            counts->doubtful_rows += is_in != printer->mask[row];
+        }
     }
-    return result;
+    return QRES_OK;
+}
+
+int selection_time_span(struct printer *printer, struct time_span *span) {
+    for (bool more = printer->times.key.count != 0; more;) {
+        RETURN_IF_ERROR(printer_next(printer, &more, printer->fault));
+        if (printer->group_rows != 0 &&
+            (printer->filter_count == 0 || printer->is_within_times)) {
+            RETURN_IF_ERROR(read_group_times(printer));
+        }
+        for (uint32_t row = 0; row < printer->group_rows; row++) {
+            struct qres_moment time;
+
+            if (printer->mask[row] != 0 &&
+                get_row_time(printer, 0, row, &time) == TIME_KNOWN) {
+                time_span_include(span, &time);
+            }
+        }
+    }
+    return QRES_OK;
 }
 
 /* ---- groups ------------------------------------------------------------- */

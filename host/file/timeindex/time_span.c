@@ -61,6 +61,15 @@ static void widen(struct time_span *span, const struct qres_moment *first,
     span->known++;
 }
 
+void time_span_include(struct time_span *span,
+                       const struct qres_moment *moment) {
+    if (is_far(moment)) {
+        span->far++;
+    } else {
+        widen(span, moment, moment);
+    }
+}
+
 /* By the index record; false if that does not suffice. */
 static bool add_place(struct time_span *span, const struct time_key *key,
                       const struct qres_shape *shape,
@@ -84,13 +93,8 @@ static int add_rows(struct time_span *span, struct time_rows *rows,
     result = time_rows_read(rows, group);
     for (uint32_t i = 0; result == QRES_OK && i < group->rows; i++) {
         span->invalid += rows->states[i] == TIME_OTHER;
-        if (rows->states[i] != TIME_KNOWN) {
-            continue;
-        }
-        if (is_far(&rows->moments[i])) {
-            span->far++;
-        } else {
-            widen(span, &rows->moments[i], &rows->moments[i]);
+        if (rows->states[i] == TIME_KNOWN) {
+            time_span_include(span, &rows->moments[i]);
         }
     }
     return result;

@@ -25,6 +25,9 @@ bool time_span_place(struct time_span *span, const struct time_key *key,
                      const struct qres_shape *shape,
                      const struct group_place *place);
 
+/* Extends a span by the time of one row. */
+void time_span_include(struct time_span *span,
+                       const struct qres_moment *moment);
 /* Of all rows. What cannot be decoded is left out. */
 int time_span_find(struct time_span *span, const struct time_key *key,
                    struct table_groups *groups, struct fault *fault);

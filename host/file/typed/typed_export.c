@@ -19,12 +19,12 @@ int typed_export_open(struct typed_export *export,
     struct format_writer *writer = &export->writer;
 
     export->chosen = chosen;
-    export->fields = calloc(count, sizeof *export->fields);
-    export->types = calloc(count, sizeof *export->types);
+    export->fields = calloc(count + 1u, sizeof *export->fields);
+    export->types = calloc(count + 1u, sizeof *export->types);
     if (export->fields == NULL || export->types == NULL) {
         return fault_code(writer->fault, QRES_E_MEMORY);
     }
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < count && table->schema.count != 0; i++) {
         export->fields[i] = table->schema.fields[exported_column(export, i)];
     }
     writer->fields = export->fields;
