@@ -121,21 +121,75 @@ struct qres_dataset_info {
     uint64_t row_count; /* including malformed rows */
 };
 
+/* A path, or a file whose bytes the caller supplies. */
+struct qres_input {
+    /*
+     * A file, a directory or a glob pattern, in which ** matches any number
+     * of directories. With `bytes` or `read`, only the name of one file.
+     */
+    const char *path;
+    /*
+     * These four are as in qres_options, and must stay valid until the dataset,
+     * its scans and its files are closed.
+     */
+    const void *bytes;
+    uint64_t size;
+    int64_t (*read)(void *context, uint64_t offset, void *out, size_t size);
+    void *context; /* passed to `read` */
+    /*
+     * With `bytes` or `read`: the directory or pattern in whose recursive
+     * listing the caller found the file; or NULL. Adjacent inputs of one listing
+     * are selected and ordered like local files.
+     */
+    const char *listed_in;
+    uint64_t later[4]; /* reserved */
+};
+
+/* Which directories named KEY=VALUE become columns. */
+enum qres_partitioning {
+    QRES_PARTITIONS_BELOW, /* those below the directory common to all inputs */
+    QRES_PARTITIONS_NONE,
+    QRES_PARTITIONS_ALL /* all in the path, also that of a single file */
+};
+
+/* The files of a dataset, and the columns that are derived from their paths. */
+struct qres_dataset_plan {
+    const struct qres_input *inputs; /* [input_count] in row order */
+    uint64_t input_count;
+    const char *filename;  /* name of a last column with the path; or NULL */
+    uint64_t partitioning; /* enum qres_partitioning */
+    /* 1: a truncated file yields its complete row groups, with a notice. */
+    uint64_t allows_truncated;
+    /*
+     * Called with the options' `context` before a local file or directory is
+     * first read; or NULL. Return non-zero to fail with QRES_E_CANCEL.
+     */
+    int (*authorize)(void *context, const char *path);
+    uint64_t later[6]; /* reserved */
+};
+
 /*
  * Opens files as one table, including the rows in their write-ahead logs.
  *
  *   dataset  out  release it with qres_dataset_close; threads may share it
- *   paths    in   NULL-terminated: files, directories of .qres files, or glob
- *                 patterns, in which one ** matches any number of directories
+ *   plan     in   copied
  *   options  in   copied; NULL: defaults; `bytes` and `read` must be NULL
  *
- * Columns are matched by name, and are null in files that lack them. Differing
- * types are widened; see docs/reference/data-types.md. At most eight files stay
- * open, plus one for each thread of a scan. Rows appended later are not read.
+ * docs/reference/datasets.md describes which files are read and how their
+ * columns are matched. The stored columns come first, then the partition keys.
+ * At most eight file descriptors stay open, plus one for each thread of a scan.
+ * Rows appended later are not read.
  *
  * Returns 0, QRES_E_FOUND if a path matches no file, QRES_E_END if a file is
- * truncated, or an error of qres_open.
+ * truncated, QRES_E_ARG if `filename` names an existing column, or an error of
+ * qres_open.
  */
+int qres_dataset_open_plan(struct qres_dataset **dataset,
+                           const struct qres_dataset_plan *plan,
+                           const struct qres_options *options,
+                           struct qres_error *error);
+
+/* Like qres_dataset_open_plan with the defaults, for NULL-terminated paths. */
 int qres_dataset_open(struct qres_dataset **dataset, const char *const *paths,
                       const struct qres_options *options,
                       struct qres_error *error);
@@ -143,6 +197,25 @@ int qres_dataset_open(struct qres_dataset **dataset, const char *const *paths,
 /* Returns the schema and layout, valid until qres_dataset_close. */
 const struct qres_dataset_info *
 qres_dataset_describe(const struct qres_dataset *dataset);
+
+/*
+ * Opens one file of a dataset, to read its note, categories or preamble.
+ *
+ *   index  in   in the `paths` of qres_dataset_info
+ *   file   out  release it with qres_file_close; it reports no notices
+ *
+ * Returns 0, QRES_E_DATA if its columns have changed, or an error of qres_open.
+ * Thread-safe.
+ */
+int qres_dataset_file(const struct qres_dataset *dataset, uint64_t index,
+                      struct qres_file **file, struct qres_error *error);
+
+/*
+ * Returns the position of the dataset's column `field` among the fields of file
+ * `index`, or -1 if the file does not store it. Thread-safe.
+ */
+int64_t qres_dataset_column(const struct qres_dataset *dataset, uint64_t index,
+                            uint64_t field);
 
 /* Closes a dataset. Its scans remain valid until closed. Accepts NULL. */
 void qres_dataset_close(struct qres_dataset *dataset);
@@ -157,7 +230,10 @@ struct qres_query {
     const char *stop;
     const struct qres_filter *filters; /* [filter_count] */
     uint64_t filter_count;
-    uint64_t later[4]; /* reserved */
+    uint64_t first_row; /* of the whole dataset; inclusive */
+    uint64_t end_row;   /* exclusive; 0: the end of the table */
+    uint64_t as;        /* enum qres_as */
+    uint64_t later[1];  /* reserved */
 };
 
 /*

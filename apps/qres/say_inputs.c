@@ -30,36 +30,36 @@ void say_copies(const struct options *options) {
     free(is_read);
 }
 
-/* Devices may well differ in their units and time zones. */
-static void on_difference(void *context, const struct qres_error *notice) {
-    const char *remedy = strstr(notice->text, DATASET_TYPE_REMEDY);
-
-    (void)context;
-    if (remedy != NULL) {
-        say("warning: %.*s, and text is not analysed; use `qres compress "
-            "--join` on the original files",
-            (int)(remedy - notice->text), notice->text);
-    } else if (strstr(notice->text, DATASET_CASE_WARNING) != NULL) {
-        say("warning: %s", notice->text);
+static void say_conflict(struct column_conflict conflict, const char *fate) {
+    if (conflict.text != NULL) {
+        say("warning: %s: column \"%s\" %s, %s", conflict.path, conflict.name,
+            conflict.text, fate);
     }
 }
 
-/* The files pass the notices of the schema on to `all->options`. */
+/* Devices may well differ in their units and time zones. */
 void say_differences(struct watch_tables *all) {
-    const struct qres_options options = all->options;
     struct dataset_schema schema = {0};
+    struct u32_array columns = {0};
     struct fault fault = {0};
+    int result = QRES_OK;
 
-    if (options.notice == NULL || all->count < 2) {
+    if (all->options.notice == NULL || all->count < 2) {
         return;
     }
-    all->options.notice = on_difference;
-    all->is_muted = false;
-    for (size_t i = 0; i < all->count && fault.result == QRES_OK; i++) {
-        (void)dataset_schema_add(&schema, all->tables[i].file, false, &fault);
+    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
+        result = dataset_schema_add(&schema, all->tables[i].file, false,
+                                    &columns, &fault);
     }
-    all->is_muted = true;
-    all->options = options;
+    for (size_t i = 0; i < schema.traits.count; i++) {
+        say_conflict(schema.traits.items[i].type,
+                     "and text is not analysed; use `qres compress --join` on "
+                     "the original files");
+        say_conflict(schema.traits.items[i].spelling,
+                     "so they are two columns with part of the values each; "
+                     "combine them, or rename one");
+    }
+    ARRAY_FREE(&columns);
     dataset_schema_free(&schema);
 }
 

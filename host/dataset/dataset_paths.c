@@ -15,21 +15,59 @@
 
 #define PATTERN_SIZE 8192
 
+struct path_lister {
+    struct qres_dataset *dataset;
+    const struct qres_dataset_plan *plan;
+    enum dataset_origin origin; /* of the current input */
+    struct fault *fault;
+};
+
+/* Finds the directories below some roots. Their paths end in '/'. */
+struct directory_walk {
+    struct string_array found;
+    struct string_array links; /* entered last, so that real names are used */
+    struct name_table visited; /* device and inode numbers */
+};
+
 static bool names_directory(const char *path) {
     struct stat status;
 
     return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
 }
 
-static int add_table_path(const char *path, struct qres_buffer *paths) {
-    char *copy = strndup(path, recorded_name_size(path));
+bool dataset_is_single(const char *path) {
+    return !names_directory(path) &&
+           (strpbrk(path, "*?[") == NULL || !recorded_is_absent(path));
+}
 
-    if (copy == NULL || qres_buffer_put(paths, &copy, sizeof copy) != QRES_OK) {
-        free(copy);
+static int authorize_path(const struct path_lister *lister, const char *path) {
+    void *context = lister->dataset->reporter.options.context;
+
+    return lister->plan->authorize != NULL &&
+                   lister->plan->authorize(context, path) != 0
+               ? fault_set(lister->fault, QRES_E_CANCEL,
+                           "access to %.150s was refused", path)
+               : QRES_OK;
+}
+
+static int add_table_path(struct path_lister *lister,
+                          const struct qres_input *input) {
+    struct dataset_file file = {.input = *input,
+                                .is_listed = lister->origin != DATASET_LIST};
+    bool is_local = dataset_is_local(input);
+
+    file.input.path = file.input.listed_in = NULL;
+    file.path = is_local ? strndup(input->path, recorded_name_size(input->path))
+                         : strdup(input->path);
+    if (file.path == NULL ||
+        ARRAY_PUSH(&lister->dataset->files, file) != QRES_OK) {
+        free(file.path);
         return QRES_E_MEMORY;
     }
-    return QRES_OK;
+    return is_local ? authorize_path(lister, file.path) : QRES_OK;
 }
+
+/* ---- local directories and patterns ------------------------------------- */
 
 /* An unreadable directory must not pass for an empty one. */
 static int on_glob_error(const char *path, int number) {
@@ -59,15 +97,33 @@ static int match_below(const char *directory, const char *rest,
         pattern[used++] = '/';
     }
     (void)stpcpy(stpcpy(pattern + used, rest), suffix);
-    result = glob(pattern, GLOB_NOSORT, on_glob_error, found);
+    result = glob(pattern, 0, on_glob_error, found);
     return result == GLOB_NOSPACE   ? QRES_E_MEMORY
            : result == GLOB_ABORTED ? QRES_E_IO
                                     : QRES_OK;
 }
 
+/* A write-ahead log without rows and without a file is not a table. */
+static bool is_log_of_table(const char *path) {
+    char table[DATASET_PATH_SIZE];
+    size_t size = recorded_name_size(path);
+
+    (void)snprintf(table, sizeof table, "%.*s", (int)size, path);
+    return path[size] != '\0' && !recorded_is_absent(table);
+}
+
+/* A pipe would block. A broken link is listed, so that opening reports it. */
+static bool may_be_table_file(const char *path) {
+    struct stat status;
+
+    return path[recorded_name_size(path)] != '\0'
+               ? is_log_of_table(path)
+               : stat(path, &status) != 0 || S_ISREG(status.st_mode);
+}
+
 /* Logs are listed first, because a log becomes a file and never the reverse. */
-static int add_matches(const char *directory, const char *rest,
-                       bool takes_directories, struct qres_buffer *paths) {
+static int add_matches(struct path_lister *lister, const char *directory,
+                       const char *rest) {
     int result = QRES_OK;
 
     for (unsigned pass = 0; pass < 2 && result == QRES_OK; pass++) {
@@ -75,11 +131,11 @@ static int add_matches(const char *directory, const char *rest,
 
         result = match_below(directory, rest, pass == 0 ? "-tail" : "", &found);
         for (size_t i = 0; result == QRES_OK && i < found.gl_pathc; i++) {
-            const char *path = found.gl_pathv[i];
+            const struct qres_input input = {.path = found.gl_pathv[i]};
 
-            if (pass == 0 ? recorded_name_size(path) < strlen(path)
-                          : takes_directories || !names_directory(path)) {
-                result = add_table_path(path, paths);
+            if (pass == 0 ? is_log_of_table(input.path)
+                          : may_be_table_file(input.path)) {
+                result = add_table_path(lister, &input);
             }
         }
         globfree(&found);
@@ -87,166 +143,359 @@ static int add_matches(const char *directory, const char *rest,
     return result;
 }
 
-/* Appends matches, each with its terminator. Links could form a cycle. */
-static int add_directories(const char *directory, const char *rest,
-                           bool follows_links, struct qres_buffer *queue) {
+/* Returns 1 on the first visit, 0 later or if it is gone, or an error. */
+static int visit_directory(struct directory_walk *walk, const char *path) {
+    uint32_t count = walk->visited.count;
+    uint64_t identity[2];
+    const struct qres_cell key = {(const uint8_t *)identity, sizeof identity};
+    struct stat status;
+
+    if (stat(path[0] != '\0' ? path : ".", &status) != 0) {
+        return 0;
+    }
+    identity[0] = (uint64_t)status.st_dev;
+    identity[1] = (uint64_t)status.st_ino;
+    return name_table_add(&walk->visited, key) == NAME_NONE
+               ? QRES_E_MEMORY
+               : walk->visited.count != count;
+}
+
+static int enter_directory(struct directory_walk *walk, const char *path) {
+    int result = visit_directory(walk, path);
+
+    return result == 1 ? string_array_add(&walk->found, path) : result;
+}
+
+/* A link to a directory above the root would add the root's siblings. */
+static int exclude_ancestors(struct directory_walk *walk, const char *root) {
+    char path[PATTERN_SIZE];
+    size_t size =
+        (size_t)snprintf(path, sizeof path, "%s", root[0] != '\0' ? root : ".");
+    int result = 1;
+
+    for (; result == 1 && size + sizeof "/.." <= sizeof path; size += 3) {
+        memcpy(path + size, "/..", sizeof "/..");
+        result = visit_directory(walk, path);
+    }
+    return result < 0 ? result : QRES_OK;
+}
+
+static int list_subdirectories(const struct path_lister *lister,
+                               struct directory_walk *walk, const char *path) {
     glob_t found;
-    int result = match_below(directory, rest, "", &found);
+    int result;
 
+    RETURN_IF_ERROR(authorize_path(lister, path[0] != '\0' ? path : "./"));
+    result = match_below(path, "*/", "", &found);
     for (size_t i = 0; result == QRES_OK && i < found.gl_pathc; i++) {
-        const char *path = found.gl_pathv[i];
+        char *below = found.gl_pathv[i];
+        char *slash = below + strlen(below) - 1;
         struct stat status;
+        bool is_link;
 
-        if (follows_links
-                ? names_directory(path)
-                : lstat(path, &status) == 0 && S_ISDIR(status.st_mode)) {
-            result = qres_buffer_put(queue, path, strlen(path) + 1);
+        if (*slash != '/' ||
+            dataset_skips_directory(below, lister->origin, NULL)) {
+            continue;
         }
+        *slash = '\0';
+        is_link = lstat(below, &status) == 0 && S_ISLNK(status.st_mode);
+        *slash = '/';
+        result = is_link ? string_array_add(&walk->links, below)
+                         : enter_directory(walk, below);
     }
     globfree(&found);
+    return result == QRES_E_IO
+               ? fault_set(lister->fault, result,
+                           "cannot list the files: directory %.120s is not "
+                           "readable; check its permissions",
+                           path)
+               : result;
+}
+
+/* Replaces `roots` by themselves and all directories below them. */
+static int descend_into(const struct path_lister *lister,
+                        struct string_array *roots) {
+    struct directory_walk walk = {0};
+    size_t listed = 0;
+    size_t followed = 0;
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < 2 * roots->count && result == QRES_OK; i++) {
+        result = i < roots->count
+                     ? enter_directory(&walk, roots->items[i])
+                     : exclude_ancestors(&walk, roots->items[i - roots->count]);
+    }
+    while (result == QRES_OK &&
+           (listed < walk.found.count || followed < walk.links.count)) {
+        result =
+            listed < walk.found.count
+                ? list_subdirectories(lister, &walk, walk.found.items[listed++])
+                : enter_directory(&walk, walk.links.items[followed++]);
+    }
+    string_array_free(roots);
+    *roots = walk.found;
+    string_array_free(&walk.links);
+    name_table_free(&walk.visited);
     return result;
 }
 
-/* A pattern that ends in ** stands for directories. */
-static bool ends_at_stars(const char *stars) {
-    return stars[2] == '\0' || stars[3] == '\0';
+/* Replaces `roots` by the directories that `size` bytes of a pattern match. */
+static int match_directories(struct string_array *roots, const char *pattern,
+                             size_t size) {
+    struct string_array matches = {0};
+    char *part = strndup(pattern, size);
+    int result = part != NULL ? QRES_OK : QRES_E_MEMORY;
+
+    for (size_t k = 0; k < roots->count && result == QRES_OK; k++) {
+        glob_t found;
+
+        result = match_below(roots->items[k], part, "", &found);
+        for (size_t i = 0; result == QRES_OK && i < found.gl_pathc; i++) {
+            result = string_array_add(&matches, found.gl_pathv[i]);
+        }
+        globfree(&found);
+    }
+    free(part);
+    string_array_free(roots);
+    *roots = matches;
+    return result;
 }
 
-static int add_recursively(const char *pattern, const char *stars,
-                           struct qres_buffer *paths) {
-    char *roots = strndup(pattern, (size_t)(stars - pattern));
-    const char *rest = ends_at_stars(stars) ? "*" : stars + 3;
-    struct qres_buffer queue = {0};
-    int result = roots == NULL      ? QRES_E_MEMORY
-                 : stars == pattern ? qres_buffer_put(&queue, "", 1)
-                                    : add_directories("", roots, true, &queue);
+/* The first component that is exactly two stars; or NULL. */
+static const char *find_double_star(const char *pattern) {
+    const char *at = strstr(pattern, "**");
 
-    for (size_t at = 0; result == QRES_OK && at < queue.size;) {
-        const char *directory = (const char *)queue.data + at;
+    while (at != NULL && ((at != pattern && at[-1] != '/') ||
+                          (at[2] != '/' && at[2] != '\0'))) {
+        at = strstr(at + 1, "**");
+    }
+    return at;
+}
 
-        at += strlen(directory) + 1;
-        result = add_matches(directory, rest, false, paths);
-        if (result == QRES_OK) {
-            result = add_directories(directory, "*", false, &queue);
+static int expand_pattern(struct path_lister *lister, const char *directory,
+                          const char *pattern) {
+    struct string_array roots = {0};
+    const char *stars;
+    int result = string_array_add(&roots, directory);
+
+    while (result == QRES_OK && (stars = find_double_star(pattern)) != NULL) {
+        if (stars != pattern) {
+            result =
+                match_directories(&roots, pattern, (size_t)(stars - pattern));
+        }
+        result = result == QRES_OK ? descend_into(lister, &roots) : result;
+        pattern = stars + 2 + strspn(stars + 2, "/");
+    }
+    for (size_t i = 0; i < roots.count && result == QRES_OK; i++) {
+        result = add_matches(lister, roots.items[i],
+                             pattern[0] != '\0' ? pattern : "*");
+    }
+    string_array_free(&roots);
+    return result == QRES_E_IO || result == QRES_E_LIMIT
+               ? fault_set(
+                     lister->fault, result, "cannot list the files: %s",
+                     result == QRES_E_IO
+                         ? "a directory is not readable; check its permissions"
+                         : "the path is too long")
+               : result;
+}
+
+/* ---- listings of the caller --------------------------------------------- */
+
+static size_t common_prefix_size(const char *a, const char *b) {
+    size_t size = 0;
+
+    while (a[size] != '\0' && a[size] == b[size]) {
+        size++;
+    }
+    return size;
+}
+
+/* Whether a local listing would have reached the file. */
+static bool is_reachable(const struct qres_input *input,
+                         enum dataset_origin origin) {
+    const char *path = input->path;
+    size_t at = common_prefix_size(path, input->listed_in);
+    char directory[DATASET_PATH_SIZE];
+
+    for (at += path[at] == '/'; path[at] != '\0'; at++) {
+        if (path[at] == '.' && at != 0 && path[at - 1] == '/') {
+            return false;
+        }
+        if (path[at] == '/') {
+            (void)snprintf(directory, sizeof directory, "%.*s/", (int)at, path);
+            if (dataset_skips_directory(directory, origin, path + at + 1)) {
+                return false;
+            }
         }
     }
-    qres_buffer_free(&queue);
-    free(roots);
-    return result;
+    return path[recorded_name_size(path)] == '\0';
 }
+
+/* Adds the inputs from `*next` on that belong to one listing. */
+static int add_given_listing(struct path_lister *lister, uint64_t *next) {
+    const struct qres_input *inputs = lister->plan->inputs;
+    const char *place = inputs[*next].listed_in;
+
+    for (;
+         *next < lister->plan->input_count && inputs[*next].listed_in != NULL &&
+         strcmp(inputs[*next].listed_in, place) == 0;
+         ++*next) {
+        if (is_reachable(&inputs[*next], lister->origin)) {
+            RETURN_IF_ERROR(add_table_path(lister, &inputs[*next]));
+        }
+    }
+    return QRES_OK;
+}
+
+/* ---- all inputs --------------------------------------------------------- */
 
 static int compare_table_paths(const void *a, const void *b) {
-    return recorded_name_compare(*(char *const *)a, *(char *const *)b);
+    return recorded_name_compare(((const struct dataset_file *)a)->path,
+                                 ((const struct dataset_file *)b)->path);
 }
 
-/* Sorts the paths, and drops repeats and empty logs. Returns the new count. */
-static size_t settle_paths(char **list, size_t count) {
-    size_t kept = 0;
-
-    qsort(list, count, sizeof *list, compare_table_paths);
-    for (size_t i = 0; i < count; i++) {
-        if ((kept != 0 && strcmp(list[kept - 1], list[i]) == 0) ||
-            recorded_is_absent(list[i])) {
-            free(list[i]);
-        } else {
-            list[kept++] = list[i];
-        }
-    }
-    return kept;
-}
-
-static void warn_of_listing(const char *name,
-                            const struct qres_options *options,
-                            const char *text) {
-    char own[DATASET_PATH_SIZE];
-    const struct qres_file reporter = {.options = *options, .name = own};
-
-    if (text[0] != '\0') {
-        (void)snprintf(own, sizeof own, "%s", name);
-        files_notice(&reporter, text);
-    }
-}
-
-/* Drops the paths after the first `before` bytes that are not to be read. */
-static int select_paths(struct qres_buffer *paths, size_t before,
-                        enum dataset_origin origin, const char *prior,
+/* Drops the files from `first` on that are not to be read. */
+static int select_files(struct qres_dataset *dataset, size_t first,
+                        enum dataset_origin origin,
                         struct dataset_omissions *omissions) {
-    char **list = (void *)(paths->data + before);
-    const struct dataset_listing listing = {
-        (const char *const *)list, (paths->size - before) / sizeof *list,
-        origin, false, prior};
-    bool *is_read = calloc(listing.count + 1, sizeof *is_read);
-    int result = is_read != NULL ? dataset_select(&listing, is_read, omissions)
-                                 : QRES_E_MEMORY;
-    size_t kept = 0;
+    struct dataset_file *files = dataset->files.items + first;
+    size_t count = dataset->files.count - first;
+    const char **paths = calloc(count + 1, sizeof *paths);
+    bool *is_read = calloc(count + 1, sizeof *is_read);
+    const struct dataset_listing listing = {paths, count, origin,
+                                            !dataset_is_local(&files->input),
+                                            dataset->reporter.options.prior};
+    int result = paths != NULL && is_read != NULL ? QRES_OK : QRES_E_MEMORY;
 
-    for (size_t i = 0; i < listing.count; i++) {
-        if (result != QRES_OK || is_read[i]) {
-            list[kept++] = list[i];
-        } else {
-            free(list[i]);
-        }
+    if (origin != DATASET_LIST) {
+        qsort(files, count, sizeof *files, compare_table_paths);
     }
-    paths->size = before + kept * sizeof *list;
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        paths[i] = files[i].path;
+    }
+    if (result == QRES_OK) {
+        result = dataset_select(&listing, is_read, omissions);
+    }
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        files[i].is_dropped =
+            !is_read[i] || (origin != DATASET_LIST && i != 0 &&
+                            strcmp(paths[i - 1], paths[i]) == 0);
+    }
+    (void)dataset_drop_files(dataset);
+    free((void *)paths);
     free(is_read);
     return result;
 }
 
-int dataset_check_paths(struct qres_buffer *paths,
-                        const struct qres_options *options) {
-    struct dataset_omissions omissions;
+/* A pattern that ends in ** stands for directories. */
+static bool ends_at_stars(const char *pattern) {
+    size_t size = strlen(pattern);
 
-    RETURN_IF_ERROR(select_paths(paths, 0, DATASET_LIST, NULL, &omissions));
-    warn_of_listing("dataset", options, omissions.copies);
-    return QRES_OK;
+    size -= size != 0 && pattern[size - 1] == '/';
+    return size >= 2 && strncmp(pattern + size - 2, "**", 2) == 0 &&
+           (size == 2 || pattern[size - 3] == '/');
 }
 
-int dataset_list_paths(const char *pattern, const struct qres_options *options,
-                       struct qres_buffer *paths, struct fault *fault) {
-    const char *stars = strstr(pattern, "**");
-    enum dataset_origin origin = DATASET_PATTERN;
+static int add_listing(struct path_lister *lister, const char *place,
+                       uint64_t *next) {
+    const struct qres_input *input = &lister->plan->inputs[*next];
+    struct qres_dataset *dataset = lister->dataset;
+    bool is_directory = input->listed_in != NULL
+                            ? strncmp(input->path, place, strlen(place)) == 0
+                            : names_directory(place);
     struct dataset_omissions omissions = {0};
-    size_t before = paths->size;
-    struct stat status;
-    int result;
+    size_t first = dataset->files.count;
 
-    if (names_directory(pattern)) {
-        origin = DATASET_DIRECTORY;
-        result = add_matches(pattern, "*", true, paths);
-    } else if (strpbrk(pattern, "*?[") == NULL || stat(pattern, &status) == 0) {
-        return fault_code(fault, add_table_path(pattern, paths));
-    } else if (stars != NULL && (stars == pattern || stars[-1] == '/') &&
-               (stars[2] == '/' || stars[2] == '\0')) {
-        if (strstr(stars + 2, "**") != NULL) {
-            return fault_set(fault, QRES_E_ARG,
-                             "a pattern may contain ** only once");
-        }
-        origin = ends_at_stars(stars) ? DATASET_DIRECTORY : DATASET_PATTERN;
-        result = add_recursively(pattern, stars, paths);
+    lister->origin = !is_directory && !ends_at_stars(place) ? DATASET_PATTERN
+                     : dataset->reporter.options.only_qres != 0
+                         ? DATASET_DIRECTORY
+                         : DATASET_DIRECTORY_TEXT;
+    if (input->listed_in != NULL) {
+        RETURN_IF_ERROR(add_given_listing(lister, next));
     } else {
-        result = add_matches("", pattern, false, paths);
+        ++*next;
+        RETURN_IF_ERROR(is_directory ? expand_pattern(lister, place, "**")
+                                     : expand_pattern(lister, "", place));
     }
-    if (result != QRES_OK) {
-        return fault_set(
-            fault, result, "cannot list the files: %s",
-            result == QRES_E_IO
-                ? "a directory is not readable; check its permissions"
-                : "the path is too long");
+    if (dataset->files.count != first) {
+        RETURN_IF_ERROR(
+            select_files(dataset, first, lister->origin, &omissions));
     }
-    if (paths->size != before) {
-        paths->size =
-            before + sizeof(char *) *
-                         settle_paths((void *)(paths->data + before),
-                                      (paths->size - before) / sizeof(char *));
-        result =
-            select_paths(paths, before, origin, options->prior, &omissions);
-    }
-    if (paths->size == before) {
-        return fault_set(fault, QRES_E_FOUND, "no matching files found; %s",
+    if (dataset->files.count == first) {
+        return fault_set(lister->fault, QRES_E_FOUND,
+                         "no matching files found; %s",
                          omissions.skipped[0] != '\0' ? omissions.skipped
                                                       : "check the path");
     }
-    warn_of_listing(pattern, options, omissions.skipped);
-    warn_of_listing(pattern, options, omissions.copies);
-    return fault_code(fault, result);
+    dataset_warn(dataset, place, "%s", omissions.skipped);
+    dataset_warn(dataset, place, "%s", omissions.copies);
+    return QRES_OK;
+}
+
+/* A shell pattern names write-ahead logs along with their files. */
+static bool is_redundant_log(const struct qres_dataset_plan *plan,
+                             const struct qres_input *input) {
+    size_t size = recorded_name_size(input->path);
+
+    if (input->path[size] == '\0' || !dataset_is_local(input) ||
+        plan->input_count == 1) {
+        return false;
+    }
+    for (uint64_t i = 0; i < plan->input_count; i++) {
+        if (strncmp(plan->inputs[i].path, input->path, size) == 0 &&
+            plan->inputs[i].path[size] == '\0') {
+            return true;
+        }
+    }
+    return !is_log_of_table(input->path);
+}
+
+/* Shortens `root` to the directory that it has in common with a path. */
+static void narrow_root(char *root, const char *path) {
+    size_t size = common_prefix_size(root, path);
+
+    size += path[size] == '\0' && root[size] == '/';
+    while (size != 0 && root[size - 1] != '/') {
+        size--;
+    }
+    root[size] = '\0';
+}
+
+const char *dataset_place(const struct qres_input *input) {
+    return input->listed_in != NULL ? input->listed_in : input->path;
+}
+
+int dataset_list(struct qres_dataset *dataset,
+                 const struct qres_dataset_plan *plan, struct fault *fault) {
+    struct path_lister lister = {dataset, plan, DATASET_LIST, fault};
+    struct dataset_omissions omissions = {0};
+
+    for (uint64_t next = 0; next < plan->input_count;) {
+        const struct qres_input *input = &plan->inputs[next];
+
+        dataset->reporter.blamed = dataset_place(input);
+        lister.origin = DATASET_LIST;
+        if (!dataset->schema.is_fixed &&
+            (input->listed_in != NULL ||
+             (dataset_is_local(input) && !dataset_is_single(input->path)))) {
+            RETURN_IF_ERROR(add_listing(&lister, dataset_place(input), &next));
+        } else if (!is_redundant_log(plan, &plan->inputs[next++])) {
+            RETURN_IF_ERROR(add_table_path(&lister, input));
+        }
+    }
+    dataset->reporter.blamed = NULL;
+    if (dataset->schema.is_fixed || dataset->files.count == 0) {
+        return QRES_OK;
+    }
+    (void)snprintf(dataset->root, sizeof dataset->root, "%s",
+                   dataset->files.items[0].path);
+    for (uint64_t i = 0; i < plan->input_count; i++) {
+        narrow_root(dataset->root, dataset_place(&plan->inputs[i]));
+    }
+    if (plan->input_count > 1) {
+        RETURN_IF_ERROR(select_files(dataset, 0, DATASET_LIST, &omissions));
+    }
+    dataset_warn(dataset, "dataset", "%s", omissions.copies);
+    return QRES_OK;
 }

@@ -9,16 +9,6 @@
 #include "dataset.h"
 #include "dataset_times.h"
 
-struct qres_scan {
-    struct qres_dataset *dataset;
-    struct group_scan groups;
-    struct qres_counts counts; /* omissions that have not been reported */
-    struct unconverted unconverted;
-    struct fault fault;
-    const char *path; /* of the latest row group */
-    struct qres_batch batch;
-};
-
 /* `chosen` has room for all fields. */
 static int resolve_query_names(const struct scan_table *table,
                                const char *const *names, uint32_t *chosen,
@@ -27,8 +17,7 @@ static int resolve_query_names(const struct scan_table *table,
         chosen[*count] = *count;
     }
     for (; names != NULL && *names != NULL; names++) {
-        uint32_t field =
-            scan_find_field(table->fields, table->field_count, *names, *count);
+        uint32_t field = scan_table_find(table, *names, *count);
 
         if (field == table->field_count) {
             return fault_set(fault, QRES_E_FOUND, "unknown column \"%.80s\"",
@@ -51,17 +40,17 @@ static int plan_query(struct scan_plan *plan, const struct qres_query *query,
                       struct fault *fault) {
     const struct qres_selection selection = {.start = query->start,
                                              .stop = query->stop,
+                                             .as = query->as,
                                              .filters = query->filters,
                                              .filter_count =
                                                  query->filter_count};
     uint32_t *chosen;
     uint32_t count;
 
-    for (size_t i = 0; i < sizeof query->later / sizeof *query->later; i++) {
-        if (query->later[i] != 0) {
-            return fault_set(fault, QRES_E_ARG,
-                             "query: the reserved field 'later' must be 0");
-        }
+    if (query->later[0] != 0 || query->as > QRES_AS_TEXT) {
+        return fault_set(fault, QRES_E_ARG,
+                         "query: 'as' must be 0 to 2, and the reserved field "
+                         "'later' must be 0");
     }
     chosen = calloc(plan->table.field_count + 1u, sizeof *chosen);
     if (chosen == NULL) {
@@ -73,6 +62,46 @@ static int plan_query(struct scan_plan *plan, const struct qres_query *query,
     }
     free(chosen);
     return fault->result;
+}
+
+/* Row groups keep their indices; those outside the range are never read. */
+static int limit_scan_rows(struct qres_scan *scan,
+                           const struct qres_query *query,
+                           struct fault *fault) {
+    struct scan_table *table = &scan->groups.plan.table;
+    uint64_t end = query->end_row != 0 ? query->end_row : UINT64_MAX;
+    uint64_t first = query->first_row;
+    uint64_t row = 0;
+
+    if (end < first) {
+        return fault_set(fault, QRES_E_ARG,
+                         "query: end_row %llu is less than first_row %llu",
+                         (unsigned long long)end, (unsigned long long)first);
+    }
+    if (first == 0 && end >= scan->dataset->info.row_count) {
+        scan->end_group = table->group_count;
+        return QRES_OK;
+    }
+    if (ARRAY_APPEND(&scan->parts, table->groups, (size_t)table->group_count) !=
+        QRES_OK) {
+        return fault_memory(fault);
+    }
+    for (size_t i = 0; i < scan->parts.count; i++) {
+        struct qres_row_group *part = &scan->parts.items[i];
+        uint64_t next = row + part->row_count;
+        uint64_t from = first > row ? first : row;
+        uint64_t to = end < next ? end : next;
+
+        if (from < to) {
+            part->first_row += from - row;
+            part->row_count = to - from;
+            scan->first_group = scan->end_group == 0 ? i : scan->first_group;
+            scan->end_group = i + 1;
+        }
+        row = next;
+    }
+    table->groups = scan->parts.items;
+    return QRES_OK;
 }
 
 /* Once for the dataset, because an engine opens a scan for each thread. */
@@ -100,20 +129,24 @@ int qres_scan_open(const struct qres_dataset *dataset,
     made->dataset = dataset->self;
     (void)atomic_fetch_add(&made->dataset->users, 1);
     made->groups.plan.table = dataset_table(dataset);
-    if (plan_query(&made->groups.plan, query != NULL ? query : &everything,
-                   &fault) != QRES_OK ||
+    query = query != NULL ? query : &everything;
+    if (limit_scan_rows(made, query, &fault) != QRES_OK ||
+        plan_query(&made->groups.plan, query, &fault) != QRES_OK ||
         group_scan_open(&made->groups, &fault) != QRES_OK) {
         (void)dataset_fail(dataset, dataset->reporter.name, &fault, error);
         qres_scan_close(made);
         return fault.result;
     }
+    qres_scan_seek(made, 0, UINT64_MAX);
     report_time_zone(made->dataset, &made->groups.plan.selection);
     *scan = made;
     return QRES_OK;
 }
 
 void qres_scan_seek(struct qres_scan *scan, uint64_t first, uint64_t end) {
-    group_scan_seek(&scan->groups, first, end);
+    group_scan_seek(&scan->groups,
+                    first > scan->first_group ? first : scan->first_group,
+                    end < scan->end_group ? end : scan->end_group);
     memset(&scan->fault, 0, sizeof scan->fault);
 }
 
@@ -183,6 +216,7 @@ void qres_scan_close(struct qres_scan *scan) {
         return;
     }
     group_scan_close(&scan->groups);
+    ARRAY_FREE(&scan->parts);
     unconverted_free(&scan->unconverted);
     qres_dataset_close(scan->dataset);
     free(scan);

@@ -1,24 +1,23 @@
 /*
  * dataset_schema.c: finds a common type for each column of many files.
  *
- * Module: dataset. The rules are in docs/reference/data-types.md.
+ * Module: dataset. The rules are in docs/reference/datasets.md.
  */
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "dataset.h"
+#include "meaning_counts.h"
 #include "number_text.h"
 
 #define LARGER(a, b) ((a) > (b) ? (a) : (b))
 
-struct column_traits {
-    bool has_values;   /* otherwise its type is only a placeholder */
-    uint8_t cell_unit; /* written in the cells of a text table; 0: none */
-    bool was_reported;
-};
-
+/* A column of the dataset, while a file is added. */
 struct merged_column {
+    struct dataset_schema *schema;
+    const struct qres_file *file;
+    const char *name; /* in the file */
     struct qres_field *field;
     struct qres_logical *type;
     struct column_traits *traits;
@@ -81,39 +80,206 @@ static void widen_column_type(struct merged_column column, uint64_t kind,
     *column.type = common;
 }
 
-static void report_column(struct merged_column column,
-                          const struct qres_file *file, const char *problem) {
-    char text[300];
+/* ---- words among numbers ------------------------------------------------ */
 
-    if (!column.traits->was_reported) {
-        column.traits->was_reported = true;
-        (void)snprintf(text, sizeof text, "column \"%.80s\" %s",
-                       column.field->name, problem);
-        files_notice(file, text);
+/* A schema record may lack the counts, so that the cells must be read. */
+static struct qres_meaning_counts count_cells(const struct qres_file *file,
+                                              uint32_t index) {
+    const struct file_meanings *known = &file->printer.meanings;
+    struct qres_meaning_counts counts = known->known.counts[index];
+    struct input in = file->qres;
+    struct file_meanings read;
+    struct fault ignored = {0}; /* the column then stays text */
+
+    if (known->known.of[index].mixed && counts.count[COUNT_NUMBER] == 0) {
+        if (file_meanings_read(&read, &in, &file->prior.prior, &ignored) ==
+                QRES_OK &&
+            index < read.count) {
+            counts = read.known.counts[index];
+        }
+        file_meanings_close(&read);
+    }
+    return counts;
+}
+
+/*
+ * Whether only words make a column of a text table text. If so, sets `counts`,
+ * and `numbers` to the type of the other cells, which may be empty.
+ */
+static bool has_only_words(const struct qres_file *file, uint32_t index,
+                           struct qres_meaning_counts *counts,
+                           struct qres_meaning *numbers) {
+    const struct file_meanings *all = &file->printer.meanings;
+    const struct qres_meaning *meaning = file_meanings_of(all, index);
+    struct qres_marks marks = {file->printer.table.dialect.separator, false,
+                               false};
+    struct qres_cell name = qres_cell_of(file->fields[index].name);
+    struct qres_meaning_counts rest;
+
+    if (meaning == NULL || meaning->kind != QRES_MEANING_TEXT ||
+        meaning->is_declared || file->fields[index].kind != QRES_TEXT) {
+        return false;
+    }
+    rest = *counts = count_cells(file, index);
+    if (rest.count[COUNT_WORD] + rest.count[COUNT_OTHER] == 0 ||
+        rest.count[COUNT_STRING] != 0) {
+        return false;
+    }
+    if (qres_meaning_counts_are_settled(counts) &&
+        file->printer.index.places.count > 1) {
+        counts->count[COUNT_WORD] = file->info.row_count; /* counting stopped */
+    }
+    for (uint32_t i = 0; rest.count[COUNT_NUMBER] != 0 && i < all->count; i++) {
+        qres_meaning_counts_mark(&all->known.counts[i], &marks);
+    }
+    rest.count[COUNT_WORD] = rest.count[COUNT_OTHER] = rest.names = 0;
+    qres_meaning_counts_decide(&rest, &marks, numbers);
+    qres_meaning_drop_epoch(numbers);
+    qres_meaning_heed(numbers, name.text, name.size);
+    return numbers->kind != QRES_MEANING_TEXT &&
+           numbers->kind != QRES_MEANING_TIME;
+}
+
+static void make_numeric(struct qres_field *field,
+                         const struct qres_meaning *numbers) {
+    field->kind = numbers->kind == QRES_MEANING_INTEGER ? QRES_I64 : QRES_F64;
+    field->unit = numbers->unit != 0 ? qres_meaning_unit(numbers) : field->unit;
+}
+
+void dataset_schema_apply(const struct dataset_schema *schema,
+                          const struct u32_array *columns,
+                          struct qres_file *file) {
+    for (size_t i = 0; i < columns->count; i++) {
+        uint32_t index = columns->items[i] - 1;
+        struct qres_meaning_counts counts;
+        struct qres_meaning numbers;
+
+        if (index != COLUMN_NONE && schema->fields.items[i].kind < QRES_TEXT &&
+            has_only_words(file, index, &counts, &numbers)) {
+            make_numeric(&file->fields[index], &numbers);
+            if (numbers.kind == QRES_MEANING_EMPTY) {
+                numbers.kind = QRES_MEANING_REAL;
+            }
+            numbers.mixed = true; /* QRES_AS_TEXT returns the words */
+            file->printer.meanings.known.of[index] = numbers;
+        }
+    }
+}
+
+/* The cells of all files are judged like those of one joined file. */
+void dataset_schema_finish(struct dataset_schema *schema) {
+    const struct qres_marks marks = {0};
+
+    for (uint32_t i = 0; i < schema->names.count; i++) {
+        const struct column_traits *traits = &schema->traits.items[i];
+        struct qres_field *field = &schema->fields.items[i];
+        struct qres_meaning pooled;
+
+        qres_meaning_counts_decide(&traits->cells, &marks, &pooled);
+        if (traits->has_words &&
+            (pooled.kind == QRES_MEANING_TEXT || field->kind >= QRES_TEXT ||
+             schema->types.items[i].type != QRES_LOGICAL_PLAIN)) {
+            field->kind = QRES_TEXT;
+            field->zone = NULL;
+            schema->types.items[i] = (struct qres_logical){0};
+        }
+        if (field->kind == QRES_TEXT && traits->cell_unit != 0) {
+            field->unit = NULL; /* the strings contain it */
+        }
+    }
+}
+
+/* ---- differences between files ------------------------------------------ */
+
+static void __attribute__((format(printf, 3, 4)))
+note_conflict(struct merged_column column, struct column_conflict *conflict,
+              const char *format, ...) {
+    char text[300];
+    va_list arguments;
+
+    if (conflict->text == NULL) {
+        va_start(arguments, format);
+        (void)vsnprintf(text, sizeof text, format, arguments);
+        va_end(arguments);
+        conflict->path = keep_schema_string(column.schema, column.file->name);
+        conflict->name = keep_schema_string(column.schema, column.name);
+        conflict->text = !column.schema->strings.lacks_memory
+                             ? keep_schema_string(column.schema, text)
+                             : NULL;
+    }
+}
+
+static void report_conflict(const struct qres_dataset *dataset,
+                            struct column_conflict conflict, const char *fate) {
+    if (conflict.text != NULL) {
+        dataset_warn(dataset, conflict.path, "column \"%.80s\" %s%s",
+                     conflict.name, conflict.text, fate);
+    }
+}
+
+/* Scans report the words that they read as null. */
+void dataset_schema_report(const struct qres_dataset *dataset) {
+    for (uint32_t i = 0; i < dataset->info.field_count; i++) {
+        const struct column_traits *traits = &dataset->schema.traits.items[i];
+
+        if (dataset->info.fields[i].kind == QRES_TEXT) {
+            report_conflict(dataset, traits->type,
+                            ", so it is read as text; cast it, or declare its "
+                            "type in the text tables");
+        }
+        report_conflict(dataset, traits->spelling,
+                        ", so both are read as one column; rename one to keep "
+                        "them apart");
+        report_conflict(dataset, traits->format, "");
     }
 }
 
 /* Cells such as 20 °C and 68 °F must not become comparable numbers. */
-static void compare_column_units(struct merged_column column,
-                                 const struct qres_file *file, const char *unit,
-                                 uint8_t cell_unit) {
-    uint8_t known = column.traits->cell_unit;
+static void compare_column_units(struct merged_column column, const char *unit,
+                                 const struct qres_meaning *meaning) {
+    struct column_traits *traits = column.traits;
+    uint8_t own = meaning != NULL && !meaning->is_unit_rare ? meaning->unit : 0;
+    const char *known = column.field->unit;
+    bool are_named = known != NULL && unit != NULL;
+    bool in_cells = meaning != NULL && traits->has_cell_unit &&
+                    (own != 0 || traits->cell_unit != 0);
+    bool differ = own != 0 && traits->cell_unit != 0
+                      ? !qres_number_text_same_unit(traits->cell_unit, own)
+                  : are_named ? strcmp(known, unit) != 0
+                              : in_cells;
 
-    if (known != 0 && cell_unit != 0) {
-        if (!qres_number_text_same_unit(known, cell_unit)) {
-            column.field->kind = QRES_TEXT;
-            *column.type = (struct qres_logical){0};
-            report_column(column, file,
-                          "has another unit than in earlier files, so it is "
-                          "read as text");
-        }
-    } else if (column.field->unit != NULL && unit != NULL &&
-               strcmp(column.field->unit, unit) != 0) {
-        report_column(column, file,
-                      "has another unit than in earlier files; the numbers are "
-                      "not converted");
+    if (differ && in_cells) {
+        column.field->kind = QRES_TEXT;
+        *column.type = (struct qres_logical){0};
+        traits->format.text = NULL; /* this matters more */
     }
-    column.traits->cell_unit = known != 0 ? known : cell_unit;
+    if (differ) {
+        note_conflict(
+            column, &traits->format,
+            "has %.40s in earlier files but another unit (%.40s) in "
+            "this file, %s; open the files separately to convert them",
+            known != NULL ? known : "no unit", unit != NULL ? unit : "none",
+            in_cells ? "so it is read as text"
+                     : "and the numbers are not converted");
+    }
+    traits->cell_unit = traits->cell_unit != 0 ? traits->cell_unit : own;
+    traits->has_cell_unit |= meaning != NULL;
+}
+
+/* 25.212 is read as a fraction, but may be thousands beside a file with 20,3. */
+static void compare_decimal_marks(struct merged_column column, bool has_comma) {
+    char own = has_comma ? ',' : '.';
+
+    if (column.traits->decimal_mark == 0) {
+        column.traits->decimal_mark = own;
+    } else if (column.traits->decimal_mark != own) {
+        note_conflict(column, &column.traits->format,
+                      "has a decimal comma in %s but a decimal point in %s; "
+                      "each file is read with its own mark, so check that the "
+                      "points do not separate thousands",
+                      has_comma ? "this file" : "earlier files",
+                      has_comma ? "earlier files" : "this file");
+    }
 }
 
 static const char *name_values(uint64_t kind, const struct qres_logical *type) {
@@ -124,113 +290,144 @@ static const char *name_values(uint64_t kind, const struct qres_logical *type) {
                                                  : "numbers";
 }
 
-/* One word among the numbers of a short file is enough to make them text. */
 static void compare_column_values(struct merged_column column,
-                                  const struct qres_file *file,
-                                  uint32_t index) {
-    const char *known = name_values(column.field->kind, column.type);
-    const char *own =
-        name_values(file->fields[index].kind, &file->types[index]);
-    char problem[200];
-
-    if (strcmp(known, own) != 0) {
-        (void)snprintf(
-            problem, sizeof problem,
-            "has %s in this file but %s in earlier files" DATASET_TYPE_REMEDY,
-            own, known);
-        report_column(column, file, problem);
+                                  const char *values) {
+    if (column.traits->values == NULL) {
+        column.traits->values = values;
+    } else if (strcmp(column.traits->values, values) != 0) {
+        note_conflict(column, &column.traits->type,
+                      "has %s in this file but %s in earlier files", values,
+                      column.traits->values);
     }
 }
 
-static void merge_column(struct dataset_schema *schema,
-                         struct merged_column column,
-                         const struct qres_file *file, uint32_t index,
-                         bool is_null) {
-    const struct qres_meaning *meaning =
-        file_meanings_of(&file->printer.meanings, index);
-    const struct qres_field *field = &file->fields[index];
-    bool has_values = !is_null && file->info.row_count != 0 &&
-                      (meaning == NULL || meaning->kind != QRES_MEANING_EMPTY);
+/* ---- adding a file ------------------------------------------------------ */
 
-    if (!column.traits->has_values) {
+static void merge_column_type(struct merged_column column,
+                              const struct qres_field *field,
+                              const struct qres_logical *type,
+                              const struct qres_meaning *meaning) {
+    if (!column.traits->has_type) {
         *column.field = (struct qres_field){.name = column.field->name,
                                             .kind = field->kind};
-        *column.type = file->types[index];
-    } else if (!has_values) {
-        return;
+        *column.type = *type;
     } else if (batch_is_time(field->kind) &&
                batch_is_time(column.field->kind) &&
                (field->zone == NULL) != (column.field->zone == NULL)) {
-        report_column(column, file,
+        note_conflict(column, &column.traits->format,
                       "has a time zone in only some files; timestamps without "
                       "one are assumed to be UTC");
-    } else {
-        compare_column_values(column, file, index);
     }
-    column.traits->has_values = has_values;
-    widen_column_type(column, field->kind, &file->types[index]);
-    compare_column_units(
-        column, file, field->unit,
-        meaning != NULL && !meaning->is_unit_rare ? meaning->unit : 0);
+    widen_column_type(column, field->kind, type);
+    if (column.field->kind < QRES_TEXT) {
+        compare_column_units(column, field->unit, meaning);
+    }
+    if (meaning != NULL && column.field->kind == QRES_F64 &&
+        field->kind == QRES_F64) {
+        compare_decimal_marks(column, meaning->comma);
+    }
     if (column.field->unit == NULL) {
-        column.field->unit = keep_schema_string(schema, field->unit);
+        column.field->unit = keep_schema_string(column.schema, field->unit);
     }
     if (!batch_is_time(column.field->kind)) {
         column.field->zone = NULL;
     } else if (column.field->zone == NULL) {
-        column.field->zone = keep_schema_string(schema, field->zone);
+        column.field->zone = keep_schema_string(column.schema, field->zone);
     }
 }
 
-static bool append_column(struct dataset_schema *schema, const char *name) {
-    const struct qres_field field = {.name = keep_schema_string(schema, name)};
-    const struct qres_logical type = {0};
-    const struct column_traits traits = {0};
+static void merge_column(struct merged_column column, uint32_t index,
+                         bool is_null, bool is_alone) {
+    const struct qres_file *file = column.file;
+    const struct qres_meaning *meaning =
+        file_meanings_of(&file->printer.meanings, index);
+    struct qres_field field = file->fields[index];
+    uint64_t *pooled = column.traits->cells.count;
+    struct qres_meaning_counts counts = {0};
+    struct qres_meaning numbers;
+    bool has_values = !is_null && file->info.row_count != 0 &&
+                      (meaning == NULL || meaning->kind != QRES_MEANING_EMPTY);
 
-    schema->count++;
-    return field.name != NULL &&
-           qres_buffer_put(&schema->fields, &field, sizeof field) == QRES_OK &&
-           qres_buffer_put(&schema->types, &type, sizeof type) == QRES_OK &&
-           qres_buffer_put(&schema->traits, &traits, sizeof traits) == QRES_OK;
+    if (has_values) {
+        compare_column_values(column,
+                              name_values(field.kind, &file->types[index]));
+    }
+    if (!is_alone && has_only_words(file, index, &counts, &numbers)) {
+        column.traits->has_words = true;
+        meaning = &numbers;
+        make_numeric(&field, meaning);
+        has_values = numbers.kind != QRES_MEANING_EMPTY;
+    } else if (meaning != NULL) {
+        counts = file->printer.meanings.known.counts[index];
+    }
+    pooled[COUNT_WORD] += counts.count[COUNT_WORD];
+    pooled[COUNT_OTHER] += counts.count[COUNT_OTHER];
+    pooled[COUNT_NUMBER] += has_values && counts.count[COUNT_NUMBER] == 0
+                                ? file->info.row_count
+                                : counts.count[COUNT_NUMBER];
+    if (has_values || !column.traits->has_type) {
+        merge_column_type(column, &field, &file->types[index],
+                          has_values ? meaning : NULL);
+        column.traits->has_type = has_values;
+    }
 }
 
-/* For a new column. A file that has both spellings means two columns. */
-static void compare_column_case(const struct dataset_schema *schema,
-                                const struct qres_file *file,
-                                const char *name) {
-    const struct qres_field *fields = (const void *)schema->fields.data;
-    uint32_t count = (uint32_t)file->info.field_count;
-    char text[400];
+int dataset_schema_append(struct dataset_schema *schema,
+                          const struct qres_field *field,
+                          const struct qres_logical *type) {
+    const struct qres_field own = {
+        .name = keep_schema_string(schema, field->name),
+        .unit = keep_schema_string(schema, field->unit),
+        .zone = keep_schema_string(schema, field->zone),
+        .kind = field->kind};
 
-    for (uint32_t i = 0; i < schema->count; i++) {
-        if (strcasecmp(fields[i].name, name) == 0 &&
-            scan_find_field(file->fields, count, fields[i].name, i) == count) {
-            (void)snprintf(text, sizeof text,
-                           "column \"%.80s\" " DATASET_CASE_WARNING
-                           " \"%.80s\" in earlier files, so they are two "
-                           "columns with part of the values each; combine "
-                           "them, or rename one",
-                           name, fields[i].name);
-            files_notice(file, text);
-            return;
-        }
+    if (schema->strings.lacks_memory) {
+        return QRES_E_MEMORY;
     }
+    RETURN_IF_ERROR(ARRAY_PUSH(&schema->fields, own));
+    RETURN_IF_ERROR(ARRAY_PUSH(
+        &schema->types, type != NULL ? *type : (struct qres_logical){0}));
+    RETURN_IF_ERROR(ARRAY_PAD(&schema->traits, schema->fields.count));
+    return column_union_add(&schema->names, qres_cell_of(field->name));
+}
+
+/* Finds or adds the column of a field of the current file. */
+static int match_column(struct dataset_schema *schema, const char *text,
+                        bool is_alone, uint32_t *at) {
+    const struct qres_field field = {.name = text};
+    struct qres_cell name = qres_cell_of(text);
+    uint32_t other = COLUMN_NONE;
+
+    *at = column_union_take(&schema->names, name, NAMES_EXACT);
+    if (*at == COLUMN_NONE && (!is_alone || schema->is_fixed) &&
+        column_union_find(&schema->distinct, name, NAMES_IGNORE_CASE) ==
+            COLUMN_NONE) {
+        other = column_union_find(&schema->names, name, NAMES_IGNORE_CASE);
+    }
+    if (other != COLUMN_NONE) {
+        *at = column_union_take(&schema->names, name, NAMES_IGNORE_CASE);
+    }
+    if (*at != COLUMN_NONE || schema->is_fixed) {
+        return QRES_OK;
+    }
+    if (other != COLUMN_NONE) { /* this file has both spellings */
+        schema->is_stale |= schema->traits.items[other].spelling.text != NULL;
+        RETURN_IF_ERROR(column_union_add(&schema->distinct, name));
+    }
+    *at = schema->names.count;
+    return dataset_schema_append(schema, &field, NULL);
 }
 
 /* Whether the file would set or change the type of any column. */
 static bool affects_types(const struct dataset_schema *schema,
                           const struct qres_file *file) {
-    const struct qres_field *fields = (const void *)schema->fields.data;
-    const struct qres_logical *types = (const void *)schema->types.data;
-    const struct column_traits *traits = (const void *)schema->traits.data;
-
     for (uint32_t i = 0; i < file->info.field_count; i++) {
-        uint32_t at =
-            scan_find_field(fields, schema->count, file->fields[i].name, i);
+        uint32_t at = scan_find_field(schema->fields.items, schema->names.count,
+                                      file->fields[i].name, i);
 
-        if (at == schema->count || !traits[at].has_values ||
-            fields[at].kind != file->fields[i].kind ||
-            types[at].type != file->types[i].type) {
+        if (at == schema->names.count || !schema->traits.items[at].has_type ||
+            schema->fields.items[at].kind != file->fields[i].kind ||
+            schema->types.items[at].type != file->types[i].type) {
             return true;
         }
     }
@@ -272,11 +469,12 @@ static int find_null_columns(struct qres_rows *rows, bool *is_null,
 
 int dataset_schema_add(struct dataset_schema *schema,
                        const struct qres_file *file, bool is_alone,
-                       struct fault *fault) {
+                       struct u32_array *columns, struct fault *fault) {
     bool is_null[QRES_COLUMNS_MAX] = {false};
     struct qres_rows *rows = NULL;
 
-    if (!is_alone && file->printer.source.kind == SOURCE_TYPED &&
+    if (!is_alone && !schema->is_fixed &&
+        file->printer.source.kind == SOURCE_TYPED &&
         affects_types(schema, file) &&
         files_rows_open(file, NULL, true, &rows, fault) == QRES_OK) {
         (void)find_null_columns(rows, is_null, fault);
@@ -285,31 +483,47 @@ int dataset_schema_add(struct dataset_schema *schema,
     if (fault->result != QRES_OK) {
         return fault->result;
     }
+    column_union_next_table(&schema->names);
     for (uint32_t i = 0; i < file->info.field_count; i++) {
         const char *name = file->fields[i].name;
-        uint32_t at = scan_find_field((void *)schema->fields.data,
-                                      schema->count, name, i);
         struct merged_column column;
+        uint32_t at;
 
-        if (at == schema->count && !is_alone) {
-            compare_column_case(schema, file, name);
+        RETURN_IF_ERROR(match_column(schema, name, is_alone, &at));
+        if (at == COLUMN_NONE) {
+            continue; /* it was added after the preset was made */
         }
-        if (at == schema->count && !append_column(schema, name)) {
-            return fault_code(fault, QRES_E_MEMORY);
+        RETURN_IF_ERROR(ARRAY_PAD(columns, schema->names.count));
+        columns->items[at] = i + 1;
+        column = (struct merged_column){schema,
+                                        file,
+                                        name,
+                                        &schema->fields.items[at],
+                                        &schema->types.items[at],
+                                        &schema->traits.items[at]};
+        if (strcmp(column.field->name, name) != 0) {
+            note_conflict(
+                column, &column.traits->spelling,
+                "differs only in case from \"%.80s\" in earlier files",
+                column.field->name);
         }
-        column.field = (struct qres_field *)(void *)schema->fields.data + at;
-        column.type = (struct qres_logical *)(void *)schema->types.data + at;
-        column.traits =
-            (struct column_traits *)(void *)schema->traits.data + at;
-        merge_column(schema, column, file, i, is_null[i]);
+        if (!schema->is_fixed) {
+            merge_column(column, i, is_null[i], is_alone);
+        }
     }
-    return schema->strings.lacks_memory ? fault_code(fault, QRES_E_MEMORY)
-                                        : QRES_OK;
+    return schema->strings.lacks_memory ? QRES_E_MEMORY : QRES_OK;
+}
+
+void dataset_schema_clear(struct dataset_schema *schema) {
+    column_union_free(&schema->names);
+    ARRAY_FREE(&schema->fields);
+    ARRAY_FREE(&schema->types);
+    ARRAY_FREE(&schema->traits);
+    schema->is_stale = false;
 }
 
 void dataset_schema_free(struct dataset_schema *schema) {
-    qres_buffer_free(&schema->fields);
-    qres_buffer_free(&schema->types);
-    qres_buffer_free(&schema->traits);
+    dataset_schema_clear(schema);
+    column_union_free(&schema->distinct);
     batch_schema_free(&schema->strings);
 }

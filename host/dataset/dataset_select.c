@@ -2,10 +2,11 @@
  * dataset_select.c: which entries of a listing are read, and which get a
  * warning.
  *
- * Module: dataset. The rules are in docs/guides/dataframes.md.
+ * Module: dataset. The rules are in docs/reference/datasets.md.
  */
 #include "dataset_select.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,10 +16,9 @@
 #include "packed_input.h"
 #include "qres-files.h"
 
-#define NAMES_SHOWN_MAX  3
-#define NAME_SHOWN_SIZE  64
-#define SEARCH_COUNT_MAX 256 /* directories; links can form a cycle */
-#define COMPARED_SIZE    16384
+#define NAMES_SHOWN_MAX 3
+#define NAME_SHOWN_SIZE 64
+#define COMPARED_SIZE   16384
 
 /* The first copy of a table in this order is the one that is read. */
 enum copy_rank { RANK_QRES, RANK_PLAIN, RANK_GZIP, RANK_BACKUP };
@@ -28,7 +28,7 @@ struct listed_entry {
     size_t index;
     size_t stem_size; /* equal stems are copies of one table */
     enum copy_rank rank;
-    bool is_readable; /* its extension is .qres, .csv, .csv.gz or .npy */
+    bool is_readable; /* a directory includes files with its extension */
 };
 
 ARRAY_STRUCT(entry_array, struct listed_entry);
@@ -65,6 +65,7 @@ static const char *last_component(const char *path) {
 
 /* `qres compress` makes a.qres of a.csv.gz, and a.tsv.qres of a.tsv. */
 static struct listed_entry describe_entry(const char *path, size_t index) {
+    static const char *const others[] = {".tsv", ".jsonl", ".ndjson"};
     struct listed_entry entry = {path, index, strlen(path), RANK_PLAIN, false};
     size_t *size = &entry.stem_size;
     bool is_backup = strip_extension(path, size, "~") ||
@@ -80,6 +81,11 @@ static struct listed_entry describe_entry(const char *path, size_t index) {
     entry.is_readable = strip_extension(path, size, ".csv") ||
                         strip_extension(path, size, ".npy") ||
                         entry.rank == RANK_QRES;
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        size_t kept = *size;
+
+        entry.is_readable |= strip_extension(path, &kept, others[i]);
+    }
     entry.rank = is_backup ? RANK_BACKUP : entry.rank;
     return entry;
 }
@@ -105,14 +111,13 @@ static bool may_name_table(const char *name) {
             strncasecmp(name, "LICENSE", 7) != 0);
 }
 
-static void show_name(struct shown_names *names, const char *path,
-                      const char *suffix) {
+static void show_name(struct shown_names *names, const char *path) {
     size_t used = strlen(names->text);
 
     if (names->count++ < NAMES_SHOWN_MAX) {
-        (void)snprintf(names->text + used, sizeof names->text - used,
-                       "%s%.*s%s", used != 0 ? ", " : "", NAME_SHOWN_SIZE - 1,
-                       last_component(path), suffix);
+        (void)snprintf(names->text + used, sizeof names->text - used, "%s%.*s",
+                       used != 0 ? ", " : "", NAME_SHOWN_SIZE - 1,
+                       last_component(path));
     }
 }
 
@@ -128,24 +133,45 @@ static const char *finish_names(struct shown_names *names) {
 
 /* ---- subdirectories ----------------------------------------------------- */
 
-static bool has_component_at(const char *name, const char *wanted) {
-    return strncmp(name, wanted, strlen(wanted)) == 0 &&
-           (name[strlen(wanted)] == '/' || name[strlen(wanted)] == '\0');
+/* See spec/series.md 3.1. */
+static bool names_segment(const char *name) {
+    return strspn(name, "0123456789-_") == strcspn(name, ".") &&
+           fnmatch("????????"
+                   "-????????_*-*_*.qres",
+                   name, 0) == 0;
 }
 
-/* A recorder keeps these beside the daily files in STATE/archive/STREAM. */
-static bool belongs_to_recorder(const char *path, bool is_remote) {
+static bool contains_segment(const char *path) {
+    struct dir_list list;
+    const char *name;
+    bool is_found = false;
+
+    (void)dir_list_open(&list, path);
+    while (!is_found && (name = dir_list_next(&list)) != NULL) {
+        is_found = names_segment(name);
+    }
+    dir_list_close(&list);
+    return is_found;
+}
+
+/*
+ * A recorder keeps these beside the daily files in STATE/archive/STREAM. In a
+ * stream that was copied elsewhere, the names of its segments tell.
+ */
+static bool belongs_to_recorder(const char *path, const char *remote_file) {
     const char *name = last_component(path);
     struct stat archive;
     struct stat above;
     char *paths[2];
     bool is_found;
 
-    if (!has_component_at(name, "series")) {
-        return has_component_at(name, "hours-cache");
+    if (strcmp(name, "series/") != 0) {
+        return strcmp(name, "hours-cache/") == 0;
     }
-    if (is_remote) {
-        return strstr(path, "/archive/") != NULL;
+    if (remote_file != NULL) {
+        return names_segment(remote_file) ||
+               (fnmatch("*/archive/*/series/", path, 0) == 0 &&
+                fnmatch("*/archive/*/*/series/", path, 0) != 0);
     }
     paths[0] = path_join(path, "../..");
     paths[1] = path_join(path, "../../../archive");
@@ -154,7 +180,18 @@ static bool belongs_to_recorder(const char *path, bool is_remote) {
                above.st_dev == archive.st_dev && above.st_ino == archive.st_ino;
     free(paths[0]);
     free(paths[1]);
-    return is_found;
+    return is_found || contains_segment(path);
+}
+
+bool dataset_skips_directory(const char *path, enum dataset_origin origin,
+                             const char *remote_file) {
+    const char *name = last_component(path);
+
+    /* Spark and Hive keep unfinished output in names such as _temporary. */
+    return name[0] == '.' || strcmp(name, "lost+found/") == 0 ||
+           (origin != DATASET_PATTERN && name[0] == '_' &&
+            strchr(name, '=') == NULL) ||
+           belongs_to_recorder(path, remote_file);
 }
 
 /* Of a deletion in a day file (spec/deletion.md 3.2): DAY.qres.cuts or .N~ */
@@ -167,45 +204,6 @@ static bool belongs_to_deletion(const char *name) {
     rest += strlen(".qres.");
     return strcmp(rest, "cuts") == 0 ||
            strcmp(rest + strspn(rest, "0123456789"), "~") == 0;
-}
-
-/* Appends the subdirectories to `queue`. True also if it cannot tell. */
-static bool lists_table(const char *path, struct string_array *queue) {
-    struct dir_list list;
-    const char *name;
-    bool is_found = false;
-
-    if (!dir_list_open(&list, path)) {
-        return strcmp(last_component(path), "lost+found") != 0;
-    }
-    while (!is_found && (name = dir_list_next(&list)) != NULL) {
-        struct stat status;
-        char *below;
-
-        if (name[0] == '.' || !dir_list_stat(&list, name, &status)) {
-            continue;
-        }
-        if (!S_ISDIR(status.st_mode)) {
-            is_found = may_name_table(name);
-            continue;
-        }
-        below = path_join(path, name);
-        is_found = below == NULL || string_array_add(queue, below) != QRES_OK;
-        free(below);
-    }
-    dir_list_close(&list);
-    return is_found;
-}
-
-static bool may_contain_tables(const char *path) {
-    struct string_array queue = {0};
-    bool is_found = lists_table(path, &queue);
-
-    for (size_t i = 0; i < queue.count && !is_found; i++) {
-        is_found = i == SEARCH_COUNT_MAX || lists_table(queue.items[i], &queue);
-    }
-    string_array_free(&queue);
-    return is_found;
 }
 
 /* ---- copies ------------------------------------------------------------- */
@@ -322,27 +320,16 @@ static void describe_copies(const struct dataset_listing *listing,
 
 /* Leaves in `entries` the files that may be tables. */
 static int collect_entries(const struct dataset_listing *listing,
-                           struct entry_array *entries,
-                           struct shown_names *skipped) {
+                           struct entry_array *entries) {
     for (size_t i = 0; i < listing->count; i++) {
-        const char *path = listing->paths[i];
-        const char *name = last_component(path);
-        bool is_filtered = listing->origin >= DATASET_DIRECTORY;
-        struct stat status;
+        const char *name = last_component(listing->paths[i]);
 
-        if ((is_filtered && name[0] == '.') ||
-            (listing->origin != DATASET_LIST && belongs_to_deletion(name))) {
-            continue;
-        }
-        if (is_filtered && (listing->is_remote ? strchr(name, '/') != NULL
-                                               : stat(path, &status) == 0 &&
-                                                     S_ISDIR(status.st_mode))) {
-            if (!belongs_to_recorder(path, listing->is_remote) &&
-                (listing->is_remote || may_contain_tables(path))) {
-                show_name(skipped, path, listing->is_remote ? "" : "/");
-            }
-        } else if (!is_filtered || may_name_table(name)) {
-            RETURN_IF_ERROR(ARRAY_PUSH(entries, describe_entry(path, i)));
+        if (listing->origin == DATASET_LIST ||
+            (!belongs_to_deletion(name) &&
+             (listing->origin == DATASET_PATTERN ||
+              (name[0] != '.' && may_name_table(name))))) {
+            RETURN_IF_ERROR(
+                ARRAY_PUSH(entries, describe_entry(listing->paths[i], i)));
         }
     }
     return QRES_OK;
@@ -363,7 +350,7 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
     const struct listed_entry *first = NULL;
     const char *kept = NULL;
     bool is_list = listing->origin == DATASET_LIST;
-    int result = collect_entries(listing, &entries, &skipped);
+    int result = collect_entries(listing, &entries);
 
     memset(is_read, 0, listing->count * sizeof *is_read);
     memset(omissions, 0, sizeof *omissions);
@@ -377,12 +364,12 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
         if (entry->rank == first->rank || !is_read[first->index]) {
             is_read[entry->index] = accepts_entry(listing->origin, entry);
             if (!is_read[entry->index]) {
-                show_name(&skipped, entry->path, "");
+                show_name(&skipped, entry->path);
             }
         } else if (is_list || !contains_source(listing, first, entry)) {
             is_read[entry->index] = is_list;
             kept = kept != NULL ? kept : first->path;
-            show_name(&copies, entry->path, "");
+            show_name(&copies, entry->path);
         }
     }
     if (kept != NULL) {
@@ -391,12 +378,12 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
     if (skipped.count != 0) {
         (void)snprintf(
             omissions->skipped, DATASET_WARNING_SIZE,
-            "skipped %s, because only the %s files directly in a directory are "
-            "read; compress other tables, and use a pattern such as **/*.qres "
-            "for subdirectories",
+            "skipped %s, because only the %s files of a directory are read; "
+            "compress other tables, or select them with a pattern",
             finish_names(&skipped),
-            listing->origin == DATASET_DIRECTORY ? ".qres"
-                                                 : ".qres, .csv and .npy");
+            listing->origin == DATASET_DIRECTORY
+                ? ".qres"
+                : ".qres, .csv, .tsv, .jsonl, .ndjson and .npy");
     }
     ARRAY_FREE(&entries);
     return result;

@@ -2,7 +2,7 @@
  * dataset_select.h: which entries of a listing are read, and which get a
  * warning.
  *
- * Module: dataset. Datasets and the Python package both follow these rules.
+ * Module: dataset. The rules are in docs/reference/datasets.md.
  */
 #ifndef QRES_DATASET_SELECT_H
 #define QRES_DATASET_SELECT_H
@@ -16,11 +16,11 @@ enum dataset_origin {
     DATASET_LIST,          /* every entry is read */
     DATASET_PATTERN,       /* all but other copies of a table */
     DATASET_DIRECTORY,     /* .qres files */
-    DATASET_DIRECTORY_TEXT /* also .csv, .csv.gz and .npy files */
+    DATASET_DIRECTORY_TEXT /* also text tables and arrays */
 };
 
 struct dataset_listing {
-    const char *const *paths; /* [count]; a remote directory ends in '/' */
+    const char *const *paths; /* [count] files */
     size_t count;
     enum dataset_origin origin;
     bool is_remote;    /* only the names are examined */
@@ -29,7 +29,7 @@ struct dataset_listing {
 
 /* Each is a complete warning, or "". */
 struct dataset_omissions {
-    char skipped[DATASET_WARNING_SIZE]; /* other formats and subdirectories */
+    char skipped[DATASET_WARNING_SIZE]; /* other formats */
     char copies[DATASET_WARNING_SIZE];  /* such as a.csv beside a.qres */
 };
 
@@ -39,5 +39,12 @@ struct dataset_omissions {
  */
 int dataset_select(const struct dataset_listing *listing, bool *is_read,
                    struct dataset_omissions *omissions);
+
+/*
+ * Whether recursion passes over a directory, whose path ends in '/'. It is
+ * local unless `remote_file` is the relative path of a file in it.
+ */
+bool dataset_skips_directory(const char *path, enum dataset_origin origin,
+                             const char *remote_file);
 
 #endif

@@ -27,6 +27,8 @@ struct qres_file {
     struct qres_file *self; /* for these, who may change nothing else */
     struct qres_options options;
     struct input in;         /* what is opened */
+    void *read_context;      /* for options.read */
+    uint8_t *loaded;         /* all bytes of a small `in`; or NULL */
     struct output kept;      /* as .qres, if it was none; or a pipe's bytes */
     struct input qres;       /* what is read: one of both */
     struct prior_file prior; /* zeroed: the program gave none */
@@ -34,6 +36,7 @@ struct qres_file {
     struct time_choice time;
     struct files_hints hints;
     pthread_mutex_t lock; /* of what follows, and of `qres` if a pipe */
+    bool is_foreign;      /* the input is not a .qres file */
     bool is_converted;
     bool has_inferred_times;
     bool keeps_timestamps;         /* see files_types.h */
@@ -119,6 +122,20 @@ struct qres_file *files_begin(const char *path,
 struct qres_file *files_open(const char *path,
                              const struct qres_options *options,
                              struct fault *fault);
+/* How a dataset opens one of its files. */
+struct files_access {
+    void *read_context;     /* replaces options->context for options->read */
+    uint64_t load_size_max; /* a local file up to this size is read whole */
+};
+struct qres_file *files_open_member(const char *path,
+                                    const struct qres_options *options,
+                                    const struct files_access *access,
+                                    struct fault *fault);
+/*
+ * Estimates the memory of a file after files_know, in bytes. UINT64_MAX if it
+ * needs a file descriptor.
+ */
+uint64_t files_cached_size(const struct qres_file *file);
 /* Reads the page directory on first use. That of a pipe is empty. */
 int files_directory(const struct qres_file *file,
                     const struct page_directory **directory,

@@ -19,6 +19,10 @@
 #include "threads.h"
 #include "unpacker.h"
 
+/* Bytes that an open file keeps besides its struct, as measured. */
+#define FILE_STATE_SIZE   16384
+#define COLUMN_STATE_SIZE 2048
+
 /* ---- what is lent ------------------------------------------------------- */
 
 static int check_options(const struct qres_options *options,
@@ -55,7 +59,7 @@ static int read_by_call(void *context, uint64_t offset, void *out, size_t size,
 
     while (done < size) {
         struct c_locale *locale = c_locale_suspend();
-        int64_t count = file->options.read(file->options.context, offset + done,
+        int64_t count = file->options.read(file->read_context, offset + done,
                                            (uint8_t *)out + done, size - done);
 
         c_locale_resume(locale);
@@ -333,6 +337,7 @@ static int find_reader(struct qres_file *file, struct fault *fault) {
     file->qres = file->in;
     if (result == QRES_OK && !is_qres &&
         NATIVE_ONLY(file->options.only_qres == 0)) {
+        file->is_foreign = true;
         if (!file->in.can_seek) {
             result = keep_whole(file, fault);
         }
@@ -479,18 +484,77 @@ static struct qres_file *make(const char *path,
     return file;
 }
 
-struct qres_file *files_begin(const char *path,
-                              const struct qres_options *options,
-                              struct fault *fault) {
+static struct qres_file *begin_input(const char *path,
+                                     const struct qres_options *options,
+                                     void *read_context, struct fault *fault) {
     struct qres_file *made = make(path, options);
 
     if (made == NULL) {
         (void)fault_set(fault, QRES_E_MEMORY, "out of memory");
     } else if (check_options(&made->options, fault) == QRES_OK &&
                copy_options(made, fault) == QRES_OK) {
+        made->read_context = read_context;
         (void)open_input(made, path, fault);
     }
     return made;
+}
+
+struct qres_file *files_begin(const char *path,
+                              const struct qres_options *options,
+                              struct fault *fault) {
+    return begin_input(path, options, options != NULL ? options->context : NULL,
+                       fault);
+}
+
+/* One read replaces a dozen small ones, and frees the descriptor. */
+static int load_small_file(struct qres_file *file, struct fault *fault) {
+    size_t size = (size_t)file->in.size;
+
+    file->loaded = malloc(size + 1);
+    if (file->loaded == NULL) {
+        return fault_memory(fault);
+    }
+    RETURN_IF_ERROR(
+        input_read_at(&file->in, 0, file->loaded, size, &size, fault));
+    recorded_close(&file->in);
+    input_memory(&file->in, file->loaded, size);
+    file->in.name = file->name;
+    return QRES_OK;
+}
+
+struct qres_file *files_open_member(const char *path,
+                                    const struct qres_options *options,
+                                    const struct files_access *access,
+                                    struct fault *fault) {
+    struct qres_file *made =
+        begin_input(path, options, access->read_context, fault);
+
+    if (fault->result == QRES_OK && made->in.fd >= 0 && made->in.can_seek &&
+        made->in.size <= access->load_size_max) {
+        (void)load_small_file(made, fault);
+    }
+    if (fault->result == QRES_OK && find_reader(made, fault) == QRES_OK &&
+        made->is_converted) {
+        /* Only the converted table is read from here on. */
+        recorded_close(&made->in);
+        input_memory(&made->in, NULL, 0);
+        free(made->loaded);
+        made->loaded = NULL;
+    }
+    return made;
+}
+
+uint64_t files_cached_size(const struct qres_file *file) {
+    uint64_t size = sizeof *file + FILE_STATE_SIZE +
+                    file->info.field_count * COLUMN_STATE_SIZE;
+
+    if (file->is_converted ? file->kept.in_memory : file->loaded != NULL) {
+        return size + file->qres.size;
+    }
+    return !file->is_converted &&
+                   (file->options.bytes != NULL || file->options.read != NULL)
+               ? size
+               : UINT64_MAX;
 }
 
 struct qres_file *files_open(const char *path,
@@ -557,6 +621,7 @@ void qres_file_close(struct qres_file *file) {
     files_details_free(file->details);
     output_close(&file->kept);
     recorded_close(&file->in);
+    free(file->loaded);
     qres_buffer_free(&file->texts);
     files_preamble_free(&file->preamble);
     free(file->fields);

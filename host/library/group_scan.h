@@ -35,6 +35,8 @@ struct scan_table {
     /* NULL: columns are matched by name. `summarize` covers the constants. */
     struct scan_origin (*locate)(const void *context, uint64_t index,
                                  uint32_t field);
+    /* The field with a name that only some files use; or NULL. */
+    uint32_t (*find_alias)(const void *context, const char *name);
     const void *context;
     const struct qres_options *options; /* for threads and memory_max */
 };
@@ -67,6 +69,9 @@ struct scan_plan {
 /* Finds a field by name, trying `guess` first. Returns `count` if none. */
 uint32_t scan_find_field(const struct qres_field *fields, uint32_t count,
                          const char *name, uint32_t guess);
+/* Also finds aliases. Returns table->field_count if there is no such field. */
+uint32_t scan_table_find(const struct scan_table *table, const char *name,
+                         uint32_t guess);
 /* plan->table is set, and the rest is zeroed. Free the plan in any case. */
 int scan_plan_make(struct scan_plan *plan,
                    const struct qres_selection *selection,

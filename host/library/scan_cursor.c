@@ -116,8 +116,10 @@ static bool may_file_match(const struct scan_plan *plan, uint64_t file,
     }
     for (uint32_t i = 0; i < plan->column_count; i++) {
         if (plan->columns[i].is_tested) {
-            statistics[i] =
-                table->summarize(table->context, file, plan->columns[i].field);
+            statistics[i] = plan->selection.as == QRES_AS_IS
+                                ? table->summarize(table->context, file,
+                                                   plan->columns[i].field)
+                                : statistics_unknown();
         }
     }
     return scan_plan_may_match(plan, statistics);

@@ -20,6 +20,16 @@ uint32_t scan_find_field(const struct qres_field *fields, uint32_t count,
     return count;
 }
 
+uint32_t scan_table_find(const struct scan_table *table, const char *name,
+                         uint32_t guess) {
+    uint32_t field =
+        scan_find_field(table->fields, table->field_count, name, guess);
+
+    return field == table->field_count && table->find_alias != NULL
+               ? table->find_alias(table->context, name)
+               : field;
+}
+
 static void add_plan_column(struct scan_plan *plan, uint32_t field) {
     struct qres_field *own = &plan->kept.fields[plan->column_count];
     struct scan_column *column = &plan->columns[plan->column_count++];
@@ -62,8 +72,7 @@ static int add_plan_filter(struct scan_plan *plan,
     const struct scan_table *table = &plan->table;
     struct scan_filter *own = &plan->filters[plan->filter_count++];
     const char *name = filter->name != NULL ? filter->name : "";
-    uint32_t field =
-        scan_find_field(table->fields, table->field_count, name, 0);
+    uint32_t field = scan_table_find(table, name, 0);
     int result;
 
     if (field == table->field_count) {

@@ -333,7 +333,9 @@ static void remove_directory(unsigned count) {
 
 static int open_pattern(const char *suffix, uint64_t threads,
                         struct qres_dataset **dataset) {
-    const struct qres_options options = {.threads = threads};
+    /* Too little memory to keep the files in it, but enough for the threads. */
+    const struct qres_options options = {.threads = threads,
+                                         .memory_max = 400000 * (threads + 1)};
     char pattern[600];
     const char *const paths[] = {pattern, NULL};
 

@@ -33,3 +33,22 @@ int qres_cell_put_quoted(struct qres_buffer *out, struct qres_cell text) {
     out->size = at;
     return QRES_OK;
 }
+
+void qres_percent_decode(char *text, bool is_query) {
+    char *out = text;
+
+    for (; *text != '\0'; text++, out++) {
+        if (text[0] == '%' && strspn(text + 1, "0123456789abcdefABCDEF") >= 2 &&
+            strncmp(text, "%00", 3) != 0) {
+            const char digits[] = {text[1], text[2], '\0'};
+
+            *out = (char)strtoul(digits, NULL, 16);
+            text += 2;
+        } else if (*text == '+' && is_query) {
+            *out = ' ';
+        } else {
+            *out = *text;
+        }
+    }
+    *out = '\0';
+}

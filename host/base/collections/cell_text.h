@@ -13,5 +13,7 @@ struct qres_cell qres_cell_trim(struct qres_cell cell, const char *leading,
                                 const char *trailing);
 /* Appends the text in quotes, with its own quotes doubled. QRES_E_MEMORY. */
 int qres_cell_put_quoted(struct qres_buffer *out, struct qres_cell text);
+/* Decodes %XX in place, except %00. In a query, '+' becomes a space. */
+void qres_percent_decode(char *text, bool is_query);
 
 #endif

@@ -8,28 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool is_hex(char digit) {
-    return digit != '\0' && strchr("0123456789abcdefABCDEF", digit) != NULL;
-}
-
-static void decode(char *text, bool is_query) {
-    char *out = text;
-
-    for (; *text != '\0'; text++, out++) {
-        if (text[0] == '%' && is_hex(text[1]) && is_hex(text[2]) &&
-            strncmp(text, "%00", 3) != 0) {
-            const char digits[] = {text[1], text[2], '\0'};
-
-            *out = (char)strtoul(digits, NULL, 16);
-            text += 2;
-        } else if (*text == '+' && is_query) {
-            *out = ' ';
-        } else {
-            *out = *text;
-        }
-    }
-    *out = '\0';
-}
+#include "cell_text.h"
 
 /* `path` begins with a slash. */
 static void remove_dot_segments(char *path) {
@@ -61,7 +40,7 @@ bool http_form_split(char *query, struct http_request *request) {
         if (request->word_count == HTTP_WORDS_MOST) {
             return false;
         }
-        decode(word, true);
+        qres_percent_decode(word, true);
         request->words[request->word_count++] = word;
     }
     return true;
@@ -79,7 +58,7 @@ bool http_target_split(char *target, struct http_request *request) {
         path = path == NULL ? NULL : strchr(path + 3, '/');
     }
     if (path != NULL) {
-        decode(path, false);
+        qres_percent_decode(path, false);
         remove_dot_segments(path);
     }
     request->path = path == NULL ? "/" : path;

@@ -1,0 +1,252 @@
+/*
+ * dataset_repeats.c: finds text files whose rows are also in a .qres file.
+ *
+ * Module: dataset. A listing recognises a.csv beside a.qres by its name. After
+ * `qres compress --join`, `-o` or `qres append`, only the rows can tell. They
+ * are compared by 64-bit hashes, so memory does not grow with their number.
+ */
+#include "dataset.h"
+
+#define REPEAT_HEAD_ROWS 32 /* two sensors may well agree in fewer */
+
+/* A hash of consecutive rows. */
+struct row_run {
+    uint64_t hash;
+    uint64_t count;
+};
+
+struct text_rows {
+    uint64_t first_hash; /* the sort key; must be the first member */
+    struct row_run head;
+    struct row_run whole;
+    struct row_run seen; /* in a .qres file, since a row with `first_hash` */
+    struct dataset_file *file;
+    const char *holder; /* the .qres file that has at least `head` */
+};
+
+struct repeat_search {
+    struct qres_dataset *dataset;
+    uint32_t field_count;
+    uint32_t time_field;
+    struct qres_filter range[2]; /* of the timestamps of all texts */
+    ARRAY(struct text_rows) texts;
+    ARRAY(struct text_rows *) active; /* those with a run in `seen` */
+    struct qres_scan *rows;
+    struct qres_scan *in_range;
+};
+
+static uint64_t mix_row_hash(uint64_t hash, uint64_t word) {
+    hash = (hash ^ word) * HASH_MULTIPLIER;
+    return (hash ^ hash >> 29) + 1;
+}
+
+static void extend_run(struct row_run *run, uint64_t hash) {
+    *run = (struct row_run){mix_row_hash(run->hash, hash), run->count + 1};
+}
+
+static uint64_t hash_batch_row(const struct repeat_search *search,
+                               const struct qres_batch *batch, uint64_t row) {
+    uint64_t hash = 0;
+
+    for (uint32_t i = 0; i < search->field_count; i++) {
+        const struct qres_cells *cells = &batch->cells[i];
+        unsigned width = batch_width(search->dataset->info.fields[i].kind);
+        uint64_t at = width != 0 ? row * width : (uint64_t)cells->offsets[row];
+        uint64_t end =
+            width != 0 ? at + width : (uint64_t)cells->offsets[row + 1];
+
+        for (; at < end && batch_is_present(cells, row); at++) {
+            hash = mix_row_hash(hash, ((const uint8_t *)cells->values)[at]);
+        }
+        hash = mix_row_hash(hash, UINT64_MAX);
+    }
+    return hash;
+}
+
+static bool next_repeat_batch(struct qres_scan *scan,
+                              const struct qres_batch **batch) {
+    return qres_scan_next(scan, batch, NULL) == QRES_OK &&
+           (*batch)->row_count != 0;
+}
+
+static int hash_text_file(struct repeat_search *search,
+                          struct dataset_file *file) {
+    int64_t *first = &search->range[0].value.integer;
+    int64_t *last = &search->range[1].value.integer;
+    struct text_rows text = {.file = file};
+    const struct qres_batch *batch;
+
+    qres_scan_seek(search->rows, file->first_group, file->end_group);
+    while (next_repeat_batch(search->rows, &batch)) {
+        const int64_t *times = batch->cells[search->time_field].values;
+
+        for (uint64_t row = 0; row < batch->row_count; row++) {
+            uint64_t hash = hash_batch_row(search, batch, row);
+
+            text.first_hash = text.whole.count == 0 ? hash : text.first_hash;
+            extend_run(&text.whole, hash);
+            if (text.whole.count <= REPEAT_HEAD_ROWS) {
+                text.head = text.whole;
+            }
+            if (times[row] != INT64_MIN) {
+                *first = times[row] < *first ? times[row] : *first;
+                *last = times[row] > *last ? times[row] : *last;
+            }
+        }
+    }
+    return search->rows->fault.result == QRES_OK && text.whole.count != 0
+               ? ARRAY_PUSH(&search->texts, text)
+               : QRES_OK;
+}
+
+/* `active` has room for all texts. */
+static void match_stored_row(struct repeat_search *search, uint64_t hash,
+                             const char *path) {
+    struct text_rows *begin = search->texts.items;
+    struct text_rows *text =
+        bsearch(&hash, begin, search->texts.count, sizeof *text, compare_u64s);
+
+    while (text != NULL && text != begin && text[-1].first_hash == hash) {
+        text--;
+    }
+    for (; text != NULL && text != begin + search->texts.count &&
+           text->first_hash == hash;
+         text++) {
+        if (text->seen.count == 0 && !text->file->is_dropped) {
+            search->active.items[search->active.count++] = text;
+        }
+    }
+    for (size_t i = search->active.count; i-- > 0;) {
+        text = search->active.items[i];
+        extend_run(&text->seen, hash);
+        text->holder = text->seen.hash == text->head.hash ? path : text->holder;
+        if (text->seen.count == text->whole.count) {
+            text->file->is_dropped = text->seen.hash == text->whole.hash;
+            text->seen = (struct row_run){0};
+            ARRAY_REMOVE(&search->active, i, 1);
+        }
+    }
+}
+
+static void match_stored_file(struct repeat_search *search,
+                              const struct dataset_file *file) {
+    const struct qres_batch *batch;
+
+    qres_scan_seek(search->in_range, file->first_group, file->end_group);
+    if (!next_repeat_batch(search->in_range, &batch)) {
+        return;
+    }
+    qres_scan_seek(search->rows, file->first_group, file->end_group);
+    while (next_repeat_batch(search->rows, &batch)) {
+        for (uint64_t row = 0; row < batch->row_count; row++) {
+            match_stored_row(search, hash_batch_row(search, batch, row),
+                             file->path);
+        }
+    }
+    while (search->active.count != 0) {
+        search->active.items[--search->active.count]->seen =
+            (struct row_run){0};
+    }
+}
+
+static int search_repeats(struct repeat_search *search,
+                          const struct progress *progress) {
+    struct qres_dataset *dataset = search->dataset;
+    const struct qres_field *time = &dataset->info.fields[search->time_field];
+    const char *const no_names[] = {NULL};
+    const struct qres_query query = {
+        .names = no_names, .filters = search->range, .filter_count = 2};
+    struct dataset_file *files = dataset->files.items;
+    size_t count = dataset->files.count;
+    struct fault fault = {0};
+
+    search->range[0] =
+        (struct qres_filter){time->name,
+                             QRES_GREATER_EQUAL,
+                             {.kind = time->kind, .integer = INT64_MAX},
+                             0};
+    search->range[1] =
+        (struct qres_filter){time->name,
+                             QRES_LESS_EQUAL,
+                             {.kind = time->kind, .integer = INT64_MIN},
+                             0};
+    RETURN_IF_ERROR(qres_scan_open(dataset, NULL, &search->rows, NULL));
+    for (size_t i = 0; i < count; i++) {
+        if (files[i].is_text && files[i].is_listed) {
+            RETURN_IF_ERROR(progress_tell(progress, i, 2 * count, &fault));
+            RETURN_IF_ERROR(hash_text_file(search, &files[i]));
+        }
+    }
+    ARRAY_SORT(&search->texts, compare_u64s);
+    RETURN_IF_ERROR(ARRAY_RESERVE(&search->active, search->texts.count));
+    RETURN_IF_ERROR(qres_scan_open(dataset, &query, &search->in_range, NULL));
+    for (size_t i = 0; i < count && search->texts.count != 0; i++) {
+        RETURN_IF_ERROR(progress_tell(progress, count + i, 2 * count, &fault));
+        if (!files[i].is_text) {
+            match_stored_file(search, &files[i]);
+        }
+    }
+    return QRES_OK;
+}
+
+static void report_repeats(const struct repeat_search *search,
+                           bool are_dropped) {
+    const struct text_rows *first = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; i < search->texts.count; i++) {
+        const struct text_rows *text = &search->texts.items[i];
+
+        if (text->holder != NULL && text->file->is_dropped == are_dropped) {
+            first = first == NULL || text->file < first->file ? text : first;
+            count++;
+        }
+    }
+    if (first != NULL) {
+        dataset_warn(search->dataset, first->file->path,
+                     "%s is also in %.150s, so %s (%zu such file%s); choose "
+                     "the files with a list or a pattern such as *.qres",
+                     are_dropped ? "every row" : "its start", first->holder,
+                     are_dropped ? "it is skipped"
+                                 : "rows may be returned twice",
+                     count, count == 1 ? "" : "s");
+    }
+}
+
+int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count) {
+    const struct qres_options options = dataset->reporter.options;
+    const struct progress progress = {options.progress, options.context};
+    struct repeat_search search = {.dataset = dataset,
+                                   .field_count = field_count};
+    bool has_text = false;
+    bool has_stored = false;
+    int result;
+
+    for (size_t i = 0; i < dataset->files.count; i++) {
+        const struct dataset_file *file = &dataset->files.items[i];
+
+        has_text |= file->is_text && file->is_listed;
+        has_stored |= !file->is_text;
+    }
+    while (search.time_field < dataset->stored_count &&
+           !batch_is_time(dataset->info.fields[search.time_field].kind)) {
+        search.time_field++;
+    }
+    /* Without timestamps, equal rows may well be different measurements. */
+    if (!has_text || !has_stored ||
+        search.time_field == dataset->stored_count) {
+        return QRES_OK;
+    }
+    dataset_mute(&dataset->reporter.options);
+    result = search_repeats(&search, &progress);
+    qres_scan_close(search.rows);
+    qres_scan_close(search.in_range);
+    dataset->reporter.options = options;
+    /* The caller's own scans must still report a doubtful encoding. */
+    atomic_store(&dataset->reporter.claims_warning, false);
+    report_repeats(&search, true);
+    report_repeats(&search, false);
+    ARRAY_FREE(&search.texts);
+    ARRAY_FREE(&search.active);
+    return result;
+}
