@@ -435,7 +435,7 @@ static void keys_and_row_ranges_prune_files(void **state) {
     expect_rows(dataset, &(struct qres_query){.first_row = 25}, "");
     assert_int_equal(qres_dataset_column(dataset, 1, 0), 0);
     assert_int_equal(qres_dataset_column(dataset, 1, 1), -1);
-    assert_int_equal(qres_dataset_file(dataset, 0, &file, NULL), QRES_E_IO);
+    assert_int_equal(qres_dataset_file(dataset, 0, &file, NULL), QRES_E_FOUND);
     assert_int_equal(qres_dataset_file(dataset, 12, &file, NULL), QRES_E_ARG);
     must(qres_dataset_file(dataset, 1, &file, &error));
     qres_dataset_close(dataset);
