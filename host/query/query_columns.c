@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "column_list.h"
 #include "day_reader.h"
-#include "near_word.h"
 #include "utf8.h"
 
 static uint32_t number_name(struct query_columns *columns,
@@ -162,7 +162,6 @@ static int claim_title(struct query_columns *columns, uint32_t index,
     title->size--;
     found = name_table_add(&columns->titles, qres_buffer_view(title));
     if (found == count) {
-        columns->titled[found] = index;
         columns->of[index].has_title = true;
     } else {
         title->size = size;
@@ -192,32 +191,8 @@ static int make_titles(struct query_columns *columns) {
 
 /* ---- the output --------------------------------------------------------- */
 
-static uint32_t find_title(const struct query_columns *columns,
-                           const char *text, size_t size) {
-    struct qres_cell title =
-        query_cell_trim((struct qres_cell){(const uint8_t *)text, size});
-    uint32_t column = name_table_find(&columns->titles, title);
-
-    text = (const char *)title.text;
-    size = title.size;
-    if (column != NAME_NONE) {
-        return columns->titled[column];
-    }
-    return size != 0 && size < 8 && strspn(text, "0123456789") == size &&
-                   strtoul(text, NULL, 10) < columns->count
-               ? (uint32_t)strtoul(text, NULL, 10)
-               : QUERY_NO_COLUMN;
-}
-
-static int refuse_title(const struct query_columns *columns, const char *text,
-                        const char *option, struct fault *fault) {
-    struct near_word meant = {.typed = text, .size = strcspn(text, ",")};
-
-    for (uint32_t i = 0; i < columns->count; i++) {
-        near_word_try(&meant, (const char *)columns->of[i].title.data);
-    }
-    return fault_set(fault, QRES_E_ARG, "%s: unknown column \"%.*s\"%s", option,
-                     (int)meant.size, text, meant.hint);
+static const char *title_of_column(const void *all, uint32_t column) {
+    return (const char *)((const struct query_column *)all)[column].title.data;
 }
 
 static void select_column(struct query_columns *columns, uint32_t column) {
@@ -228,54 +203,29 @@ static void select_column(struct query_columns *columns, uint32_t column) {
     columns->output[columns->output_count++] = column;
 }
 
-/* A title may contain commas, so the longest match is taken. */
-static int select_list(struct query_columns *columns, const char *list,
-                       const char *option, struct fault *fault) {
-    for (;;) {
-        size_t size = strlen(list);
-        uint32_t column = find_title(columns, list, size);
-
-        while (column == QUERY_NO_COLUMN && size != 0) {
-            do {
-                size--;
-            } while (size != 0 && list[size] != ',');
-            column = find_title(columns, list, size);
-        }
-        if (column == QUERY_NO_COLUMN) {
-            return refuse_title(columns, list, option, fault);
-        }
-        if (columns->of[column].position != QUERY_NO_COLUMN) {
-            return fault_set(
-                fault, QRES_E_ARG,
-                "%s: column \"%.*s\" is listed twice; list each column once",
-                option, (int)size, list);
-        }
-        select_column(columns, column);
-        if (list[size] == '\0') {
-            return QRES_OK;
-        }
-        list += size + 1;
-    }
-}
-
 int query_columns_finish(struct query_columns *columns, const char *list,
                          const char *option, struct fault *fault) {
+    uint32_t count = columns->count;
+
     if (columns->of[0].name == NAME_NONE) {
         query_columns_name_time(columns, qres_cell_of("time"),
                                 qres_cell_of(""));
     }
     columns->output = calloc(columns->count, sizeof *columns->output);
-    columns->titled = calloc(columns->count, sizeof *columns->titled);
     if (columns->lacks_memory || columns->output == NULL ||
-        columns->titled == NULL || make_titles(columns) != QRES_OK) {
+        make_titles(columns) != QRES_OK) {
         return fault_code(fault, QRES_E_MEMORY);
     }
     columns->is_selection = list != NULL;
     if (list != NULL) {
-        return select_list(columns, list, option, fault);
+        const struct column_list titles = {list, count, title_of_column,
+                                           columns->of};
+
+        RETURN_IF_ERROR(
+            column_list_parse(titles, option, columns->output, &count, fault));
     }
-    for (uint32_t i = 0; i < columns->count; i++) {
-        select_column(columns, i);
+    for (uint32_t i = 0; i < count; i++) {
+        select_column(columns, list != NULL ? columns->output[i] : i);
     }
     return QRES_OK;
 }
@@ -289,7 +239,6 @@ void query_columns_free(struct query_columns *columns) {
     ARRAY_FREE(&columns->firsts);
     name_table_free(&columns->names);
     name_table_free(&columns->titles);
-    free(columns->titled);
     free(columns->output);
     *columns = (struct query_columns){0};
 }

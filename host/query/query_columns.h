@@ -45,7 +45,6 @@ struct query_columns {
     struct u32_array firsts; /* per name: a column, or none */
     uint32_t source;
     struct name_table titles;
-    uint32_t *titled; /* [count] the column of each title */
     uint32_t *output; /* [output_count] columns */
     uint32_t output_count;
     bool is_selection; /* the output is not simply all columns */

@@ -10,35 +10,29 @@
 #include <string.h>
 
 #include "chunks.h"
+#include "column_list.h"
 
 /* ---- names -------------------------------------------------------------- */
 
 int time_key_columns(struct time_key *key, const struct qres_schema *schema,
                      uint32_t column_count, const char *names,
                      struct fault *fault) {
+    struct column_list list = {names, column_count, NULL, schema};
+
     key->count = 0;
     while (key->count < TIME_COLUMNS_MAX) {
-        size_t size = strlen(names);
-        uint32_t column = column_find(schema, column_count, names, size);
+        uint32_t column = column_list_next(&list);
 
-        /* A name may hold commas: the longest piece that is a name. */
-        while (column == UINT32_MAX && size != 0) {
-            do {
-                size--;
-            } while (size != 0 && names[size] != ',');
-            column = column_find(schema, column_count, names, size);
-        }
         if (column == UINT32_MAX) {
             return fault_set(fault, QRES_E_ARG,
                              "--time: unknown column \"%.*s\"; expected a name "
                              "from the header row",
-                             (int)strcspn(names, ","), names);
+                             (int)strcspn(list.rest, ","), list.rest);
         }
         key->columns[key->count++] = column;
-        if (names[size] == '\0') {
+        if (list.rest == NULL) {
             return QRES_OK;
         }
-        names += size + 1;
     }
     return fault_set(fault, QRES_E_ARG, "--time accepts at most %d columns",
                      TIME_COLUMNS_MAX);

@@ -176,6 +176,9 @@ struct qres_cell printer_unquote(struct printer *printer, uint32_t index);
 
 /* What to print: resolves columns, rows and times. Needs the schema. */
 int selection_begin(struct printer *printer, struct fault *fault);
+/* Parses "I:J". An omitted end becomes UINT64_MAX. */
+int selection_parse_rows(const char *text, uint64_t *first, uint64_t *end,
+                         struct fault *fault);
 int selection_rows(struct printer *printer);
 /* False if no row of the place can be wanted. */
 bool selection_has_place(const struct printer *printer,

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_list.h"
 #include "native_only.h"
-#include "near_word.h"
 #include "printer.h"
 
 /* ---- columns ------------------------------------------------------------ */
@@ -28,47 +28,6 @@ static int take_column(struct printer *printer, uint32_t column,
     return QRES_OK;
 }
 
-static int refuse_column(const struct printer *printer, const char *name,
-                         struct fault *fault) {
-    struct near_word meant = {.typed = name, .size = strcspn(name, ",")};
-    char own[COLUMN_NAME_SIZE];
-
-    for (uint32_t i = 0; i < printer->column_count; i++) {
-        near_word_try(&meant, column_name(&printer->reader.schema, i, own));
-    }
-    return fault_set(fault, QRES_E_ARG, "--columns: unknown column \"%.*s\"%s",
-                     (int)meant.size, name, meant.hint);
-}
-
-/* A name may hold commas: the longest piece that is a name is taken. */
-static int take_list(struct printer *printer, const char *list,
-                     struct fault *fault) {
-    const struct qres_schema *schema = &printer->reader.schema;
-    int result = QRES_OK;
-
-    while (result == QRES_OK) {
-        size_t size = strlen(list);
-        uint32_t column =
-            column_find(schema, printer->column_count, list, size);
-
-        while (column == UINT32_MAX && size != 0) {
-            do {
-                size--;
-            } while (size != 0 && list[size] != ',');
-            column = column_find(schema, printer->column_count, list, size);
-        }
-        if (column == UINT32_MAX) {
-            return refuse_column(printer, list, fault);
-        }
-        result = take_column(printer, column, fault);
-        if (list[size] == '\0') {
-            break;
-        }
-        list += size + 1;
-    }
-    return result;
-}
-
 /*
  * Only the original text needs the order of keys or the layout of rows. A range
  * of rows may lack the header row that explains their layout.
@@ -87,7 +46,11 @@ static bool hides_last_column(const struct printer *printer) {
 
 static int choose_columns(struct printer *printer, struct fault *fault) {
     size_t room = (size_t)printer->column_count + 1;
-    int result = QRES_OK;
+    const struct print_job *job = printer->job;
+    const uint32_t *listed = job->chosen;
+    uint32_t count = listed != NULL
+                         ? job->chosen_count
+                         : printer->column_count - hides_last_column(printer);
 
     printer->chosen = calloc(room, sizeof *printer->chosen);
     printer->positions = malloc(room * sizeof *printer->positions);
@@ -100,24 +63,20 @@ static int choose_columns(struct printer *printer, struct fault *fault) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     memset(printer->positions, 0xff, room * sizeof *printer->positions);
-    printer->is_whole = true;
-    if (printer->job->chosen != NULL) {
-        for (uint32_t i = 0;
-             result == QRES_OK && i < printer->job->chosen_count; i++) {
-            result = take_column(printer, printer->job->chosen[i], fault);
-        }
-    } else if (NATIVE_ONLY(printer->job->columns != NULL)) {
-        result = take_list(printer, printer->job->columns, fault);
-    } else {
-        uint32_t count = printer->column_count - hides_last_column(printer);
+    if (NATIVE_ONLY(listed == NULL && job->columns != NULL)) {
+        const struct column_list list = {job->columns, printer->column_count,
+                                         NULL, &printer->reader.schema};
 
-        for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
-            result = take_column(printer, i, fault);
-        }
+        RETURN_IF_ERROR(column_list_parse(list, "--columns", printer->chosen,
+                                          &count, fault));
+        listed = printer->chosen;
     }
-    printer->is_whole =
-        printer->is_whole && printer->chosen_count == printer->column_count;
-    return result;
+    printer->is_whole = count == printer->column_count;
+    for (uint32_t i = 0; i < count; i++) {
+        RETURN_IF_ERROR(
+            take_column(printer, listed != NULL ? listed[i] : i, fault));
+    }
+    return QRES_OK;
 }
 
 /* ---- rows --------------------------------------------------------------- */
@@ -138,39 +97,37 @@ static bool read_row(const char **at, uint64_t otherwise, uint64_t *row) {
     return true;
 }
 
-static int choose_row_range(struct printer *printer, struct fault *fault) {
-    const char *at = printer->job->rows;
-    bool good;
+int selection_parse_rows(const char *text, uint64_t *first, uint64_t *end,
+                         struct fault *fault) {
+    const char *at = text;
+    bool good = *at != '\0' && read_row(&at, 0, first);
 
-    printer->first_row = printer->job->first_row;
-    printer->end_row =
-        printer->job->end_row != 0 ? printer->job->end_row : UINT64_MAX;
-    if (!NATIVE_ONLY(at != NULL)) {
-        return QRES_OK;
-    }
-    good = *at != '\0' && read_row(&at, 0, &printer->first_row);
     if (good && *at == '\0') {
-        printer->end_row = printer->first_row + 1;
+        *end = *first + 1;
     } else {
-        good = good && *at++ == ':' &&
-               read_row(&at, UINT64_MAX, &printer->end_row) && *at == '\0';
+        good = good && *at++ == ':' && read_row(&at, UINT64_MAX, end) &&
+               *at == '\0';
     }
-    if (!good || printer->end_row < printer->first_row) {
+    if (!good || *end < *first) {
         return fault_set(fault, QRES_E_ARG,
                          "invalid --rows value '%.60s': expected a row number "
                          "or a range I:J with I <= J, such as 0:100",
-                         printer->job->rows);
+                         text);
     }
     return QRES_OK;
 }
 
 int selection_begin(struct printer *printer, struct fault *fault) {
-    int result = choose_columns(printer, fault);
+    const struct print_job *job = printer->job;
 
-    if (result == QRES_OK) {
-        result = choose_row_range(printer, fault);
+    RETURN_IF_ERROR(choose_columns(printer, fault));
+    printer->first_row = job->first_row;
+    printer->end_row = job->end_row != 0 ? job->end_row : UINT64_MAX;
+    if (NATIVE_ONLY(job->rows != NULL)) {
+        RETURN_IF_ERROR(selection_parse_rows(job->rows, &printer->first_row,
+                                             &printer->end_row, fault));
     }
-    return result == QRES_OK ? selection_times(printer, fault) : result;
+    return selection_times(printer, fault);
 }
 
 /* ---- in a group --------------------------------------------------------- */
