@@ -68,7 +68,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
                         "its byte offset, and exits with status 1.",
                         1, SIZE_MAX, "qres verify weather.qres\n"},
     [COMMAND_CAT] =
-        {"cat", "FILE", "print selected rows and columns of a .qres file",
+        {"cat", "PATH...", "print selected rows and columns of .qres files",
          "Uses the file's index to decode only the row groups that the "
          "selection requires. A file that is truncated or has no index is read "
          "from the start.\n"
@@ -76,13 +76,16 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "of a text file are printed as in the original, and others as CSV. "
          "Selected columns of JSON or space-aligned text are then delimited "
          "by tabs.\n"
+         "Several files, a directory or a quoted pattern are read as one "
+         "table, which includes text tables and subdirectories. Columns are "
+         "matched by name, and values are printed in a uniform format.\n"
          "The timestamp column is detected automatically unless --time and "
          "--time-format specify it. A TIME with a time zone denotes an "
          "instant; one without is compared with the local time written in each "
          "row.\n"
          "Exits with status 1 if it had to skip rows that might match the "
          "selection.",
-         1, 1,
+         1, SIZE_MAX,
          "qres cat weather.qres --columns time,temp --rows 100:200\n"
          "# Export one day as JSON Lines\n"
          "qres cat weather.qres --from 2016-02-01 --to 2016-02-02 -o "

@@ -86,11 +86,12 @@ struct options {
     const char *delta;
     const char *days; /* between two sums with shared noise */
     uint32_t group;
-    uint32_t skip;     /* lines */
-    uint32_t threads;  /* 0: a thread a processor */
-    uint32_t type;     /* enum qres_type + 1; 0: not given */
-    uint32_t channels; /* 0: not given */
-    uint32_t view;     /* enum sample_view */
+    uint32_t skip;       /* lines */
+    uint32_t threads;    /* 0: a thread a processor */
+    uint32_t type;       /* enum qres_type + 1; 0: not given */
+    uint32_t channels;   /* 0: not given */
+    uint32_t view;       /* enum sample_view */
+    uint32_t partitions; /* enum qres_partitioning */
     uint32_t packet_rows;
     uint32_t resync;    /* packets; 0: the first is cold, no other */
     uint32_t learn;     /* rows; 0: all */
@@ -136,6 +137,7 @@ struct options {
     bool csv;
     bool npy;
     bool jsonl;
+    bool filename;
     bool summary;
     bool published;
     bool help;

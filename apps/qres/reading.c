@@ -67,6 +67,14 @@ struct qres_options reading_begin(struct reading *reading, const char **path,
     return wish;
 }
 
+struct qres_options reading_report(struct reading *reading, const char *name,
+                                   struct qres_options options) {
+    reading->in = (struct input){.fd = -1, .name = name};
+    options.failure = take_failure;
+    options.context = reading;
+    return options;
+}
+
 int reading_open(struct reading *reading, const char *path,
                  const struct qres_options *options) {
     struct qres_options wish = reading_begin(reading, &path, options);

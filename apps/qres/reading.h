@@ -31,6 +31,9 @@ void reading_fault(struct fault *fault, const struct qres_failure *what);
 /* Opens it; closed in any case. Errors are in reading->fault. */
 int reading_open(struct reading *reading, const char *path,
                  const struct qres_options *options);
+/* Options that only report failures to a zeroed reading, which has no input. */
+struct qres_options reading_report(struct reading *reading, const char *name,
+                                   struct qres_options options);
 /* Says the error, if there was one. */
 enum exit_code reading_say(const struct reading *reading,
                            const char *truncated); /* see fault_remedy */

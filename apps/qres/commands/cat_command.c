@@ -1,13 +1,15 @@
 /*
- * cat_command.c: qres cat: rows and columns of a file as text or array.
+ * cat_command.c: qres cat: rows and columns of files as text or an array.
  *
  * Program: qres.
  */
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 
 #include "choices.h"
+#include "dataset_export.h"
 #include "dataset_times.h"
 #include "interrupt.h"
 #include "options.h"
@@ -38,7 +40,10 @@ static void say_times(const struct qres_counts *counts, const char *path) {
             "would select different rows; choose one with --time-format",
             path, name, counts->time_format, counts->other_format);
     }
-    if (counts->rows == 0 && name[0] != '\0') {
+    if (counts->rows == 0 && name[0] == '\0') {
+        say("%s: no rows in the requested time range; check --from and --to",
+            path);
+    } else if (counts->rows == 0) {
         say("%s: no rows in the requested time range (timestamp column "
             "\"%s\"); check --from and --to",
             path, name);
@@ -47,7 +52,8 @@ static void say_times(const struct qres_counts *counts, const char *path) {
 
 static void say_zone(const struct qres_file *file,
                      const struct options *options, const char *path) {
-    const struct qres_field *field = dataset_time_field(file);
+    const struct qres_field *field =
+        file != NULL ? dataset_time_field(file) : NULL;
     char text[DATASET_TIMES_TEXT_SIZE];
 
     if (field != NULL &&
@@ -63,9 +69,11 @@ static bool is_whole(const struct qres_counts *counts) {
 }
 
 struct cat {
-    struct reading from; /* its fault is also that of the output */
+    struct reading from;          /* its fault is also that of the output */
+    struct qres_dataset *dataset; /* instead of from.file; or NULL */
     struct output to;
     struct visible_rows visible;
+    bool is_dataset;
     bool has_output;
     bool is_json; /* by its first byte */
 };
@@ -81,12 +89,99 @@ static int write_text(void *context, const void *bytes, size_t size) {
                               &cat->from.fault);
 }
 
+static void say_dataset_notice(void *context, const struct qres_error *notice) {
+    const char *remedy = strstr(notice->text, UNCONVERTED_REMEDY);
+
+    (void)context;
+    if (remedy != NULL) {
+        say("%.*s; print a single file to see the original text",
+            (int)(remedy - notice->text), notice->text);
+    } else {
+        say("%s", notice->text);
+    }
+}
+
+static int open_dataset(struct cat *cat, const struct options *options) {
+    struct qres_input *inputs = calloc(options->operand_count, sizeof *inputs);
+    const struct qres_dataset_plan plan = {
+        .inputs = inputs,
+        .input_count = options->operand_count,
+        .filename = options->filename ? "filename" : NULL,
+        .partitioning = options->partitions};
+    struct qres_options how = reading_report(
+        &cat->from, plan.input_count == 1 ? options->operands[0] : "dataset",
+        choice_of_reading(options));
+    int result = inputs != NULL ? QRES_OK : fault_memory(&cat->from.fault);
+
+    for (size_t i = 0; result == QRES_OK && i < options->operand_count; i++) {
+        inputs[i].path = options->operands[i];
+        if (strcmp(inputs[i].path, "-") == 0) {
+            result =
+                fault_set(&cat->from.fault, QRES_E_ARG,
+                          "standard input cannot be combined with other files, "
+                          "--filename or --partitions; save it to a file");
+        }
+    }
+    how.prior = options->prior;
+    how.notice = options->quiet ? NULL : say_dataset_notice;
+    if (result == QRES_OK) {
+        result = qres_dataset_open_plan(&cat->dataset, &plan, &how, NULL);
+    }
+    free(inputs);
+    return result;
+}
+
+static int open_input(struct cat *cat, const struct options *options) {
+    const char *path = options->operands[0];
+    struct qres_options how = choice_of_reading(options);
+
+    if (options->operand_count > 1 || options->filename ||
+        options->partitions == QRES_PARTITIONS_ALL ||
+        (strcmp(path, "-") != 0 && !dataset_is_single(path))) {
+        cat->is_dataset = true;
+        return open_dataset(cat, options);
+    }
+    how.prior = options->prior;
+    if (options->from == NULL && options->to == NULL &&
+        choice_of_form(options) != QRES_NPY &&
+        options->hints.column_types == NULL) {
+        how.time = how.time_format = NULL;
+    }
+    return reading_open(&cat->from, path, &how);
+}
+
+/* The output replaces no input, and is as private as the most private one. */
+static int protect_inputs(struct cat *cat, const char *output) {
+    const struct qres_dataset_info *info = qres_dataset_describe(cat->dataset);
+    struct stat replaced;
+    struct stat input;
+    bool exists = stat(output, &replaced) == 0;
+
+    for (uint64_t i = 0; i < info->file_count; i++) {
+        if (stat(info->paths[i], &input) != 0) {
+            continue;
+        }
+        if (exists && input.st_dev == replaced.st_dev &&
+            input.st_ino == replaced.st_ino) {
+            return fault_set(&cat->from.fault, QRES_E_ARG,
+                             "the output %.100s is one of the input files; "
+                             "write it to another directory",
+                             output);
+        }
+        permissions_limit(&cat->to.permissions, &input);
+    }
+    return QRES_OK;
+}
+
 static int open_output(struct cat *cat, const struct options *options) {
     const char *name = options->output != NULL ? options->output : "-";
     int result =
         interrupt_open(&cat->to, name, options->force, &cat->from.fault);
 
     output_like(&cat->to, &cat->from.in, false);
+    if (result == QRES_OK && cat->dataset != NULL && strcmp(name, "-") != 0) {
+        result = protect_inputs(cat, name);
+    }
     return result == QRES_OK && cat->to.is_terminal &&
                    choice_of_form(options) == QRES_NPY
                ? fault_set(&cat->from.fault, QRES_E_ARG,
@@ -103,9 +198,14 @@ static int print(struct cat *cat, const struct options *options,
                                         .stop = options->to,
                                         .counts = counts};
     struct fault ignored = {0};
-    int result = qres_file_export(cat->from.file, &wish,
-                                  choice_of_form_or(options, QRES_SOURCE_TEXT),
-                                  write_text, cat, NULL);
+    int result =
+        cat->dataset != NULL
+            ? dataset_export(cat->dataset, &wish,
+                             format_of_form(choice_of_form(options)),
+                             write_text, cat)
+            : qres_file_export(cat->from.file, &wish,
+                               choice_of_form_or(options, QRES_SOURCE_TEXT),
+                               write_text, cat, NULL);
 
     if (result == QRES_OK) {
         result = write_text(cat, NULL, 0);
@@ -129,7 +229,9 @@ static enum exit_code say_result(const struct cat *cat,
         return cat->from.fault.is_output
                    ? fault_say(&cat->from.fault, cat->to.name)
                    : reading_say(&cat->from,
-                                 options->output != NULL
+                                 cat->is_dataset ? "; print this file alone to "
+                                                   "recover its earlier rows"
+                                 : options->output != NULL
                                      ? "; omit -o and redirect the output to "
                                        "keep the earlier rows"
                                      : "; only the rows before this point are "
@@ -142,7 +244,8 @@ static enum exit_code say_result(const struct cat *cat,
         say_left_out(counts, name);
         say_encoding(cat->from.file, name);
     }
-    if (!options->quiet && options->hints.column_types != NULL &&
+    if (!options->quiet && !cat->is_dataset &&
+        options->hints.column_types != NULL &&
         choice_of_form(options) == QRES_CSV) {
         say("%s: cells are printed as in the original; --column-types affects "
             "only --jsonl and --npy",
@@ -167,8 +270,6 @@ static bool asks_for_raw(const struct options *options) {
 }
 
 enum exit_code run_cat(const struct options *options) {
-    struct qres_options how = {.prior = options->prior,
-                               .hints = &options->hints};
     struct cat cat = {.to = {.fd = -1}};
     struct qres_counts counts = {0};
     enum exit_code code;
@@ -181,19 +282,13 @@ enum exit_code run_cat(const struct options *options) {
         return say_usage("cat", "cannot write raw samples; use `qres "
                                 "decompress`, or --csv, --jsonl or --npy");
     }
-    how.notice = options->quiet ? NULL : say_unconverted;
-    if (options->from != NULL || options->to != NULL ||
-        choice_of_form(options) == QRES_NPY ||
-        options->hints.column_types != NULL) {
-        how.time = options->time;
-        how.time_format = options->time_format;
-    }
-    if (reading_open(&cat.from, options->operands[0], &how) == QRES_OK &&
+    if (open_input(&cat, options) == QRES_OK &&
         open_output(&cat, options) == QRES_OK) {
         (void)print(&cat, options, &counts);
     }
     code = say_result(&cat, options, &counts);
     output_close(&cat.to);
+    qres_dataset_close(cat.dataset);
     reading_close(&cat.from);
     return code;
 }
