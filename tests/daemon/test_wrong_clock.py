@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from harness import DAY_S, NOON, Node, clock, compile_library, main, stamp, trust_clock
-from influx_recorder import rollups
+from influx_recorder import Influx, rollups
 
 KEEP = ("--keep-days", "30")
 ROLLUPS = ("--keep-days", "5", "--keep-hours-days", "40", "--watch-days", "0")
@@ -296,7 +296,19 @@ def tend_without_settings_keeps_days_apart(node: Node) -> None:
     assert len(list(node.state.glob("archive/m/series/**/*.qres"))) == 3
 
 
+def clock_beyond_2262_keeps_its_rows(node: Node) -> None:
+    """Nanoseconds since 1970 no longer fit in 64 bits."""
+    influx = Influx(node, QRES_CLOCK=clock(at(2_000_000)))
+    for value in (1, 2):
+        assert influx.write(f"m,id=a v={value}i", "/write").status == 204
+    answer = influx.ask("GET", "/query?db=x&q=SELECT+v+FROM+m+WHERE+time>now()-1h")
+    assert answer.text.count('"2261-') == 2, answer.text
+    influx.stop()
+    assert values(node, "m") == [1, 2]
+
+
 CASES = (
+    clock_beyond_2262_keeps_its_rows,
     random_clocks_never_shorten_retention,
     wrong_starts_delete_nothing,
     plausible_stop_depends_on_keep_days,

@@ -275,7 +275,7 @@ static enum exit_code query_influxql(const struct options *options,
         .state = state,
         .text = {(const uint8_t *)options->influxql, strlen(options->influxql)},
         .database = options->database,
-        .now_ns = (int64_t)wall_clock_us() * 1000,
+        .now_ns = wall_clock_ns(),
         .format = options->json                           ? INFLUXQL_JSON
                   : choice_of_form(options) == QRES_JSONL ? INFLUXQL_JSON_LINES
                                                           : INFLUXQL_CSV,

@@ -157,7 +157,8 @@ enum exit_code run_uplink_decode(const struct options *options) {
     struct uplink_schema schema;
     struct planner_capture capture = {
         .schema = &schema,
-        .options = {wall_clock_s() * SERIES_SECOND_NS, options->uplink.port},
+        .options = {wall_clock_ns() / SERIES_SECOND_NS * SERIES_SECOND_NS,
+                    options->uplink.port},
         .report = say_problem,
         .notice = say_notice,
         .context = &decoding};

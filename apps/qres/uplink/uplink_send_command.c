@@ -173,10 +173,11 @@ enum exit_code run_uplink_send(const struct options *options) {
     struct uplink_schema schema;
     struct planner_table table = {0};
     struct frame_output output = {0};
-    struct planner_sensor sensor = {.schema = &schema,
-                                    .now_ns = wall_clock_s() * SERIES_SECOND_NS,
-                                    .deliver = deliver_frame,
-                                    .context = &output};
+    struct planner_sensor sensor = {
+        .schema = &schema,
+        .now_ns = wall_clock_ns() / SERIES_SECOND_NS * SERIES_SECOND_NS,
+        .deliver = deliver_frame,
+        .context = &output};
     double loss = 0;
     enum exit_code code = uplink_argument_schema(options, &schema);
 

@@ -84,6 +84,16 @@ int64_t wall_clock_s(void) {
     return (int64_t)(wall_clock_us() / SECOND_US);
 }
 
+int64_t wall_clock_to_ns(uint64_t now_us) {
+    const uint64_t year_2261_us = UINT64_C(9183110400) * SECOND_US;
+    const uint64_t year_us = UINT64_C(365) * 86400 * SECOND_US;
+
+    if (now_us > year_2261_us) {
+        now_us = year_2261_us + (now_us - year_2261_us) % year_us;
+    }
+    return (int64_t)now_us * 1000;
+}
+
 uint32_t wall_clock_speed(void) {
     return (uint32_t)story.speed;
 }

@@ -31,6 +31,14 @@ int wall_clock_set(const char *text);
 
 uint64_t wall_clock_us(void); /* since 1970 */
 int64_t wall_clock_s(void);
+/*
+ * Converts a reading of the clock to nanoseconds, which overflow in 2262. A
+ * later reading maps into 2261, so that rows keep distinct timestamps.
+ */
+int64_t wall_clock_to_ns(uint64_t now_us);
+static inline int64_t wall_clock_ns(void) {
+    return wall_clock_to_ns(wall_clock_us());
+}
 /* The current time in ISO 8601, UTC, with milliseconds. */
 void wall_clock_text(char out[40]);
 

@@ -9,13 +9,15 @@
 #include "json_token.h"
 #include "line_parsers.h"
 #include "statsd.h"
+#include "wall_clock.h"
 
 static int64_t arrival_ns(const struct lines *lines, const char *time) {
     struct qres_moment moment;
 
-    return qres_moment_read_iso(qres_cell_of(time), &moment)
+    return qres_moment_read_iso(qres_cell_of(time), &moment) &&
+                   moment.clock_ns != QRES_MOMENT_FAR
                ? qres_moment_utc(&moment)
-               : lines->clock.now_s * SERIES_SECOND_NS;
+               : wall_clock_to_ns((uint64_t)lines->clock.now_s * 1000000);
 }
 
 static int deliver(void *context, const struct series_row *row,

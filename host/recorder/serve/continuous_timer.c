@@ -91,7 +91,7 @@ void continuous_timer_tick(struct continuous_timer *timer,
         set->settings->count == 0
             ? 0
             : (int64_t)settings_sync_ms(set->settings) + SYNC_MARGIN_MS;
-    int64_t now_ns = ((int64_t)wall_clock_us() - delay_ms * 1000) * 1000;
+    int64_t now_ns = wall_clock_ns() - delay_ms * 1000000;
 
     if (version == 0) {
         timer->total.query_count = 0;

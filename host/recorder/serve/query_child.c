@@ -370,7 +370,7 @@ static bool answer_influxql(char **words, bool is_packed) {
         .state = words[0],
         .text = {(const uint8_t *)words[1], strlen(words[1])},
         .database = words[2],
-        .now_ns = (int64_t)wall_clock_us() * 1000,
+        .now_ns = wall_clock_ns(),
         .epoch_ns = influxql_unit(qres_cell_of(words[3])),
         .timeout_s = (unsigned)strtoul(words[4], NULL, 10),
         .point_max = strtoul(words[5], NULL, 10),

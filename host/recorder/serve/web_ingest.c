@@ -370,7 +370,7 @@ static void begin_slices(const struct web_call *call, int64_t precision_ns,
         write->body_size = write->body.size;
         write->rest = qres_buffer_view(&write->body);
         write->sliced_ms = uv_now(call->web->config.loop);
-        write->now_ns = (int64_t)wall_clock_us() * 1000;
+        write->now_ns = wall_clock_ns();
         write->precision_ns = precision_ns;
         write->is_prometheus = is_prometheus;
         on_slice(&write->timer);

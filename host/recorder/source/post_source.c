@@ -277,8 +277,7 @@ static int post_body(struct source *source, enum post_format format,
                      struct fault *fault) {
     struct request request = {.source = source,
                               .body = body,
-                              .now_ns =
-                                  (int64_t)wall_clock_us() / 1000 * 1000000,
+                              .now_ns = wall_clock_ns() / 1000000 * 1000000,
                               .parser = {.options = source->options},
                               .budget = *source->stream.config.budget,
                               .fault = fault};

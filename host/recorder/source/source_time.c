@@ -180,7 +180,7 @@ void source_time_check_row(struct source *source, struct series_row *row,
     if (!time->has_loaded_repeats && is_live(source)) {
         load_repeats(source);
     }
-    now_ns = (int64_t)(wall_clock_us() / 1000) * 1000000;
+    now_ns = wall_clock_ns() / 1000000 * 1000000;
     repeat =
         repeated_times_add(&time->repeats, row, now_ns, config->budget->max);
     time->has_new_repeats = is_live(source);

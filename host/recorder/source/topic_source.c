@@ -265,7 +265,7 @@ enum topic_outcome topic_source_put(struct source *source,
     if (!message->is_retained) {
         stream_note_input(&source->stream);
     }
-    delivery.now_ns = (int64_t)(wall_clock_us() / 1000) * 1000000;
+    delivery.now_ns = wall_clock_ns() / 1000000 * 1000000;
     deliver(&delivery, &match);
     if (message->needs_acknowledgement && !source->stream.config.is_test) {
         reader->awaited = stream_mark_input(&source->stream);

@@ -242,7 +242,7 @@ static void log_other_port(struct uplink_input *input, struct qres_cell text) {
 static bool accept_message(struct uplink_input *input, struct qres_cell text,
                            struct fault *fault) {
     const struct uplink_message_options options = {
-        .now_ns = (int64_t)(wall_clock_us() / 1000) * 1000000,
+        .now_ns = wall_clock_ns() / 1000000 * 1000000,
         .port = input->settings->port};
     struct journal_record record = {.kind = JOURNAL_IGNORED};
     struct uplink_message message;
