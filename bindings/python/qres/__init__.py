@@ -13,6 +13,7 @@ from .anomaly_detection import Anomaly, anomalies
 from .arrays import compress, decompress
 from .converting import Converted, convert
 from .dask_frames import read_dask
+from .dask_writing import to_qres
 from .duckdb_connection import connect_duckdb, duckdb_extension
 from .errors import (
                      ColumnError,
@@ -34,7 +35,7 @@ from .swarm_client import Swarm, SwarmModel
 from .tables import Rows, Table
 from .tables import open_table as open
 from .watching import Event, Watched, watch
-from .writing import append, write
+from .writing import append, sink_polars, write
 
 __version__: str = _ffi.string(_lib.QRES_VERSION_TEXT).decode()
 
@@ -49,4 +50,4 @@ __all__ = [
     "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies", "append",
     "compress", "compress_adaptive", "connect_duckdb", "convert", "decompress",
     "decompress_adaptive", "duckdb_extension", "open", "read_dask", "scan_polars",
-    "watch", "write"]
+    "sink_polars", "to_qres", "watch", "write"]

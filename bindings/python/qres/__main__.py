@@ -11,6 +11,7 @@ from typing import Any, Optional
 from . import __version__
 from .converting import convert
 from .errors import ColumnError, DataError, Notice, UsageError, as_options, visible
+from .sources import display_name, is_url
 
 # The exit codes of the qres command; see docs/reference/limits.md.
 EXIT_INCOMPLETE, EXIT_USAGE, EXIT_IO, EXIT_DATA = 1, 2, 3, 4
@@ -47,8 +48,8 @@ def make_parser() -> argparse.ArgumentParser:
         "convert", help="convert Parquet, Arrow and Excel to and from .qres",
         description=DESCRIPTION, epilog=EXAMPLES, allow_abbrev=False,
         formatter_class=argparse.RawDescriptionHelpFormatter).add_argument
-    add("source", metavar="IN", help="the input file")
-    add("target", metavar="OUT", help="the output file")
+    add("source", metavar="IN", help="the input file or URL")
+    add("target", metavar="OUT", help="the output file or URL")
     add("-f", "--force", dest="replace", action="store_true",
         help="overwrite an existing output file")
     add("-q", "--quiet", action="store_true", help="print only warnings and errors")
@@ -112,8 +113,9 @@ def run(quiet: bool, source: str, target: str, **options: Any) -> int:
             MemoryError) as error:
         return report(error, source)
     if not quiet:
-        say(f"{target}: {done.rows} row{'s' * (done.rows != 1)}, {done.columns} "
-            f"column{'s' * (done.columns != 1)}, {os.path.getsize(target)} bytes")
+        size = "" if is_url(target) else f", {os.path.getsize(target)} bytes"
+        say(f"{display_name(target)}: {done.rows} row{'s' * (done.rows != 1)}, "
+            f"{done.columns} column{'s' * (done.columns != 1)}{size}")
     return 0 if done.is_complete else EXIT_INCOMPLETE
 
 

@@ -1,16 +1,18 @@
 """arrow_writing.py: writes pyarrow tables, polars frames and other Arrow streams."""
 
+import contextlib
 import os
 import re
+from collections.abc import Iterator
 from typing import Any, Optional
 
 from ._native import ffi, lib
 from .appending import check_index, class_of, is_untyped
-from .arrow import ArrowField, list_fields, stream_in
+from .arrow import ArrowField, list_fields, require, stream_in
 from .arrow_pandas import index_names
 from .bounds import Bound, bound_sizes, general_bound, join_bounds
 from .calls import Calls, Progress
-from .errors import DataError, UsageError
+from .errors import DataError, QresError, UsageError
 from .listing import PathLike
 from .names import stored_names
 from .table_files import File
@@ -29,25 +31,49 @@ def is_arrow(frame: Any) -> bool:
         hasattr(type(frame), "iloc") or isinstance(frame, (Table, Rows)))
 
 
-def reject_objects(frame: Any) -> None:
-    """polars exports the addresses of Python objects as binary values."""
-    if not any(one.__module__.startswith("polars.") for one in type(frame).__mro__):
-        return
-    frame = frame.to_frame() if hasattr(frame, "to_frame") else frame
-    for name, dtype in frame.schema.items():
-        if str(dtype) == "Object":
-            raise UsageError(f'column "{name}": unsupported polars type Object; cast '
-                             "or drop the column")
+def is_polars(frame: Any) -> bool:
+    return any(one.__module__.startswith("polars.") for one in type(frame).__mro__)
+
+
+@contextlib.contextmanager
+def batch_reader(schema: Any, batches: Iterator[Any]) -> Iterator[Any]:
+    """Yields a pyarrow reader. An exception of `batches` ends the block unchanged."""
+    raised: list[BaseException] = []
+
+    def watched_batches() -> Iterator[Any]:
+        try:
+            yield from batches
+        except (Exception, KeyboardInterrupt) as error:
+            raised.append(error)  # the C interface passes on only its text
+            raise
+
+    try:
+        yield require("pyarrow").RecordBatchReader.from_batches(schema,
+                                                                watched_batches())
+    except QresError:
+        if not raised:
+            raise
+    if raised:
+        raise raised[0]
+
+
+def reject_objects(fields: list[ArrowField]) -> None:
+    """polars exports the addresses of Python objects, and nothing else, as "w:"."""
+    for field in fields:
+        if field.format.startswith("w:"):
+            raise UsageError(f'column "{field.name}": unsupported polars type Object; '
+                             "cast or drop the column")
 
 
 class Source:
     """The stream of a frame, which can be written once."""
 
     def __init__(self, frame: Any) -> None:
-        reject_objects(frame)
         self.capsule = frame.__arrow_c_stream__(None)  # required by polars 1.3
         self.stream = stream_in(self.capsule)
         self.fields = list_fields(self.stream)
+        if is_polars(frame):
+            reject_objects(self.fields)
         self.names = stored_names([field.name for field in self.fields])
         self.index = index_names(
             getattr(getattr(frame, "schema", None), "pandas_metadata", None))

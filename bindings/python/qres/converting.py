@@ -5,7 +5,6 @@ temporary.
 """
 
 import contextlib
-import errno
 import importlib
 import os
 import re
@@ -26,6 +25,7 @@ from .calls import Calls
 from .column_types import ColumnTypes, format_types
 from .errors import DataError, FileError, FileTakenError, MissingFileError, UsageError
 from .listing import PathLike, is_absent
+from .sources import display_name, is_url
 from .streams import (
     MEMORY_MAX,
     Stream,
@@ -37,6 +37,7 @@ from .streams import (
 )
 from .table_files import Choice, File
 from .tables import Table
+from .targets import StorageOptions, local_input, local_output, sync_path
 from .xlsx_reading import read_xlsx
 from .xlsx_writing import write_xlsx
 
@@ -201,17 +202,6 @@ def publish(temporary: str, place: str, job: Job) -> None:
     os.replace(temporary, place)
 
 
-def sync_path(path: str) -> None:
-    descriptor = os.open(path, os.O_RDONLY)
-    try:
-        os.fsync(descriptor)
-    except OSError as error:
-        if error.errno != errno.EINVAL:  # not supported for this directory
-            raise
-    finally:
-        os.close(descriptor)
-
-
 @contextlib.contextmanager
 def atomic_output(job: Job) -> Iterator[Any]:
     """Yields a binary file that gets the output's name only if the block succeeds."""
@@ -338,7 +328,8 @@ def convert(source: PathLike, target: PathLike, *,
             header: Union[int, str, None] = None, skip: int = 0,
             encoding: Optional[str] = None, time: Optional[str] = None,
             time_format: Optional[str] = None,
-            column_types: Optional[ColumnTypes] = None) -> Converted:
+            column_types: Optional[ColumnTypes] = None,
+            storage_options: StorageOptions = None) -> Converted:
     """Converts a Parquet, Arrow, Excel or text file to or from .qres.
 
     This is the function behind `python -m qres convert`. It processes the rows in
@@ -346,9 +337,9 @@ def convert(source: PathLike, target: PathLike, *,
     type, or that cannot be read, are reported with a `Notice`.
 
     Args:
-        source: The input file, whose format is recognised by its content.
-        target: The output file. Its extension selects the format: .qres, .parquet,
-            .arrow, .feather, .arrows (an Arrow stream), .xlsx, .csv or .jsonl.
+        source: The input file or fsspec URL, whose format is recognised by its content.
+        target: The output file or URL. Its extension selects the format: .qres,
+            .parquet, .arrow, .feather, .arrows (an Arrow stream), .xlsx, .csv or .jsonl.
         columns: The names of the columns to convert. The default is all columns.
         level: Compression level of a .qres output, as for `write`.
         replace: Whether to overwrite an existing file.
@@ -364,6 +355,7 @@ def convert(source: PathLike, target: PathLike, *,
         time_format: Format of timestamps in text, such as `"%d/%m/%Y %H:%M"`.
         column_types: Types for columns of a text table, as for `open`. A .qres output
             keeps them.
+        storage_options: Options of the fsspec file system of either URL.
 
     Returns:
         A `Converted` object with the size of the table.
@@ -377,15 +369,22 @@ def convert(source: PathLike, target: PathLike, *,
         FileError: A file cannot be read or written.
     """
     source, target = os.fspath(source), os.fspath(target)
-    output_format = check_target(source, target, replace)
-    if level is not None and output_format != "qres":
-        raise UsageError(f"{target}: level= applies only to .qres output; omit it")
+    if is_url(target) and source == target:
+        raise UsageError(f"{display_name(target)}: the output is also the input; "
+                         "choose another name")
     if skip < 0 or threads is not None and threads < 0:
         raise UsageError("skip= and threads= must not be negative")
     hints = {"sheet": sheet, "text": [text] if isinstance(text, str) else text,
              "header": header, "skip": skip or None, "encoding": encoding, "time": time,
              "time_format": time_format, "column_types": format_types(column_types)}
-    with tempfile.TemporaryDirectory(prefix="qres-") as scratch:
+    with contextlib.ExitStack() as stack:
+        target = stack.enter_context(
+            local_output(target, storage_options, replace=replace))
+        source = stack.enter_context(local_input(source, storage_options))
+        output_format = check_target(source, target, replace)
+        if level is not None and output_format != "qres":
+            raise UsageError(f"{target}: level= applies only to .qres output; omit it")
+        scratch = stack.enter_context(tempfile.TemporaryDirectory(prefix="qres-"))
         return run_job(Job(
             source, regular_file(source, scratch), target, output_format,
             [columns] if isinstance(columns, str) else columns,

@@ -140,17 +140,25 @@ def list_remote(system: Any, path: str) -> dict[str, Any]:
             for name in names}
 
 
-def find_urls(url: str, storage_options: Optional[dict[str, Any]]) -> list[Source]:
-    """The files of a URL, which may be a directory or a pattern, in row order."""
+def resolve_url(url: str, storage_options: Optional[dict[str, Any]]) -> tuple[Any, str]:
+    """The fsspec file system of a URL, and the path within it."""
     try:
         fsspec = importlib.import_module("fsspec.core")
     except ImportError as error:
-        raise ImportError("reading a URL requires fsspec; install "
-                          "qres[remote]") from error
+        raise ImportError("a URL requires fsspec; install qres[remote]") from error
     try:
         system, path = fsspec.url_to_fs(url, **storage_options or {})
+    except ValueError as error:
+        raise UsageError(f"{display_name(url)}: {error}") from error
+    return system, path
+
+
+def find_urls(url: str, storage_options: Optional[dict[str, Any]]) -> list[Source]:
+    """The files of a URL, which may be a directory or a pattern, in row order."""
+    try:
+        system, path = resolve_url(url, storage_options)
         found = list_remote(system, path)
-    except MissingFileError:
+    except (MissingFileError, UsageError):
         raise
     except ValueError as error:
         raise UsageError(f"{display_name(url)}: {error}") from error

@@ -8,7 +8,7 @@ from typing import Any, Optional
 
 from ._native import ffi, lib
 from .arrow import Producer, require
-from .arrow_writing import Source
+from .arrow_writing import Source, batch_reader
 from .errors import ColumnError, DataError, QresError, notify
 from .table_files import Choice, File
 from .tables import Table
@@ -46,32 +46,24 @@ def find_columns(name: str, names: Sequence[str],
 def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
                 threads: Optional[int]) -> int:
     """Writes a .qres file and returns the number of rows."""
-    raised: list[BaseException] = []
     count = 0
 
-    def watched_batches() -> Iterator[Any]:
+    def counted_batches() -> Iterator[Any]:
         nonlocal count
-        try:
-            for batch in stream.batches():
-                count += batch.num_rows
-                yield batch
-        except (Exception, KeyboardInterrupt) as error:
-            raised.append(error)  # the C interface passes on only its text
-            raise
+        for batch in stream.batches():
+            count += batch.num_rows
+            yield batch
 
-    reader = require("pyarrow").RecordBatchReader.from_batches(
-        stream.schema, watched_batches())
-    try:
-        Source(reader).write(path, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
-                             None, threads, None, WRITE_MEMORY_MAX)
-    except QresError as error:
-        if raised:
-            raise raised[0] from None
-        if str(error).partition(": ")[2].startswith("column "):
+    with batch_reader(stream.schema, counted_batches()) as reader:
+        try:
+            Source(reader).write(path, lib.QRES_REPLACE if replace else lib.QRES_NEW,
+                                 level, None, threads, None, WRITE_MEMORY_MAX)
+        except QresError as error:
             problem = str(error).partition(": ")[2].partition("; ")[0]
-            raise DataError(f"{stream.name}: {problem}; select the other columns with "
-                            "columns=") from error
-        raise
+            if problem.startswith("column "):
+                raise DataError(f"{stream.name}: {problem}; select the other columns "
+                                "with columns=") from error
+            raise
     return count
 
 

@@ -16,12 +16,14 @@ from .calls import Calls, Progress
 from .columns import Column, Lent
 from .errors import DataError, QresError, UsageError, notify
 from .frames import columns_of
+from .lazy_frames import as_stream
 from .listing import PathLike, is_absent
 from .names import listed_names
 from .notes import Note
 from .retyping import NewTypes, describe_types, retyped_copy
 from .table_files import File
 from .tables import Rows, Table
+from .targets import StorageOptions, Target, local_output
 from .time_warnings import check_appended
 
 BATCH = 1 << 16  # rows; a multiple of 8
@@ -168,18 +170,20 @@ def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
         ffi.release(appender)
 
 
-def write(path: PathLike, frame: Any, *, max_error: Bound = None,
+def write(path: Target, frame: Any, *, max_error: Bound = None,
           level: Optional[str] = None, replace: bool = True,
-          threads: Optional[int] = None,
-          progress: Optional[Progress] = None) -> None:
+          threads: Optional[int] = None, progress: Optional[Progress] = None,
+          storage_options: StorageOptions = None) -> None:
     """Writes a table to a .qres file.
 
     The write is atomic: the file appears only when it is complete.
 
     Args:
-        path: The output file.
+        path: The output: a path, an fsspec URL, or a binary file object, which stays
+            open.
         frame: A pandas or polars data frame, an object with `__arrow_c_stream__`, a
-            dict of arrays or lists, a NumPy record array, a `Table` or `Rows`.
+            dict of arrays or lists, a NumPy record array, a `Table` or `Rows`. A polars
+            lazy frame, a Dask frame or an iterator of frames is written in batches.
         max_error: Absolute error bound for lossy compression: a number for all columns,
             or a dict such as `{"temp_c": 0.05}`. Booleans, categories, timestamps,
             durations, strings and the index stay exact. The default is lossless.
@@ -190,6 +194,7 @@ def write(path: PathLike, frame: Any, *, max_error: Bound = None,
         progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
             An exception that it raises cancels the call. By default, calls that last
             over two seconds show progress on a terminal or in a notebook.
+        storage_options: Options of the fsspec file system, such as credentials.
 
     Raises:
         UsageError: An argument is invalid, a column has an unsupported type, or `path`
@@ -198,12 +203,30 @@ def write(path: PathLike, frame: Any, *, max_error: Bound = None,
         FileError: The file cannot be written.
         DataError: A row exceeds the size limit.
     """
-    ending = os.path.splitext(os.fspath(path))[1]
-    if ending.lower() in OTHERS:
-        raise UsageError(f"{os.fspath(path)}: cannot write the {ending} format; "
-                         "use a file name that ends in .qres")
-    put(path, frame, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
-        max_error, threads, progress)
+    with local_output(path, storage_options, replace=replace) as local:
+        extension = os.path.splitext(local)[1]
+        if extension.lower() in OTHERS:
+            raise UsageError(f"{local}: cannot write the {extension} format; "
+                             "use a file name that ends in .qres")
+        with as_stream(frame) as rows:
+            put(local, rows, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
+                max_error, threads, progress)
+
+
+def sink_polars(frame: Any, path: Target, **options: Any) -> None:
+    """Streams the result of a polars lazy frame to a .qres file.
+
+    This is `write` with the frame first, for `frame.pipe(qres.sink_polars, path)`.
+
+    Args:
+        frame: A `polars.LazyFrame`.
+        path: A path, an fsspec URL or a binary file object.
+        **options: Keyword arguments of `write`.
+
+    Raises:
+        QresError: The query fails or the file cannot be written; see `write`.
+    """
+    write(path, frame, **options)
 
 
 def count_rows(path: PathLike) -> int:
@@ -236,7 +259,8 @@ def is_placeholder(path: PathLike, frame: Any) -> bool:
 
 def append(path: PathLike, frame: Any, *, max_error: Bound = None,
            level: Optional[str] = None, threads: Optional[int] = None,
-           progress: Optional[Progress] = None) -> None:
+           progress: Optional[Progress] = None,
+           storage_options: StorageOptions = None) -> None:
     """Appends rows to a .qres file, creating the file if it does not exist.
 
     Either all rows are appended or none. Columns are matched by name, and values are
@@ -247,7 +271,7 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
     are appended, and a `Notice` follows.
 
     Args:
-        path: The file to append to.
+        path: The file to append to. A URL is downloaded and uploaded whole.
         frame: The new rows, in any form that `write` accepts.
         max_error: Absolute error bound for the new rows, as for `write`.
         level: Compression level of the new rows, as for `write`. A file written from a
@@ -257,6 +281,7 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
         progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
             An exception that it raises cancels the call. By default, calls that last
             over two seconds show progress on a terminal or in a notebook.
+        storage_options: Options of the fsspec file system, such as credentials.
 
     Raises:
         UsageError: An argument is invalid, or a value does not fit the type of its
@@ -264,12 +289,13 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
         DataError: The file is corrupt, or the new rows do not match its columns.
         FileError: The file cannot be written or is locked by another process.
     """
-    if not os.path.exists(path) and is_absent(os.fspath(path)):
-        write(path, frame, max_error=max_error, level=level, threads=threads,
-              progress=progress, replace=False)
-    elif not (stored := count_rows(path)) and is_placeholder(path, frame):
-        write(path, frame, max_error=max_error, level=level, threads=threads,
-              progress=progress)
-    else:
-        put(path, frame, lib.QRES_APPEND, level, max_error, threads, progress)
-        check_appended(path, stored)
+    with local_output(path, storage_options, appends=True) as local, as_stream(
+            frame) as rows:
+        is_new = not os.path.exists(local) and is_absent(local)
+        stored = 0 if is_new else count_rows(local)
+        if is_new or not stored and is_placeholder(local, rows):
+            write(local, rows, max_error=max_error, level=level, threads=threads,
+                  progress=progress, replace=not is_new)
+        else:
+            put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress)
+            check_appended(local, stored)
