@@ -339,7 +339,8 @@ def convert(source: PathLike, target: PathLike, *,
     Args:
         source: The input file or fsspec URL, whose format is recognised by its content.
         target: The output file or URL. Its extension selects the format: .qres,
-            .parquet, .arrow, .feather, .arrows (an Arrow stream), .xlsx, .csv or .jsonl.
+            .parquet, .arrow, .feather, .arrows (an Arrow stream), .xlsx, .csv or
+            .jsonl.
         columns: The names of the columns to convert. The default is all columns.
         level: Compression level of a .qres output, as for `write`.
         replace: Whether to overwrite an existing file.

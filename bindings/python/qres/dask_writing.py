@@ -12,6 +12,7 @@ import re
 import uuid
 from collections.abc import Sequence
 from dataclasses import dataclass
+from pathlib import PurePath
 from typing import Any, Optional, Union
 from urllib.parse import quote
 
@@ -25,7 +26,8 @@ from .writing import write
 
 NULL_KEY = "__HIVE_DEFAULT_PARTITION__"
 # Relative to the directory. The token keeps concurrent writers apart.
-PART = re.compile(r"(?P<keys>([^./][^/]*=[^/]*/)*)part-(?P<number>\d+)-[0-9a-f]{8}\.qres")
+PART = re.compile(
+    r"(?P<keys>([^./][^/]*=[^/]*/)*)part-(?P<number>\d+)-[0-9a-f]{8}\.qres")
 
 
 def key_directory(name: str, value: Any) -> str:
@@ -102,15 +104,14 @@ class DirectoryWriter:
     def publish(self, names: list[str]) -> None:
         system, root = self.locate()
         system.invalidate_cache()
-        is_local = "file" in protocols(system)
         # `mv` would expand wildcards in the path of an object.
         move = system.cp_file if protocols(system) & OBJECT_STORES else system.mv
         try:
             for name in names:
                 move(f"{root}{self.staging}/{name}", self.make_parent(name))
-            for directory in {name[:end] for name in names if is_local
-                              for end, letter in enumerate("/" + name) if letter == "/"}:
-                sync_path(root + directory)
+            if "file" in protocols(system):
+                for parent in {one for name in names for one in PurePath(name).parents}:
+                    sync_path(f"{root}{parent}")
         except BaseException:
             for name in names:
                 with contextlib.suppress(Exception):

@@ -107,5 +107,5 @@ def as_stream(frame: Any) -> contextlib.AbstractContextManager[Any]:
         return contextlib.nullcontext(frame)
     tables = uniform_tables(frame)
     first = next(tables)
-    return batch_reader(first.schema, (batch for table in itertools.chain([first], tables)
-                                       for batch in table.to_batches()))
+    return batch_reader(first.schema, itertools.chain.from_iterable(
+        table.to_batches() for table in itertools.chain([first], tables)))

@@ -137,7 +137,8 @@ class RemoteFile:
                 **self.system.storage_options, "skip_instance_cache": True,
                 "s3_additional_kwargs": self.system.s3_additional_kwargs | condition}))
         except FileError as error:
-            answer = getattr(getattr(error.__cause__, "__cause__", None), "response", {})
+            refusal = getattr(error.__cause__, "__cause__", None)  # from botocore
+            answer = getattr(refusal, "response", None) or {}
             if answer.get("ResponseMetadata", {}).get("HTTPStatusCode") in (409, 412):
                 self.check_unchanged(before)
             raise

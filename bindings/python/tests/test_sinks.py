@@ -87,7 +87,8 @@ def test_failed_query_changes_nothing(directory):
 
 def test_iterator_of_frames(directory):
     text = "v,note\n" + "1.5,a\n" * 3 + "2,\n" * 3 + "3,b\n"
-    qres.write(path := directory / "a.qres", pd.read_csv(io.StringIO(text), chunksize=3))
+    qres.write(path := directory / "a.qres",
+               pd.read_csv(io.StringIO(text), chunksize=3))
     assert_frame_equal(read(path), pl.read_csv(text.encode()))
     for first, second in ((1, 1.5), ("a", 1), (np.float32(1), 0.1)):
         with rejected(directory, 'frame 2 of the stream: column "v"'):
@@ -115,7 +116,8 @@ def check_partitions(path, **options):
         return read(path, **options).select(list(SITES)).sort("v")
 
     def put(frame, **mode):
-        return qres.to_qres(frame, path, partition_on=["year", "site"], **mode, **options)
+        return qres.to_qres(frame, path, partition_on=["year", "site"], **mode,
+                            **options)
 
     names = put(dd.from_pandas(SITES[:300], npartitions=2))
     assert any("/year=2025/site=b%2Fc%20d/part-000001-" in name for name in names)
