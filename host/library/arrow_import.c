@@ -8,6 +8,8 @@
  * leading batches are merged first; and only a single push is atomic, so rows
  * for an existing file are collected to the end of the stream.
  */
+#include "arrow_import.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,31 +23,22 @@
 #define ARROW_HELD_VALUE_SIZE 16
 
 struct arrow_import {
-    struct ArrowArrayStream *stream;
+    const char *path;
     struct ArrowSchema schema;
     struct arrow_plan plan;
     ARRAY(struct ArrowArray) held; /* read and not yet written */
-    bool is_at_end;
-    uint64_t row; /* of the stream: the first that is not yet converted */
+    uint64_t held_values;          /* in the leading batches, approximately */
+    uint64_t held_values_max;
+    bool is_declared;  /* the appender has the types and categories */
+    bool is_appending; /* to an existing file */
+    uint64_t row;      /* of the stream: the first that is not yet converted */
     struct qres_cells *cells;
     struct qres_appender *appender;
     struct fault fault;       /* of the stream */
     struct qres_error *error; /* of the appender */
 };
 
-/* ---- reading the stream ------------------------------------------------- */
-
-static int fail_arrow_stream(struct arrow_import *import, int code) {
-    const char *text = import->stream->get_last_error(import->stream);
-
-    return fault_set(&import->fault,
-                     code == ENOMEM      ? QRES_E_MEMORY
-                     : code == ECANCELED ? QRES_E_CANCEL
-                                         : QRES_E_IO,
-                     "cannot read the Arrow stream: %.*s",
-                     text != NULL ? (int)strcspn(text, "\n") : 80,
-                     text != NULL ? text : strerror(code));
-}
+/* ---- batches ------------------------------------------------------------ */
 
 static struct ArrowArray *held_batch(const struct arrow_import *import,
                                      size_t index) {
@@ -98,23 +91,14 @@ static int check_arrow_batch(struct arrow_import *import,
     return result;
 }
 
-/* Holds one more batch, or sets is_at_end. */
-static int hold_next_batch(struct arrow_import *import) {
-    struct ArrowArray batch = {0};
-    int code = import->stream->get_next(import->stream, &batch);
-
-    if (code != 0) {
-        return fail_arrow_stream(import, code);
-    }
-    if (batch.release == NULL) {
-        import->is_at_end = true;
-        return QRES_OK;
-    }
-    if (ARRAY_PUSH(&import->held, batch) != QRES_OK) {
-        batch.release(&batch);
+static int hold_batch(struct arrow_import *import, struct ArrowArray *batch) {
+    if (ARRAY_PUSH(&import->held, *batch) != QRES_OK) {
+        batch->release(batch);
         return fault_code(&import->fault, QRES_E_MEMORY);
     }
-    return check_arrow_batch(import, &batch);
+    batch->release = NULL;
+    return check_arrow_batch(import,
+                             held_batch(import, import->held.count - 1));
 }
 
 /* ---- categories --------------------------------------------------------- */
@@ -129,11 +113,13 @@ static bool is_same_dictionary(const struct ArrowArray *left,
                   (size_t)left->n_buffers * sizeof *left->buffers) == 0;
 }
 
-/* Merges the dictionaries of the last batch; adds their length to *values. */
-static int list_last_batch(struct arrow_import *import, uint64_t *values) {
+/* Merges the dictionaries of the last batch. */
+static int list_last_batch(struct arrow_import *import) {
     const struct ArrowArray *last = held_batch(import, import->held.count - 1);
     int result = QRES_OK;
 
+    /* The structs of a batch count as some rows. */
+    import->held_values += import->plan.count * ((uint64_t)last->length + 32);
     for (size_t i = 0; i < import->plan.count && result == QRES_OK; i++) {
         struct arrow_source *source = &import->plan.sources[i];
         const struct ArrowArray *own =
@@ -143,29 +129,9 @@ static int list_last_batch(struct arrow_import *import, uint64_t *values) {
             (import->held.count == 1 ||
              !is_same_dictionary(
                  own, slice_batch(import, last - 1, i).array->dictionary))) {
-            *values += (uint64_t)own->length;
+            import->held_values += (uint64_t)own->length;
             result = arrow_source_list(source, own, &import->fault);
         }
-    }
-    return result;
-}
-
-static int read_leading_batches(struct arrow_import *import,
-                                uint64_t memory_max) {
-    uint64_t values = 0;
-    int result = QRES_OK;
-
-    while (result == QRES_OK && import->plan.has_dictionary &&
-           values <= memory_max / 2 / ARROW_HELD_VALUE_SIZE) {
-        result = hold_next_batch(import);
-        if (result != QRES_OK || import->is_at_end) {
-            break;
-        }
-        /* The structs of a batch count as some rows. */
-        values +=
-            import->plan.count *
-            ((uint64_t)held_batch(import, import->held.count - 1)->length + 32);
-        result = list_last_batch(import, &values);
     }
     return result;
 }
@@ -222,27 +188,12 @@ static int push_held(struct arrow_import *import, uint64_t step) {
     return result;
 }
 
-static int push_each_batch(struct arrow_import *import) {
-    int result = push_held(import, ARROW_PUSH_ROWS);
-
-    while (result == QRES_OK && !import->is_at_end) {
-        result = hold_next_batch(import);
-        if (result == QRES_OK) {
-            result = push_held(import, ARROW_PUSH_ROWS);
-        }
-    }
-    return result;
-}
-
 static int push_whole_stream(struct arrow_import *import) {
     struct arrow_plan *plan = &import->plan;
     int result = QRES_OK;
 
-    while (result == QRES_OK && !import->is_at_end) {
-        result = hold_next_batch(import);
-    }
-    if (result != QRES_OK || import->held.count <= 1) {
-        return result == QRES_OK ? push_held(import, UINT64_MAX) : result;
+    if (import->held.count <= 1) {
+        return push_held(import, UINT64_MAX);
     }
     for (size_t k = 0; k < import->held.count; k++) {
         for (size_t i = 0; i < plan->count && result == QRES_OK; i++) {
@@ -268,6 +219,7 @@ static int push_whole_stream(struct arrow_import *import) {
 static int declare_arrow_types(struct arrow_import *import) {
     int result;
 
+    import->is_declared = true;
     arrow_plan_list(&import->plan, false);
     result = qres_appender_logical(import->appender, import->plan.types, NULL);
     if (result == QRES_OK) {
@@ -278,31 +230,25 @@ static int declare_arrow_types(struct arrow_import *import) {
                                  import->error);
 }
 
-static int read_arrow_schema(struct arrow_import *import) {
-    int code = import->stream->get_schema(import->stream, &import->schema);
-
-    if (code != 0) {
-        import->schema.release = NULL;
-        return fail_arrow_stream(import, code);
-    }
-    if (arrow_plan_make(&import->plan, &import->schema, &import->fault) !=
-        QRES_OK) {
-        return import->fault.result;
-    }
-    import->cells = calloc(import->plan.count, sizeof *import->cells);
-    return import->cells != NULL ? QRES_OK
-                                 : fault_code(&import->fault, QRES_E_MEMORY);
-}
-
-static int write_arrow_stream(struct arrow_import *import, const char *path,
+static int start_arrow_import(struct arrow_import *import,
                               struct qres_plan plan,
                               const struct qres_options *options) {
     uint64_t memory_max = options != NULL && options->memory_max != 0
                               ? options->memory_max
                               : FILES_MEMORY_DEFAULT;
-    int result;
 
-    if (plan.mode == QRES_APPEND && recorded_is_absent(path)) {
+    if (plan.fields != NULL || plan.note != NULL) {
+        return fault_set(&import->fault, QRES_E_ARG,
+                         "plan: fields and note must be NULL, because the "
+                         "Arrow schema supplies them");
+    }
+    RETURN_IF_ERROR(
+        arrow_plan_make(&import->plan, &import->schema, &import->fault));
+    import->cells = calloc(import->plan.count, sizeof *import->cells);
+    if (import->cells == NULL) {
+        return fault_code(&import->fault, QRES_E_MEMORY);
+    }
+    if (plan.mode == QRES_APPEND && recorded_is_absent(import->path)) {
         plan.mode = QRES_NEW;
     }
     plan.fields = import->plan.fields;
@@ -310,53 +256,148 @@ static int write_arrow_stream(struct arrow_import *import, const char *path,
     if (plan.mode != QRES_APPEND) {
         plan.note = (const char *)import->plan.note.data;
     }
-    result = qres_appender_open(&import->appender, path, &plan, options,
-                                import->error);
-    if (result == QRES_OK) {
-        result = read_leading_batches(import, memory_max);
+    import->is_appending = plan.mode == QRES_APPEND;
+    import->held_values_max = memory_max / 2 / ARROW_HELD_VALUE_SIZE;
+    RETURN_IF_ERROR(qres_appender_open(&import->appender, import->path, &plan,
+                                       options, import->error));
+    return import->plan.has_dictionary ? QRES_OK : declare_arrow_types(import);
+}
+
+static int add_arrow_batch(struct arrow_import *import,
+                           struct ArrowArray *batch) {
+    RETURN_IF_ERROR(hold_batch(import, batch));
+    if (!import->is_declared) {
+        RETURN_IF_ERROR(list_last_batch(import));
+        if (import->held_values <= import->held_values_max) {
+            return QRES_OK;
+        }
+        RETURN_IF_ERROR(declare_arrow_types(import));
     }
-    if (result == QRES_OK) {
-        result = declare_arrow_types(import);
+    return import->is_appending ? QRES_OK : push_held(import, ARROW_PUSH_ROWS);
+}
+
+static int end_arrow_import(struct arrow_import *import) {
+    if (!import->is_declared) {
+        RETURN_IF_ERROR(declare_arrow_types(import));
     }
-    if (result == QRES_OK) {
-        result = plan.mode == QRES_APPEND ? push_whole_stream(import)
-                                          : push_each_batch(import);
+    RETURN_IF_ERROR(import->is_appending ? push_whole_stream(import)
+                                         : push_held(import, ARROW_PUSH_ROWS));
+    return qres_appender_finish(import->appender, import->error);
+}
+
+/* ---- interface ---------------------------------------------------------- */
+
+/* The appender has reported its own errors. */
+static int report_arrow_import(const struct arrow_import *import, int result) {
+    (void)files_fail(import->path, &import->fault, import->error);
+    return result;
+}
+
+int arrow_import_open(struct arrow_import **import, const char *path,
+                      struct ArrowSchema *schema, const struct qres_plan *plan,
+                      const struct qres_options *options,
+                      struct qres_error *error) {
+    struct qres_plan wanted = plan != NULL ? *plan : (struct qres_plan){0};
+    struct arrow_import *made = malloc(sizeof *made);
+    struct fault fault = {0};
+
+    *import = made;
+    if (made == NULL) {
+        schema->release(schema);
+        (void)fault_memory(&fault);
+        (void)files_fail(path, &fault, error);
+        return QRES_E_MEMORY;
     }
-    return result == QRES_OK
-               ? qres_appender_finish(import->appender, import->error)
-               : result;
+    *made =
+        (struct arrow_import){.path = path, .schema = *schema, .error = error};
+    schema->release = NULL;
+    return report_arrow_import(made, start_arrow_import(made, wanted, options));
+}
+
+int arrow_import_push(struct arrow_import *import, struct ArrowArray *batch,
+                      struct qres_error *error) {
+    import->error = error;
+    return report_arrow_import(import, add_arrow_batch(import, batch));
+}
+
+int arrow_import_finish(struct arrow_import *import, struct qres_error *error) {
+    import->error = error;
+    return report_arrow_import(import, end_arrow_import(import));
+}
+
+void arrow_import_close(struct arrow_import *import) {
+    if (import == NULL) {
+        return;
+    }
+    qres_appender_close(import->appender);
+    release_held(import);
+    ARRAY_FREE(&import->held);
+    free(import->cells);
+    arrow_plan_free(&import->plan);
+    if (import->schema.release != NULL) {
+        import->schema.release(&import->schema);
+    }
+    free(import);
+}
+
+/* ---- streams ------------------------------------------------------------ */
+
+static int fail_arrow_stream(struct ArrowArrayStream *stream, int code,
+                             struct fault *fault) {
+    const char *text = stream->get_last_error(stream);
+
+    return fault_set(fault,
+                     code == ENOMEM      ? QRES_E_MEMORY
+                     : code == ECANCELED ? QRES_E_CANCEL
+                                         : QRES_E_IO,
+                     "cannot read the Arrow stream: %.*s",
+                     text != NULL ? (int)strcspn(text, "\n") : 80,
+                     text != NULL ? text : strerror(code));
+}
+
+static int drain_arrow_stream(struct arrow_import *import,
+                              struct ArrowArrayStream *stream) {
+    for (;;) {
+        struct ArrowArray batch = {0};
+        int code = stream->get_next(stream, &batch);
+
+        if (code != 0) {
+            return fail_arrow_stream(stream, code, &import->fault);
+        }
+        if (batch.release == NULL) {
+            return end_arrow_import(import);
+        }
+        RETURN_IF_ERROR(add_arrow_batch(import, &batch));
+    }
 }
 
 int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
                      const struct qres_plan *plan,
                      const struct qres_options *options,
                      struct qres_error *error) {
-    struct arrow_import import = {.stream = stream, .error = error};
-    struct qres_plan wanted = plan != NULL ? *plan : (struct qres_plan){0};
+    struct ArrowSchema schema = {0};
+    struct arrow_import *import = NULL;
+    struct fault fault = {0};
     int result;
+    int code;
 
     if (stream == NULL || stream->release == NULL) {
-        (void)fault_set(&import.fault, QRES_E_ARG,
+        (void)fault_set(&fault, QRES_E_ARG,
                         "the Arrow stream is NULL or was already released");
-        return files_fail(path, &import.fault, error);
+        return files_fail(path, &fault, error);
     }
-    result = wanted.fields == NULL && wanted.note == NULL
-                 ? read_arrow_schema(&import)
-                 : fault_set(&import.fault, QRES_E_ARG,
-                             "plan: fields and note must be NULL, because the "
-                             "Arrow schema supplies them");
+    code = stream->get_schema(stream, &schema);
+    if (code != 0) {
+        (void)fail_arrow_stream(stream, code, &fault);
+        stream->release(stream);
+        return files_fail(path, &fault, error);
+    }
+    result = arrow_import_open(&import, path, &schema, plan, options, error);
     if (result == QRES_OK) {
-        result = write_arrow_stream(&import, path, wanted, options);
+        result =
+            report_arrow_import(import, drain_arrow_stream(import, stream));
     }
-    (void)files_fail(path, &import.fault, error);
-    qres_appender_close(import.appender);
-    release_held(&import);
-    ARRAY_FREE(&import.held);
-    free(import.cells);
-    arrow_plan_free(&import.plan);
-    if (import.schema.release != NULL) {
-        import.schema.release(&import.schema);
-    }
+    arrow_import_close(import);
     stream->release(stream);
     return result;
 }
