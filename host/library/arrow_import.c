@@ -15,8 +15,10 @@
 #include <string.h>
 
 #include "arrow_plan.h"
+#include "compress_job.h"
 #include "files_door.h"
 #include "recorded_names.h"
+#include "typed_packer.h"
 
 #define ARROW_PUSH_ROWS ((uint64_t)1 << 16)
 /* Assumed bytes of a value in a batch that is held back. */
@@ -286,6 +288,33 @@ static int end_arrow_import(struct arrow_import *import) {
 }
 
 /* ---- interface ---------------------------------------------------------- */
+
+int arrow_import_check(const char *path, const struct ArrowSchema *schema,
+                       const struct qres_plan *plan,
+                       const struct qres_options *options,
+                       struct qres_error *error) {
+    struct pack_job job = {.choice.absolute = plan->max_error,
+                           .time.columns = options->time};
+    struct arrow_plan columns = {0};
+    struct batch_schema table = {0};
+    struct typed_packer packer = {0};
+    struct files_locale locale;
+    struct fault fault = {0};
+
+    files_enter(&locale);
+    if (level_choose(plan->level, &job.level, &fault) == QRES_OK &&
+        arrow_plan_make(&columns, schema, &fault) == QRES_OK &&
+        batch_schema_copy(&table, columns.fields, NULL, columns.count, NULL,
+                          &fault) == QRES_OK &&
+        typed_schema_check(&table, &fault) == QRES_OK) {
+        (void)typed_packer_open(&packer, &job, &table, &fault);
+    }
+    files_leave(&locale);
+    typed_packer_close(&packer);
+    batch_schema_free(&table);
+    arrow_plan_free(&columns);
+    return files_fail(path, &fault, error);
+}
 
 /* The appender has reported its own errors. */
 static int report_arrow_import(const struct arrow_import *import, int result) {

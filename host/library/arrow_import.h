@@ -13,6 +13,15 @@
 struct arrow_import;
 
 /*
+ * Checks the types, level, error bounds and timestamp column without touching a
+ * file. `path` is for messages; `plan` and `options` are required.
+ */
+int arrow_import_check(const char *path, const struct ArrowSchema *schema,
+                       const struct qres_plan *plan,
+                       const struct qres_options *options,
+                       struct qres_error *error);
+
+/*
  * Takes over `schema` and sets `*import`, even on failure. `path` must stay
  * valid until arrow_import_close.
  */
