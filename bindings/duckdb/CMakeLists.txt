@@ -7,10 +7,7 @@ set_target_properties(qres_duckdb PROPERTIES
   LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/add_trailer.sh)
 target_compile_definitions(qres_duckdb PRIVATE
   _POSIX_C_SOURCE=200809L _FILE_OFFSET_BITS=64)
-# LINK_ONLY keeps the internal headers out of reach.
-add_library(qres_duckdb_needs INTERFACE)
-target_link_libraries(qres_duckdb_needs INTERFACE $<LINK_ONLY:qres_host_dataset>)
-target_link_libraries(qres_duckdb PRIVATE qres_duckdb_needs libqres qres_flags)
+target_link_libraries(qres_duckdb PRIVATE qres_host_dataset libqres qres_flags)
 if(APPLE)
   # Zig's linker lacks this option. The public functions then stay visible,
   # which is harmless because macOS binds symbols per library.
@@ -19,6 +16,8 @@ if(APPLE)
   if(QRES_HAVE_EXPORTED_SYMBOL)
     target_link_options(qres_duckdb PRIVATE
       LINKER:-exported_symbol,_qres_init_c_api_v2
+      LINKER:-exported_symbol,_qres_duckdb_init_stable
+      LINKER:-exported_symbol,_qres_duckdb_set_guarded
       LINKER:-exported_symbol,_qres_duckdb_set_warning_handler)
   endif()
   target_link_options(qres_duckdb PRIVATE LINKER:-dead_strip)
@@ -30,9 +29,23 @@ add_custom_command(TARGET qres_duckdb POST_BUILD VERBATIM
   COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/add_trailer.sh
           $<TARGET_FILE:qres_duckdb>)
 
-# Installed as a plain file, because stripping would remove the trailer. For the
+# qres_stable.duckdb_extension loads that library in other releases of DuckDB.
+add_library(qres_duckdb_stable SHARED loader/duck_loader.c)
+set_target_properties(qres_duckdb_stable PROPERTIES
+  PREFIX "" OUTPUT_NAME qres_stable SUFFIX .duckdb_extension
+  LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR} C_VISIBILITY_PRESET hidden
+  LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/add_trailer.sh)
+target_include_directories(qres_duckdb_stable PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
+target_link_libraries(qres_duckdb_stable PRIVATE qres_flags ${CMAKE_DL_LIBS})
+add_custom_command(TARGET qres_duckdb_stable POST_BUILD VERBATIM
+  COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/add_trailer.sh
+          $<TARGET_FILE:qres_duckdb_stable>)
+add_dependencies(qres_duckdb qres_duckdb_stable)
+
+# Installed as plain files, because stripping would remove the trailer. For the
 # same reason, no Debian package contains this component.
 if(QRES_INSTALL)
-  install(FILES $<TARGET_FILE:qres_duckdb> COMPONENT duckdb
-          DESTINATION ${CMAKE_INSTALL_LIBDIR}/qres)
+  install(FILES $<TARGET_FILE:qres_duckdb> $<TARGET_FILE:qres_duckdb_stable>
+          COMPONENT duckdb DESTINATION ${CMAKE_INSTALL_LIBDIR}/qres)
 endif()

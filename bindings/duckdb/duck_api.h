@@ -12,7 +12,16 @@
 
 #define DUCK_VERSION "v2.0.1"
 
+struct ArrowArray;
+struct ArrowSchema;
+
 typedef struct duck_arena *duck_arena;
+typedef struct duck_arrow_exporter *duck_arrow_exporter;
+typedef struct duck_collection *duck_collection;
+typedef struct duck_collection_shared_scan_state
+    *duck_collection_shared_scan_state;
+typedef struct duck_collection_worker_scan_state
+    *duck_collection_worker_scan_state;
 typedef struct duck_config *duck_config;
 typedef struct duck_context *duck_context;
 typedef struct duck_copy_function *duck_copy_function;
@@ -32,6 +41,7 @@ typedef struct duck_vector *duck_vector;
 typedef struct duck_info *duck_info; /* the arguments of any callback */
 
 enum {
+    DUCK_TYPE_SQLNULL = 1,
     DUCK_TYPE_ANY = 3,
     DUCK_TYPE_BOOLEAN = 10,
     DUCK_TYPE_TINYINT = 11,
@@ -57,7 +67,9 @@ enum {
     DUCK_TYPE_TIMESTAMP_TZ_NS = 33,
     DUCK_TYPE_TIME_NS = 35,
     DUCK_TYPE_HUGEINT = 50,
-    DUCK_TYPE_LIST = 101
+    DUCK_TYPE_UUID = 54,
+    DUCK_TYPE_LIST = 101,
+    DUCK_TYPE_ENUM = 104
 };
 
 enum {
@@ -128,7 +140,7 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
 
 /*
  * The position in DuckDB's function table, the name and the parameters. Names
- * omit "duckdb_v2_", and most also omit "table_function_".
+ * omit "duckdb_v2_", "column_data_", and in most cases "table_function_".
  *
  * Each function returns 0 or an error code, and rejects null handles. An error
  * stays in the slot despite later successes, so one test of duck_has_failed
@@ -136,6 +148,21 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
  */
 #define DUCK_FUNCTIONS(X)                                                      \
     X(21, arena_allocate, duck_arena, uint64_t, uint8_t **, duck_error *)      \
+    X(29, collection_destroy, duck_collection *)                               \
+    X(32, collection_scan, duck_collection, duck_collection_shared_scan_state, \
+      duck_collection_worker_scan_state, duck_data_chunk, bool *,              \
+      duck_error *)                                                            \
+    X(33, collection_shared_scan_state_create, duck_collection,                \
+      duck_collection_shared_scan_state *, duck_error *)                       \
+    X(34, collection_shared_scan_state_destroy,                                \
+      duck_collection_shared_scan_state *)                                     \
+    X(35, collection_worker_scan_state_create, duck_collection,                \
+      duck_collection_worker_scan_state *, duck_error *)                       \
+    X(36, collection_worker_scan_state_destroy,                                \
+      duck_collection_worker_scan_state *)                                     \
+    X(45, data_chunk_create, duck_factory, const duck_logical_type *,          \
+      uint64_t, duck_data_chunk *, duck_error *)                               \
+    X(46, data_chunk_destroy, duck_data_chunk *)                               \
     X(48, data_chunk_get_vector, duck_data_chunk, uint64_t, duck_vector *,     \
       duck_error *)                                                            \
     X(54, error_info_get_code, duck_error, uint32_t *)                         \
@@ -146,6 +173,8 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
       duck_logical_type *, duck_error *)                                       \
     X(70, logical_type_destroy, duck_logical_type *)                           \
     X(71, logical_type_get_id, duck_logical_type, uint32_t *, duck_error *)    \
+    X(72, logical_type_get_name, duck_logical_type, struct duck_str *,         \
+      duck_error *)                                                            \
     X(101, value_cast, duck_factory, duck_value, duck_logical_type,            \
       duck_value *, duck_error *)                                              \
     X(113, value_create_int, duck_factory, int32_t, duck_value *,              \
@@ -157,7 +186,6 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
     X(139, value_destroy, duck_value *)                                        \
     X(140, value_get_bigint, duck_value, int64_t *, duck_error *)              \
     X(141, value_get_blob, duck_value, struct duck_str *, duck_error *)        \
-    X(142, value_get_bool, duck_value, bool *, duck_error *)                   \
     X(143, value_get_child, duck_value, uint64_t, duck_value *, duck_error *)  \
     X(144, value_get_child_count, duck_value, uint64_t *, duck_error *)        \
     X(146, value_get_decimal, duck_value, struct duck_hugeint *, uint8_t *,    \
@@ -178,8 +206,6 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
       duck_error *)                                                            \
     X(177, vector_get_arena, duck_vector, duck_arena *, duck_error *)          \
     X(180, vector_get_data_mutable, duck_vector, void **, duck_error *)        \
-    X(186, vector_make_constant, duck_vector, duck_value, uint64_t,            \
-      duck_error *)                                                            \
     X(190, vector_set_size, duck_vector, uint64_t, duck_error *)               \
     X(193, context_log, duck_context, uint32_t, const struct duck_str *,       \
       const struct duck_str *, duck_error *)                                   \
@@ -194,6 +220,7 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
     X(264, table_function_create, duck_factory, duck_table_function *,         \
       duck_error *)                                                            \
     X(265, table_function_destroy, duck_table_function *)                      \
+    X(267, exec_get_global_state, duck_info, void **, duck_error *)            \
     X(268, exec_get_local_state, duck_info, void **, duck_error *)             \
     X(269, exec_get_output_chunk, duck_info, duck_data_chunk *, duck_error *)  \
     X(271, table_function_get_signature, duck_table_function,                  \
@@ -202,7 +229,6 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
     X(274, init_global_set_global_state, duck_info, struct duck_opaque *,      \
       duck_error *)                                                            \
     X(275, init_global_set_max_threads, duck_info, uint64_t, duck_error *)     \
-    X(277, init_local_get_global_state, duck_info, void **, duck_error *)      \
     X(279, init_local_set_local_state, duck_info, struct duck_opaque *,        \
       duck_error *)                                                            \
     X(281, progress_get_global_state, duck_info, void **, duck_error *)        \
@@ -239,16 +265,59 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
       duck_callback, duck_error *)                                             \
     X(348, replacement_scan_set_function_name, duck_info, duck_qname,          \
       duck_error *)                                                            \
+    X(351, arrow_exporter_append, duck_arrow_exporter, duck_data_chunk *,      \
+      bool, bool, duck_error *)                                                \
+    X(352, arrow_exporter_create, duck_context, const duck_logical_type *,     \
+      const struct duck_str *, uint64_t, uint64_t, duck_arrow_exporter *,      \
+      duck_error *)                                                            \
+    X(353, arrow_exporter_destroy, duck_arrow_exporter *)                      \
+    X(354, arrow_exporter_get_schema, duck_arrow_exporter,                     \
+      struct ArrowSchema *, duck_error *)                                      \
+    X(355, arrow_exporter_next_array, duck_arrow_exporter,                     \
+      struct ArrowArray *, duck_error *)                                       \
     X(400, copy_function_create, duck_factory, duck_copy_function *,           \
       duck_error *)                                                            \
     X(401, copy_function_destroy, duck_copy_function *)                        \
     X(402, copy_function_set_name, duck_copy_function,                         \
       const struct duck_str *, duck_error *)                                   \
+    X(407, copy_to_batch_set_batch_data, duck_info, struct duck_opaque *,      \
+      duck_error *)                                                            \
+    X(410, copy_to_batch_size_set_target, duck_info, uint64_t, duck_error *)   \
+    X(411, copy_to_batch_take_input, duck_info, duck_collection *,             \
+      duck_error *)                                                            \
+    X(412, copy_to_bind_get_column_count, duck_info, uint64_t *, duck_error *) \
+    X(413, copy_to_bind_get_column_name, duck_info, uint64_t,                  \
+      struct duck_str *, duck_error *)                                         \
+    X(414, copy_to_bind_get_column_type, duck_info, uint64_t,                  \
+      duck_logical_type *, duck_error *)                                       \
+    X(415, copy_to_bind_get_file_path, duck_info, struct duck_str *,           \
+      duck_error *)                                                            \
+    X(416, copy_to_bind_get_option_count, duck_info, uint64_t *, duck_error *) \
+    X(417, copy_to_bind_get_option_name, duck_info, uint64_t,                  \
+      struct duck_str *, duck_error *)                                         \
+    X(418, copy_to_bind_get_option_value, duck_info, uint64_t, duck_value *,   \
+      duck_error *)                                                            \
+    X(420, copy_to_bind_set_bind_data, duck_info, struct duck_opaque *,        \
+      duck_error *)                                                            \
+    X(422, copy_to_finalize_get_init_data, duck_info, void **, duck_error *)   \
+    X(424, copy_to_flush_get_batch_data, duck_info, void **, duck_error *)     \
+    X(426, copy_to_flush_get_init_data, duck_info, void **, duck_error *)      \
+    X(428, copy_to_init_get_bind_data, duck_info, void **, duck_error *)       \
+    X(429, copy_to_init_get_file_path, duck_info, struct duck_str *,           \
+      duck_error *)                                                            \
+    X(431, copy_to_init_set_init_data, duck_info, struct duck_opaque *,        \
+      duck_error *)                                                            \
     X(432, copy_to_set_batch_callback, duck_copy_function, duck_callback,      \
+      duck_error *)                                                            \
+    X(433, copy_to_set_batch_size_callback, duck_copy_function, duck_callback, \
       duck_error *)                                                            \
     X(434, copy_to_set_bind_callback, duck_copy_function, duck_callback,       \
       duck_error *)                                                            \
+    X(435, copy_to_set_finalize_callback, duck_copy_function, duck_callback,   \
+      duck_error *)                                                            \
     X(436, copy_to_set_flush_callback, duck_copy_function, duck_callback,      \
+      duck_error *)                                                            \
+    X(437, copy_to_set_init_callback, duck_copy_function, duck_callback,       \
       duck_error *)                                                            \
     X(439, expression_column_ref_get_index, duck_expression, uint64_t *,       \
       duck_error *)                                                            \
@@ -278,7 +347,13 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
     X(493, partition_data_set_batch_index, duck_info, uint64_t, duck_error *)  \
     X(500, set_partition_data_callback, duck_table_function, duck_callback,    \
       duck_error *)                                                            \
-    X(502, validate_utf8, const struct duck_str *, duck_error *)               \
+    X(504, copy_to_set_statistics_callback, duck_copy_function, duck_callback, \
+      duck_error *)                                                            \
+    X(506, copy_to_statistics_get_init_data, duck_info, void **, duck_error *) \
+    X(508, copy_to_statistics_set_file_size, duck_info, uint64_t,              \
+      duck_error *)                                                            \
+    X(509, copy_to_statistics_set_row_count, duck_info, uint64_t,              \
+      duck_error *)                                                            \
     X(510, data_chunk_get_capacity, duck_data_chunk, uint64_t *, duck_error *) \
     X(528, function_bind_get_arg_value, duck_info, uint64_t, duck_value *,     \
       duck_error *)                                                            \
@@ -291,7 +366,9 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
     X(603, file_system_path_exists, duck_file_system, const struct duck_str *, \
       bool *, duck_error *)                                                    \
     X(604, file_system_path_expand, duck_file_system, const struct duck_str *, \
-      duck_sink, void *, duck_error *)
+      duck_sink, void *, duck_error *)                                         \
+    X(626, copy_function_set_file_extension, duck_copy_function,               \
+      const struct duck_str *, duck_error *)
 
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): `name` is a declarator */
 #define DUCK_MEMBER(position, name, ...) uint32_t (*name)(__VA_ARGS__);

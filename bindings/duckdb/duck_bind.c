@@ -12,14 +12,26 @@
 
 #define SUFFIX_SIZE 22 /* "_", a 64-bit number and the terminator */
 
-static void free_table(void *state) {
+const struct duck_declaration duck_parameters[PARAMETER_COUNT] = {
+    [PARAMETER_PATH] = {"path", DUCK_TYPE_ANY},
+    [PARAMETER_START] = {"start", DUCK_TYPE_ANY},
+    [PARAMETER_STOP] = {"stop", DUCK_TYPE_ANY},
+    [PARAMETER_TIME] = {"time", DUCK_TYPE_VARCHAR},
+    [PARAMETER_TIME_FORMAT] = {"time_format", DUCK_TYPE_VARCHAR},
+    [PARAMETER_PRIOR] = {"prior", DUCK_TYPE_VARCHAR},
+    [PARAMETER_FILENAME] = {"filename", DUCK_TYPE_ANY},
+    [PARAMETER_NANOSECONDS] = {"nanoseconds", DUCK_TYPE_BOOLEAN},
+    [PARAMETER_HIVE_PARTITIONING] = {"hive_partitioning", DUCK_TYPE_BOOLEAN},
+    [PARAMETER_ALLOW_TRUNCATED] = {"allow_truncated", DUCK_TYPE_BOOLEAN}};
+
+void duck_table_free(void *state) {
     struct duck_table *table = state;
 
     qres_dataset_close(table->dataset);
     for (size_t i = 0; table->paths != NULL && table->paths[i] != NULL; i++) {
         free(table->paths[i]);
     }
-    for (size_t i = 0; i < PARAMETER_FILENAME; i++) {
+    for (size_t i = 0; i < PARAMETER_COUNT; i++) {
         free(table->texts[i]);
     }
     for (size_t i = 0; i < table->column_count; i++) {
@@ -33,55 +45,34 @@ static void free_table(void *state) {
 
 /* ---- arguments ----------------------------------------------------------- */
 
-static bool is_null_value(duck_value value) {
-    bool is_null = true;
-
-    duck.value_is_null(value, &is_null, NULL);
-    return is_null;
+bool duck_table_has_flag(const struct duck_table *table,
+                         enum duck_parameter parameter) {
+    return table->texts[parameter] != NULL &&
+           strcmp(table->texts[parameter], "true") == 0;
 }
 
-/* Returns a copy of the value as text, or NULL after an error. */
-static char *copy_as_text(struct duck_call call, duck_value value) {
-    duck_factory factory = NULL;
-    duck_logical_type type = NULL;
-    duck_value cast = NULL;
-    struct duck_str text;
-    char *copy = NULL;
-
-    duck.context_get_factory(call.context, &factory, call.error);
-    duck.factory_create_type_from_id(factory, DUCK_TYPE_VARCHAR, NULL, NULL, 0,
-                                     &type, call.error);
-    if (duck.value_cast(factory, value, type, &cast, call.error) == 0 &&
-        duck.value_get_varchar(cast, &text, call.error) == 0) {
-        if (text.size == 0 || memchr(text.text, 0, (size_t)text.size) != NULL) {
-            duck_fail(
-                call, DUCK_ERROR_INPUT_INVALID,
-                "read_qres: an argument is empty or contains a NUL character");
-        } else {
-            copy = duck_strdup(call, text);
-        }
-    }
-    duck.value_destroy(&cast);
-    duck.logical_type_destroy(&type);
-    return copy;
+static bool read_text(struct duck_call call, duck_value value, char **text) {
+    *text = call.api->value_text(call, value);
+    return *text != NULL &&
+           (**text != '\0' || duck_fail(call, DUCK_ERROR_INPUT_INVALID,
+                                        "read_qres: an argument is empty"));
 }
 
 static bool read_path(struct duck_call call, duck_value value, char **path) {
-    if (is_null_value(value) || duck_value_type(value) != DUCK_TYPE_VARCHAR) {
+    if (call.api->value_type(value) != DUCK_TYPE_VARCHAR) {
         return duck_fail(call, DUCK_ERROR_INPUT_INVALID,
                          "read_qres: expected a path or a list of paths, such "
                          "as 'logs/*.qres'");
     }
-    *path = copy_as_text(call, value);
-    return *path != NULL && duck_path_expand(call, path);
+    return read_text(call, value, path) && duck_path_expand(call, path);
 }
 
 static void read_paths(struct duck_table *table, struct duck_call call,
                        duck_value value) {
     uint64_t count = 0;
 
-    if (!is_null_value(value) && duck_value_type(value) == DUCK_TYPE_LIST) {
-        duck.value_get_child_count(value, &count, call.error);
+    if (call.api->value_type(value) == DUCK_TYPE_LIST) {
+        count = call.api->list_size(value);
     }
     table->paths = duck_calloc(call, count + 2, sizeof *table->paths);
     if (table->paths == NULL) {
@@ -91,39 +82,28 @@ static void read_paths(struct duck_table *table, struct duck_call call,
         read_path(call, value, table->paths);
     }
     for (uint64_t i = 0; i < count && !duck_has_failed(call); i++) {
-        duck_value item = NULL;
+        duck_value item = call.api->list_item(value, i);
 
-        duck.value_get_child(value, i, &item, call.error);
         read_path(call, item, &table->paths[i]);
-        duck.value_destroy(&item);
-    }
-}
-
-static void read_option(struct duck_table *table, struct duck_call call,
-                        uint64_t parameter, duck_value value) {
-    if (parameter == PARAMETER_PRIOR) {
-        read_path(call, value, &table->texts[parameter]);
-    } else if (parameter < PARAMETER_FILENAME) {
-        table->texts[parameter] = copy_as_text(call, value);
-    } else if (parameter == PARAMETER_FILENAME) {
-        duck.value_get_bool(value, &table->has_filename, call.error);
-    } else {
-        duck.value_get_bool(value, &table->has_nanoseconds, call.error);
+        call.api->free_value(item);
     }
 }
 
 static bool read_arguments(struct duck_table *table, struct duck_call call,
                            duck_info arguments) {
-    for (uint64_t i = 0; i < PARAMETER_COUNT && !duck_has_failed(call); i++) {
-        duck_value value = NULL;
+    for (enum duck_parameter i = PARAMETER_PATH;
+         i < PARAMETER_COUNT && !duck_has_failed(call); i++) {
+        duck_value value = call.api->get_argument(arguments, i);
+        bool is_given = call.api->value_type(value) != DUCK_TYPE_SQLNULL;
 
-        duck.function_bind_get_arg_value(arguments, i, &value, call.error);
         if (i == PARAMETER_PATH) {
             read_paths(table, call, value);
-        } else if (!is_null_value(value)) {
-            read_option(table, call, i, value);
+        } else if (is_given && i == PARAMETER_PRIOR) {
+            read_path(call, value, &table->texts[i]);
+        } else if (is_given) {
+            read_text(call, value, &table->texts[i]);
         }
-        duck.value_destroy(&value);
+        call.api->free_value(value);
     }
     return !duck_has_failed(call);
 }
@@ -184,37 +164,10 @@ static char *make_label(const struct duck_table *table, struct duck_call call,
     return label;
 }
 
-static void declare_column(const struct duck_column *column,
-                           struct duck_call call, const char *name,
-                           duck_info result) {
-    const int32_t numbers[] = {column->precision, column->scale};
-    size_t count = column->type == DUCK_TYPE_DECIMAL ? 2 : 0;
-    duck_value parameters[2] = {NULL, NULL};
-    duck_factory factory = NULL;
-    duck_logical_type type = NULL;
-
-    duck.context_get_factory(call.context, &factory, call.error);
-    for (size_t i = 0; i < count; i++) {
-        duck.value_create_int(factory, numbers[i], &parameters[i], call.error);
-    }
-    if (name != NULL && duck.factory_create_type_from_id(
-                            factory, column->type, NULL, parameters, count,
-                            &type, call.error) == 0) {
-        struct duck_str label = duck_str_of(name);
-
-        duck.bind_add_result_column(result, &label, type, call.error);
-    }
-    for (size_t i = 0; i < count; i++) {
-        duck.value_destroy(&parameters[i]);
-    }
-    duck.logical_type_destroy(&type);
-}
-
 static void declare_columns(struct duck_table *table, struct duck_call call,
                             duck_info result) {
     const struct qres_dataset_info *info =
         qres_dataset_describe(table->dataset);
-    const struct duck_column filename = {.type = DUCK_TYPE_VARCHAR};
 
     if (info->field_count == 0) {
         duck_fail(call, DUCK_ERROR_INPUT_INVALID,
@@ -230,23 +183,16 @@ static void declare_columns(struct duck_table *table, struct duck_call call,
         struct duck_column *column = &table->columns[table->column_count++];
         bool keeps_ns = field->kind == QRES_TIME &&
                         info->types[i].time_unit == QRES_TIME_UNIT_NONE &&
-                        (table->has_nanoseconds ||
+                        (duck_table_has_flag(table, PARAMETER_NANOSECONDS) ||
                          starts_with_nanoseconds(table->dataset, field->name));
 
-        *column = duck_column_of(field, &info->types[i], keeps_ns);
+        *column = duck_column_of(table, field, &info->types[i], keeps_ns);
         column->name = duck_strdup(call, duck_str_of(field->name));
         column->label = make_label(table, call, field->name);
-        declare_column(column, call, column->label, result);
+        if (column->label != NULL) {
+            call.api->declare_column(call, result, column);
+        }
     }
-    if (table->has_filename && has_label(table, "filename")) {
-        duck_fail(call, DUCK_ERROR_INPUT_INVALID,
-                  "read_qres: the table already has a column \"filename\"; "
-                  "remove filename=true");
-    } else if (table->has_filename) {
-        declare_column(&filename, call, "filename", result);
-    }
-    /* Not exact: a prepared statement may find more rows later. */
-    duck.bind_set_cardinality(result, info->row_count, false, call.error);
 }
 
 /* Opening a scan reports doubts about the range. Errors are left to later. */
@@ -266,17 +212,8 @@ static void check_time_range(const struct duck_table *table,
     }
 }
 
-void duck_on_bind(duck_info arguments, duck_info result, duck_context context,
-                  duck_error *error) {
-    const struct duck_call call = {context, error};
-    struct duck_table *table = duck_calloc(call, 1, sizeof *table);
-    struct duck_opaque owner = {table, free_table, NULL};
-
-    if (table == NULL ||
-        duck.function_bind_set_bind_data(arguments, &owner, error) != 0) {
-        free(table);
-        return;
-    }
+bool duck_table_bind(struct duck_table *table, struct duck_call call,
+                     duck_info arguments, duck_info result) {
     if (read_arguments(table, call, arguments)) {
         table->dataset = duck_table_open(table, call);
     }
@@ -285,4 +222,5 @@ void duck_on_bind(duck_info arguments, duck_info result, duck_context context,
         check_time_range(table, call);
     }
     table->is_bound = true;
+    return !duck_has_failed(call);
 }

@@ -9,7 +9,6 @@
 #include "duck_extension.h"
 
 #define DECIMAL_DIGITS_MAX 38
-#define STRING_PREFIX_SIZE 4
 
 /* ---- types --------------------------------------------------------------- */
 
@@ -55,6 +54,19 @@ static void map_timestamp(struct duck_column *column, bool has_zone,
         column->kind == QRES_TIME ? CONVERT_NS_TO_US : CONVERT_COPY;
 }
 
+/* Older releases get microseconds, or on request a plainer type. */
+static void replace_missing_type(const struct duck_table *table,
+                                 struct duck_column *column) {
+    bool is_ns = duck_table_has_flag(table, PARAMETER_NANOSECONDS);
+
+    if (column->type == DUCK_TYPE_TIMESTAMP_TZ_NS && table->lacks_zoned_ns) {
+        map_timestamp(column, !is_ns, is_ns);
+    } else if (column->type == DUCK_TYPE_TIME_NS && table->lacks_clock_ns) {
+        column->type = is_ns ? DUCK_TYPE_BIGINT : DUCK_TYPE_TIME;
+        column->conversion = is_ns ? CONVERT_COPY : CONVERT_NS_TO_US;
+    }
+}
+
 static const struct {
     uint8_t type;
     uint8_t width;
@@ -72,7 +84,8 @@ static const struct {
                    [QRES_TIME] = {DUCK_TYPE_TIMESTAMP, 8},
                    [QRES_TIME_US] = {DUCK_TYPE_TIMESTAMP, 8}};
 
-struct duck_column duck_column_of(const struct qres_field *field,
+struct duck_column duck_column_of(const struct duck_table *table,
+                                  const struct qres_field *field,
                                   const struct qres_logical *logical,
                                   bool keeps_ns) {
     struct duck_column column = {
@@ -101,6 +114,7 @@ struct duck_column duck_column_of(const struct qres_field *field,
                           ? keeps_ns
                           : logical->time_unit == QRES_TIME_UNIT_NS);
     }
+    replace_missing_type(table, &column);
     return column;
 }
 
@@ -125,7 +139,7 @@ static bool check_utf8(const struct duck_column *column, struct duck_call call,
                                 (uint64_t)(offsets[i + 1] - offsets[i])};
 
         if (has_value(slice->cells, slice->first + i) &&
-            duck.validate_utf8(&text, NULL) != 0) {
+            !duck_str_is_utf8(text)) {
             return duck_fail(call, DUCK_ERROR_INPUT_INVALID,
                              "%s: column \"%s\" contains a string that is not "
                              "valid UTF-8; write it as a binary column",
@@ -139,25 +153,25 @@ static bool fill_strings(struct duck_call call, const struct duck_slice *slice,
                          duck_vector vector, struct duck_bytes *out) {
     const int64_t *offsets = slice->cells->offsets + slice->first;
     const char *bytes = slice->cells->values;
-    duck_arena arena = NULL;
 
-    duck.vector_get_arena(vector, &arena, call.error);
     memset(out, 0, slice->count * sizeof *out);
     for (size_t i = 0; i < slice->count; i++) {
         size_t size = (size_t)(offsets[i + 1] - offsets[i]);
-        uint8_t *copy;
+        struct duck_str text;
 
-        if (size > sizeof out->head) {
-            if (duck.arena_allocate(arena, size, &copy, call.error) != 0) {
-                return false;
-            }
-            memcpy(copy, bytes + offsets[i], size);
-            memcpy(out[i].head, copy, STRING_PREFIX_SIZE);
-            memcpy(out[i].head + STRING_PREFIX_SIZE, &copy, sizeof copy);
-        } else if (size != 0) {
-            memcpy(out[i].head, bytes + offsets[i], size);
+        if (size == 0 || !has_value(slice->cells, slice->first + i)) {
+            continue;
         }
-        out[i].size = (uint32_t)size; /* a batch has at most 1 GiB */
+        text = (struct duck_str){bytes + offsets[i], size};
+        if (size <= sizeof out->head) {
+            out[i].size = (uint32_t)size;
+            memcpy(out[i].head, text.text, size);
+        } else if (i != 0 && out[i - 1].size == size &&
+                   memcmp(text.text - size, text.text, size) == 0) {
+            out[i] = out[i - 1]; /* such as a file name: share one copy */
+        } else if (!call.api->store_string(call, vector, out, i, text)) {
+            return false;
+        }
     }
     return true;
 }
@@ -209,17 +223,16 @@ static void fill_rescaled(struct duck_column column, const int64_t *values,
 bool duck_column_fill(const struct duck_column *column, struct duck_call call,
                       const struct duck_slice *slice, duck_vector vector) {
     const struct qres_cells *cells = slice->cells;
-    uint64_t *validity;
-    void *out;
+    void *out = call.api->vector_data(call, vector, slice->count);
 
     assert(slice->first % 8 == 0);
-    if (duck.vector_set_size(vector, slice->count, call.error) != 0 ||
-        duck.vector_get_data_mutable(vector, &out, call.error) != 0) {
+    if (out == NULL) {
         return false;
     }
     if (cells->present != NULL) {
-        if (duck.vector_flat_get_validity_mutable(vector, &validity,
-                                                  call.error) != 0) {
+        uint64_t *validity = call.api->vector_validity(call, vector);
+
+        if (validity == NULL) {
             return false;
         }
         /* DuckDB's platforms are little-endian, so the bitmaps agree. */

@@ -142,27 +142,8 @@ static bool widen_number(const struct duck_column *column, duck_value value,
     return true;
 }
 
-/* In another calendar, a cast to or from a zone shifts by centuries. */
-static bool is_gregorian(duck_context context) {
-    const struct duck_str name = duck_str_of("Calendar");
-    const struct duck_str wanted = duck_str_of("gregorian");
-    duck_config config = NULL;
-    duck_value value = NULL;
-    struct duck_str text;
-    uint32_t scope;
-    bool is_wanted;
-
-    duck.context_get_config(context, &config, NULL);
-    duck.config_get_option_value(config, &name, &value, &scope, NULL);
-    is_wanted = duck.value_get_varchar(value, &text, NULL) == 0 &&
-                text.size == wanted.size &&
-                memcmp(text.text, wanted.text, (size_t)text.size) == 0;
-    duck.value_destroy(&value);
-    return is_wanted;
-}
-
 static bool widen_timestamp(const struct duck_column *column,
-                            duck_context context, duck_value value,
+                            struct duck_call call, duck_value value,
                             uint32_t type, struct duck_constant *constant) {
     int64_t margin_us = SECOND_US;
     struct qres_scalar time = {0};
@@ -174,7 +155,8 @@ static bool widen_timestamp(const struct duck_column *column,
         return false;
     }
     if (is_zoned_type(type) != is_zoned_type(column->type)) {
-        if (!is_gregorian(context)) {
+        /* In another calendar, such a cast shifts by centuries. */
+        if (!duck_setting_is(call, "Calendar", "gregorian")) {
             return false;
         }
         margin_us += DUCK_DAY_US;
@@ -188,8 +170,8 @@ static bool widen_timestamp(const struct duck_column *column,
 }
 
 bool duck_constant_convert(const struct duck_column *column,
-                           duck_context context, duck_value value, bool is_cast,
-                           struct duck_constant *constant) {
+                           struct duck_call call, duck_value value,
+                           bool is_cast, struct duck_constant *constant) {
     uint32_t type = duck_value_type(value);
 
     /* DuckDB's getters fail for NULL. */
@@ -201,7 +183,7 @@ bool duck_constant_convert(const struct duck_column *column,
                read_exactly(column, value, &constant->low);
     }
     if (column->kind >= QRES_TIME) {
-        return widen_timestamp(column, context, value, type, constant);
+        return widen_timestamp(column, call, value, type, constant);
     }
     return is_number_type(column->type) && is_number_type(type) &&
            widen_number(column, value, type, constant);

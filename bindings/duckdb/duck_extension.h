@@ -10,17 +10,20 @@
 #include "duck_api.h"
 #include "qres-scan.h"
 
+#define DUCK_FUNCTION_NAME    "read_qres"
+#define DUCK_MESSAGE_SIZE     1024
 #define DUCK_FILTERS_MAX      256
 #define DUCK_FILTER_TEXT_SIZE 4096
 #define DUCK_DAY_US           INT64_C(86400000000)
 
 /* The callback that is running. */
 struct duck_call {
+    const struct duck_interface *api;
     duck_context context;
-    duck_error *error;
+    void *error; /* the slot; its type depends on the interface */
 };
 
-/* The parameters of read_qres in order: the path, strings, then Booleans. */
+/* The parameters of read_qres. All but the first are named. */
 enum duck_parameter {
     PARAMETER_PATH,
     PARAMETER_START,
@@ -30,7 +33,14 @@ enum duck_parameter {
     PARAMETER_PRIOR,
     PARAMETER_FILENAME,
     PARAMETER_NANOSECONDS,
+    PARAMETER_HIVE_PARTITIONING,
+    PARAMETER_ALLOW_TRUNCATED,
     PARAMETER_COUNT
+};
+
+struct duck_declaration {
+    const char *name;
+    uint32_t type; /* DUCK_TYPE_* */
 };
 
 /* How the values of a batch become those of a vector. */
@@ -66,10 +76,10 @@ struct duck_filters {
 
 /* A bound call of read_qres. */
 struct duck_table {
-    char **paths;                    /* NULL-terminated */
-    char *texts[PARAMETER_FILENAME]; /* the string arguments, or NULL */
-    bool has_filename;               /* that column follows `columns` */
-    bool has_nanoseconds;
+    char **paths;                 /* NULL-terminated */
+    char *texts[PARAMETER_COUNT]; /* the named arguments, or NULL */
+    bool lacks_zoned_ns;          /* DuckDB has no TIMESTAMPTZ_NS */
+    bool lacks_clock_ns;          /* DuckDB has no TIME_NS */
     struct duck_column *columns;
     size_t column_count;
     struct duck_filters filters;
@@ -78,9 +88,48 @@ struct duck_table {
     bool is_bound; /* later warnings may come from any thread */
 };
 
+/*
+ * What read_qres needs from a C interface of DuckDB: V2 in duck_entry.c, and V1
+ * in duck_stable.c. The caller frees returned strings and values.
+ */
+struct duck_interface {
+    bool (*has_failed)(struct duck_call call);
+    void (*fail)(struct duck_call call, uint32_t code, const char *text);
+    /* Returns whether the log shows the warning to the user. */
+    bool (*log_warning)(struct duck_call call, const char *text);
+    /* Returns NULL, without an error, for an unknown setting. */
+    duck_value (*get_setting)(struct duck_call call, const char *name);
+    char *(*expand_path)(struct duck_call call, const char *path);
+    /* Fails if the settings forbid the path, which need not exist. */
+    void (*check_access)(struct duck_call call, const char *path);
+
+    duck_value (*get_argument)(duck_info info, enum duck_parameter parameter);
+    /* Returns a DUCK_TYPE_*; SQLNULL for every null or absent value. */
+    uint32_t (*value_type)(duck_value value);
+    char *(*value_text)(struct duck_call call, duck_value value);
+    uint64_t (*list_size)(duck_value list);
+    duck_value (*list_item)(duck_value list, uint64_t index);
+    void (*free_value)(duck_value value);
+
+    void (*declare_column)(struct duck_call call, duck_info result,
+                           const struct duck_column *column);
+    /* Returns the index of the column that belongs in a vector of the output. */
+    uint64_t (*output_column)(duck_info info, uint64_t output);
+    duck_vector (*get_vector)(duck_data_chunk chunk, uint64_t output);
+    /* These two return writable memory, or NULL after an error. */
+    void *(*vector_data)(struct duck_call call, duck_vector vector,
+                         size_t count);
+    uint64_t *(*vector_validity)(struct duck_call call, duck_vector vector);
+    /* Sets data[row] to a copy of a string that does not fit in place. */
+    bool (*store_string)(struct duck_call call, duck_vector vector,
+                         struct duck_bytes *data, size_t row,
+                         struct duck_str text);
+};
+
 /* ---- duck_messages.c ----------------------------------------------------- */
 
 struct duck_str duck_str_of(const char *text);
+bool duck_str_is_utf8(struct duck_str text);
 /* Replaces the non-ASCII bytes of `text` with '?' unless it is valid UTF-8. */
 struct duck_str duck_str_repair(char *text);
 bool duck_has_failed(struct duck_call call);
@@ -93,9 +142,10 @@ void *duck_calloc(struct duck_call call, uint64_t count, size_t size);
 char *duck_strdup(struct duck_call call, struct duck_str text);
 /* Directs this thread's library notices to `call`; NULL discards them. */
 void duck_notices_route(const struct duck_call *call);
+const struct duck_call *duck_notices_target(void);
 void duck_on_notice(void *table, const struct qres_error *notice);
-/* Whether a setting, cast to text, equals `text`. False after any error. */
-bool duck_setting_is(duck_context context, const char *name, const char *text);
+/* Whether a setting exists and, cast to text, equals `text`. */
+bool duck_setting_is(struct duck_call call, const char *name, const char *text);
 
 /*
  * Sets the function that shows the warnings of binding, for all databases of
@@ -108,6 +158,7 @@ qres_duckdb_set_warning_handler(duck_warning_handler *handler);
 
 /* ---- duck_files.c -------------------------------------------------------- */
 
+bool duck_path_ends_with(struct duck_str path, const char *extension);
 /* Replaces `*path` with its expansion, such as that of "~"; rejects URLs. */
 bool duck_path_expand(struct duck_call call, char **path);
 /* Opens the files if DuckDB's settings allow it; otherwise returns NULL. */
@@ -117,7 +168,8 @@ struct qres_dataset *duck_table_open(struct duck_table *table,
 /* ---- duck_columns.c ------------------------------------------------------ */
 
 /* `keeps_ns` applies to timestamps without a declared unit. Sets no name. */
-struct duck_column duck_column_of(const struct qres_field *field,
+struct duck_column duck_column_of(const struct duck_table *table,
+                                  const struct qres_field *field,
                                   const struct qres_logical *logical,
                                   bool keeps_ns);
 
@@ -150,19 +202,52 @@ uint32_t duck_value_type(duck_value value);
  * false, which is not an error, if that is impossible. Strings are borrowed.
  */
 bool duck_constant_convert(const struct duck_column *column,
-                           duck_context context, duck_value value, bool is_cast,
-                           struct duck_constant *constant);
+                           struct duck_call call, duck_value value,
+                           bool is_cast, struct duck_constant *constant);
 
 /* ---- duck_copy.c --------------------------------------------------------- */
 
 void duck_copy_register(duck_extension extension, duck_factory factory,
                         duck_error *error);
 
-/* ---- callbacks: duck_bind.c, duck_filters.c and duck_scan.c -------------- */
+/* ---- duck_bind.c --------------------------------------------------------- */
 
-void duck_on_bind(duck_info arguments, duck_info result, duck_context context,
-                  duck_error *error);
+extern const struct duck_declaration duck_parameters[PARAMETER_COUNT];
+
+/* Reads the arguments into a zeroed table, opens it and declares its columns. */
+bool duck_table_bind(struct duck_table *table, struct duck_call call,
+                     duck_info arguments, duck_info result);
+bool duck_table_has_flag(const struct duck_table *table,
+                         enum duck_parameter parameter);
+void duck_table_free(void *state);
+
+/* ---- duck_scan.c --------------------------------------------------------- */
+
+struct duck_execution; /* of a bound call, shared by its threads */
+struct duck_worker;    /* one of those threads */
+
+/* Returns NULL after an error. `info` is passed to output_column. */
+struct duck_execution *duck_execution_open(struct duck_table *table,
+                                           struct duck_call call,
+                                           duck_info info,
+                                           uint64_t output_count);
+uint64_t duck_execution_threads_max(const struct duck_execution *execution);
+double duck_execution_progress(const struct duck_execution *execution);
+void duck_execution_free(void *state);
+
+struct duck_worker *duck_worker_open(struct duck_call call);
+/* Returns the number of rows that it put in `chunk`: 0 at the end or on error. */
+size_t duck_worker_fill(struct duck_worker *worker,
+                        struct duck_execution *execution, struct duck_call call,
+                        duck_data_chunk chunk, uint64_t capacity);
+/* Returns the row group of those rows. */
+uint64_t duck_worker_group(const struct duck_worker *worker);
+void duck_worker_free(void *state);
+
+/* ---- duck_entry.c and duck_filters.c ------------------------------------- */
+
+/* The call of a V2 callback. */
+struct duck_call duck_call_of(duck_context context, duck_error *error);
 void duck_on_filters(duck_info info, duck_context context, duck_error *error);
-void duck_scan_register(duck_table_function function, duck_error *error);
 
 #endif

@@ -6,29 +6,29 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 #include "duck_extension.h"
 
-static void on_expanded_path(const struct duck_str *text, void *copy,
-                             duck_error *error) {
-    *(char **)copy = duck_strdup((struct duck_call){NULL, error}, *text);
+bool duck_path_ends_with(struct duck_str path, const char *extension) {
+    size_t size = strlen(extension);
+
+    return path.size >= size &&
+           strncasecmp(path.text + path.size - size, extension, size) == 0;
 }
 
 bool duck_path_expand(struct duck_call call, char **path) {
-    struct duck_str given = duck_str_of(*path);
-    duck_file_system files = NULL;
-    char *expanded = NULL;
+    char *expanded;
 
     if (strstr(*path, "://") != NULL && strncmp(*path, "file:///", 8) != 0) {
-        return duck_fail(call, DUCK_ERROR_IO_GENERAL,
-                         "%s: read_qres cannot read URLs; download the file, "
-                         "or open it with qres.open() in Python",
-                         *path);
+        return duck_fail(
+            call, DUCK_ERROR_IO_GENERAL,
+            "%s: the extension cannot read URLs or write to them; use a local "
+            "file, or qres.open() and qres.write() in Python",
+            *path);
     }
-    duck.context_get_file_system(call.context, &files, call.error);
-    duck.file_system_path_expand(files, &given, on_expanded_path, &expanded,
-                                 call.error);
+    expanded = call.api->expand_path(call, *path);
     if (expanded == NULL) {
         return false;
     }
@@ -41,26 +41,35 @@ bool duck_path_expand(struct duck_call call, char **path) {
 static bool check_access(struct duck_call call, const char *path,
                          const char *suffix, bool is_optional) {
     char *joined = duck_calloc(call, strlen(path) + strlen(suffix) + 1, 1);
-    duck_file_system files = NULL;
     struct stat status;
-    bool exists;
 
     if (joined == NULL) {
         return false;
     }
     (void)stpcpy(stpcpy(joined, path), suffix);
     if (!is_optional || lstat(joined, &status) == 0) {
-        struct duck_str name = duck_str_of(joined);
-
-        duck.context_get_file_system(call.context, &files, call.error);
-        duck.file_system_path_exists(files, &name, &exists, call.error);
+        call.api->check_access(call, joined);
     }
     free(joined);
     return !duck_has_failed(call);
 }
 
-static bool allows_external_access(struct duck_call call) {
-    return duck_setting_is(call.context, "enable_external_access", "true");
+/* A file or its write-ahead log may be a link to a forbidden file. */
+static bool check_input(struct duck_call call, const char *path) {
+    struct stat status;
+
+    if (stat(path, &status) == 0 && S_ISDIR(status.st_mode)) {
+        return check_access(call, path, "/*.qres", false);
+    }
+    return check_access(call, path, "", false) &&
+           check_access(call, path, "-tail", true);
+}
+
+static int on_input(void *table, const char *path) {
+    const struct duck_call *call = duck_notices_target();
+
+    (void)table;
+    return call == NULL || !check_input(*call, path);
 }
 
 /* Whether a pattern may reach ".." in a way that DuckDB does not see: ".*". */
@@ -78,18 +87,14 @@ static bool may_match_parent(const char *pattern) {
 }
 
 static bool check_patterns(const struct duck_table *table,
-                           struct duck_call call) {
+                           struct duck_call call, bool is_confined) {
     const char *prior = table->texts[PARAMETER_PRIOR];
 
     for (char **path = table->paths; *path != NULL; path++) {
-        struct stat status;
-        bool is_directory =
-            stat(*path, &status) == 0 && S_ISDIR(status.st_mode);
-
-        if (!check_access(call, *path, is_directory ? "/*.qres" : "", false)) {
+        if (!check_input(call, *path)) {
             return false;
         }
-        if (may_match_parent(*path) && !allows_external_access(call)) {
+        if (is_confined && may_match_parent(*path)) {
             return duck_fail(call, DUCK_ERROR_CONFIGURATION_PERMISSION,
                              "%s: the pattern may leave the allowed "
                              "directories; remove leading dots and backslashes",
@@ -99,18 +104,39 @@ static bool check_patterns(const struct duck_table *table,
     return prior == NULL || check_access(call, prior, "", false);
 }
 
-/* A match or its write-ahead log may be a link to a forbidden file. */
-static bool check_matches(const struct qres_dataset_info *info,
-                          struct duck_call call) {
-    uint64_t count = allows_external_access(call) ? 0 : info->file_count;
+/* The argument is a Boolean in any of DuckDB's formats, or a column name. */
+static const char *name_filename_column(const char *argument) {
+    static const char *const booleans[][2] = {
+        {"false", "true"}, {"f", "t"}, {"no", "yes"}, {"n", "y"}, {"0", "1"}};
 
-    for (uint64_t i = 0; i < count; i++) {
-        if (!check_access(call, info->paths[i], "", false) ||
-            !check_access(call, info->paths[i], "-tail", true)) {
-            return false;
+    for (size_t i = 0; i < sizeof booleans / sizeof *booleans; i++) {
+        if (argument == NULL || strcasecmp(argument, booleans[i][0]) == 0) {
+            return NULL;
+        }
+        if (strcasecmp(argument, booleans[i][1]) == 0) {
+            return "filename";
         }
     }
-    return true;
+    return argument;
+}
+
+/* The plan has the number of its inputs, but not the inputs. */
+static struct qres_dataset_plan plan_dataset(const struct duck_table *table) {
+    struct qres_dataset_plan plan = {
+        .filename = name_filename_column(table->texts[PARAMETER_FILENAME]),
+        .allows_truncated =
+            duck_table_has_flag(table, PARAMETER_ALLOW_TRUNCATED)};
+
+    if (table->texts[PARAMETER_HIVE_PARTITIONING] != NULL) {
+        plan.partitioning =
+            duck_table_has_flag(table, PARAMETER_HIVE_PARTITIONING)
+                ? QRES_PARTITIONS_ALL
+                : QRES_PARTITIONS_NONE;
+    }
+    while (table->paths[plan.input_count] != NULL) {
+        plan.input_count++;
+    }
+    return plan;
 }
 
 struct qres_dataset *duck_table_open(struct duck_table *table,
@@ -120,26 +146,31 @@ struct qres_dataset *duck_table_open(struct duck_table *table,
         .context = table,
         .time = table->texts[PARAMETER_TIME],
         .time_format = table->texts[PARAMETER_TIME_FORMAT],
-        .prior = table->texts[PARAMETER_PRIOR],
-        .only_qres = 1};
+        .prior = table->texts[PARAMETER_PRIOR]};
+    bool is_confined = duck_setting_is(call, "enable_external_access", "false");
+    struct qres_dataset_plan plan = plan_dataset(table);
+    struct qres_input *inputs =
+        duck_calloc(call, plan.input_count, sizeof *inputs);
     struct qres_dataset *dataset = NULL;
     struct qres_error error;
-    int result;
 
-    if (!check_patterns(table, call)) {
+    if (inputs == NULL || !check_patterns(table, call, is_confined)) {
+        free(inputs);
         return NULL;
     }
+    for (uint64_t i = 0; i < plan.input_count; i++) {
+        inputs[i].path = table->paths[i];
+    }
+    plan.inputs = inputs;
+    plan.authorize = is_confined ? on_input : NULL;
     table->warning_count = 0;
     duck_notices_route(&call);
-    result = qres_dataset_open(&dataset, (const char *const *)table->paths,
-                               &options, &error);
-    duck_notices_route(NULL);
-    if (result != QRES_OK) {
+    if (qres_dataset_open_plan(&dataset, &plan, &options, &error) != QRES_OK) {
         duck_fail_library(call, &error);
-        return NULL;
     }
-    if (duck_has_failed(call) ||
-        !check_matches(qres_dataset_describe(dataset), call)) {
+    duck_notices_route(NULL);
+    free(inputs);
+    if (duck_has_failed(call)) {
         qres_dataset_close(dataset);
         return NULL;
     }

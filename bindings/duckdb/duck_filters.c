@@ -20,7 +20,7 @@ struct translator {
     const struct duck_table *table;
     struct duck_filters *filters;
     duck_info info;
-    duck_context context;
+    struct duck_call call;
 };
 
 static const struct {
@@ -176,7 +176,7 @@ static void add_comparison(const struct translator *translator,
         duck.expression_constant_get_value(right, &value, NULL) != 0) {
         return;
     }
-    if (duck_constant_convert(column, translator->context, value, is_cast,
+    if (duck_constant_convert(column, translator->call, value, is_cast,
                               &constant)) {
         add_bounds(translator->filters, column,
                    is_swapped ? comparisons[comparison].swapped : comparison,
@@ -290,7 +290,8 @@ void duck_on_filters(duck_info info, duck_context context, duck_error *error) {
         return;
     }
     table = state;
-    translator = (struct translator){table, &table->filters, info, context};
+    translator = (struct translator){table, &table->filters, info,
+                                     duck_call_of(context, error)};
     /* No predicate is accepted, so a later call offers them all again. */
     table->filters.count = 0;
     table->filters.text_size = 0;

@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "duck_extension.h"
+#include "text_encoding.h"
 
 #define WARNINGS_MAX 10 /* per execution; each row group may raise some */
-#define MESSAGE_SIZE 1024
 
 /* Threads share a dataset's callback, but each has its own DuckDB context. */
 static _Thread_local const struct duck_call *notice_target;
@@ -22,10 +22,15 @@ struct duck_str duck_str_of(const char *text) {
     return (struct duck_str){text, strlen(text)};
 }
 
+bool duck_str_is_utf8(struct duck_str text) {
+    return text_is_utf8(
+        (struct qres_cell){(const uint8_t *)text.text, (size_t)text.size});
+}
+
 struct duck_str duck_str_repair(char *text) {
     struct duck_str view = duck_str_of(text);
 
-    if (duck.validate_utf8(&view, NULL) != 0) {
+    if (!duck_str_is_utf8(view)) {
         for (; *text != '\0'; text++) {
             *text = (unsigned char)*text < 0x80 ? *text : '?';
         }
@@ -34,15 +39,11 @@ struct duck_str duck_str_repair(char *text) {
 }
 
 bool duck_has_failed(struct duck_call call) {
-    uint32_t code = 0;
-
-    duck.error_info_get_code(*call.error, &code);
-    return code != 0;
+    return call.api->has_failed(call);
 }
 
 bool duck_fail(struct duck_call call, uint32_t code, const char *format, ...) {
-    char text[MESSAGE_SIZE];
-    struct duck_str message;
+    char text[DUCK_MESSAGE_SIZE];
     va_list arguments;
 
     if (duck_has_failed(call)) {
@@ -51,9 +52,7 @@ bool duck_fail(struct duck_call call, uint32_t code, const char *format, ...) {
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    message = duck_str_repair(text);
-    duck.error_info_set_code(*call.error, code);
-    duck.error_info_set_text(*call.error, &message);
+    call.api->fail(call, code, duck_str_repair(text).text);
     return false;
 }
 
@@ -99,7 +98,7 @@ void *duck_calloc(struct duck_call call, uint64_t count, size_t size) {
 
     if (memory == NULL) {
         duck_fail(call, DUCK_ERROR_RESOURCE_OUT_OF_MEMORY,
-                  "read_qres: out of memory");
+                  "qres: out of memory");
     }
     return memory;
 }
@@ -117,29 +116,20 @@ void duck_notices_route(const struct duck_call *call) {
     notice_target = call;
 }
 
-bool duck_setting_is(duck_context context, const char *name, const char *text) {
-    struct duck_str key = duck_str_of(name);
-    struct duck_str found = {NULL, 0};
-    duck_factory factory = NULL;
-    duck_logical_type type = NULL;
-    duck_config config = NULL;
-    duck_value value = NULL;
-    duck_value cast = NULL;
-    uint32_t scope;
-    bool is_equal;
+const struct duck_call *duck_notices_target(void) {
+    return notice_target;
+}
 
-    duck.context_get_config(context, &config, NULL);
-    duck.config_get_option_value(config, &key, &value, &scope, NULL);
-    duck.context_get_factory(context, &factory, NULL);
-    duck.factory_create_type_from_id(factory, DUCK_TYPE_VARCHAR, NULL, NULL, 0,
-                                     &type, NULL);
-    is_equal = duck.value_cast(factory, value, type, &cast, NULL) == 0 &&
-               duck.value_get_varchar(cast, &found, NULL) == 0 &&
-               found.size == strlen(text) &&
-               memcmp(found.text, text, strlen(text)) == 0;
-    duck.value_destroy(&cast);
-    duck.value_destroy(&value);
-    duck.logical_type_destroy(&type);
+bool duck_setting_is(struct duck_call call, const char *name,
+                     const char *text) {
+    duck_value value = call.api->get_setting(call, name);
+    char *found = call.api->value_type(value) != DUCK_TYPE_SQLNULL
+                      ? call.api->value_text(call, value)
+                      : NULL;
+    bool is_equal = found != NULL && strcmp(found, text) == 0;
+
+    free(found);
+    call.api->free_value(value);
     return is_equal;
 }
 
@@ -151,8 +141,7 @@ void qres_duckdb_set_warning_handler(duck_warning_handler *handler) {
 static void show_warning(struct duck_call call, bool is_bound, char *text) {
     duck_warning_handler *handler = warning_handler;
 
-    if (duck_has_failed(call) ||
-        !duck_setting_is(call.context, "logging_sink", "memory")) {
+    if (call.api->log_warning(call, text) || duck_has_failed(call)) {
         return;
     }
     if (handler != NULL && !is_bound) {
@@ -170,8 +159,6 @@ static void show_warning(struct duck_call call, bool is_bound, char *text) {
 void duck_on_notice(void *table, const struct qres_error *notice) {
     struct duck_table *bound = table;
     struct qres_error own = *notice;
-    struct duck_str type = duck_str_of("");
-    struct duck_str message;
     uint64_t count;
 
     if (notice_target == NULL) {
@@ -186,9 +173,6 @@ void duck_on_notice(void *table, const struct qres_error *notice) {
         (void)snprintf(own.text, sizeof own.text, "%s",
                        "read_qres: further warnings are omitted");
     }
-    message = duck_str_repair(own.text);
-    /* With warnings_as_errors, this fails the query. */
-    duck.context_log(notice_target->context, DUCK_LOG_LEVEL_WARNING, &type,
-                     &message, notice_target->error);
+    (void)duck_str_repair(own.text);
     show_warning(*notice_target, bound->is_bound, own.text);
 }

@@ -18,7 +18,7 @@ from setuptools.command.sdist import sdist
 
 HERE = Path(__file__).resolve().parent
 PARTS = ("bindings/duckdb", "core", "host", "include", "tools", "LICENSE")
-DUCKDB_EXTENSION = "qres.duckdb_extension"
+DUCKDB_EXTENSIONS = ("qres.duckdb_extension", "qres_stable.duckdb_extension")
 # The wheel contains the library twice, so each source is optimised only as far as
 # speed requires. These run once per file, column or row group, or wait for I/O.
 COLD_SOURCES = (
@@ -94,6 +94,8 @@ class ParallelBuild(build_ext):
             def compile_one(source):  # type: ignore
                 # Only the cffi and DuckDB wrappers have no level in their names.
                 level = re.findall(r"(-O.)\.c$", source) or ["-Os"]
+                if source.endswith("duck_columns.c"):  # has the loops over values
+                    level = ["-O3"]
                 return compile_all([source], extra_postargs=extra_postargs + level,
                                    **options)
 
@@ -114,24 +116,32 @@ class ParallelBuild(build_ext):
     def build_duckdb(self, native, link_arguments):  # type: ignore
         """Reuses the objects of the module, except its first: the cffi wrapper."""
         source = tree() / "bindings" / "duckdb"
-        target = Path(self.get_ext_fullpath(native.name)).with_name(DUCKDB_EXTENSION)
-        objects = self.compiler.compile(
-            sorted(map(str, source.glob("*.c"))), output_dir=self.build_temp,
-            macros=native.define_macros, include_dirs=[str(tree() / "include")],
+        loader, *objects = self.compiler.compile(
+            [str(source / "loader" / "duck_loader.c"),
+             *sorted(map(str, source.glob("*.c")))],
+            output_dir=self.build_temp, macros=native.define_macros,
+            include_dirs=[str(source), *native.include_dirs],
             extra_postargs=native.extra_compile_args)
         objects += self.compiler.object_filenames(native.sources[1:],
                                                   output_dir=self.build_temp)
-        exports = link_options(
-            ["qres_init_c_api_v2", "qres_duckdb_set_warning_handler"], self.build_temp)
-        self.compiler.link_shared_object(
-            objects, str(target), libraries=native.libraries,
-            extra_postargs=link_arguments + exports)
-        subprocess.run(["sh", source / "add_trailer.sh", target], check=True)
+
+        def link(name, parts, libraries, exports):  # type: ignore
+            target = Path(self.get_ext_fullpath(native.name)).with_name(name)
+            self.compiler.link_shared_object(
+                parts, str(target), libraries=libraries,
+                extra_postargs=link_arguments + link_options(exports, self.build_temp))
+            subprocess.run(["sh", source / "add_trailer.sh", target], check=True)
+
+        link(DUCKDB_EXTENSIONS[0], objects, native.libraries,  # type: ignore
+             re.findall(r"qres_\w+", (source / "duck_exports.map").read_text("utf-8")))
+        link(DUCKDB_EXTENSIONS[1], [loader],  # type: ignore
+             ["dl"] if sys.platform == "linux" else [], ["qres_stable_init_c_api"])
 
     def copy_extensions_to_source(self):  # type: ignore
         """Completes an in-place or editable build."""
         super().copy_extensions_to_source()
-        shutil.copy2(Path(self.build_lib, "qres", DUCKDB_EXTENSION), HERE / "qres")
+        for name in DUCKDB_EXTENSIONS:
+            shutil.copy2(Path(self.build_lib, "qres", name), HERE / "qres")
 
 
 class SourcePackage(sdist):

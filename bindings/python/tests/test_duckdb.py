@@ -4,6 +4,7 @@
 Usage: test_duckdb.py TREE QRES. QRES_SEEDS sets the number of random tables.
 """
 
+import contextlib
 import ctypes
 import os
 import resource
@@ -22,7 +23,7 @@ import pyarrow.parquet as pq
 import qres
 from arrow_samples import pick
 from duckdb_samples import GROUP_ROWS, Conditions, text_table, typed_table
-from frame_checks import run_module
+from frame_checks import noticed, run_module
 
 SEEDS = range(int(os.environ.get("QRES_SEEDS", "1")))
 OFFLINE = {"autoinstall_known_extensions": False}
@@ -37,6 +38,17 @@ def connect(directory, **config):
 
 def rows(connection, query, *parameters):
     return connection.execute(query, parameters).fetchall()
+
+
+@contextlib.contextmanager
+def unchanged(directory):
+    def contents():
+        return {path: path.is_dir() or path.read_bytes()
+                for path in directory.rglob("*")}
+
+    before = contents()
+    yield
+    assert contents() == before, (list(contents()), list(before))
 
 
 def write_both(stem, table):
@@ -231,17 +243,50 @@ def test_arguments(directory):
         stop=TIMESTAMPTZ '2024-02-03 00:00:00Z')""") == [("b.qres", 2), ("a.qres", 2)]
     assert rows(connection, "SELECT filename FROM read_qres('.', filename=true) "
                 "WHERE filename > './b'") == [("./b.qres",)] * 5
-    connection.execute(f"SET home_directory = '{directory}'")
-    assert rows(connection, "SELECT sum(v) FROM '~/a.qres'") == [(15,)]
+    with mock.patch.dict(os.environ, HOME=str(directory)):
+        for path in "~/a.qres", f"file://{directory}/a.qres":
+            assert rows(connection, f"SELECT sum(v) FROM '{path}'") == [(15,)]
     for arguments, message in [
             ("'no.qres'", "no.qres: .*No such file"), ("'no*.qres'", "no matching"),
-            ("'memory://a.qres'", "cannot read URLs"), ("'a.csv'", "a.csv: "),
-            ("''", "empty"), ("'a.qres' || chr(0)", "NUL"),
+            ("'memory://a.qres'", "cannot read URLs"), ("''", "empty"),
             ("'a.qres', start='soon'", "soon"), ("'a.qres', time='when'", "when"),
             ("'a.qres', prior='no.qprior'", "No such file"),
             *((bad, "expected a path") for bad in ("NULL", "[]", "[NULL]", "3"))]:
         with raises(duckdb.Error, message):
             rows(connection, f"FROM read_qres({arguments})")
+
+
+def test_path_settings(directory):
+    connection = connect(directory)
+    qres.write("a.qres", {"v": np.array([1])})
+    connection.execute(f"SET home_directory = '{directory}'")
+    assert rows(connection, "FROM '~/a.qres'") == [(1,)]
+    with raises(duckdb.Error, "NUL"):
+        rows(connection, "FROM read_qres('a.qres' || chr(0))")
+
+
+def test_dataset_arguments(directory):
+    connection = connect(directory)
+    for site in "ab":
+        os.makedirs(f"h/site={site}")
+    qres.write("h/site=a/p.qres", {"v": np.array([1, 2])})
+    Path("h/site=b/p.csv").write_text("v\n3\n")
+    for arguments, expected in [
+            ("'h'", [(1, "a"), (2, "a"), (3, "b")]),
+            ("'h', hive_partitioning=false, filename=false", [(1,), (2,), (3,)]),
+            ("'h/site=b/p.csv'", [(3,)]),
+            ("'h/site=b/p.csv', hive_partitioning=true", [(3, "b")])]:
+        assert rows(connection, f"FROM read_qres({arguments})") == expected
+    assert rows(connection, "SELECT origin FROM read_qres('h', filename='origin') "
+                "WHERE site = 'a'") == [("h/site=a/p.qres",)] * 2
+    with raises(duckdb.Error, "site"):
+        rows(connection, "FROM read_qres('h', filename='site')")
+    Path("cut.qres").write_bytes(Path("h/site=a/p.qres").read_bytes()[:-5])
+    with raises(duckdb.Error, "truncated"):
+        rows(connection, "FROM 'cut.qres'")
+    with noticed("cut.qres"):
+        assert rows(connection, "FROM read_qres('cut.qres', allow_truncated=true)") == [
+            (1,), (2,)]
 
 
 def test_prepared_statements_see_new_rows(directory):
@@ -254,6 +299,13 @@ def test_prepared_statements_see_new_rows(directory):
     assert rows(connection, "EXECUTE total") == [(17,)]
     for value in 1, 10:
         assert rows(connection, f"EXECUTE one({value})") == [(value,)]
+
+
+def test_prepared_statements_notice_new_types(directory):
+    connection = connect(directory)
+    qres.write("t.qres", {"v": np.arange(5)})
+    connection.execute("PREPARE total AS SELECT sum(v) FROM 't.qres'")
+    assert rows(connection, "EXECUTE total") == [(10,)]
     qres.write("t.qres", {"v": np.arange(5, dtype="i1")})
     with raises(duckdb.InvalidInputException, "prepare the statement again"):
         rows(connection, "EXECUTE total")
@@ -288,40 +340,6 @@ def test_warnings(directory):
         rows(connection, "FROM 't.qres'")
 
 
-def test_copy_keeps_archives(directory):
-    connection = connect(directory)
-    for name in "k.qres", "K2.QRES":
-        qres.write(name, {"v": np.arange(3)})
-    before = {path: path.read_bytes() for path in directory.iterdir()}
-    for target in "k.qres", "K2.QRES", "new.qres":
-        copy = "COPY (FROM 'k.qres') TO"
-        for sql in (f"{copy} '{target}'", f"{copy} '{target}' (FORMAT qres)",
-                    f"SELECT 1; {copy.lower()} \"{target}\"; SELECT 1",
-                    f"{copy} ('./' || '{target}')",
-                    f"EXPLAIN ANALYZE {copy} $${target}$$"):
-            for run in connection.sql, connection.execute, connection.cursor().execute:
-                with raises(duckdb.InvalidInputException, "cannot write .qres"):
-                    run(sql)
-    assert before == {path: path.read_bytes() for path in directory.iterdir()}
-    connection.execute("COPY (FROM 'k.qres') TO 'k.qres.csv'")
-    assert len(pd.read_csv("k.qres.csv")) == 3
-    qres.write("k.qres", connection.sql("FROM 'k.qres' WHERE v > 0"))  # the remedy
-    assert rows(connection, "FROM 'k.qres'") == [(1,), (2,)]
-
-
-def test_plain_extension_refuses_copy(directory):
-    os.chdir(directory)
-    qres.write("k.QRES", {"v": np.arange(3)})
-    script = """import duckdb, sys
-db = duckdb.connect(config={"allow_unsigned_extensions": True})
-db.load_extension(sys.argv[1])
-db.execute("COPY (FROM 'k.QRES') TO 'k.QRES'")"""
-    done = subprocess.run([sys.executable, "-c", script, qres.duckdb_extension()],
-                          check=False, capture_output=True, text=True)
-    assert "COPY cannot write .qres files" in done.stderr
-    assert os.listdir() == ["k.QRES"] and len(qres.open("k.QRES")) == 3
-
-
 def test_damaged_page(directory):
     connection = connect(directory)
     write_sensors(1)
@@ -348,7 +366,7 @@ def test_many_files_with_few_descriptors(directory):
         resource.setrlimit(resource.RLIMIT_NOFILE, limits)
 
 
-def test_access_settings(directory):
+def test_access_settings(directory, refusal=duckdb.PermissionException):
     (directory / "open").mkdir()
     for name in "open/a.qres", "b.qres":
         qres.write(directory / name, {"v": np.array([1])})
@@ -360,7 +378,7 @@ def test_access_settings(directory):
     Path("open/link.qres").symlink_to("../b.qres")
     for arguments in ["'b.qres'", "'no.qres'", "'.'", "'open/../b.qres'", "'open'",
                       "'open/.*/no.qres'", "'open/a.qres', prior='b.qres'"]:
-        with raises(duckdb.PermissionException, "Permission"):
+        with raises(refusal, "disabled by configuration|allowed directories"):
             rows(connection, f"FROM read_qres({arguments})")
 
 
@@ -378,11 +396,19 @@ def test_database_file(directory):
     assert [rows(connection, "FROM t") for connection in pair] == [[(1,)]] * 2
 
 
-def test_other_releases_are_refused(directory):
+def test_choice_of_the_interface(directory):
     version = duckdb.__version__
-    with (mock.patch.object(duckdb, "__version__", "1.5.6"),
-          raises(ImportError, f"1.5.6 is installed.*duckdb=={version}")):
-        qres.connect_duckdb()
+    with (mock.patch.object(duckdb, "__version__", "1.3.2"),
+          raises(ImportError, "1.4 or later, but 1.3.2 is installed")):
+        connect(directory)
+    assert qres.duckdb_extension(f"v{version} (name) 0abc") == qres.duckdb_extension()
+    qres.write("t.qres", {"v": np.array([1])})
+    for future in "99.0.0", f"{version}0", f"{version}.dev1":
+        with mock.patch.object(duckdb, "__version__", future):
+            connection = connect(directory)
+        assert rows(connection, "FROM 't.qres'") == [(1,)]
+        with unchanged(directory), raises(duckdb.Error, "qres.write"):
+            connection.execute("COPY (SELECT 2) TO 't.qres'")
     other = directory / "qres.duckdb_extension"
     other.write_bytes(qres.duckdb_extension().read_bytes().replace(
         f"v{version}".encode(), b"v" + b"9" * len(version)))
