@@ -49,6 +49,13 @@ foreach(script ${scripts})
   endif()
 endforeach()
 
+# 2.0.0 has another V2 interface than 2.0.1, as the next release will.
+foreach(version 1.4.5 1.5.6 2.0.0)
+  qres_test(python.duckdb_${version} GROUP python COMMAND ${tests}/with_duckdb.sh
+    ${venv} ${version} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
+  set_tests_properties(python.duckdb_${version} PROPERTIES FIXTURES_REQUIRED wheel)
+endforeach()
+
 qres_test(long.python LABELS long:python TIMEOUT 14400
   COMMAND ${tests}/run_long.sh ${venv} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
 set_tests_properties(long.python PROPERTIES FIXTURES_REQUIRED wheel)

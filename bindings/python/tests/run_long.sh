@@ -24,4 +24,7 @@ run test_scan_polars.py "$tree" "$qres"
 run test_dask.py "$tree" "$qres"
 export QRES_SEEDS=20
 run test_duckdb.py "$tree" "$qres"
+for version in 1.4.0 1.5.0 1.5.6 2.0.0; do
+    QRES_SEEDS=3 "$tests/with_duckdb.sh" "$venv" $version "$tree" "$qres" || status=$?
+done
 exit $status
