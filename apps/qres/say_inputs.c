@@ -39,7 +39,7 @@ static void say_conflict(struct column_conflict conflict, const char *fate) {
 
 /* Devices may well differ in their units and time zones. */
 void say_differences(struct watch_tables *all) {
-    struct dataset_schema schema = {0};
+    struct dataset_schema schema = {.finds_nulls = true};
     struct u32_array columns = {0};
     struct fault fault = {0};
     int result = QRES_OK;

@@ -63,7 +63,10 @@ struct dataset_schema {
     ARRAY(struct qres_logical) types;
     ARRAY(struct column_traits) traits;
     struct column_union distinct; /* names that one file has in two cases */
-    bool is_stale; /* such names were merged: clear it and add all again */
+    bool has_typed_table;
+    bool finds_nulls; /* in typed tables, which may require decoding them */
+    /* `distinct` or `finds_nulls` came too late: clear it and add all again. */
+    bool is_stale;
     bool is_fixed; /* by a preset */
     struct batch_schema strings;
 };

@@ -16,6 +16,7 @@
 #include "files_dates.h"
 #include "qres/hash.h"
 #include "recorded_names.h"
+#include "header_cache.h"
 
 #define DATASET_OPEN_MAX 8 /* file descriptors */
 /* Small files are read once and kept, in this fraction of memory_max. */
@@ -27,8 +28,9 @@ struct dataset_loader {
     struct qres_dataset *dataset;
     const struct qres_dataset_plan *plan;
     struct files_dates dates;
-    uint64_t cache_size; /* bytes that are left for small files */
-    bool is_muted;       /* the files have already given their notices */
+    struct header_cache header; /* of the latest text table */
+    uint64_t cache_size;        /* bytes that are left for small files */
+    bool is_muted;              /* the files have already given their notices */
     struct fault *fault;
 };
 
@@ -79,12 +81,15 @@ static uint32_t checksum_names(const struct qres_file *file, uint64_t count) {
     return checksum;
 }
 
-/* The caller closes the file, also after an error. */
+/* A scan has no `loader`. The caller closes the file, also after an error. */
 static struct qres_file *open_member(const struct qres_dataset *dataset,
                                      const struct dataset_file *own,
-                                     bool is_muted, struct fault *fault) {
+                                     const struct dataset_loader *loader,
+                                     struct fault *fault) {
+    static const struct header_cache none;
     const struct files_access access = {
-        own->input.context, dataset->files.count > 1 ? SMALL_FILE_SIZE_MAX : 0};
+        own->input.context, dataset->files.count > 1 ? SMALL_FILE_SIZE_MAX : 0,
+        loader != NULL ? &loader->header : &none};
     struct qres_options options = dataset->reporter.options;
     char absolute[2 * DATASET_PATH_SIZE];
     const char *path = own->path;
@@ -93,11 +98,11 @@ static struct qres_file *open_member(const struct qres_dataset *dataset,
     options.bytes = own->input.bytes;
     options.size = own->input.size;
     options.read = own->input.read;
-    if (is_muted) {
+    if (loader == NULL || loader->is_muted) {
         dataset_mute(&options);
     }
     /* The working directory may have changed since the dataset was opened. */
-    if ((dataset->info.paths != NULL || dataset->schema.is_fixed) &&
+    if ((loader == NULL || dataset->schema.is_fixed) &&
         dataset_is_local(&own->input) && path[0] != '/' &&
         dataset->directory[0] != '\0') {
         (void)snprintf(absolute, sizeof absolute, "%s/%s", dataset->directory,
@@ -123,7 +128,7 @@ static int reopen_dataset_file(const void *context, uint64_t index,
         *file = files_share(own->open);
         return QRES_OK;
     }
-    *file = open_member(dataset, own, true, fault);
+    *file = open_member(dataset, own, NULL, fault);
     RETURN_IF_ERROR(fault->result);
     if (checksum_names(*file, own->field_count) != own->names_checksum) {
         return fault_set(fault, QRES_E_DATA,
@@ -364,6 +369,8 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
         file->has_ambiguous_dates = files_dates_add(&loader->dates, file->open);
     }
     note_time_zone(dataset, file->open);
+    header_cache_update(&loader->header, &file->open->qres,
+                        &file->open->printer.meanings.known);
     file->is_text = file->open->is_foreign;
     file->field_count = file->open->info.field_count;
     file->names_checksum = checksum_names(file->open, file->field_count);
@@ -382,7 +389,7 @@ static int examine_files(struct dataset_loader *loader) {
         dataset->reporter.blamed = file->path;
         RETURN_IF_ERROR(
             progress_tell(&progress, i, dataset->files.count, fault));
-        file->open = open_member(dataset, file, loader->is_muted, fault);
+        file->open = open_member(dataset, file, loader, fault);
         if (fault->result == QRES_OK) {
             RETURN_IF_ERROR(examine_file(loader, i++));
         } else if (file->is_listed && dataset_is_local(&file->input) &&
@@ -449,6 +456,7 @@ static int build_table(struct dataset_loader *loader,
                        struct qres_error *date_warning) {
     struct qres_dataset *dataset = loader->dataset;
     struct dataset_schema *schema = &dataset->schema;
+    int result;
 
     do {
         if (!schema->is_fixed) {
@@ -457,7 +465,9 @@ static int build_table(struct dataset_loader *loader,
         memset(&loader->dates, 0, sizeof loader->dates);
         loader->cache_size =
             dataset->reporter.options.memory_max / DATASET_CACHE_SHARE;
-        RETURN_IF_ERROR(examine_files(loader));
+        result = examine_files(loader);
+        header_cache_free(&loader->header);
+        RETURN_IF_ERROR(result);
         loader->is_muted = true;
     } while (schema->is_stale);
     if (!schema->is_fixed) {

@@ -418,29 +418,31 @@ static int match_column(struct dataset_schema *schema, const char *text,
     return dataset_schema_append(schema, &field, NULL);
 }
 
-/* Whether the file would set or change the type of any column. */
-static bool affects_types(const struct dataset_schema *schema,
-                          const struct qres_file *file) {
-    for (uint32_t i = 0; i < file->info.field_count; i++) {
-        uint32_t at = scan_find_field(schema->fields.items, schema->names.count,
-                                      file->fields[i].name, i);
+static bool are_same_strings(const char *a, const char *b) {
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
 
-        if (at == schema->names.count || !schema->traits.items[at].has_type ||
-            schema->fields.items[at].kind != file->fields[i].kind ||
-            schema->types.items[at].type != file->types[i].type) {
-            return true;
-        }
-    }
-    return false;
+/* Whether a field would set or change the type of the column `at`. */
+static bool affects_type(const struct dataset_schema *schema, uint32_t at,
+                         const struct qres_file *file, uint32_t index) {
+    const struct qres_field *field = &file->fields[index];
+    const struct qres_logical *type = &file->types[index];
+
+    return at == COLUMN_NONE || !schema->traits.items[at].has_type ||
+           schema->fields.items[at].kind != field->kind ||
+           !are_same_strings(schema->fields.items[at].zone, field->zone) ||
+           !are_same_strings(schema->fields.items[at].unit, field->unit) ||
+           schema->types.items[at].type != type->type ||
+           schema->types.items[at].time_unit != type->time_unit ||
+           schema->types.items[at].scale != type->scale;
 }
 
 /* Only a first row group can lack statistics, and then it is decoded. */
 static int find_null_columns(struct qres_rows *rows, bool *is_null,
                              struct fault *fault) {
     const struct group_index *index = &rows->printer.index;
-    int result = files_directory(rows->file, &rows->job.directory, fault);
+    int result = QRES_OK;
 
-    memset(is_null, true, rows->columns.count * sizeof *is_null);
     for (size_t k = 0; k < index->places.count && result == QRES_OK; k++) {
         const struct qres_index_group *stored = &index->places.items[k].group;
         const struct qres_row_group group = {
@@ -453,35 +455,55 @@ static int find_null_columns(struct qres_rows *rows, bool *is_null,
         for (uint32_t i = 0; i < rows->columns.count && result == QRES_OK;
              i++) {
             const struct qres_buffer *marks = &rows->columns.of[i].marks;
+            bool *own = &is_null[rows->job.chosen[i]];
             struct qres_statistics statistics;
 
             if (decodes) {
-                is_null[i] = memchr(marks->data, 1, marks->size) == NULL;
-            } else if (is_null[i]) {
+                *own = memchr(marks->data, 1, marks->size) == NULL;
+            } else if (*own) {
                 result =
                     files_rows_statistics(rows, i, &group, &statistics, fault);
-                is_null[i] = !statistics.may_have_values;
+                *own = !statistics.may_have_values;
             }
         }
     }
     return result;
 }
 
+/* Examines only the columns whose type matters. */
+static int mark_null_columns(const struct dataset_schema *schema,
+                             const struct qres_file *file, bool *is_null,
+                             struct fault *fault) {
+    const struct qres_selection all = {0};
+    uint32_t chosen[QRES_COLUMNS_MAX];
+    struct qres_rows *rows = NULL;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        uint32_t at = column_union_find(
+            &schema->names, qres_cell_of(file->fields[i].name), NAMES_EXACT);
+
+        is_null[i] = affects_type(schema, at, file, i);
+        chosen[count] = i;
+        count += is_null[i];
+    }
+    if (count != 0 && files_rows_open_columns(file, &all, chosen, count, &rows,
+                                              fault) == QRES_OK) {
+        (void)fault_code(fault, find_null_columns(rows, is_null, fault));
+    }
+    qres_rows_close(rows);
+    return fault->result;
+}
+
 int dataset_schema_add(struct dataset_schema *schema,
                        const struct qres_file *file, bool is_alone,
                        struct u32_array *columns, struct fault *fault) {
     bool is_null[QRES_COLUMNS_MAX] = {false};
-    struct qres_rows *rows = NULL;
+    bool is_typed = file->printer.source.kind == SOURCE_TYPED;
 
-    if (!is_alone && !schema->is_fixed &&
-        file->printer.source.kind == SOURCE_TYPED &&
-        affects_types(schema, file) &&
-        files_rows_open(file, NULL, true, &rows, fault) == QRES_OK) {
-        (void)find_null_columns(rows, is_null, fault);
-    }
-    qres_rows_close(rows);
-    if (fault->result != QRES_OK) {
-        return fault->result;
+    schema->has_typed_table |= is_typed;
+    if (is_typed && schema->finds_nulls && !schema->is_stale) {
+        RETURN_IF_ERROR(mark_null_columns(schema, file, is_null, fault));
     }
     column_union_next_table(&schema->names);
     for (uint32_t i = 0; i < file->info.field_count; i++) {
@@ -507,9 +529,16 @@ int dataset_schema_add(struct dataset_schema *schema,
                 "differs only in case from \"%.80s\" in earlier files",
                 column.field->name);
         }
-        if (!schema->is_fixed) {
-            merge_column(column, i, is_null[i], is_alone);
+        if (schema->is_fixed) {
+            continue;
         }
+        /* As long as all files agree on the types, nulls change nothing. */
+        if (!schema->finds_nulls && schema->has_typed_table &&
+            column.traits->values != NULL &&
+            affects_type(schema, at, file, i)) {
+            schema->is_stale = schema->finds_nulls = true;
+        }
+        merge_column(column, i, is_null[i], is_alone);
     }
     return schema->strings.lacks_memory ? QRES_E_MEMORY : QRES_OK;
 }

@@ -132,7 +132,7 @@ static int take_schema(struct walk *walk, struct fault *fault) {
         table_encoding_settle(&walk->encoding);
     }
     if (result == QRES_OK && walk->known->schema_count == 1 &&
-        files_preamble_read(&own->preamble, &source, &walk->encoding) !=
+        files_preamble_read(&own->preamble, NULL, &source, &walk->encoding) !=
             QRES_OK) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }

@@ -21,6 +21,7 @@
 #define FILES_MEMORY_DEFAULT ((uint64_t)1 << 30)
 
 struct files_details;
+struct header_cache;
 
 struct qres_file {
     atomic_uint users;      /* the caller, rows and streams */
@@ -126,6 +127,7 @@ struct qres_file *files_open(const char *path,
 struct files_access {
     void *read_context;     /* replaces options->context for options->read */
     uint64_t load_size_max; /* a local file up to this size is read whole */
+    const struct header_cache *earlier; /* of the previous file; may be empty */
 };
 struct qres_file *files_open_member(const char *path,
                                     const struct qres_options *options,

@@ -399,8 +399,8 @@ static int infer_fields(struct qres_file *file, struct fault *fault) {
 
     if (places != NULL) {
         memset(places, 0xff, (count + 1) * sizeof *places); /* NO_TEXT */
-        result = files_preamble_read(&file->preamble, &printer->source,
-                                     &printer->encoding);
+        result = files_preamble_read(&file->preamble, &file->qres,
+                                     &printer->source, &printer->encoding);
     }
     if (result == QRES_OK && selection_has_recorded_times(printer) &&
         !lacks_formats(printer) && !NATIVE_ONLY(lacks_spans(printer))) {

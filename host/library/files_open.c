@@ -18,6 +18,7 @@
 #include "table_head.h"
 #include "threads.h"
 #include "unpacker.h"
+#include "header_cache.h"
 
 /* Bytes that an open file keeps besides its struct, as measured. */
 #define FILE_STATE_SIZE   16384
@@ -325,7 +326,9 @@ static int reinterpret(struct qres_file *file, struct fault *fault) {
     return result;
 }
 
-static int find_reader(struct qres_file *file, struct fault *fault) {
+static int find_reader(struct qres_file *file,
+                       const struct header_cache *earlier,
+                       struct fault *fault) {
     uint8_t magic[INPUT_PEEK_MAX];
     size_t got = 0;
     int result = input_peek(&file->in, magic, &got, fault);
@@ -333,6 +336,9 @@ static int find_reader(struct qres_file *file, struct fault *fault) {
         got >= QRES_MAGIC_SIZE && qres_magic_check(magic) != QRES_E_DATA;
     bool is_misplaced = false;
 
+    if (NATIVE_ONLY(earlier != NULL && is_qres && file->in.can_seek)) {
+        header_cache_attach(&file->in, earlier);
+    }
     file->in.encoding = file->hints.encoding;
     file->qres = file->in;
     if (result == QRES_OK && !is_qres &&
@@ -533,7 +539,8 @@ struct qres_file *files_open_member(const char *path,
         made->in.size <= access->load_size_max) {
         (void)load_small_file(made, fault);
     }
-    if (fault->result == QRES_OK && find_reader(made, fault) == QRES_OK &&
+    if (fault->result == QRES_OK &&
+        find_reader(made, access->earlier, fault) == QRES_OK &&
         made->is_converted) {
         /* Only the converted table is read from here on. */
         recorded_close(&made->in);
@@ -563,7 +570,7 @@ struct qres_file *files_open(const char *path,
     struct qres_file *made = files_begin(path, options, fault);
 
     if (fault->result == QRES_OK) {
-        (void)find_reader(made, fault);
+        (void)find_reader(made, NULL, fault);
     }
     return made;
 }

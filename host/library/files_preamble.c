@@ -14,6 +14,7 @@
 #include "native_only.h"
 #include "preamble_parts.h"
 #include "rewrite.h"
+#include "header_cache.h"
 
 struct preamble_source {
     struct qres_dialect dialect;
@@ -153,7 +154,7 @@ static int publish(struct files_preamble *preamble) {
     return result;
 }
 
-int files_preamble_read(struct files_preamble *preamble,
+int files_preamble_read(struct files_preamble *preamble, const struct input *in,
                         const struct source_format *source,
                         struct table_encoding *encoding) {
     struct preamble_source own = {.encoding = encoding};
@@ -164,7 +165,7 @@ int files_preamble_read(struct files_preamble *preamble,
     }
     /* Reading the rows reports a damaged dialect or rewrite. */
     result =
-        qres_dialect_unpack(&own.dialect, source->detail, source->detail_size);
+        input_dialect(in, &own.dialect, source->detail, source->detail_size);
     if (result == QRES_OK && source->rewrite != NULL) {
         result = qres_rewrite_unpack(&own.rewrite, source->rewrite,
                                      source->rewrite_size);

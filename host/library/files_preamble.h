@@ -21,7 +21,7 @@ struct files_preamble {
 };
 
 /* Fills a zeroed preamble; returns 0 or an error code. Free it in any case. */
-int files_preamble_read(struct files_preamble *preamble,
+int files_preamble_read(struct files_preamble *preamble, const struct input *in,
                         const struct source_format *source,
                         struct table_encoding *encoding);
 /* The unit of a column in the units row, or "". */

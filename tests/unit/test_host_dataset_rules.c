@@ -412,6 +412,56 @@ static void words_count_as_in_a_joined_file(void **state) {
     leave_scratch();
 }
 
+/* ---- shortcuts for small files ------------------------------------------ */
+
+static void a_shared_header_changes_no_value(void **state) {
+    static const char *const texts[] = {
+        "a,b\n0.30000000000000004,1.5\n1e-07,NA\n", "a,b\n3,NA\n1e+20,NA\n",
+        "a,b\n4,7\nNA,8\n", "c,a\nNA,0.5\nNA,\n",
+        "c,a\n9007199254740993,\n5,\n"};
+    struct qres_dataset *dataset;
+    char singly[TEXT_SIZE] = "";
+
+    enter_scratch(state);
+    for (char name[] = "0.qres"; name[0] < '5'; name[0]++) {
+        save(name, texts[name[0] - '0']);
+    }
+    dataset = open_path(".", 0);
+    expect_notice(NULL);
+    assert_int_equal(dataset->info.fields[2].kind, QRES_I64);
+    print_with_presets(dataset, (struct qres_dataset_plan){0}, NULL, singly);
+    assert_non_null(strstr(singly, "|4,7,-|-,8,-|0.5,-,-|"));
+    expect_rows(dataset, NULL, singly);
+    qres_dataset_close(dataset);
+    leave_scratch();
+}
+
+static void typed_nulls_decide_no_type(void **state) {
+    static const struct qres_field field = {.name = "v", .kind = QRES_TIME};
+    static const struct qres_plan plan = {.fields = &field, .field_count = 1};
+    static const int64_t value;
+    static const uint8_t absent;
+    const struct qres_cells cells = {&value, &absent, NULL};
+    struct qres_appender *appender;
+
+    enter_scratch(state);
+    must(qres_appender_open(&appender, "a.qres", &plan, NULL, &error));
+    must(qres_appender_push(appender, &cells, 1, &error));
+    must(qres_appender_finish(appender, &error));
+    qres_appender_close(appender);
+    save("b.qres", ONE);
+    for (unsigned is_last = 0; is_last < 2; is_last++) {
+        struct qres_dataset *dataset = open_path(".", 0);
+
+        expect_notice(NULL);
+        assert_int_equal(dataset->info.fields[0].kind, QRES_I64);
+        expect_rows(dataset, NULL, is_last ? "|1|-" : "|-|1");
+        qres_dataset_close(dataset);
+        (void)rename("a.qres", "c.qres");
+    }
+    leave_scratch();
+}
+
 /* ---- queries and inputs ------------------------------------------------- */
 
 static void keys_and_row_ranges_prune_files(void **state) {
@@ -552,6 +602,8 @@ int main(void) {
 
     ROWS_TABLE(&rows, files_form_the_table, rule_cases);
     ROWS_TABLE(&rows, words_count_as_in_a_joined_file, word_cases);
+    ROWS_TEST(&rows, a_shared_header_changes_no_value);
+    ROWS_TEST(&rows, typed_nulls_decide_no_type);
     ROWS_TEST(&rows, keys_and_row_ranges_prune_files);
     ROWS_TEST(&rows, a_text_that_grew_is_read_with_a_notice);
     ROWS_TEST(&rows, the_caller_lists_and_reads_files);

@@ -10,6 +10,7 @@
 
 #include "group_index.h"
 #include "meaning_counts.h"
+#include "header_cache.h"
 
 static int take_schema(struct file_meanings *meanings,
                        const struct file_reader *reader, struct fault *fault) {
@@ -52,6 +53,10 @@ int file_meanings_take(struct file_meanings *meanings,
         return QRES_OK;
     }
     qres_meanings_choose(&meanings->known, &meanings->table.group);
+    if (NATIVE_ONLY(header_cache_of(reader->in) != NULL)) {
+        qres_meanings_skip_reals(&meanings->known, &meanings->table.group,
+                                 &header_cache_of(reader->in)->is_real);
+    }
     result = table_restorer_group(&meanings->table, reader, chunk,
                                   meanings->known.wanted, &ignored);
     if (result != QRES_OK && result != QRES_E_MEMORY) {
@@ -122,6 +127,12 @@ int file_meanings_read(struct file_meanings *meanings, struct input *in,
         result = fault_memory(fault);
     }
     file_meanings_decide(meanings);
+    /* An open file keeps its meanings, but needs these cells no more. */
+    for (uint32_t i = 0; NATIVE_ONLY(i < meanings->count); i++) {
+        free(meanings->table.group.column[i].cells);
+        meanings->table.group.column[i].cells = NULL;
+        meanings->table.room = 0;
+    }
     group_index_free(&index);
     file_reader_close(&reader);
     input_seek(in, position);

@@ -13,6 +13,7 @@
 
 #include "native_only.h"
 #include "page_directory.h"
+#include "header_cache.h"
 
 #define STEP_SIZE ((size_t)1 << 16)
 #define STEP_MIN  ((size_t)1 << 12) /* opening a file needs only its head */
@@ -189,8 +190,8 @@ static int expand_schema(struct file_reader *reader) {
     }
     if (!has_names && (schema->note[1] & 2u) != 0) { /* it has a header row */
         qres_dialect_free(&reader->dialect);
-        result = qres_dialect_unpack(&reader->dialect, schema->note + 1,
-                                     schema->note_size - 1);
+        result = input_dialect(reader->in, &reader->dialect, schema->note + 1,
+                               schema->note_size - 1);
         for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
             size_t size;
 

@@ -15,6 +15,7 @@
 #include "rewrite.h"
 #include "text_layer.h"
 #include "utf8.h"
+#include "header_cache.h"
 
 #define FIELD_MAX ((size_t)1 << 22) /* longer ones are converted in parts */
 
@@ -99,11 +100,11 @@ static void survey_chunk(struct encoding_survey *survey,
 
 /* ---- the guess ---------------------------------------------------------- */
 
-static void survey_head(struct encoding_survey *survey,
+static void survey_head(struct encoding_survey *survey, const struct input *in,
                         const struct source_format *source) {
     struct qres_dialect dialect = {0};
 
-    if (qres_dialect_unpack(&dialect, source->detail, source->detail_size) ==
+    if (input_dialect(in, &dialect, source->detail, source->detail_size) ==
         QRES_OK) {
         encoding_survey_add(
             survey, (struct qres_cell){dialect.head.data, dialect.head.size});
@@ -272,7 +273,7 @@ static int open_encoding(struct table_encoding *encoding,
         encoding->search = SEARCHED_ENOUGH;
         return result;
     }
-    survey_head(&encoding->survey, source);
+    survey_head(&encoding->survey, reader->in, source);
     encoding->has_head_evidence =
         encoding->survey.utf8 + encoding->survey.legacy != 0;
     update_guess(encoding);

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "header_cache.h"
+
 static int read_dialect(struct table_restorer *table,
                         const struct file_reader *reader, struct fault *fault) {
     struct source_format source;
@@ -17,8 +19,8 @@ static int read_dialect(struct table_restorer *table,
         result = QRES_E_DATA;
     }
     if (result == QRES_OK) {
-        result = qres_dialect_unpack(&table->dialect, source.detail,
-                                     source.detail_size);
+        result = input_dialect(reader->in, &table->dialect, source.detail,
+                               source.detail_size);
     }
     if (result != QRES_OK) {
         return fault_at(fault, result, reader->schema_offset,

@@ -58,4 +58,12 @@ void qres_meaning_counts_decide(const struct qres_meaning_counts *counts,
                                 const struct qres_marks *marks,
                                 struct qres_meaning *meaning);
 
+/*
+ * meanings.c: after qres_meanings_choose, does without the numbers of columns
+ * that are known to have fractions, as it would in a later row group.
+ */
+void qres_meanings_skip_reals(struct qres_meanings *meanings,
+                              const struct qres_table_group *group,
+                              const struct qres_buffer *is_real);
+
 #endif

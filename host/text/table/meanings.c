@@ -411,6 +411,19 @@ void qres_meanings_choose(struct qres_meanings *meanings,
     }
 }
 
+void qres_meanings_skip_reals(struct qres_meanings *meanings,
+                              const struct qres_table_group *group,
+                              const struct qres_buffer *is_real) {
+    for (uint32_t i = 0; i < group->columns && i < is_real->size; i++) {
+        struct qres_meaning_counts counts = meanings->counts[i];
+
+        counts.count[COUNT_NUMBER] += is_real->data[i];
+        counts.count[COUNT_E] += is_real->data[i];
+        meanings->wanted[i] &=
+            is_wanted(&counts, &group->column[i].shape, true);
+    }
+}
+
 /* Readers return the members of malformed rows that are JSON objects. */
 static int note_objects(struct qres_meanings *meanings,
                         const struct qres_buffer *packed, uint32_t rows) {
