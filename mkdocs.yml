@@ -113,6 +113,7 @@ nav:
       - reference/errors.md
       - reference/data-types.md
       - reference/text-tables.md
+      - reference/datasets.md
       - reference/limits.md
       - reference/compatibility.md
       - reference/firmware-footprint.md
