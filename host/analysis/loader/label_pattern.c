@@ -1,7 +1,7 @@
 /*
  * label_pattern.c: how the labels of a table's rows alternate in time.
  *
- * Module: analysis/labels.
+ * Module: analysis/loader.
  */
 #include "label_pattern.h"
 

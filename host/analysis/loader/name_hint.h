@@ -1,7 +1,7 @@
 /*
  * name_hint.h: what the name of a column suggests about a long table.
  *
- * Module: analysis/labels.
+ * Module: analysis/loader.
  */
 #ifndef QRES_NAME_HINT_H
 #define QRES_NAME_HINT_H

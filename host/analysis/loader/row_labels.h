@@ -1,7 +1,7 @@
 /*
  * row_labels.h: the distinct labels in some columns, and the label of each row.
  *
- * Module: analysis/labels. In a long table, a label is the name of a sensor.
+ * Module: analysis/loader. In a long table, a label is the name of a sensor.
  */
 #ifndef QRES_ROW_LABELS_H
 #define QRES_ROW_LABELS_H

@@ -1,7 +1,7 @@
 /*
  * name_hint.c: what the name of a column suggests about a long table.
  *
- * Module: analysis/labels.
+ * Module: analysis/loader.
  */
 #include "name_hint.h"
 

@@ -1,7 +1,7 @@
 /*
  * row_order.c: the timestamps of a table's rows, and their order in time.
  *
- * Module: analysis/labels.
+ * Module: analysis/loader.
  */
 #include "row_order.h"
 

@@ -1,7 +1,7 @@
 /*
  * row_order.h: the timestamps of a table's rows, and their order in time.
  *
- * Module: analysis/labels.
+ * Module: analysis/loader.
  */
 #ifndef QRES_ROW_ORDER_H
 #define QRES_ROW_ORDER_H

@@ -1,7 +1,7 @@
 /*
  * row_labels.c: the distinct labels in some columns, and the label of each row.
  *
- * Module: analysis/labels.
+ * Module: analysis/loader.
  */
 #include "row_labels.h"
 

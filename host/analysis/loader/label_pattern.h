@@ -1,7 +1,7 @@
 /*
  * label_pattern.h: how the labels of a table's rows alternate in time.
  *
- * Module: analysis/labels. The pattern tells the sensor names of a long table
+ * Module: analysis/loader. The pattern tells the sensor names of a long table
  * from a status column in a wide one.
  */
 #ifndef QRES_LABEL_PATTERN_H
