@@ -73,18 +73,13 @@ static bool read_same_hour(const struct query_clock *clock,
     return true;
 }
 
-static bool is_far(const struct qres_moment *moment) {
-    return moment->clock_ns == QRES_MOMENT_FAR ||
-           moment->clock_ns == -QRES_MOMENT_FAR;
-}
-
 static void remember_hour(struct query_clock *clock, struct qres_cell cell,
                           const struct qres_moment *moment) {
     int64_t time_ns;
     size_t at = read_minutes(cell, &time_ns);
 
-    if (at != 0 && cell.size <= sizeof clock->text && !is_far(moment) &&
-        cell.text[MINUTE_AT - 1] == ':' &&
+    if (at != 0 && cell.size <= sizeof clock->text &&
+        !qres_moment_is_far(moment) && cell.text[MINUTE_AT - 1] == ':' &&
         memcmp(cell.text + MINUTE_AT - 3, "24", 2) != 0 &&
         (cell.text[10] == 'T' || cell.text[10] == ' ') && cell.text[4] == '-') {
         memcpy(clock->text, cell.text, cell.size);

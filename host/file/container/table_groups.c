@@ -63,6 +63,24 @@ int table_groups_read(struct table_groups *groups, size_t index,
                                 fault);
 }
 
+static int keep_first_group(struct table_groups *groups, size_t index) {
+    (void)groups;
+    (void)index;
+    return QRES_OK;
+}
+
+void table_groups_borrow(struct table_groups *groups,
+                         const struct qres_dialect *dialect,
+                         const struct qres_schema *names,
+                         const struct qres_table_group *first) {
+    groups->reader.schema = *names;
+    groups->table.dialect = *dialect;
+    groups->table.group = *first;
+    groups->column_count = dialect->columns;
+    groups->index.places.count = 1;
+    groups->load = keep_first_group;
+}
+
 void table_groups_close(struct table_groups *groups) {
     table_restorer_close(&groups->table);
     table_encoding_close(&groups->encoding);

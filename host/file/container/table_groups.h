@@ -27,6 +27,11 @@ struct table_groups {
 /* A file made from a table, else QRES_E_ARG. */
 int table_groups_open(struct table_groups *groups, const struct input *in,
                       const struct qres_prior *prior, struct fault *fault);
+/* Presents a first row group that is not in a file yet. Needs no closing. */
+void table_groups_borrow(struct table_groups *groups,
+                         const struct qres_dialect *dialect,
+                         const struct qres_schema *names,
+                         const struct qres_table_group *first);
 /* The shapes that hold for the group are in groups->table.group. */
 int table_groups_schema(struct table_groups *groups, size_t index,
                         struct fault *fault);

@@ -11,15 +11,17 @@
 
 #include "chunks.h"
 #include "column_list.h"
+#include "native_only.h"
 
 /* ---- names -------------------------------------------------------------- */
 
-int time_key_columns(struct time_key *key, const struct qres_schema *schema,
-                     uint32_t column_count, const char *names,
-                     struct fault *fault) {
+static int parse_time_columns(struct time_key *key,
+                              const struct qres_schema *schema,
+                              uint32_t column_count, const char *names,
+                              struct fault *fault) {
     struct column_list list = {names, column_count, NULL, schema};
 
-    key->count = 0;
+    memset(key, 0, sizeof *key);
     while (key->count < TIME_COLUMNS_MAX) {
         uint32_t column = column_list_next(&list);
 
@@ -36,6 +38,22 @@ int time_key_columns(struct time_key *key, const struct qres_schema *schema,
     }
     return fault_set(fault, QRES_E_ARG, "--time accepts at most %d columns",
                      TIME_COLUMNS_MAX);
+}
+
+int time_key_parse(struct time_key *key, const struct time_choice *choice,
+                   const struct qres_schema *schema, uint32_t column_count,
+                   struct fault *fault) {
+    if (NATIVE_ONLY(choice->columns != NULL)) {
+        RETURN_IF_ERROR(parse_time_columns(key, schema, column_count,
+                                           choice->columns, fault));
+    }
+    return !NATIVE_ONLY(choice->format != NULL) ||
+                   qres_moment_format(choice->format, key->format)
+               ? QRES_OK
+               : fault_set(fault, QRES_E_ARG,
+                           "invalid --time-format value '%.60s': expected a "
+                           "format such as %%d.%%m.%%Y %%H:%%M",
+                           choice->format);
 }
 
 void time_key_name(const struct time_key *key, const struct qres_schema *schema,

@@ -17,10 +17,13 @@ struct time_choice {
     uint8_t date_order; /* for ambiguous dates; see date_order.h */
 };
 
-/* The columns of --time; QRES_E_ARG if there is no such column. */
-int time_key_columns(struct time_key *key, const struct qres_schema *schema,
-                     uint32_t column_count, const char *names,
-                     struct fault *fault);
+/*
+ * Applies --time and --time-format to a key. Other columns also discard its
+ * format. QRES_E_ARG for an unknown column or an invalid format.
+ */
+int time_key_parse(struct time_key *key, const struct time_choice *choice,
+                   const struct qres_schema *schema, uint32_t column_count,
+                   struct fault *fault);
 /* "date, time" */
 void time_key_name(const struct time_key *key, const struct qres_schema *schema,
                    char *out, size_t size);

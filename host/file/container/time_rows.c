@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cell_form.h"
+#include "cell_text.h"
 #include "column_cells.h"
 #include "date_order.h"
 #include "layout_tracker.h"
@@ -24,26 +25,58 @@ static int write_nothing(void *context, const uint8_t *text, size_t size) {
     return QRES_OK;
 }
 
-/* Without spaces and quotes around it. */
-static struct qres_cell trim(struct qres_cell cell) {
-    while (cell.size != 0 && (cell.text[0] == ' ' || cell.text[0] == '"')) {
-        cell.text++;
-        cell.size--;
+bool time_key_has(const struct time_key *key, uint32_t column) {
+    for (uint32_t i = 0; i < key->count; i++) {
+        if (key->columns[i] == column) {
+            return true;
+        }
     }
-    while (cell.size != 0 && (cell.text[cell.size - 1] == ' ' ||
-                              cell.text[cell.size - 1] == '"')) {
-        cell.size--;
-    }
-    return cell;
+    return false;
 }
 
-bool time_is_missing(struct qres_cell cell) {
-    return qres_survey_is_absent(trim(cell));
+struct qres_cell time_cell_trim(struct qres_cell cell) {
+    return qres_cell_trim(cell, " \"", " \"");
+}
+
+enum time_state time_cells_read(const char *format,
+                                const struct qres_cell *cells, uint32_t count,
+                                bool is_strict, struct qres_moment *moment,
+                                uint64_t *fallback_count) {
+    uint8_t text[TIME_COLUMNS_MAX * (TIME_CELL_MAX + 1)];
+    struct qres_cell whole = {text, 0};
+
+    for (uint32_t i = 0; i < count; i++) {
+        struct qres_cell cell = cells[i];
+
+        if (cell.size > TIME_CELL_MAX) {
+            return TIME_OTHER;
+        }
+        if (qres_survey_is_absent(cell)) {
+            return TIME_MISSING;
+        }
+        if (i != 0) {
+            text[whole.size++] = ' ';
+        } else if (count == 2 && cell.size >= 19 &&
+                   memcmp(cell.text + 10, "T00:00:00", 9) == 0) {
+            cell.size = 10; /* programs append a date as its midnight */
+        }
+        memcpy(text + whole.size, cell.text, cell.size);
+        whole.size += cell.size;
+    }
+    if (qres_moment_read(format, whole, moment)) {
+        return TIME_KNOWN;
+    }
+    if (qres_moment_read_iso(whole, moment) ||
+        (!is_strict && qres_moment_read_related(format, whole, moment))) {
+        ++*fallback_count;
+        return TIME_KNOWN;
+    }
+    return TIME_OTHER;
 }
 
 static void keep_piece(struct time_rows *rows, uint32_t column,
                        struct qres_cell cell) {
-    cell = trim(cell);
+    cell = time_cell_trim(cell);
     for (uint32_t i = 0; i < rows->key.count; i++) {
         if (rows->key.columns[i] == column) {
             struct time_piece *piece = &rows->pieces[i];
@@ -56,52 +89,23 @@ static void keep_piece(struct time_rows *rows, uint32_t column,
     }
 }
 
-/* Programs append a date as a timestamp at midnight. */
-static size_t date_size(const struct time_piece *piece) {
-    return piece->size >= 19 && memcmp(piece->text + 10, "T00:00:00", 9) == 0
-               ? 10
-               : piece->size;
-}
-
 /* All texts of a row are there. */
 static enum time_state join_row(struct time_rows *rows,
                                 struct qres_moment *moment) {
-    uint8_t text[TIME_COLUMNS_MAX * (TIME_CELL_MAX + 1)];
-    struct qres_cell whole = {text, 0};
+    struct qres_cell cells[TIME_COLUMNS_MAX] = {{0}};
+    enum time_state state;
 
     for (uint32_t i = 0; i < rows->key.count; i++) {
-        const struct time_piece *piece = &rows->pieces[i];
-        struct qres_cell cell = {piece->text, piece->size};
-
-        if (piece->size > TIME_CELL_MAX) {
-            return TIME_OTHER;
-        }
-        if (qres_survey_is_absent(cell)) {
-            return TIME_MISSING;
-        }
-        if (i != 0) {
-            text[whole.size++] = ' ';
-        }
-        if (i == 0 && rows->key.count == 2) {
-            cell.size = date_size(piece);
-        }
-        memcpy(text + whole.size, cell.text, cell.size);
-        whole.size += cell.size;
+        cells[i] =
+            (struct qres_cell){rows->pieces[i].text, rows->pieces[i].size};
     }
-    if (qres_moment_read(rows->key.format, whole, moment)) {
-        return TIME_KNOWN;
-    }
-    /* Rows that were appended may be written otherwise. */
-    if (qres_moment_read_iso(whole, moment) ||
-        (!rows->is_strict &&
-         qres_moment_read_related(rows->key.format, whole, moment))) {
-        rows->fallback_count++;
-        return TIME_KNOWN;
-    }
-    if (rows->unread.size == 0 && memchr(text, ':', whole.size) != NULL) {
+    state = time_cells_read(rows->key.format, cells, rows->key.count,
+                            rows->is_strict, moment, &rows->fallback_count);
+    if (state == TIME_OTHER && rows->unread.size == 0 &&
+        cells[0].size <= TIME_CELL_MAX && qres_cell_has(cells[0], ':')) {
         rows->unread = rows->pieces[0];
     }
-    return TIME_OTHER;
+    return state;
 }
 
 /*

@@ -18,6 +18,8 @@ struct time_key {
     char format[QRES_MOMENT_FORMAT_SIZE];
 };
 
+bool time_key_has(const struct time_key *key, uint32_t column);
+
 enum time_state {
     TIME_KNOWN,
     TIME_MISSING, /* an empty cell, NA ... */
@@ -25,6 +27,18 @@ enum time_state {
     TIME_ODD,     /* a row without the table's columns */
     TIME_BLANK    /* a line with nothing in it */
 };
+
+/*
+ * Parses the timestamp that is spread over `count` trimmed cells. A text that
+ * does not match `format` may be ISO 8601 or, unless `is_strict`, in a related
+ * format; it then adds to `*fallback_count`.
+ */
+enum time_state time_cells_read(const char *format,
+                                const struct qres_cell *cells, uint32_t count,
+                                bool is_strict, struct qres_moment *moment,
+                                uint64_t *fallback_count);
+/* Removes the spaces and quotes around a cell. */
+struct qres_cell time_cell_trim(struct qres_cell cell);
 
 struct time_piece {
     uint8_t text[TIME_CELL_MAX + 1];
@@ -66,8 +80,5 @@ int time_rows_open(struct time_rows *rows, const struct qres_dialect *dialect,
 int time_rows_read(struct time_rows *rows,
                    const struct qres_table_group *group);
 void time_rows_close(struct time_rows *rows);
-
-/* "NA", "null", nothing ... */
-bool time_is_missing(struct qres_cell cell);
 
 #endif

@@ -10,7 +10,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "native_only.h"
 #include "time_guess.h"
 #include "time_numbers.h"
 #include "time_trial.h"
@@ -450,19 +449,10 @@ static int read_wish(struct time_key *key, const struct table_groups *groups,
                 "corrupt META chunk: the timestamp column does not exist");
         }
     }
-    if (result == QRES_OK && NATIVE_ONLY(choice->columns != NULL)) {
-        key->format[0] = '\0';
-        result = time_key_columns(key, &groups->reader.schema,
-                                  groups->column_count, choice->columns, fault);
-    }
-    if (result == QRES_OK && NATIVE_ONLY(choice->format != NULL) &&
-        !qres_moment_format(choice->format, key->format)) {
-        result = fault_set(fault, QRES_E_ARG,
-                           "invalid --time-format value '%.60s': expected a "
-                           "format such as %%d.%%m.%%Y %%H:%%M",
-                           choice->format);
-    }
-    return result;
+    return result == QRES_OK
+               ? time_key_parse(key, choice, &groups->reader.schema,
+                                groups->column_count, fault)
+               : result;
 }
 
 static int guess_from(struct time_columns *times, struct table_groups *groups,
@@ -510,6 +500,37 @@ int time_columns_find(struct time_columns *times, struct table_groups *groups,
     }
     time_columns_follow(times, choice->date_order);
     return result;
+}
+
+int time_choice_check(const struct time_choice *choice, struct time_key *key,
+                      const struct qres_schema *schema,
+                      const struct qres_dialect *dialect,
+                      const struct qres_table_group *group,
+                      struct fault *fault) {
+    struct table_groups groups = {0};
+    struct time_columns times;
+    char name[COLUMN_NAME_SIZE];
+
+    memset(key, 0, sizeof *key);
+    RETURN_IF_ERROR(
+        time_key_parse(key, choice, schema, dialect->columns, fault));
+    if (choice->format == NULL) {
+        return QRES_OK;
+    }
+    table_groups_borrow(&groups, dialect, schema, group);
+    RETURN_IF_ERROR(time_columns_guess(&times, &groups, key, fault));
+    if (times.key.count == 0) {
+        time_key_name(key, schema, name, sizeof name);
+        return fault_set(
+            fault, QRES_E_ARG,
+            "--time-format: no cell in %s%.53s matches %s; correct the "
+            "format, or choose another column with --time",
+            key->count != 0 ? "column " : "any column", name, key->format);
+    }
+    if (key->count != 0) {
+        *key = times.key; /* with the unit of a Unix time */
+    }
+    return QRES_OK;
 }
 
 /* ---- the format of each column ------------------------------------------ */

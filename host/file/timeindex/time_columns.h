@@ -50,6 +50,16 @@ int time_columns_settle(struct time_columns *times, struct table_groups *groups,
                         struct fault *fault);
 
 /*
+ * Turns the choice into the key that a new file stores. QRES_E_ARG also if no
+ * cell of the first row group matches the format, while the original exists.
+ */
+int time_choice_check(const struct time_choice *choice, struct time_key *key,
+                      const struct qres_schema *schema,
+                      const struct qres_dialect *dialect,
+                      const struct qres_table_group *group,
+                      struct fault *fault);
+
+/*
  * The time format of a column, or "", as far as it follows from the time key
  * and from `kind`, the column's shape in the first row group. Returns false if
  * it does not follow and time_columns_format has to find it.

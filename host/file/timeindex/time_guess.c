@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #include "column_cells.h"
+#include "survey.h"
 #include "time_trial.h"
 
 static void note_clock_number(struct time_guess *guess, struct qres_cell cell) {
@@ -47,7 +48,7 @@ static int look_at_cell(void *context, uint32_t row, uint32_t column,
     guess = &texts->guesses[column];
     if (guess->tries >= TIME_TRIES ||
         (guess->count != 0 && row >= TIME_TRIES / 2 && row % step != 0) ||
-        time_is_missing(cell)) {
+        qres_survey_is_absent(time_cell_trim(cell))) {
         return QRES_OK;
     }
     note_clock_number(guess, cell);

@@ -67,15 +67,6 @@ bool time_numbers_is_guess(unsigned rank) {
     return rank == RANK_FIRST_COLUMN || rank == RANK_OTHER_COLUMN;
 }
 
-static bool is_in_key(const struct time_key *key, uint32_t column) {
-    for (uint32_t i = 0; i < key->count; i++) {
-        if (key->columns[i] == column) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void time_numbers_settle(const struct time_columns *times,
                          const struct qres_dialect *dialect,
                          struct file_meanings *meanings,
@@ -83,7 +74,7 @@ void time_numbers_settle(const struct time_columns *times,
     for (uint32_t i = 0; i < meanings->count; i++) {
         struct qres_meaning *meaning = &meanings->known.of[i];
 
-        if (is_in_key(&times->key, i) || NATIVE_ONLY(meaning->is_declared)) {
+        if (time_key_has(&times->key, i) || NATIVE_ONLY(meaning->is_declared)) {
             continue;
         }
         if (meaning->epoch &&

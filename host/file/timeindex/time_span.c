@@ -42,12 +42,6 @@ bool time_span_place(struct time_span *span, const struct time_key *key,
            read_number(shape, place->high, key->format, &span->last);
 }
 
-/* 9999-12-31 stands for no end. */
-static bool is_far(const struct qres_moment *moment) {
-    return moment->clock_ns == QRES_MOMENT_FAR ||
-           moment->clock_ns == -QRES_MOMENT_FAR;
-}
-
 static void widen(struct time_span *span, const struct qres_moment *first,
                   const struct qres_moment *last) {
     if (span->known == 0 ||
@@ -63,7 +57,7 @@ static void widen(struct time_span *span, const struct qres_moment *first,
 
 void time_span_include(struct time_span *span,
                        const struct qres_moment *moment) {
-    if (is_far(moment)) {
+    if (qres_moment_is_far(moment)) {
         span->far++;
     } else {
         widen(span, moment, moment);
@@ -77,7 +71,7 @@ static bool add_place(struct time_span *span, const struct time_key *key,
     struct time_span own;
 
     if (key->count != 1 || !time_span_place(&own, key, shape, place) ||
-        is_far(&own.first) || is_far(&own.last)) {
+        qres_moment_is_far(&own.first) || qres_moment_is_far(&own.last)) {
         return false;
     }
     widen(span, &own.first, &own.last);

@@ -8,10 +8,6 @@
 #include <string.h>
 
 #include "batch_text.h"
-#include "date_order.h"
-#include "native_only.h"
-
-#define KEY_TEXT_SIZE (TIME_COLUMNS_MAX * (BATCH_TEXT_SIZE + 1))
 
 int typed_times_choose(struct typed_times *times,
                        const struct typed_table *table,
@@ -21,23 +17,11 @@ int typed_times_choose(struct typed_times *times,
     static const char iso[] = "%Y-%m-%dT%H:%M:%S";
     const struct batch_schema *schema = &table->schema;
     struct time_key *key = &times->key;
-    int result = QRES_OK;
 
-    if (NATIVE_ONLY(choice->columns != NULL)) {
-        result =
-            time_key_columns(key, names, schema->count, choice->columns, fault);
-    } else {
-        *key = *noted;
-    }
+    *key = *noted;
+    RETURN_IF_ERROR(time_key_parse(key, choice, names, schema->count, fault));
     for (uint32_t i = 0; i < key->count; i++) {
         key->count = key->columns[i] < schema->count ? key->count : 0;
-    }
-    if (result == QRES_OK && NATIVE_ONLY(choice->format != NULL) &&
-        !qres_moment_format(choice->format, key->format)) {
-        result = fault_set(fault, QRES_E_ARG,
-                           "invalid --time-format value '%.60s': expected a "
-                           "format such as %%d.%%m.%%Y %%H:%%M",
-                           choice->format);
     }
     times->is_given = key->count != 0 || key->format[0] != '\0';
     for (uint32_t i = 0; i < schema->count && key->count == 0; i++) {
@@ -49,7 +33,7 @@ int typed_times_choose(struct typed_times *times,
     if (times->is_timestamp) {
         memcpy(key->format, iso, sizeof iso);
     }
-    return result;
+    return QRES_OK;
 }
 
 int typed_times_read(struct typed_times *times, struct typed_table *table,
@@ -60,7 +44,8 @@ int typed_times_read(struct typed_times *times, struct typed_table *table,
         uint32_t column = times->key.columns[i];
         struct batch_column *values = &times->columns[i];
 
-        result = batch_column_reset(values, table->schema.fields[column].kind);
+        times->types[i] = batch_schema_type(&table->schema, column);
+        result = batch_column_reset(values, times->types[i].kind);
         if (result == QRES_OK) {
             result =
                 typed_table_read(table, reader, column, NULL, values, fault);
@@ -70,34 +55,6 @@ int typed_times_read(struct typed_times *times, struct typed_table *table,
         }
     }
     return fault_code(fault, result);
-}
-
-/* The key's values with spaces between them; empty if one is null. */
-static struct qres_cell key_text(const struct typed_times *times,
-                                 const struct typed_table *table, uint32_t row,
-                                 char out[KEY_TEXT_SIZE]) {
-    size_t used = 0;
-
-    for (uint32_t i = 0; i < times->key.count; i++) {
-        struct batch_type type =
-            batch_schema_type(&table->schema, times->key.columns[i]);
-        struct batch_value value = batch_value_at(&type, &times->cells[i], row);
-
-        if (value.form == BATCH_NULL) {
-            return (struct qres_cell){NULL, 0};
-        }
-        if (value.form == BATCH_TEXT) {
-            size_t size = value.text.size < BATCH_TEXT_SIZE ? value.text.size
-                                                            : BATCH_TEXT_SIZE;
-
-            memcpy(out + used, value.text.text, size);
-            used += size;
-        } else {
-            used += batch_text_write(&type, &value, 0, out + used);
-        }
-        out[used++] = ' ';
-    }
-    return (struct qres_cell){(const uint8_t *)out, used - (used != 0)};
 }
 
 static struct qres_moment moment_of(const struct batch_type *type,
@@ -115,24 +72,42 @@ static struct qres_moment moment_of(const struct batch_type *type,
     return moment;
 }
 
+enum time_state typed_cells_time(const char *format,
+                                 const struct batch_type *types,
+                                 const struct qres_cells *cells, uint32_t count,
+                                 size_t row, struct qres_moment *moment) {
+    char printed[TIME_COLUMNS_MAX][BATCH_TEXT_SIZE];
+    struct qres_cell texts[TIME_COLUMNS_MAX];
+    uint64_t fallback_count = 0;
+    uint32_t i = 0;
+
+    do {
+        struct batch_value value = batch_value_at(&types[i], &cells[i], row);
+
+        if (value.form == BATCH_NULL) {
+            return TIME_MISSING;
+        }
+        if (count == 1 && batch_is_time(types->kind)) {
+            *moment = moment_of(types, value.integer);
+            return TIME_KNOWN;
+        }
+        texts[i] = value.form == BATCH_TEXT
+                       ? time_cell_trim(value.text)
+                       : (struct qres_cell){(const uint8_t *)printed[i],
+                                            batch_text_write(&types[i], &value,
+                                                             0, printed[i])};
+    } while (++i < count);
+    return time_cells_read(format, texts, count, false, moment,
+                           &fallback_count);
+}
+
 uint8_t typed_times_at(const struct typed_times *times,
                        const struct typed_table *table, const char *format,
                        uint32_t row, struct qres_moment *moment) {
-    char room[KEY_TEXT_SIZE];
-    struct qres_cell text;
-
-    if (times->is_timestamp) {
-        struct batch_type type =
-            batch_schema_type(&table->schema, times->key.columns[0]);
-        struct batch_value value = batch_value_at(&type, &times->cells[0], row);
-
-        *moment = moment_of(&type, value.integer);
-        return value.form != BATCH_NULL ? TIME_KNOWN : TIME_MISSING;
-    }
-    text = key_text(times, table, row, room);
-    return text.size == 0                                ? TIME_MISSING
-           : qres_moment_read_cell(format, text, moment) ? TIME_KNOWN
-                                                         : TIME_OTHER;
+    return row < table->rows
+               ? (uint8_t)typed_cells_time(format, times->types, times->cells,
+                                           times->key.count, row, moment)
+               : TIME_MISSING;
 }
 
 bool typed_times_range(const struct typed_times *times,

@@ -16,7 +16,17 @@ struct typed_times {
     bool is_given;       /* by the user or by the file */
     struct batch_column columns[TIME_COLUMNS_MAX];
     struct qres_cells cells[TIME_COLUMNS_MAX];
+    struct batch_type types[TIME_COLUMNS_MAX];
 };
+
+/*
+ * The time of a row of any `count` typed columns. All but a single column of
+ * timestamps are printed, and parsed by `format`.
+ */
+enum time_state typed_cells_time(const char *format,
+                                 const struct batch_type *types,
+                                 const struct qres_cells *cells, uint32_t count,
+                                 size_t row, struct qres_moment *moment);
 
 /*
  * Takes the key from the user's choice, from the file's note of times (`noted`)

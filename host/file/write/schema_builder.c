@@ -35,12 +35,6 @@ static void close_on_error(struct schema_builder *builder, int result) {
 
 /* ---- time formats ------------------------------------------------------- */
 
-static int keep_first_group(struct table_groups *groups, size_t index) {
-    (void)groups;
-    (void)index;
-    return QRES_OK;
-}
-
 /* One step for the formats of all columns: guessing, or else settling. */
 static int find_column_formats(struct schema_builder *builder, bool settles) {
     struct schema_record *record = &builder->record;
@@ -157,12 +151,7 @@ void schema_builder_begin(struct schema_builder *builder,
                      ? schema_record_open(&builder->record, dialect->columns)
                      : QRES_E_ARG;
 
-    groups->reader.schema = *names;
-    groups->table.dialect = *dialect;
-    groups->table.group = *first;
-    groups->column_count = dialect->columns;
-    groups->index.places.count = 1;
-    groups->load = keep_first_group;
+    table_groups_borrow(groups, dialect, names, first);
     if (result == QRES_OK) {
         result = qres_meanings_open(&builder->meanings, dialect);
     }

@@ -19,7 +19,6 @@
 #include "table_ahead.h"
 #include "table_check.h"
 #include "table_names.h"
-#include "time_choice.h"
 #include "time_warning.h"
 
 /* Text that does not repeat gets a little longer when coded. */

@@ -41,24 +41,6 @@ static uint32_t choose_group_rows(const struct typed_packer *packer) {
     return (uint32_t)(rows < most ? rows : most);
 }
 
-static int choose_noted_time(struct typed_packer *packer,
-                             const struct qres_schema *names,
-                             struct fault *fault) {
-    const struct time_choice *choice = &packer->job.time;
-
-    if (choice->format != NULL &&
-        !qres_moment_format(choice->format, packer->time.format)) {
-        return fault_set(fault, QRES_E_ARG,
-                         "invalid --time-format value '%.60s': expected a "
-                         "format such as %%d.%%m.%%Y %%H:%%M",
-                         choice->format);
-    }
-    return choice->columns != NULL
-               ? time_key_columns(&packer->time, names, names->column_count,
-                                  choice->columns, fault)
-               : QRES_OK;
-}
-
 int typed_packer_open(struct typed_packer *packer, const struct pack_job *job,
                       const struct batch_schema *schema, struct fault *fault) {
     struct qres_schema names = {.column_count = schema->count};
@@ -89,7 +71,8 @@ int typed_packer_open(struct typed_packer *packer, const struct pack_job *job,
     packer->group_rows = choose_group_rows(packer);
     names.columns = packer->columns;
     result = bounds_read(&packer->bounds, &job->choice, &names, fault);
-    return result == QRES_OK ? choose_noted_time(packer, &names, fault)
+    return result == QRES_OK ? time_key_parse(&packer->time, &job->time, &names,
+                                              schema->count, fault)
                              : result;
 }
 

@@ -530,8 +530,7 @@ bool qres_moment_take(const char *format, struct qres_cell cell,
 
 int64_t qres_moment_utc(const struct qres_moment *moment) {
     /* Other times than far ones are two days from the ends. */
-    return moment->clock_ns == QRES_MOMENT_FAR ||
-                   moment->clock_ns == -QRES_MOMENT_FAR
+    return qres_moment_is_far(moment)
                ? moment->clock_ns
                : moment->clock_ns - moment->offset_s * SECOND_NS;
 }

@@ -66,6 +66,11 @@ bool qres_moment_take(const char *format, struct qres_cell cell,
 size_t qres_moment_guess(struct qres_cell cell,
                          char (*formats)[QRES_MOMENT_FORMAT_SIZE], size_t most);
 
+static inline bool qres_moment_is_far(const struct qres_moment *moment) {
+    return moment->clock_ns == QRES_MOMENT_FAR ||
+           moment->clock_ns == -QRES_MOMENT_FAR;
+}
+
 /* The instant; without a zone as if the clock showed UTC. */
 int64_t qres_moment_utc(const struct qres_moment *moment);
 
