@@ -14,17 +14,22 @@ struct input_choice choice_of_input(const struct options *options) {
                                  options->encoding};
 }
 
-struct qres_options choice_of_reading(const struct options *options) {
+struct qres_options choice_of_table(const struct options *options) {
     return (struct qres_options){.time = options->time,
                                  .time_format = options->time_format,
-                                 .hints = &options->hints,
-                                 .notice =
-                                     options->quiet ? NULL : say_unconverted};
+                                 .hints = &options->hints};
+}
+
+struct qres_options choice_of_reading(const struct options *options) {
+    struct qres_options reading = choice_of_table(options);
+
+    reading.notice = options->quiet ? NULL : say_unconverted;
+    return reading;
 }
 
 struct sample_choice choice_of_samples(const struct options *options) {
     return (struct sample_choice){options->type, options->channels,
-                                  options->view, choice_of_reading(options)};
+                                  options->view, choice_of_table(options)};
 }
 
 struct packet_choice choice_of_packets(const struct options *options) {

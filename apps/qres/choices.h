@@ -16,6 +16,8 @@
 /* How the input is read: for compressing it, and for the file library. */
 struct input_choice choice_of_input(const struct options *options);
 struct qres_options choice_of_reading(const struct options *options);
+/* The same without notices. */
+struct qres_options choice_of_table(const struct options *options);
 struct sample_choice choice_of_samples(const struct options *options);
 struct packet_choice choice_of_packets(const struct options *options);
 struct telemetry_choice choice_of_telemetry(const struct options *options);

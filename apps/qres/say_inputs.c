@@ -48,7 +48,7 @@ void say_differences(struct watch_tables *all) {
         return;
     }
     for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
-        result = dataset_schema_add(&schema, all->tables[i].file, false,
+        result = dataset_schema_add(&schema, all->tables[i].data.file, false,
                                     &columns, &fault);
     }
     for (size_t i = 0; i < schema.traits.count; i++) {

@@ -47,10 +47,6 @@ char files_text_decimal_mark(const struct qres_file *file, uint32_t field) {
     return meaning != NULL && meaning->comma ? ',' : '.';
 }
 
-const struct input *files_text_source(const struct qres_file *file) {
-    return &file->in;
-}
-
 /* ---- warnings about the character encoding ------------------------------ */
 
 /* Callers of the library know the option without its dashes. */

@@ -18,7 +18,5 @@ struct time_key files_text_times(const struct qres_file *file);
 char files_text_delimiter(const struct qres_file *file);
 /* By default a point. */
 char files_text_decimal_mark(const struct qres_file *file, uint32_t field);
-/* The file that was opened, whose permissions a derived file inherits. */
-const struct input *files_text_source(const struct qres_file *file);
 
 #endif

@@ -134,7 +134,8 @@ static enum exit_code report_scan(struct anomaly_scan *scan,
         say("%s", layout);
     }
     for (size_t i = 0; !options->quiet && i < scan->tables.count; i++) {
-        say_encoding(scan->tables.tables[i].file, scan->tables.tables[i].path);
+        say_encoding(scan->tables.tables[i].data.file,
+                     scan->tables.tables[i].path);
     }
     if (options->svg != NULL && strcmp(options->svg, "-") == 0) {
         return EXIT_CODE_DONE;

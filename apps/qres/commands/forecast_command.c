@@ -10,6 +10,7 @@
 
 #include "archive.h"
 #include "archive_paths.h"
+#include "choices.h"
 #include "databases.h"
 #include "forecast_report.h"
 #include "options.h"
@@ -104,9 +105,7 @@ static enum exit_code forecast(const struct options *options, const char *state,
         .state = is_file(state, name) ? NULL : state,
         .source = strcmp(name, "-") == 0 ? "/dev/stdin" : name,
         .column = options->column,
-        .time = options->time,
-        .time_format = options->time_format,
-        .hints = &options->hints,
+        .reading = choice_of_table(options),
         .now_s = wall_clock_s()};
     struct fault fault = {0};
     int result = forecast_report_make(

@@ -15,9 +15,9 @@
 #ifdef QRES_HAVE_SODIUM
 
 #include "learned_step.h"
-#include "number_list.h"
 #include "proof_file.h"
 #include "transition.h"
+#include "vector_file.h"
 
 #define UNIT   65536.0  /* of Q16.16 */
 #define ANYONE "anyone" /* who gives no name */
@@ -41,8 +41,8 @@ static int read_weights(const char *path, int32_t *weights, uint32_t *count,
                         struct fault *fault) {
     double numbers[NORM_DIMENSION_MAX];
     size_t size;
-    int result =
-        number_list_read(path, numbers, NORM_DIMENSION_MAX, &size, fault);
+    int result = number_list_read(path, false, numbers, NORM_DIMENSION_MAX,
+                                  &size, fault);
 
     *count = (uint32_t)size;
     for (size_t i = 0; result == QRES_OK && i < size; i++) {
@@ -163,7 +163,7 @@ static int learn(struct step *step, struct proof_secret *opening,
     int64_t *samples = malloc(READINGS_MAX * sizeof *samples);
     int result = numbers == NULL || samples == NULL
                      ? fault_set(fault, QRES_E_MEMORY, "out of memory")
-                     : number_list_read(step->options->readings, numbers,
+                     : number_list_read(step->options->readings, false, numbers,
                                         READINGS_MAX, &learned.count, fault);
 
     for (size_t i = 0; result == QRES_OK && i < learned.count; i++) {

@@ -12,10 +12,10 @@
 #include "http_client.h"
 #include "json_look.h"
 #include "json_writer.h"
-#include "number_list.h"
 #include "qres/trust.h"
 #include "secret_file.h"
 #include "swarm_actions.h"
+#include "vector_file.h"
 #include "wall_clock.h"
 
 #define URL_DEFAULT   "http://localhost:7380"
@@ -278,8 +278,8 @@ enum exit_code run_swarm_average(const struct options *options) {
             "invalid --error value '%s': expected a finite number, 0 or more",
             options->error);
     }
-    if (number_list_read_weights(path, weights, QRES_LENGTH_MAX, &count,
-                                 &fault) != QRES_OK) {
+    if (number_list_read(path, true, weights, QRES_LENGTH_MAX, &count,
+                         &fault) != QRES_OK) {
         return fault_say(&fault,
                          strcmp(path, "-") == 0 ? "standard input" : path);
     }

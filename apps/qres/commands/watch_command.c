@@ -122,7 +122,7 @@ static void say_reading(const struct watch_tables *all) {
         const struct watch_table *table = &all->tables[i];
         size_t timeless = table->order.row_count - table->order.count;
 
-        say_encoding(table->file, table->path);
+        say_encoding(table->data.file, table->path);
         if (timeless != 0) {
             say("%s: skipped %zu row%s with a missing or implausible "
                 "timestamp; if that is unexpected, check --time and "

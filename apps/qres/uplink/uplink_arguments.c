@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "choices.h"
 #include "say_counts.h"
 
 #define LOSS_MAX        0.99
@@ -84,8 +85,7 @@ enum exit_code uplink_say_fault(const struct options *options,
 enum exit_code uplink_argument_table(const struct options *options,
                                      const struct uplink_schema *schema,
                                      struct planner_table *table) {
-    const struct planner_selection selection = {
-        options->columns, options->time, options->time_format, &options->hints};
+    const struct qres_options reading = choice_of_table(options);
     struct qres_counts counts = {0};
     struct fault fault = {0};
     int result;
@@ -94,18 +94,18 @@ enum exit_code uplink_argument_table(const struct options *options,
         return say_usage("uplink", "%s requires one FILE with sample data",
                          options->operands[0]);
     }
-    result =
-        planner_table_read(table, options->operands[1], &selection, &fault);
+    result = planner_table_read(table, options->operands[1], options->columns,
+                                &reading, &fault);
     if (result == QRES_OK && schema != NULL) {
         result = planner_table_match(table, schema, &fault);
     }
     if (result != QRES_OK) {
         return uplink_say_fault(options, &fault);
     }
-    counts.odd_rows = table->malformed_rows;
+    counts.odd_rows = table->data.malformed_rows;
     say_left_out(&counts, file_name(options));
-    if (table->date_warning.text[0] != '\0') {
-        say("%s", table->date_warning.text);
+    if (table->data.date_warning.text[0] != '\0') {
+        say("%s", table->data.date_warning.text);
     }
     if (table->timeless_rows != 0) {
         say("%s: rows skipped for lack of a valid timestamp: %zu",

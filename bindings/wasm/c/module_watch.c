@@ -48,7 +48,7 @@ static void describe(const struct watch_tables *all,
     if (watch_table_is_long(all->tables)) {
         memcpy(words, out, sizeof words);
         (void)snprintf(out, WATCH_WORDS_SIZE, "%.80s%s%.*s",
-                       all->columns[event->sensor].name,
+                       all->columns.items[event->sensor].name,
                        words[0] != '\0' ? ": " : "", WATCH_WORDS_SIZE - 84,
                        words);
     }
@@ -69,7 +69,7 @@ static int take_events(struct suspicions *found,
         next->from_ms = (double)event->from_s * 1000;
         next->to_ms = event->to_s == WATCH_LASTS ? (double)INFINITY
                                                  : (double)event->to_s * 1000;
-        next->column = all->columns[event->sensor].field;
+        next->column = all->columns.items[event->sensor].field;
         next->kind = event->kind;
         describe(all, event, next->words);
     }

@@ -19,13 +19,13 @@
 static bool select_in_table(struct anomaly_scan *scan,
                             const struct watch_table *table, const char *name,
                             bool is_index) {
-    const struct qres_field *fields = qres_file_info(table->file)->fields;
+    const struct qres_field *fields = table->data.fields;
     size_t count = row_labels_count(&table->labels) * table->field_count;
     bool is_found = false;
 
     for (size_t i = 0; i < count; i++) {
         uint32_t field = table->fields[i % table->field_count];
-        const char *series = scan->tables.columns[table->sensors[i]].name;
+        const char *series = scan->tables.columns.items[table->sensors[i]].name;
         char index[16];
 
         (void)snprintf(index, sizeof index, "%lu", (unsigned long)field);
@@ -39,7 +39,7 @@ static bool select_in_table(struct anomaly_scan *scan,
 }
 
 static int select_series(struct anomaly_scan *scan, const char *name,
-                         struct qres_error *error) {
+                         struct fault *fault) {
     const struct watch_tables *all = &scan->tables;
     bool is_found = false;
 
@@ -50,31 +50,31 @@ static int select_series(struct anomaly_scan *scan, const char *name,
     }
     return is_found || name == NULL
                ? QRES_OK
-               : watch_table_fail(all->tables, error, QRES_E_ARG,
-                                  "no numeric column \"%.80s\"; expected "
-                                  "a name such as \"%.80s\"",
-                                  name, all->columns[0].name);
+               : fault_set(fault, QRES_E_ARG,
+                           "no numeric column \"%.70s\"; expected "
+                           "a name such as \"%.70s\"",
+                           name, all->columns.items[0].name);
 }
 
 static int list_series(struct anomaly_scan *scan, const char *const *names,
-                       struct qres_error *error) {
+                       struct fault *fault) {
     int result = QRES_OK;
 
-    if (scan->tables.column_count == 0) {
-        return watch_table_fail(
-            scan->tables.tables, error, QRES_E_ARG,
+    if (scan->tables.columns.count == 0) {
+        return fault_set(
+            fault, QRES_E_ARG,
             "no numeric columns; `qres info` shows how the table was read");
     }
-    scan->series = calloc(scan->tables.column_count, sizeof *scan->series);
+    scan->series = calloc(scan->tables.columns.count, sizeof *scan->series);
     if (scan->series == NULL) {
         return QRES_E_MEMORY;
     }
-    scan->series_count = scan->tables.column_count;
+    scan->series_count = scan->tables.columns.count;
     if (names == NULL) {
-        return select_series(scan, NULL, error);
+        return select_series(scan, NULL, fault);
     }
     for (; *names != NULL && result == QRES_OK; names++) {
-        result = select_series(scan, *names, error);
+        result = select_series(scan, *names, fault);
     }
     return result;
 }
@@ -119,11 +119,9 @@ static int add_finding(struct anomaly_scan *scan,
     struct anomaly_series *series = &scan->series[reading->sensor];
     struct anomaly_finding finding = {
         .row = reading->row,
-        .time_ns = table->key.count != 0
-                       ? stamp->time_s * 1000000000 + stamp->fraction_ns
-                       : NO_TIME,
+        .time_ns = table->data.key.count != 0 ? row_stamp_ns(stamp) : NO_TIME,
         .offset_s = stamp->offset_s,
-        .has_zone = table->has_zone,
+        .has_zone = table->order.has_zone,
         .value = reading->value,
         .score = (double)event->score / QRES_ANOMALY_ONE,
         .kind = anomaly_kind_name(event)};
@@ -149,7 +147,7 @@ static int check_reading(void *context, const struct watch_reading *reading) {
     }
     sample = anomaly_sample(reading->value, stamp->time_s * 1000 +
                                                 stamp->fraction_ns / 1000000);
-    sample.is_sequence = reading->table->key.count == 0;
+    sample.is_sequence = reading->table->data.key.count == 0;
     series->samples++;
     return qres_anomaly_step(&series->detector, &sample, scan->sensitivity,
                              &event)
@@ -171,11 +169,11 @@ static void report_notices(const struct watch_tables *all) {
         struct qres_error notice = {0};
 
         if (skipped != 0) {
-            (void)watch_table_fail(
-                table, &notice, QRES_OK,
-                "skipped %zu row%s without a valid timestamp; if that is "
-                "unexpected, check --time and --time-format",
-                skipped, skipped == 1 ? "" : "s");
+            (void)snprintf(notice.text, sizeof notice.text,
+                           "%.200s: skipped %zu row%s without a valid "
+                           "timestamp; if that is "
+                           "unexpected, check --time and --time-format",
+                           table->path, skipped, skipped == 1 ? "" : "s");
             options->notice(options->context, &notice);
         }
     }
@@ -185,24 +183,23 @@ static int run_scan(struct anomaly_scan *scan,
                     const struct anomaly_request *request,
                     struct qres_error *error) {
     struct watch_tables *all = &scan->tables;
+    struct fault fault = {0};
     int result;
 
     scan->sensitivity = request->sensitivity;
     all->is_unaligned = true;
-    result = watch_tables_open(all, request->paths, request->path_count,
-                               request->options, request->sensor, error);
-    if (result == QRES_OK) {
-        result = list_series(scan, request->columns, error);
-    }
+    RETURN_IF_ERROR(watch_tables_open(all, request->paths, request->path_count,
+                                      request->options, request->sensor,
+                                      error));
+    result = list_series(scan, request->columns, &fault);
     for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
         result = prefer_file_order(&all->tables[i]);
     }
-    if (result == QRES_OK) {
-        /* In a long table, text among the numbers is usual. */
-        all->is_muted = watch_table_is_long(all->tables);
-        result = watch_readings_visit(all, check_reading, scan, error);
-        all->is_muted = true;
-    }
+    RETURN_IF_ERROR(watch_table_fail(all->tables, result, &fault, error));
+    /* In a long table, text among the numbers is usual. */
+    all->is_muted = watch_table_is_long(all->tables);
+    result = watch_readings_visit(all, check_reading, scan, error);
+    all->is_muted = true;
     return result;
 }
 

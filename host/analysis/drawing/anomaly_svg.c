@@ -199,7 +199,7 @@ static void draw_ticks(struct plot *plot, double y) {
          i-- != 0 && steps[i] >= least;) {
         step = steps[i];
     }
-    step = table->key.count != 0 ? step : ceil(svg_step(least));
+    step = table->data.key.count != 0 ? step : ceil(svg_step(least));
     for (int i = 0;; i++) {
         double clock = (ceil((plot->first + offset) / step) + i) * step;
         double x = PLOT_LEFT + pixel_at(plot, clock - offset);
@@ -209,7 +209,7 @@ static void draw_ticks(struct plot *plot, double y) {
         if (clock - offset > plot->last) {
             return;
         }
-        if (table->key.count != 0) {
+        if (table->data.key.count != 0) {
             moment.clock_ns = (int64_t)clock * 1000000000;
             qres_moment_write(&moment, text);
             text[step >= 86400 ? 10 : step >= 60 ? 16 : 19] = '\0';

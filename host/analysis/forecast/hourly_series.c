@@ -12,9 +12,7 @@
 
 #include "archive.h"
 #include "databases.h"
-#include "files_dates.h"
-#include "files_types.h"
-#include "row_times.h"
+#include "number_table.h"
 #include "series_name.h"
 #include "series_scan.h"
 #include "series_store.h"
@@ -34,24 +32,23 @@ struct bin {
 struct hourly_reader {
     const struct hourly_request *request;
     struct hourly_series *series;
-    struct fault failure;           /* of the current file */
     int64_t last_hour;              /* -1: no value yet */
     struct bin bins[BIN_COUNT];     /* a ring; rows may come in any order */
     char example[HOURLY_NAME_SIZE]; /* the first series with a number */
 };
 
-static void add_value(struct hourly_reader *reader, double time_s,
+static void add_value(struct hourly_reader *reader, int64_t time_s,
                       double value) {
     struct bin *bin;
     int64_t hour;
 
     reader->series->rows++;
-    if (!(time_s >= 0 && time_s <= (double)(reader->request->now_s + DAY_S) &&
+    if (!(time_s >= 0 && time_s <= reader->request->now_s + DAY_S &&
           fabs(value) <= VALUE_MAX)) {
         reader->series->skipped_rows++;
         return;
     }
-    hour = (int64_t)time_s / HOUR_S;
+    hour = time_s / HOUR_S;
     bin = &reader->bins[hour % BIN_COUNT];
     if (hour > bin->hour) {
         *bin = (struct bin){.hour = hour};
@@ -90,239 +87,113 @@ static void take_means(const struct hourly_reader *reader) {
 
 /* ---- one file ----------------------------------------------------------- */
 
-static bool is_time(const struct qres_field *field) {
-    return field->kind == QRES_TIME || field->kind == QRES_TIME_US;
-}
-
-/* The key of a table whose timestamp has several columns; else count is 0. */
-static struct time_key split_key(const struct qres_file *file) {
-    struct time_key key = files_text_times(file);
-
-    return key.count > 1 &&
-                   (qres_moment_parts(key.format) & QRES_MOMENT_DAY) != 0
-               ? key
-               : (struct time_key){0};
-}
-
-static bool is_in_split_key(const struct qres_file *file,
-                            const struct qres_field *field) {
-    struct time_key key = split_key(file);
-
-    for (uint32_t i = 0; i < key.count; i++) {
-        if (field == &qres_file_info(file)->fields[key.columns[i]]) {
-            return true;
-        }
-    }
-    return false;
+static bool is_time_part(const struct number_table *table, uint32_t field) {
+    return batch_is_time(table->fields[field].kind) ||
+           time_key_has(&table->key, field);
 }
 
 /* A column of text can hold numbers too, between words such as "error". */
-static bool has_numbers(const struct qres_file *file,
-                        const struct qres_field *field) {
-    const char *const names[] = {field->name, NULL};
-    const struct qres_selection selection = {.names = names, .as = QRES_AS_F64};
-    const struct qres_batch *batch = NULL;
-    struct qres_rows *rows = NULL;
-    bool is_found = false;
+static int find_first_numbers(const struct number_table *table, uint32_t *first,
+                              struct fault *fault) {
+    for (uint32_t i = 0; i < table->field_count && *first == NO_FIELD; i++) {
+        struct table_cursor cursor = table_cursor_open(
+            table, &i, !is_time_part(table, i), QRES_AS_F64, fault);
 
-    if (is_time(field) || is_in_split_key(file, field) ||
-        qres_file_read(file, &selection, &rows, NULL) != QRES_OK) {
-        return false;
-    }
-    while (!is_found && qres_rows_next(rows, &batch, NULL) == QRES_OK &&
-           batch->row_count != 0) {
-        const double *values = batch->cells[0].values;
-
-        for (uint64_t i = 0; i < batch->row_count && !is_found; i++) {
-            is_found = !isnan(values[i]);
+        while (*first == NO_FIELD && table_cursor_next(&cursor)) {
+            *first = numbers_exist(cursor.cells->values, cursor.count)
+                         ? i
+                         : NO_FIELD;
         }
+        RETURN_IF_ERROR(table_cursor_close(&cursor, QRES_OK));
     }
-    qres_rows_close(rows);
-    return is_found;
-}
-
-static const struct qres_field *find_field(const struct qres_info *info,
-                                           const char *name) {
-    for (uint64_t i = 0; i < info->field_count; i++) {
-        if (strcmp(info->fields[i].name, name) == 0) {
-            return &info->fields[i];
-        }
-    }
-    return NULL;
-}
-
-/* The newest file that has the column decides what an index or NULL means. */
-static const struct qres_field *choose_field(struct hourly_reader *reader,
-                                             const struct qres_file *file) {
-    const struct qres_info *info = qres_file_info(file);
-    const char *wanted = reader->request->column;
-    const struct qres_field *first = NULL;
-    const struct qres_field *field;
-
-    for (uint64_t i = 0; i < info->field_count && first == NULL; i++) {
-        first = has_numbers(file, &info->fields[i]) ? &info->fields[i] : NULL;
-    }
-    field = wanted == NULL ? first : find_field(info, wanted);
-    if (field == NULL && wanted != NULL && wanted[0] != '\0' &&
-        wanted[strspn(wanted, "0123456789")] == '\0' &&
-        strtoull(wanted, NULL, 10) < info->field_count) {
-        field = &info->fields[strtoull(wanted, NULL, 10)];
-    }
-    if (field == NULL || is_time(field) ||
-        strlen(field->name) >= HOURLY_NAME_SIZE) {
-        return NULL;
-    }
-    memcpy(reader->series->column, field->name, strlen(field->name) + 1);
-    reader->series->is_first_column = field == first;
-    return field;
-}
-
-static int add_rows(struct hourly_reader *reader, const struct qres_file *file,
-                    const char *time, const char *column) {
-    const char *const names[] = {time, column, NULL};
-    const struct qres_selection selection = {.names = names, .as = QRES_AS_F64};
-    const struct qres_batch *batch = NULL;
-    struct qres_rows *rows = NULL;
-    int result = qres_file_read(file, &selection, &rows, NULL);
-
-    while (result == QRES_OK &&
-           (result = qres_rows_next(rows, &batch, NULL)) == QRES_OK &&
-           batch->row_count != 0) {
-        const double *times = batch->cells[0].values;
-        const double *values = batch->cells[1].values;
-
-        for (uint64_t i = 0; i < batch->row_count; i++) {
-            add_value(reader, times[i], values[i]);
-        }
-    }
-    qres_rows_close(rows);
-    return result;
-}
-
-/* Reads the values in step with row_times_read. */
-struct value_cursor {
-    struct hourly_reader *reader;
-    struct qres_rows *rows;
-    const struct qres_batch *batch;
-    uint64_t next;
-};
-
-static int on_row_time(void *context, int64_t time_ns,
-                       const struct qres_moment *moment) {
-    struct value_cursor *cursor = context;
-    const double *values;
-
-    if (cursor->batch == NULL || cursor->next == cursor->batch->row_count) {
-        int result = qres_rows_next(cursor->rows, &cursor->batch, NULL);
-
-        if (result != QRES_OK || cursor->batch->row_count == 0) {
-            return result != QRES_OK ? result : QRES_E_DATA;
-        }
-        cursor->next = 0;
-    }
-    values = cursor->batch->cells[0].values;
-    cursor->reader->series->has_zone |= moment->has_zone;
-    add_value(cursor->reader,
-              time_ns != ROW_TIME_NONE ? (double)time_ns / 1e9 : (double)NAN,
-              values[cursor->next++]);
     return QRES_OK;
 }
 
-static int add_split_rows(struct hourly_reader *reader,
-                          const struct qres_file *file,
-                          const struct time_key *key, const char *column) {
-    const char *const names[] = {column, NULL};
-    const struct qres_selection selection = {.names = names, .as = QRES_AS_F64};
-    struct value_cursor cursor = {.reader = reader};
-    int result = qres_file_read(file, &selection, &cursor.rows, NULL);
+/* The newest file that has the column decides what an index or NULL means. */
+static int choose_column(struct hourly_reader *reader,
+                         const struct number_table *table,
+                         struct fault *fault) {
+    const char *wanted = reader->request->column;
+    uint32_t first = NO_FIELD;
+    uint32_t field;
 
-    if (result == QRES_OK) {
-        result = row_times_read(file, key, on_row_time, &cursor, NULL);
+    /* Damage in another column does not concern a named one. */
+    if (find_first_numbers(table, &first,
+                           wanted == NULL ? fault : &(struct fault){0}) !=
+            QRES_OK &&
+        wanted == NULL) {
+        return fault->result;
     }
-    qres_rows_close(cursor.rows);
-    return result;
+    field =
+        wanted != NULL ? number_table_find(table, qres_cell_of(wanted)) : first;
+    if (field != NO_FIELD && !batch_is_time(table->fields[field].kind) &&
+        strlen(table->fields[field].name) < HOURLY_NAME_SIZE) {
+        (void)snprintf(reader->series->column, HOURLY_NAME_SIZE, "%s",
+                       table->fields[field].name);
+        reader->series->is_first_column = field == first;
+    }
+    return QRES_OK;
 }
 
-/* Damage can hide the columns of a file; reading it reports the cause. */
-static int check_readable(const struct qres_file *file) {
-    const struct qres_batch *batch = NULL;
-    struct qres_rows *rows = NULL;
-    int result = qres_file_read(file, NULL, &rows, NULL);
+static int add_rows(struct hourly_reader *reader,
+                    const struct number_table *table, uint32_t field,
+                    struct fault *fault) {
+    struct table_cursor times = table_cursor_times(table, false, fault);
+    struct table_cursor numbers =
+        table_cursor_open(table, &field, 1, QRES_AS_F64, fault);
+    bool is_newest = reader->last_hour < 0;
+    bool has_zone = false;
 
-    if (result == QRES_OK) {
-        result = qres_rows_next(rows, &batch, NULL);
+    while (table_cursor_next_both(&times, &numbers)) {
+        const double *values = numbers.cells->values;
+
+        for (size_t i = 0; i < times.count; i++) {
+            add_value(reader, table_cursor_stamp(&times, i, &has_zone).time_s,
+                      values[i]);
+        }
     }
-    qres_rows_close(rows);
-    return result;
+    reader->series->has_zone = is_newest ? has_zone : reader->series->has_zone;
+    return table_cursor_close(&times, table_cursor_close(&numbers, QRES_OK));
 }
 
-static int add_columns(struct hourly_reader *reader,
-                       const struct qres_file *file) {
-    const struct qres_info *info = qres_file_info(file);
-    const struct qres_field *time = NULL;
-    struct time_key key =
-        info->field_count != 0 ? split_key(file) : (struct time_key){0};
-    const struct qres_field *field;
+static int add_table(struct hourly_reader *reader, struct number_table *table,
+                     struct fault *fault) {
+    const char *name = reader->series->column;
+    uint32_t field;
 
-    for (uint64_t i = 0; i < info->field_count && time == NULL; i++) {
-        time = is_time(&info->fields[i]) ? &info->fields[i] : NULL;
+    if (qres_file_info(table->file)->row_count == 0) {
+        /* It has no timestamps either, but may be damaged. */
+        RETURN_IF_ERROR(number_table_describe(table, TIMES_IGNORED, fault));
+        return number_table_load(table, &(uint32_t){0}, table->field_count != 0,
+                                 QRES_AS_F64, fault);
     }
-    if (time == NULL && key.count == 0) {
-        int result = check_readable(file);
-
-        return result != QRES_OK || info->row_count == 0
-                   ? result
-                   : fault_set(
-                         &reader->failure, QRES_E_ARG,
-                         "no timestamp column; for a file, name it with --time "
-                         "and --time-format");
+    RETURN_IF_ERROR(number_table_describe(table, TIMES_REQUIRED, fault));
+    if (name[0] == '\0') {
+        RETURN_IF_ERROR(choose_column(reader, table, fault));
     }
-    field = reader->series->column[0] == '\0'
-                ? choose_field(reader, file)
-                : find_field(info, reader->series->column);
-    if (field == NULL) {
-        return QRES_OK;
-    }
-    if (time == NULL || key.count != 0) {
-        return add_split_rows(reader, file, &key, field->name);
-    }
-    if (reader->last_hour < 0) {
-        reader->series->has_zone = time->zone != NULL;
-    }
-    return add_rows(reader, file, time->name, field->name);
+    field = number_table_find(table, qres_cell_of(name));
+    return field != NO_FIELD && strcmp(table->fields[field].name, name) == 0
+               ? add_rows(reader, table, field, fault)
+               : QRES_OK;
 }
 
-static void on_failure(void *context, const struct qres_failure *what) {
-    struct hourly_reader *reader = context;
-
-    (void)fault_set(&reader->failure, what->code, "%s", what->reason);
-}
-
-static int add_file(struct hourly_reader *reader, const char *path) {
+static int add_file(struct hourly_reader *reader, const char *path,
+                    struct fault *fault) {
+    static const struct qres_options of_stream = {.time = "0", .only_qres = 1};
     const struct hourly_request *request = reader->request;
-    bool is_stream = request->state != NULL;
-    const struct qres_options options = {
-        .time = is_stream ? "0" : request->time,
-        .time_format = is_stream ? NULL : request->time_format,
-        .hints = is_stream ? NULL : request->hints,
-        .only_qres = is_stream,
-        .failure = on_failure,
-        .context = reader};
-    struct qres_file *file = NULL;
-    int result;
+    struct number_table table;
+    int result = number_table_open(
+        &table, path, request->state != NULL ? &of_stream : &request->reading,
+        fault);
 
-    reader->failure = (struct fault){0};
-    result = qres_open(&file, path, &options, NULL);
     if (result == QRES_OK) {
-        files_types_keep_timestamps(file);
-        result = add_columns(reader, file);
+        result = add_table(reader, &table, fault);
     }
-    if (result == QRES_OK && !is_stream) {
-        (void)files_dates_warning(file, "--time-format",
-                                  &reader->series->date_warning);
+    if (request->state == NULL) {
+        reader->series->date_warning = table.date_warning;
     }
-    qres_file_close(file);
-    return fault_code(&reader->failure, result);
+    number_table_close(&table);
+    return result;
 }
 
 /* ---- a stream ----------------------------------------------------------- */
@@ -341,14 +212,16 @@ static int add_days(struct hourly_reader *reader, const char *stream,
     RETURN_IF_ERROR(
         archive_list(&files, request->state, stream, first, tomorrow, fault));
     for (size_t i = files.count; i-- > 0;) {
+        struct fault failure = {0};
+
         if (strcmp(strrchr(files.paths[i], '/') + 1, first) < 0) {
             break;
         }
-        result = add_file(reader, files.paths[i]);
+        result = add_file(reader, files.paths[i], &failure);
         /* Not found: the file has no rows yet, or retention deleted it. */
         if (result != QRES_OK && result != QRES_E_FOUND) {
             reader->series->damaged_files += result != QRES_E_ARG;
-            damage = reader->failure;
+            damage = failure;
         }
         if (reader->last_hour >= BIN_COUNT + 24) {
             archive_day_of((reader->last_hour - BIN_COUNT) * HOUR_S - DAY_S,
@@ -390,7 +263,7 @@ static void add_series_row(struct hourly_reader *reader,
             memcpy(wanted, reader->example, HOURLY_NAME_SIZE);
         }
         if (qres_cell_is(name, wanted)) {
-            add_value(reader, (double)series_seconds(row->time_ns),
+            add_value(reader, series_seconds(row->time_ns),
                       value_to_real(value));
         }
     }
@@ -502,12 +375,8 @@ int hourly_series_read(struct hourly_series *series,
     reader->request = request;
     reader->series = series;
     reader->last_hour = -1;
-    if (request->state != NULL) {
-        result = add_stream(reader, fault);
-    } else {
-        result = add_file(reader, request->source);
-        *fault = result == QRES_OK ? *fault : reader->failure;
-    }
+    result = request->state != NULL ? add_stream(reader, fault)
+                                    : add_file(reader, request->source, fault);
     if (result == QRES_OK) {
         result = check_column(reader, fault);
     }

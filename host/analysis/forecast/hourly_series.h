@@ -11,16 +11,12 @@
 
 #define HOURLY_NAME_SIZE 256
 
-struct qres_text_hints;
-
 struct hourly_request {
     const char *state;  /* directory of a recorder; NULL: `source` is a file */
     const char *source; /* name of a stream, or path */
     /* A name, an index or FIELD{KEY}; NULL: the first one with numbers. */
     const char *column;
-    const char *time; /* for a file, as in struct qres_options; or NULL */
-    const char *time_format;
-    const struct qres_text_hints *hints;
+    struct qres_options reading; /* for a file */
     int64_t now_s; /* timestamps more than a day after it are ignored */
 };
 

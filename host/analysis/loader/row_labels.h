@@ -6,9 +6,8 @@
 #ifndef QRES_ROW_LABELS_H
 #define QRES_ROW_LABELS_H
 
-#include "qres-files.h"
 #include "name_table.h"
-#include "row_order.h"
+#include "number_table.h"
 #include "words.h"
 
 #define LABEL_FIELDS_MAX 8
@@ -27,13 +26,13 @@ struct row_labels {
 };
 
 /*
- * Reads the labels of the rows that have a time. Returns 0, QRES_E_RANGE if
- * there are more than QRES_WORDS_MAX, QRES_E_MEMORY, or an error of reading.
- * Only the last sets `error`. Free the labels in any case.
+ * Reads the labels of the rows that have a time. Returns 0, an error of
+ * reading, or, without a fault, QRES_E_RANGE for more than QRES_WORDS_MAX
+ * labels. Free the labels in any case.
  */
-int row_labels_read(struct row_labels *labels, const struct qres_file *file,
+int row_labels_read(struct row_labels *labels, const struct number_table *table,
                     const struct label_fields *fields,
-                    const struct row_order *order, struct qres_error *error);
+                    const struct row_order *order, struct fault *fault);
 void row_labels_free(struct row_labels *labels);
 
 const char *row_labels_text(const struct row_labels *labels, uint32_t label);

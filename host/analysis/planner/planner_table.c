@@ -11,97 +11,62 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "files_dates.h"
-#include "files_types.h"
 #include "planner_schema.h"
 
 #define INTERVAL_COUNT 1001 /* that are sampled for their median */
 
-struct table_reader {
-    struct planner_table *table;
-    struct qres_file *file;
-    struct time_key key;
-    const char **titles; /* [field_count + 1] of the columns to read */
-    struct fault *fault;
-};
-
-static void on_table_failure(void *context, const struct qres_failure *what) {
-    if (what->offset != UINT64_MAX) {
-        (void)fault_at(context, what->code, what->offset, "%s", what->reason);
-    } else {
-        (void)fault_set(context, what->code, "%s", what->reason);
-    }
-}
-
-static bool is_word(const char *text, const char *word, size_t size) {
-    return strlen(text) == size && memcmp(text, word, size) == 0;
-}
-
 bool planner_column_is(const struct planner_column *column, const char *word,
                        size_t size) {
-    return is_word(column->title, word, size) ||
-           is_word(column->name, word, size);
+    struct qres_cell cell = {(const uint8_t *)word, size};
+
+    return qres_cell_is(cell, column->title) ||
+           qres_cell_is(cell, column->name);
 }
 
 /* ---- columns ------------------------------------------------------------ */
 
-/* Returns the number of fields if none has this title, name or index. */
-static size_t find_field(const struct qres_info *info, const char *word,
-                         size_t size) {
-    for (unsigned form = 0; form < 3; form++) {
-        for (size_t i = 0; i < info->field_count; i++) {
-            char name[UPLINK_NAME_MAX + 1];
-            char index[24];
-            const char *forms[] = {info->fields[i].name, name, index};
+/* By title or index, or else by the name in a schema. */
+static uint32_t find_field(const struct number_table *data,
+                           struct qres_cell word) {
+    uint32_t field = number_table_find(data, word);
 
-            planner_schema_name(info->fields[i].name, name);
-            (void)snprintf(index, sizeof index, "%zu", i);
-            if (is_word(forms[form], word, size)) {
-                return i;
-            }
-        }
+    for (uint32_t i = 0; i < data->field_count && field == NO_FIELD; i++) {
+        char name[UPLINK_NAME_MAX + 1];
+
+        planner_schema_name(data->fields[i].name, name);
+        field = qres_cell_is(word, name) ? i : NO_FIELD;
     }
-    return (size_t)info->field_count;
+    return field;
 }
 
-static bool is_time(const struct table_reader *reader, size_t field) {
-    for (uint32_t i = 0; i < reader->key.count; i++) {
-        if (reader->key.columns[i] == field) {
-            return true;
-        }
+static int select_field(const struct number_table *data, uint32_t field,
+                        struct u32_array *fields) {
+    bool is_new = !time_key_has(&data->key, field);
+
+    for (size_t i = 0; i < fields->count; i++) {
+        is_new &= fields->items[i] != field;
     }
-    return false;
+    return is_new ? ARRAY_PUSH(fields, field) : QRES_OK;
 }
 
-static void select_field(struct table_reader *reader, size_t field) {
-    const char *title = qres_file_info(reader->file)->fields[field].name;
-    size_t count = 0;
-
-    while (reader->titles[count] != NULL && reader->titles[count] != title) {
-        count++;
+static int select_fields(const struct number_table *data, const char *list,
+                         struct u32_array *fields, struct fault *fault) {
+    for (uint32_t i = 0; list == NULL && i < data->field_count; i++) {
+        RETURN_IF_ERROR(select_field(data, i, fields));
     }
-    if (!is_time(reader, field)) {
-        reader->titles[count] = title;
-    }
-}
-
-static int select_fields(struct table_reader *reader, const char *list) {
-    const struct qres_info *info = qres_file_info(reader->file);
-
-    for (size_t i = 0; list == NULL && i < info->field_count; i++) {
-        select_field(reader, i);
-    }
-    while (list != NULL) {
+    while (list != NULL && data->field_count != 0) {
         size_t size = strcspn(list, ",");
-        size_t field = find_field(info, list, size);
+        uint32_t field =
+            find_field(data, (struct qres_cell){(const uint8_t *)list, size});
 
-        if (field == info->field_count) {
-            return fault_set(reader->fault, QRES_E_ARG,
+        if (field == NO_FIELD) {
+            return fault_set(fault, QRES_E_ARG,
                              "--columns: no column '%.*s'; use a title from "
-                             "the header row or an index from 0 to %zu",
-                             (int)(size < 60 ? size : 60), list, field - 1);
+                             "the header row or an index from 0 to %u",
+                             (int)(size < 60 ? size : 60), list,
+                             (unsigned)data->field_count - 1);
         }
-        select_field(reader, field);
+        RETURN_IF_ERROR(select_field(data, field, fields));
         list = list[size] == ',' ? list + size + 1 : NULL;
     }
     return QRES_OK;
@@ -116,38 +81,22 @@ static bool is_name_taken(const struct planner_table *table, const char *name) {
     return strcmp(name, "time") == 0 || strcmp(name, "device") == 0;
 }
 
-static bool has_number(const double *values, size_t count) {
-    for (size_t i = 0; i < count; i++) {
-        if (isfinite(values[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static int note_skipped(struct qres_buffer *list, const char *title) {
-    int result = list->size != 0 ? qres_buffer_put(list, ", ", 2) : QRES_OK;
-
-    return result == QRES_OK ? qres_buffer_put(list, title, strlen(title))
-                             : result;
-}
-
-static int add_column(struct planner_table *table, const char *title,
-                      const double *values) {
+static int add_column(struct planner_table *table, uint32_t field) {
     struct planner_column *column = &table->columns[table->column_count];
+    const char *title = table->data.fields[field].name;
+    double *values = number_table_values(&table->data, field);
     char name[UPLINK_NAME_MAX + 1];
 
-    if (!has_number(values, table->row_count)) {
-        return note_skipped(&table->skipped, title);
-    }
-    column->values = calloc(table->row_count, sizeof *values);
-    if (column->values == NULL) {
-        return QRES_E_MEMORY;
-    }
     for (size_t i = 0; i < table->row_count; i++) {
-        column->values[i] = isfinite(values[i]) ? values[i] : (double)NAN;
+        values[i] = isfinite(values[i]) ? values[i] : (double)NAN;
     }
-    (void)snprintf(column->title, sizeof column->title, "%s", title);
+    if (!numbers_exist(values, table->row_count)) {
+        RETURN_IF_ERROR(qres_buffer_put(&table->skipped, ", ",
+                                        table->skipped.size != 0 ? 2 : 0));
+        return qres_buffer_put(&table->skipped, title, strlen(title));
+    }
+    column->title = title;
+    column->values = values;
     planner_schema_name(title, name);
     memcpy(column->name, name, sizeof name);
     for (unsigned i = 2; is_name_taken(table, column->name); i++) {
@@ -157,37 +106,7 @@ static int add_column(struct planner_table *table, const char *title,
     return QRES_OK;
 }
 
-static int read_columns(struct table_reader *reader) {
-    const struct qres_selection selection = {
-        .names = reader->titles, .as = QRES_AS_F64, .batch_rows = UINT64_MAX};
-    struct planner_table *table = reader->table;
-    const struct qres_batch *batch = NULL;
-    struct qres_rows *rows = NULL;
-    int result = qres_file_read(reader->file, &selection, &rows, NULL);
-
-    if (result == QRES_OK) {
-        result = qres_rows_next(rows, &batch, NULL);
-    }
-    if (result == QRES_OK) {
-        table->row_count = (size_t)batch->row_count;
-        table->malformed_rows = batch->left_out;
-    }
-    for (size_t i = 0; result == QRES_OK && table->row_count != 0 &&
-                       reader->titles[i] != NULL;
-         i++) {
-        result = add_column(table, reader->titles[i], batch->cells[i].values);
-    }
-    qres_rows_close(rows);
-    return result;
-}
-
 /* ---- times -------------------------------------------------------------- */
-
-static int put_time(void *context, int64_t time_ns,
-                    const struct qres_moment *moment) {
-    (void)moment;
-    return qres_buffer_put(context, &time_ns, sizeof time_ns);
-}
 
 /* The time since the previous row. */
 static double interval_ns(const struct planner_table *table, size_t row) {
@@ -237,117 +156,78 @@ static void find_period(struct planner_table *table) {
     table->period_ns = llround(fmin(period, 1e18));
 }
 
-/* Such rows are usually totals, units or separators. */
-static void drop_timeless_rows(struct planner_table *table) {
+/* Rows without a time are usually totals, units or separators. */
+static int keep_timed_rows(struct planner_table *table,
+                           const struct row_order *order) {
     size_t kept = 0;
 
-    for (size_t row = 0; row < table->row_count; row++) {
-        table->times_ns[kept] = table->times_ns[row];
+    table->time_title = table->data.fields[table->data.key.columns[0]].name;
+    table->times_ns = calloc(order->row_count, sizeof *table->times_ns);
+    if (table->times_ns == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t row = 0; row < order->row_count; row++) {
         for (size_t i = 0; i < table->column_count; i++) {
             table->columns[i].values[kept] = table->columns[i].values[row];
         }
-        kept += table->times_ns[row] != ROW_TIME_NONE;
+        if (order->stamps[row].time_s != NO_TIME) {
+            table->times_ns[kept++] = row_stamp_ns(&order->stamps[row]);
+        }
     }
     table->timeless_rows = table->row_count - kept;
     table->row_count = kept;
-}
-
-static int read_times(struct table_reader *reader) {
-    struct planner_table *table = reader->table;
-    struct qres_buffer times = {0};
-    int result =
-        row_times_read(reader->file, &reader->key, put_time, &times, NULL);
-
-    table->times_ns = (void *)times.data;
-    (void)snprintf(
-        table->time_title, sizeof table->time_title, "%s",
-        qres_file_info(reader->file)->fields[reader->key.columns[0]].name);
-    if (result == QRES_OK &&
-        times.size != table->row_count * sizeof *table->times_ns) {
-        return fault_set(reader->fault, QRES_E_DATA,
-                         "file changed while it was being read; retry when it "
-                         "is no longer being written");
-    }
-    if (result != QRES_OK) {
-        return result;
-    }
-    drop_timeless_rows(table);
     find_period(table);
-    return table->row_count != 0 ? QRES_OK
-                                 : fault_set(reader->fault, QRES_E_ARG,
-                                             "no row has a valid timestamp; "
-                                             "check --time and --time-format");
+    return QRES_OK;
 }
 
 /* ---- the table ---------------------------------------------------------- */
 
-static int read_table(struct table_reader *reader,
-                      const struct planner_selection *selection) {
-    size_t field_count = (size_t)qres_file_info(reader->file)->field_count;
-    struct planner_table *table = reader->table;
-    int result;
-
-    reader->key = row_times_key(reader->file, selection->time);
-    if (selection->time != NULL && reader->key.count == 0) {
-        return fault_set(reader->fault, QRES_E_ARG,
-                         "cannot parse the --time column as timestamps; "
-                         "specify the format with --time-format");
-    }
-    reader->titles = calloc(field_count + 1, sizeof *reader->titles);
-    table->columns = calloc(field_count + 1, sizeof *table->columns);
-    if (reader->titles == NULL || table->columns == NULL) {
+static int read_table(struct planner_table *table,
+                      const struct u32_array *fields, struct row_order *order,
+                      struct fault *fault) {
+    RETURN_IF_ERROR(number_table_load(&table->data, fields->items,
+                                      fields->count, QRES_AS_F64, fault));
+    table->row_count = table->data.row_count;
+    /* The last one is for add_clock(). */
+    table->columns = calloc(fields->count + 1, sizeof *table->columns);
+    if (table->columns == NULL) {
         return QRES_E_MEMORY;
     }
-    result =
-        select_fields(reader, field_count != 0 ? selection->columns : NULL);
-    if (result == QRES_OK && reader->titles[0] != NULL) {
-        result = read_columns(reader);
+    for (size_t i = 0; i < fields->count; i++) {
+        RETURN_IF_ERROR(add_column(table, fields->items[i]));
     }
-    if (result == QRES_OK && table->column_count == 0) {
-        return fault_set(reader->fault, QRES_E_DATA,
-                         "no numeric columns found; check the header row and "
-                         "the number format");
+    if (table->column_count == 0) {
+        return fault_set(fault, QRES_E_DATA, NO_NUMBERS_REASON);
     }
-    return result == QRES_OK && reader->key.count != 0 ? read_times(reader)
-                                                       : result;
+    if (table->data.key.count == 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(number_table_times(&table->data, order, fault));
+    return keep_timed_rows(table, order);
 }
 
 int planner_table_read(struct planner_table *table, const char *path,
-                       const struct planner_selection *selection,
+                       const char *columns, const struct qres_options *options,
                        struct fault *fault) {
-    const struct qres_options options = {.time = selection->time,
-                                         .time_format = selection->time_format,
-                                         .hints = selection->hints,
-                                         .failure = on_table_failure,
-                                         .context = fault};
-    struct table_reader reader = {.table = table, .fault = fault};
-    struct qres_rows *rows = NULL;
+    struct u32_array fields = {0};
+    struct row_order order = {0};
     int result;
 
     memset(table, 0, sizeof *table);
-    result =
-        qres_open(&reader.file, strcmp(path, "-") == 0 ? "/dev/stdin" : path,
-                  &options, NULL);
+    RETURN_IF_ERROR(number_table_open(&table->data, path, options, fault));
+    RETURN_IF_ERROR(number_table_describe(&table->data, TIMES_OPTIONAL, fault));
+    result = select_fields(&table->data, columns, &fields, fault);
     if (result == QRES_OK) {
-        files_types_keep_timestamps(reader.file);
-        /* Unlike qres_file_info, this reports why a file cannot be read. */
-        result = qres_file_read(reader.file, NULL, &rows, NULL);
-        qres_rows_close(rows);
+        result = read_table(table, &fields, &order, fault);
     }
-    if (result == QRES_OK) {
-        result = read_table(&reader, selection);
-        (void)files_dates_warning(reader.file, "--time-format",
-                                  &table->date_warning);
-    }
-    free((void *)reader.titles);
-    qres_file_close(reader.file);
+    ARRAY_FREE(&fields);
+    row_order_free(&order);
     return fault_code(fault, result);
 }
 
 void planner_table_free(struct planner_table *table) {
-    for (size_t i = 0; i < table->column_count; i++) {
-        free(table->columns[i].values);
-    }
+    number_table_close(&table->data);
+    free(table->clock_s);
     free(table->columns);
     free(table->times_ns);
     qres_buffer_free(&table->skipped);
@@ -367,18 +247,15 @@ static size_t find_column(const struct planner_table *table, size_t first,
 static int add_clock(struct planner_table *table, size_t index,
                      struct fault *fault) {
     struct planner_column clock = {.title = "time", .name = "time"};
-    struct planner_column *columns;
+    struct planner_column *columns = table->columns;
 
     if (table->times_ns == NULL) {
         return fault_set(fault, QRES_E_ARG,
                          "the schema has a time column, but the table has no "
                          "timestamps; select their column with --time");
     }
-    columns = realloc(table->columns, (table->column_count + 1) * sizeof clock);
-    table->columns = columns != NULL ? columns : table->columns;
-    clock.values = calloc(table->row_count, sizeof *clock.values);
-    if (columns == NULL || clock.values == NULL) {
-        free(clock.values);
+    clock.values = table->clock_s = calloc(table->row_count, sizeof(double));
+    if (clock.values == NULL) {
         return fault_memory(fault);
     }
     for (size_t i = 0; i < table->row_count; i++) {
@@ -423,8 +300,6 @@ int planner_table_match(struct planner_table *table,
         table->columns[found] = table->columns[i];
         table->columns[i] = column;
     }
-    while (table->column_count > schema->column_count) {
-        free(table->columns[--table->column_count].values);
-    }
+    table->column_count = schema->column_count;
     return QRES_OK;
 }

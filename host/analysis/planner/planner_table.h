@@ -7,47 +7,35 @@
 #ifndef QRES_PLANNER_TABLE_H
 #define QRES_PLANNER_TABLE_H
 
-#include "row_times.h"
+#include "number_table.h"
 #include "uplink_decoder.h"
 
-#define PLANNER_TITLE_SIZE 128
-
 struct planner_column {
-    char title[PLANNER_TITLE_SIZE]; /* as in the file */
+    const char *title;              /* as in the file */
     char name[UPLINK_NAME_MAX + 1]; /* valid in a schema, and unique */
     double *values;                 /* [row_count]; NaN: missing */
 };
 
 struct planner_table {
+    struct number_table data; /* owns the titles and the values */
     struct planner_column *columns;
     size_t column_count;
     size_t row_count;
-    char time_title[PLANNER_TITLE_SIZE]; /* of the timestamp column, or "" */
-    int64_t *times_ns;                   /* [row_count]; NULL: no column */
-    int64_t period_ns;                   /* the usual interval; 0: unknown */
-    size_t irregular_count;  /* intervals that are half a period off, or more */
-    uint64_t malformed_rows; /* omitted */
-    size_t timeless_rows;    /* omitted */
+    const char *time_title; /* of the timestamp column */
+    int64_t *times_ns;      /* [row_count]; NULL: no column */
+    double *clock_s;        /* the values of a clock column, or NULL */
+    int64_t period_ns;      /* the usual interval; 0: unknown */
+    size_t irregular_count; /* intervals that are half a period off, or more */
+    size_t timeless_rows;   /* omitted */
     struct qres_buffer skipped; /* titles of columns without numbers: "a, b" */
-    struct qres_error date_warning; /* no text: the dates are not ambiguous */
-};
-
-struct qres_text_hints;
-
-/* Each may be NULL. */
-struct planner_selection {
-    const char *columns; /* titles, names or indices from 0, with commas */
-    const char *time;
-    const char *time_format;
-    const struct qres_text_hints *hints;
 };
 
 /*
- * Reads any file that qres_open() accepts; "-" is standard input. Returns 0 or
- * an error code with the reason in `fault`. Free the table in either case.
+ * `columns` lists titles, names or indices from 0, with commas; NULL: all.
+ * Returns 0 or an error of number_table.h. Free the table in either case.
  */
 int planner_table_read(struct planner_table *table, const char *path,
-                       const struct planner_selection *selection,
+                       const char *columns, const struct qres_options *options,
                        struct fault *fault);
 void planner_table_free(struct planner_table *table);
 

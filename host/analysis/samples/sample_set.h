@@ -6,6 +6,7 @@
 #ifndef QRES_SAMPLE_SET_H
 #define QRES_SAMPLE_SET_H
 
+#include "buffer.h"
 #include "input.h"
 #include "qres-files.h"
 #include "qres/codec.h"
@@ -47,20 +48,16 @@ struct sample_choice {
     uint32_t type;     /* of raw samples: enum qres_type + 1; 0: by content */
     uint32_t channels; /* of raw samples; 0: one */
     uint32_t view;     /* enum sample_view */
-    /* Of a table; only `time`, `time_format` and `hints` are used. */
-    struct qres_options reading;
+    struct qres_options reading; /* of a table */
 };
 /* Raw samples, or any file that qres_open accepts. "-" is standard input. */
 int sample_set_load(struct sample_set *set, const char *path,
                     const struct sample_choice *choice, struct fault *fault);
-/*
- * Reads the numeric columns through qres_open into a zeroed set. The bytes come
- * from `in`, or from `path` if that is NULL.
- */
-int sample_set_read(struct sample_set *set, const char *path, struct input *in,
-                    const struct sample_choice *choice, struct fault *fault);
-/* Describes the series of an array's samples, naming them c0, c1 and so on. */
-int sample_set_number_series(struct sample_set *set, struct fault *fault);
+/* Reads a whole file, unpacking gzip if `unpacks`. Free `bytes` in any case. */
+int sample_bytes_read(struct qres_buffer *bytes, const char *path, bool unpacks,
+                      struct fault *fault);
+/* One of the interleaved samples as a number. */
+double sample_set_value(const struct sample_set *set, size_t index);
 /* Column `index` as numbers, NaN where none is; into values[rows]. */
 void sample_set_values(const struct sample_set *set, uint32_t index,
                        double *values);

@@ -1,5 +1,5 @@
 /*
- * vector_file.c: reads a series of vectors, such as the models of a run.
+ * vector_file.c: reads lists of numbers, such as the weights of models.
  *
  * Module: analysis/samples.
  */
@@ -12,227 +12,333 @@
 #include "dialect_line.h"
 #include "json_text.h"
 #include "json_token.h"
-#include "packed_input.h"
+#include "source_format.h"
 
-enum { NUMBER_SIZE_MAX = 128 };
+/* What may be between the numbers of a text. */
+enum list_syntax {
+    LIST_BLANKS, /* commas are left to tables, where they may be decimal */
+    LIST_LOOSE,  /* also commas and nested brackets */
+    LIST_JSON    /* one flat array, and only JSON numbers */
+};
 
-/* Converts the value at a position, which only the error message uses. */
-static int to_fixed(double value, size_t vector, size_t index, int32_t *out,
-                    struct fault *fault) {
-    double scaled = floor(value * 65536 + 0.5);
+struct list_reader {
+    struct qres_buffer bytes;
+    struct sample_set set; /* of a table */
+    ARRAY(double) numbers; /* row by row */
+    bool follows_value;    /* where parsing stopped */
+    struct fault *fault;
+};
 
-    if (isnan(value)) {
-        return fault_set(fault, QRES_E_DATA,
-                         "vector %zu: value %zu is missing or not a number; "
-                         "complete or remove this vector",
-                         vector + 1, index + 1);
+static int close_list(struct list_reader *reader, int result) {
+    qres_buffer_free(&reader->bytes);
+    sample_set_close(&reader->set);
+    ARRAY_FREE(&reader->numbers);
+    return fault_code(reader->fault, result);
+}
+
+/* ---- tables and texts ---------------------------------------------------- */
+
+/* Uses the bytes of the file if they have been read. */
+static int read_cells(struct list_reader *reader, const char *path,
+                      struct sample_choice choice, struct fault *fault) {
+    const struct sample_set *set = &reader->set;
+
+    choice.view = VIEW_F64;
+    choice.reading = (struct qres_options){.bytes = reader->bytes.data,
+                                           .size = reader->bytes.size};
+    RETURN_IF_ERROR(sample_set_load(&reader->set, path, &choice, fault));
+    RETURN_IF_ERROR(
+        ARRAY_RESIZE(&reader->numbers, (size_t)set->rows * set->series_count));
+    for (size_t i = 0; i < reader->numbers.count; i++) {
+        reader->numbers.items[i] = sample_set_value(set, i);
     }
-    if (scaled < INT32_MIN || scaled > INT32_MAX) {
-        return fault_set(fault, QRES_E_RANGE,
-                         "vector %zu: value %zu is %g, but must be between "
-                         "-32768 and 32768; scale the values, or remove a "
-                         "column that is not a weight",
-                         vector + 1, index + 1, value);
-    }
-    *out = (int32_t)scaled;
     return QRES_OK;
 }
 
-/* ---- tables and arrays -------------------------------------------------- */
+static bool read_literal(struct json_token token, double *number) {
+    char word[400]; /* "%f" prints up to 317 characters */
+    char *end;
 
-static int convert_set(struct vector_file *file, const struct sample_set *set,
-                       struct fault *fault) {
-    double *column;
-    int result = QRES_OK;
+    if (token.kind != JSON_TOKEN_LITERAL || token.span.size >= sizeof word) {
+        return false;
+    }
+    memcpy(word, token.span.text, token.span.size);
+    word[token.span.size] = '\0';
+    *number = strtod(word, &end);
+    return *end == '\0';
+}
 
-    /* Skipping a column would shift all later weights. */
-    if (set->left_out != 0) {
-        return fault_set(fault, QRES_E_DATA,
-                         "found columns that are empty or not numeric (%u of "
-                         "%u); correct them, or remove all but the weights",
-                         (unsigned)set->left_out,
-                         (unsigned)(set->left_out + set->series_count));
-    }
-    column = malloc((size_t)set->rows * sizeof *column + 1);
-    file->count = (size_t)set->rows;
-    file->length = set->series_count;
-    file->malformed_rows = set->malformed_rows;
-    file->is_raw = set->type == QRES_TYPE_I32;
-    file->values = calloc(file->count * file->length + 1, sizeof(int32_t));
-    if (column == NULL || file->values == NULL) {
-        free(column);
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
-    }
-    for (uint32_t i = 0; result == QRES_OK && i < set->series_count; i++) {
-        sample_set_values(set, i, column);
-        for (size_t row = 0; result == QRES_OK && row < file->count; row++) {
-            result =
-                to_fixed(file->is_raw ? column[row] / 65536 : column[row], row,
-                         i, &file->values[row * file->length + i], fault);
+/* A truncated string or a NUL byte also ends the tokens. */
+static bool has_more(struct json_scanner scanner) {
+    return json_token_next(&scanner).span.size != 0 ||
+           scanner.at < scanner.input.size;
+}
+
+/* Appends the numbers of a text. QRES_E_DATA, without a fault, at bad syntax. */
+static int read_sequence(struct list_reader *reader, struct qres_cell text,
+                         enum list_syntax syntax) {
+    struct json_scanner scanner = {.input = text};
+    bool is_loose = syntax == LIST_LOOSE;
+    bool is_json = syntax == LIST_JSON;
+    size_t depth = 0;
+
+    for (reader->follows_value = false; has_more(scanner);) {
+        struct json_token token = json_token_next(&scanner);
+        bool follows = reader->follows_value;
+        double number;
+
+        if (token.kind == JSON_TOKEN_ARRAY &&
+            (is_loose || (is_json && depth == 0))) {
+            depth++;
+        } else if (token.kind == JSON_TOKEN_ARRAY_END && depth != 0 &&
+                   (is_loose || follows)) {
+            depth--;
+        } else if (read_literal(token, &number) &&
+                   (!is_json ||
+                    (!follows &&
+                     json_is_number(token.span.text, token.span.size)))) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&reader->numbers, number));
+        } else if (token.kind != JSON_TOKEN_COMMA || !follows ||
+                   syntax == LIST_BLANKS) {
+            return QRES_E_DATA;
         }
+        reader->follows_value =
+            token.kind != JSON_TOKEN_COMMA && token.kind != JSON_TOKEN_ARRAY;
     }
-    free(column);
-    return result;
+    return depth == 0 ? QRES_OK : QRES_E_DATA;
 }
 
-/* ---- JSON --------------------------------------------------------------- */
-
-static double parse_number(struct json_token token) {
-    char text[NUMBER_SIZE_MAX] = "";
-
-    if (token.span.size >= sizeof text ||
-        !json_is_number(token.span.text, token.span.size)) {
-        return (double)NAN;
-    }
-    memcpy(text, token.span.text, token.span.size);
-    return strtod(text, NULL);
-}
-
-/* The member "weights" of an object; JSON_TOKEN_END if there is none. */
-static struct json_token find_weights(struct qres_cell object) {
-    static const char key[] = "\"weights\"";
-    struct json_scanner scanner = {.input = object};
+/* Reads an object; JSON_TOKEN_END unless it has exactly one key "weights". */
+static struct json_token read_model(struct json_scanner *scanner) {
+    struct json_scanner object = {.input = json_token_value(scanner).span};
+    struct json_token weights = {.kind = JSON_TOKEN_END};
     struct json_token_member member;
+    unsigned found = 0;
 
-    while (json_token_member(&scanner, &member)) {
-        if (member.key.size == sizeof key - 1 &&
-            memcmp(member.key.text, key, sizeof key - 1) == 0) {
-            return member.value;
+    while (json_token_member(&object, &member)) {
+        if (qres_cell_is(member.key, "\"weights\"")) {
+            weights = member.value;
+            found++;
         }
     }
-    return (struct json_token){.kind = JSON_TOKEN_END};
+    if (found != 1 || json_token_next(&object).kind != JSON_TOKEN_OBJECT_END) {
+        weights.kind = JSON_TOKEN_END;
+    }
+    return weights;
 }
 
-/* Appends the numbers of a JSON array to `values` as the next vector. */
-static int append_vector(struct vector_file *file, struct qres_cell array,
-                         struct qres_buffer *values, struct fault *fault) {
-    struct json_scanner scanner = {.input = array};
-    struct json_token separator;
-    size_t length = 0;
+static enum json_token_kind first_token(struct qres_cell text) {
+    return json_token_next(&(struct json_scanner){.input = text}).kind;
+}
 
-    (void)json_token_next(&scanner); /* the opening bracket */
+/* ---- one list ------------------------------------------------------------ */
+
+/* A table can have a header row, or semicolons; a list cannot. */
+static bool is_meant_as_list(struct qres_cell text) {
+    const uint8_t *end = memchr(text.text, '\n', text.size);
+    struct json_scanner line = {
+        .input = {text.text,
+                  end != NULL ? (size_t)(end - text.text) : text.size}};
+    struct json_token token;
+    double number;
+
     do {
-        int32_t value = 0;
-        int result = to_fixed(parse_number(json_token_value(&scanner)),
-                              file->count, length++, &value, fault);
+        token = json_token_next(&line);
+    } while (token.kind != JSON_TOKEN_END && !read_literal(token, &number));
+    return first_token(text) == JSON_TOKEN_ARRAY ||
+           (token.kind != JSON_TOKEN_END &&
+            source_detect(text.text, text.size) == SOURCE_CSV &&
+            !qres_cell_has(text, ';'));
+}
 
-        if (result != QRES_OK) {
-            return result;
-        }
-        if (qres_buffer_put(values, &value, sizeof value) != QRES_OK) {
-            return fault_set(fault, QRES_E_MEMORY, "out of memory");
-        }
-        separator = json_token_next(&scanner);
-    } while (separator.kind == JSON_TOKEN_COMMA);
-    if (separator.kind != JSON_TOKEN_ARRAY_END) {
+static int read_list_table(struct list_reader *reader, const char *path) {
+    enum source_kind kind =
+        source_detect(reader->bytes.data, reader->bytes.size);
+    struct fault *fault = reader->fault;
+    int result;
+
+    /* UTF-16 begins with 0xfe or 0xff. */
+    if (kind == SOURCE_RAW && reader->bytes.data[0] < 0xfe) {
         return fault_set(fault, QRES_E_DATA,
+                         "unsupported file type: expected text or .npy");
+    }
+    result = read_cells(reader, path, (struct sample_choice){0}, fault);
+    if (result == QRES_E_DATA && kind == SOURCE_CSV) {
+        *fault = (struct fault){0}; /* its advice is about tables */
+        return fault_set(fault, result, "expected a list of numbers");
+    }
+    if (result == QRES_OK && reader->set.left_out != 0) {
+        return fault_set(fault, QRES_E_DATA,
+                         "contains non-numeric or out-of-range values; "
+                         "expected only finite numbers");
+    }
+    return result != QRES_OK || reader->set.malformed_rows == 0
+               ? result
+               : fault_set(fault, QRES_E_DATA,
+                           "rows have different lengths; separate the numbers "
+                           "with spaces, or complete each row");
+}
+
+static int read_list(struct list_reader *reader, const char *path,
+                     bool is_model) {
+    struct qres_cell text;
+    bool is_object;
+    int result;
+
+    RETURN_IF_ERROR(
+        sample_bytes_read(&reader->bytes, path, true, reader->fault));
+    text = qres_line_unmarked(qres_buffer_view(&reader->bytes));
+    is_object = is_model && first_token(text) == JSON_TOKEN_OBJECT;
+    if (is_object) {
+        struct json_scanner scanner = {.input = text};
+        struct json_token weights = read_model(&scanner);
+
+        if (weights.kind == JSON_TOKEN_END || has_more(scanner)) {
+            return fault_set(
+                reader->fault, QRES_E_DATA,
+                "expected one complete JSON object with the key \"weights\"");
+        }
+        text = weights.span;
+    }
+    result = read_sequence(reader, text, is_model ? LIST_LOOSE : LIST_BLANKS);
+    if (result == QRES_E_DATA && is_model &&
+        (is_object || is_meant_as_list(text))) {
+        return fault_set(reader->fault, result,
+                         "value %zu is missing or not a number, or the "
+                         "brackets do not match",
+                         reader->numbers.count + 1);
+    }
+    return result == QRES_E_DATA ? read_list_table(reader, path) : result;
+}
+
+int number_list_read(const char *path, bool is_model, double *numbers,
+                     size_t max, size_t *count, struct fault *fault) {
+    struct list_reader reader = {.fault = fault};
+    int result = read_list(&reader, path, is_model);
+
+    *count = reader.numbers.count;
+    if (result == QRES_OK && (*count == 0 || *count > max)) {
+        result = fault_set(fault, QRES_E_DATA,
+                           "found %zu numbers; expected 1 to %zu", *count, max);
+    }
+    for (size_t i = 0; result == QRES_OK && i < *count; i++) {
+        numbers[i] = reader.numbers.items[i];
+        if (isnan(numbers[i]) || (is_model && isinf(numbers[i]))) {
+            result = fault_set(
+                fault, QRES_E_DATA, "value %zu is %s", i + 1,
+                isnan(numbers[i])
+                    ? "missing or not a number"
+                    : "infinite; check whether training has diverged");
+        }
+    }
+    return close_list(&reader, result);
+}
+
+/* ---- several vectors ----------------------------------------------------- */
+
+static int refuse_missing(size_t vector, size_t index, struct fault *fault) {
+    return fault_set(fault, QRES_E_DATA,
+                     "vector %zu: value %zu is missing or not a number; "
+                     "complete or remove this vector",
+                     vector + 1, index + 1);
+}
+
+static int add_model(struct vector_file *file, struct list_reader *reader,
+                     struct json_token weights) {
+    size_t length;
+    int result;
+
+    if (weights.kind != JSON_TOKEN_ARRAY) {
+        return fault_set(reader->fault, QRES_E_DATA,
+                         "vector %zu is not a complete JSON object "
+                         "with an array \"weights\"; expected the "
+                         "output of `qres swarm model --json`",
+                         file->count + 1);
+    }
+    result = read_sequence(reader, weights.span, LIST_JSON);
+    length = reader->numbers.count - file->count * file->length;
+    if (result == QRES_E_DATA && !reader->follows_value) {
+        return refuse_missing(file->count, length, reader->fault);
+    }
+    if (result != QRES_OK) {
+        return fault_set(reader->fault, result,
                          "vector %zu: invalid JSON after value %zu; expected a "
                          "comma or ]",
                          file->count + 1, length);
     }
-    if (file->count != 0 && length != file->length) {
-        return fault_set(fault, QRES_E_DATA,
+    if (file->count++ != 0 && length != file->length) {
+        return fault_set(reader->fault, QRES_E_DATA,
                          "vector %zu has %zu values, but the first has %zu; "
                          "use the models of one swarm",
-                         file->count + 1, length, file->length);
+                         file->count, length, file->length);
     }
     file->length = length;
-    file->count++;
     return QRES_OK;
 }
 
-static bool has_more(struct json_scanner scanner) {
-    struct json_token next = json_token_next(&scanner);
+static int read_vectors(struct vector_file *file, struct list_reader *reader,
+                        const char *path, const struct sample_choice *choice) {
+    const struct sample_set *set = &reader->set;
+    struct json_scanner scanner = {0};
 
-    /* A truncated string or a NUL byte also ends the tokens. */
-    return next.kind != JSON_TOKEN_END || next.span.size != 0 ||
-           scanner.at < scanner.input.size;
+    if (choice->type == 0) {
+        RETURN_IF_ERROR(
+            sample_bytes_read(&reader->bytes, path, true, reader->fault));
+        scanner.input = qres_line_unmarked(qres_buffer_view(&reader->bytes));
+    }
+    if (first_token(scanner.input) == JSON_TOKEN_OBJECT) {
+        while (has_more(scanner)) {
+            RETURN_IF_ERROR(add_model(file, reader, read_model(&scanner)));
+        }
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(read_cells(reader, path, *choice, reader->fault));
+    file->count = (size_t)set->rows;
+    file->length = set->series_count;
+    file->malformed_rows = set->malformed_rows;
+    file->is_raw = set->type == QRES_TYPE_I32;
+    /* Skipping a column would shift all later weights. */
+    return set->left_out == 0
+               ? QRES_OK
+               : fault_set(reader->fault, QRES_E_DATA,
+                           "found columns that are empty or not numeric (%u of "
+                           "%u); correct them, or remove all but the weights",
+                           (unsigned)set->left_out,
+                           (unsigned)(set->left_out + set->series_count));
 }
 
-static int read_models(struct vector_file *file, struct qres_cell text,
-                       struct fault *fault) {
-    struct json_scanner scanner = {.input = text};
-    struct qres_buffer values = {0};
-    int result = QRES_OK;
+static int round_vectors(struct vector_file *file,
+                         const struct list_reader *reader) {
+    file->values = calloc(reader->numbers.count + 1, sizeof *file->values);
+    for (size_t i = 0; file->values != NULL && i < reader->numbers.count; i++) {
+        double value = reader->numbers.items[i];
+        double scaled = file->is_raw ? value : floor(value * 65536 + 0.5);
 
-    while (result == QRES_OK && has_more(scanner)) {
-        struct json_token model = json_token_value(&scanner);
-        struct json_token weights =
-            model.kind == JSON_TOKEN_OBJECT
-                ? find_weights(model.span)
-                : (struct json_token){.kind = JSON_TOKEN_END};
-
-        result = weights.kind == JSON_TOKEN_ARRAY
-                     ? append_vector(file, weights.span, &values, fault)
-                     : fault_set(fault, QRES_E_DATA,
-                                 "vector %zu is not a complete JSON object "
-                                 "with an array \"weights\"; expected the "
-                                 "output of `qres swarm model --json`",
-                                 file->count + 1);
+        if (isnan(value)) {
+            return refuse_missing(i / file->length, i % file->length,
+                                  reader->fault);
+        }
+        if (scaled < INT32_MIN || scaled > INT32_MAX) {
+            return fault_set(reader->fault, QRES_E_RANGE,
+                             "vector %zu: value %zu is %g, but must be between "
+                             "-32768 and 32768; scale the values, or remove a "
+                             "column that is not a weight",
+                             i / file->length + 1, i % file->length + 1, value);
+        }
+        file->values[i] = (int32_t)scaled;
     }
-    file->values = (void *)values.data;
-    return result;
-}
-
-/* ---- the file ----------------------------------------------------------- */
-
-static int read_content(struct vector_file *file, const char *name,
-                        struct qres_cell content, struct fault *fault) {
-    struct json_scanner scanner = {.input = qres_line_unmarked(content)};
-    struct sample_set set = {0};
-    struct input in;
-    int result;
-
-    if (json_token_next(&scanner).kind == JSON_TOKEN_OBJECT) {
-        return read_models(file, scanner.input, fault);
-    }
-    input_memory(&in, content.text, content.size);
-    result = sample_set_read(&set, name, &in,
-                             &(struct sample_choice){.view = VIEW_F64}, fault);
-    if (result == QRES_OK) {
-        result = convert_set(file, &set, fault);
-    }
-    sample_set_close(&set);
-    return result;
-}
-
-static int read_raw(struct vector_file *file, const char *path,
-                    const struct sample_choice *choice, struct fault *fault) {
-    struct sample_set set;
-    int result = sample_set_load(&set, path, choice, fault);
-
-    if (result == QRES_OK) {
-        result = convert_set(file, &set, fault);
-    }
-    sample_set_close(&set);
-    return result;
+    return file->values != NULL ? QRES_OK : QRES_E_MEMORY;
 }
 
 int vector_file_read(struct vector_file *file, const char *path,
                      const struct sample_choice *choice, struct fault *fault) {
-    uint8_t *bytes = NULL;
-    size_t size = 0;
-    struct input in;
+    struct list_reader reader = {.fault = fault};
     int result;
 
     memset(file, 0, sizeof *file);
-    if (choice->type != 0) {
-        return read_raw(file, path, choice, fault);
-    }
-    result = input_open(&in, path, fault);
-    if (result == QRES_OK) {
-        result = input_unpack(&in, fault);
-    }
-    if (result == QRES_OK) {
-        result = input_take_all(&in, &bytes, &size, fault);
-    }
-    if (result == QRES_OK) {
-        result =
-            read_content(file, in.name, (struct qres_cell){bytes, size}, fault);
-    }
-    input_close(&in);
-    free(bytes);
-    return result;
+    result = read_vectors(file, &reader, path, choice);
+    return close_list(&reader, result == QRES_OK ? round_vectors(file, &reader)
+                                                 : result);
 }
 
 void vector_file_free(struct vector_file *file) {

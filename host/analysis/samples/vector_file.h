@@ -1,5 +1,5 @@
 /*
- * vector_file.h: reads a series of vectors, such as the models of a run.
+ * vector_file.h: reads lists of numbers, such as the weights of models.
  *
  * Module: analysis/samples.
  */
@@ -27,5 +27,16 @@ struct vector_file {
 int vector_file_read(struct vector_file *file, const char *path,
                      const struct sample_choice *choice, struct fault *fault);
 void vector_file_free(struct vector_file *file);
+
+/*
+ * Reads 1 to `max` numbers, row by row, from a NumPy array or from text with
+ * white space, commas or semicolons between them. A missing number is an error.
+ *
+ * With `is_model`, the numbers must be finite. They may then also be in a JSON
+ * array, nested or not, in such an array under the key "weights", or in
+ * comma-separated lines of any length.
+ */
+int number_list_read(const char *path, bool is_model, double *numbers,
+                     size_t max, size_t *count, struct fault *fault);
 
 #endif

@@ -6,14 +6,12 @@
  */
 #include "long_table.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "name_hint.h"
 #include "label_pattern.h"
 
 #define CANDIDATES_MAX 16 /* each costs a pass over its column */
-#define NO_FIELD       UINT32_MAX
 
 struct candidate {
     uint32_t field;
@@ -29,15 +27,12 @@ struct search {
     struct candidate candidates[CANDIDATES_MAX];
     size_t count;
     struct row_labels groups; /* of the columns chosen so far */
-    struct qres_error *error;
+    struct fault *fault;
 };
 
 bool long_table_is_key(const struct watch_table *table, uint32_t field) {
-    bool is_key = false;
+    bool is_key = time_key_has(&table->data.key, field);
 
-    for (uint32_t i = 0; i < table->key.count; i++) {
-        is_key = is_key || table->key.columns[i] == field;
-    }
     for (uint32_t i = 0; i < table->label_fields.count; i++) {
         is_key = is_key || table->label_fields.of[i] == field;
     }
@@ -71,18 +66,18 @@ static unsigned rank_field(const struct qres_field *field) {
 
 static void list_candidates(struct search *search) {
     const struct watch_table *table = search->table;
-    const struct qres_info *info = qres_file_info(table->file);
     unsigned ranks = repeats_timestamps(&table->order) ? 3 : 2;
     size_t numeric = 0;
 
-    for (uint32_t i = 0; i < info->field_count; i++) {
-        numeric +=
-            info->fields[i].kind < QRES_TEXT && !long_table_is_key(table, i);
+    for (uint32_t i = 0; i < table->data.field_count; i++) {
+        numeric += table->data.fields[i].kind < QRES_TEXT &&
+                   !long_table_is_key(table, i);
     }
     for (unsigned rank = 0; rank < ranks; rank++) {
         for (uint32_t i = 0;
-             i < info->field_count && search->count < CANDIDATES_MAX; i++) {
-            const struct qres_field *field = &info->fields[i];
+             i < table->data.field_count && search->count < CANDIDATES_MAX;
+             i++) {
+            const struct qres_field *field = &table->data.fields[i];
 
             if (rank_field(field) == rank && !long_table_is_key(table, i)) {
                 search->candidates[search->count++] = (struct candidate){
@@ -159,8 +154,8 @@ static int try_candidate(struct search *search, struct candidate *candidate) {
         add_field(table->label_fields, candidate->field);
     struct label_pattern pattern = {0};
     struct row_labels labels = {0};
-    int result = row_labels_read(&labels, table->file, &fields, &table->order,
-                                 search->error);
+    int result = row_labels_read(&labels, &table->data, &fields, &table->order,
+                                 search->fault);
 
     if (result == QRES_OK && fields.count == 1 && !candidate->is_named) {
         candidate->is_text = candidate->is_text && !has_numeric_labels(&labels);
@@ -210,14 +205,13 @@ static int add_best(struct search *search, bool *is_added) {
     }
     table->label_fields = add_field(table->label_fields, best->field);
     row_labels_free(&search->groups);
-    return row_labels_read(&search->groups, table->file, &table->label_fields,
-                           &table->order, search->error);
+    return row_labels_read(&search->groups, &table->data, &table->label_fields,
+                           &table->order, search->fault);
 }
 
-int long_table_detect(struct watch_table *table, struct qres_error *error) {
-    struct search search = {.table = table, .error = error};
-    uint64_t others =
-        qres_file_info(table->file)->field_count - table->key.count;
+int long_table_detect(struct watch_table *table, struct fault *fault) {
+    struct search search = {.table = table, .fault = fault};
+    uint64_t others = table->data.field_count - table->data.key.count;
     bool is_added = true;
     int result = QRES_OK;
 
@@ -234,46 +228,27 @@ int long_table_detect(struct watch_table *table, struct qres_error *error) {
 
 /* ---- columns by name ---------------------------------------------------- */
 
-static bool is_same(const char *name, const char *text, size_t size) {
-    return strlen(name) == size && memcmp(name, text, size) == 0;
-}
-
-static uint32_t find_field(const struct watch_table *table, const char *text,
-                           size_t size) {
-    const struct qres_info *info = qres_file_info(table->file);
-    uint32_t by_index = NO_FIELD;
-
-    for (uint32_t i = 0; i < info->field_count; i++) {
-        char number[16];
-
-        if (is_same(info->fields[i].name, text, size)) {
-            return i;
-        }
-        (void)snprintf(number, sizeof number, "%u", (unsigned)i);
-        by_index = is_same(number, text, size) ? i : by_index;
-    }
-    return by_index;
-}
-
 int long_table_choose(struct watch_table *table, const char *columns,
-                      struct qres_error *error) {
+                      struct fault *fault) {
     struct label_fields *fields = &table->label_fields;
     const char *at = strcmp(columns, "none") != 0 ? columns : NULL;
 
     while (at != NULL) {
         /* A name may contain commas. */
-        size_t size = find_field(table, at, strlen(at)) != NO_FIELD
-                          ? strlen(at)
-                          : strcspn(at, ",");
-        uint32_t field = find_field(table, at, size);
+        size_t size =
+            number_table_find(&table->data, qres_cell_of(at)) != NO_FIELD
+                ? strlen(at)
+                : strcspn(at, ",");
+        uint32_t field = number_table_find(
+            &table->data, (struct qres_cell){(const uint8_t *)at, size});
 
         if (field == NO_FIELD || long_table_is_key(table, field) ||
             fields->count == LABEL_FIELDS_MAX) {
-            return watch_table_fail(
-                table, error, QRES_E_ARG,
+            return fault_set(
+                fault, QRES_E_ARG,
                 "invalid --sensor column \"%.*s\": expected 'none', or up to "
                 "%d different columns of the table other than its timestamp",
-                (int)(size < 80 ? size : 80), at, LABEL_FIELDS_MAX);
+                (int)(size < 60 ? size : 60), at, LABEL_FIELDS_MAX);
         }
         fields->of[fields->count++] = field;
         at = at[size] != '\0' ? at + size + 1 : NULL;
@@ -283,13 +258,13 @@ int long_table_choose(struct watch_table *table, const char *columns,
 
 void long_table_imitate(struct watch_table *table,
                         const struct watch_table *other) {
-    const struct qres_field *theirs = qres_file_info(other->file)->fields;
+    const struct qres_field *theirs = other->data.fields;
     struct label_fields fields = other->label_fields;
 
     for (uint32_t i = 0; i < fields.count; i++) {
         const char *name = theirs[fields.of[i]].name;
 
-        fields.of[i] = find_field(table, name, strlen(name));
+        fields.of[i] = number_table_find(&table->data, qres_cell_of(name));
         if (fields.of[i] == NO_FIELD) {
             return;
         }

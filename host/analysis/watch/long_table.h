@@ -13,14 +13,14 @@
  * Sets table->label_fields; none if the table is wide. The rows must have been
  * ordered. Returns 0, QRES_E_MEMORY, or an error of reading.
  */
-int long_table_detect(struct watch_table *table, struct qres_error *error);
+int long_table_detect(struct watch_table *table, struct fault *fault);
 
 /*
  * Sets table->label_fields from names or indices that are separated by commas,
  * or from "none". Returns 0 or QRES_E_ARG.
  */
 int long_table_choose(struct watch_table *table, const char *columns,
-                      struct qres_error *error);
+                      struct fault *fault);
 
 /* Adopts the label columns of `other` if they are more and all present. */
 void long_table_imitate(struct watch_table *table,

@@ -16,14 +16,13 @@
 /* ---- fields ------------------------------------------------------------- */
 
 static bool is_numeric(const struct watch_table *table, uint32_t field) {
-    return qres_file_info(table->file)->fields[field].kind < QRES_TEXT ||
-           files_spells_numbers(table->file, field);
+    return table->data.fields[field].kind < QRES_TEXT ||
+           files_spells_numbers(table->data.file, field);
 }
 
 /* How likely a field of a long table holds the readings; 0: it does not. */
 static unsigned rate_field(const struct watch_table *table, uint32_t index) {
-    const struct qres_field *field =
-        &qres_file_info(table->file)->fields[index];
+    const struct qres_field *field = &table->data.fields[index];
     enum name_hint hint = name_hint_of(field->name);
 
     if (field->kind > QRES_TEXT || hint == HINT_ID || hint == HINT_UNIT) {
@@ -40,15 +39,14 @@ static unsigned rate_field(const struct watch_table *table, uint32_t index) {
 }
 
 int watch_columns_choose(struct watch_table *table) {
-    const struct qres_info *info = qres_file_info(table->file);
     unsigned best = 1;
 
     table->fields =
-        calloc((size_t)info->field_count + 1, sizeof *table->fields);
+        calloc((size_t)table->data.field_count + 1, sizeof *table->fields);
     if (table->fields == NULL) {
         return QRES_E_MEMORY;
     }
-    for (uint32_t i = 0; i < info->field_count; i++) {
+    for (uint32_t i = 0; i < table->data.field_count; i++) {
         unsigned rating = long_table_is_key(table, i)  ? 0
                           : watch_table_is_long(table) ? rate_field(table, i)
                                                        : is_numeric(table, i);
@@ -72,12 +70,6 @@ struct label {
     uint32_t index;
 };
 
-struct column_list {
-    struct watch_tables *all;
-    struct qres_buffer columns; /* struct watch_column */
-    struct qres_words names;    /* of the columns, if all->is_one_table */
-};
-
 static bool is_digits(const char *text) {
     return text[strspn(text, "0123456789")] == '\0';
 }
@@ -94,21 +86,22 @@ static int compare_labels(const void *left, const void *right) {
 
 /* Reads the column of units, if any; a sensor has the unit of its last row. */
 static int read_units(const struct watch_table *table, struct row_labels *units,
-                      struct label *labels, struct qres_error *error) {
-    const struct qres_info *info = qres_file_info(table->file);
+                      struct label *labels, struct fault *fault) {
     struct label_fields fields = {0};
     int result;
 
-    for (uint32_t i = 0; i < info->field_count; i++) {
-        if (info->fields[i].kind == QRES_TEXT && !long_table_is_key(table, i) &&
-            name_hint_of(info->fields[i].name) == HINT_UNIT) {
+    for (uint32_t i = 0; i < table->data.field_count; i++) {
+        if (table->data.fields[i].kind == QRES_TEXT &&
+            !long_table_is_key(table, i) &&
+            name_hint_of(table->data.fields[i].name) == HINT_UNIT) {
             fields = (struct label_fields){{i}, 1};
         }
     }
     if (fields.count == 0 || table->field_count != 1) {
         return QRES_OK;
     }
-    result = row_labels_read(units, table->file, &fields, &table->order, error);
+    result =
+        row_labels_read(units, &table->data, &fields, &table->order, fault);
     for (size_t i = 0; i < table->order.count && result == QRES_OK; i++) {
         uint32_t row = table->order.rows[i];
         const char *unit = row_labels_text(units, row_labels_of(units, row));
@@ -146,8 +139,7 @@ static int describe_column(const struct watch_tables *all,
                            const struct watch_table *table,
                            const struct label *label,
                            struct watch_column *column) {
-    const struct qres_field *field =
-        &qres_file_info(table->file)->fields[column->field];
+    const struct qres_field *field = &table->data.fields[column->field];
     bool has_path = all->count > 1 && !all->is_one_table;
     bool has_field = label->text == NULL || table->field_count > 1;
     const char *own = has_field ? field->name : label->text;
@@ -165,41 +157,32 @@ static int describe_column(const struct watch_tables *all,
 }
 
 /* Adds a column, or finds the one that an earlier part of the table began. */
-static int add_column(struct column_list *list, const struct watch_table *table,
+static int add_column(struct watch_tables *all, const struct watch_table *table,
                       const struct label *label, size_t index) {
-    struct watch_tables *all = list->all;
-    struct watch_column column = {.field = table->fields[index]};
-    uint32_t found = (uint32_t)all->column_count;
-    int result = describe_column(all, table, label, &column);
+    const struct watch_table *last =
+        all->is_one_table ? &all->tables[all->count - 1] : table;
+    uint32_t found = (uint32_t)all->columns.count;
+    struct watch_column *column;
 
-    if (result == QRES_OK && all->is_one_table) {
-        struct qres_cell name = {(const uint8_t *)column.name,
-                                 strlen(column.name)};
-
-        result = qres_words_find(&list->names, name, UINT32_MAX, &found);
+    RETURN_IF_ERROR(ARRAY_PAD(&all->columns, (size_t)found + 1));
+    column = &all->columns.items[found];
+    column->field = table->fields[index];
+    column->end_s = last->last_s;
+    RETURN_IF_ERROR(describe_column(all, table, label, column));
+    if (all->is_one_table) {
+        found = name_table_add(&all->names, qres_cell_of(column->name));
     }
-    if (result == QRES_OK && found == all->column_count) {
-        result = found < QRES_WORDS_MAX
-                     ? qres_buffer_put(&list->columns, &column, sizeof column)
-                     : QRES_E_RANGE;
-        all->columns = (void *)list->columns.data;
-        all->column_count = list->columns.size / sizeof column;
-        if (result == QRES_OK) {
-            memset(&column, 0, sizeof column); /* the list owns it now */
-        }
+    if (found != all->columns.count - 1) {
+        free_column(&all->columns.items[--all->columns.count]);
     }
-    free_column(&column);
-    if (result == QRES_OK) {
-        table->sensors[label->index * table->field_count + index] = found;
-        all->columns[found].end_s = all->is_one_table
-                                        ? all->tables[all->count - 1].last_s
-                                        : table->last_s;
-    }
-    return result;
+    table->sensors[label->index * table->field_count + index] = found;
+    return found == NAME_NONE       ? QRES_E_MEMORY
+           : found < QRES_WORDS_MAX ? QRES_OK
+                                    : QRES_E_RANGE;
 }
 
-static int add_table(struct column_list *list, struct watch_table *table,
-                     struct qres_error *error) {
+int watch_columns_add(struct watch_tables *all, struct watch_table *table,
+                      struct fault *fault) {
     uint32_t count = row_labels_count(&table->labels);
     struct label *labels = calloc((size_t)count + 1, sizeof *labels);
     struct row_labels units = {0};
@@ -214,42 +197,26 @@ static int add_table(struct column_list *list, struct watch_table *table,
             labels[i] =
                 (struct label){row_labels_text(&table->labels, i), NULL, i};
         }
-        result = read_units(table, &units, labels, error);
+        result = read_units(table, &units, labels, fault);
         qsort(labels, count, sizeof *labels, compare_labels);
     }
     for (size_t i = 0; i < count * table->field_count && result == QRES_OK;
          i++) {
-        result = add_column(list, table, &labels[i / table->field_count],
+        result = add_column(all, table, &labels[i / table->field_count],
                             i % table->field_count);
     }
     row_labels_free(&units);
     free(labels);
-    return result;
+    return result == QRES_E_RANGE ? watch_columns_refuse(table, fault) : result;
 }
 
-int watch_columns_refuse(const struct watch_table *table,
-                         struct qres_error *error) {
-    return watch_table_fail(
-        table, error, QRES_E_LIMIT,
+int watch_columns_refuse(const struct watch_table *table, struct fault *fault) {
+    return fault_set(
+        fault, QRES_E_LIMIT,
         "the input exceeds the limit of 16,384 sensors; %s",
         watch_table_is_long(table)
             ? "split it, or choose another column of sensor names with --sensor"
             : "check fewer files at a time");
-}
-
-int watch_columns_list(struct watch_tables *all, struct qres_error *error) {
-    struct column_list list = {.all = all};
-    int result = QRES_OK;
-
-    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
-        result = add_table(&list, &all->tables[i], error);
-        if (result == QRES_E_RANGE) {
-            result = watch_columns_refuse(&all->tables[i], error);
-        }
-    }
-    qres_words_free(&list.names);
-    all->absents = calloc(all->column_count + 1, sizeof *all->absents);
-    return result == QRES_OK && all->absents == NULL ? QRES_E_MEMORY : result;
 }
 
 /* ---- sensors ------------------------------------------------------------ */
@@ -312,7 +279,7 @@ static void renumber_table(struct watch_tables *all, struct watch_table *table,
 }
 
 static int drop_unused(struct watch_tables *all) {
-    uint32_t *places = calloc(all->column_count + 1, sizeof *places);
+    uint32_t *places = calloc(all->columns.count + 1, sizeof *places);
     uint32_t count = 0;
 
     if (places == NULL) {
@@ -321,17 +288,17 @@ static int drop_unused(struct watch_tables *all) {
     for (size_t i = 0; i < all->count; i++) {
         mark_sensors(all, &all->tables[i], places);
     }
-    for (size_t i = 0; i < all->column_count; i++) {
+    for (size_t i = 0; i < all->columns.count; i++) {
         if (places[i] != 0) {
-            all->columns[count] = all->columns[i];
+            all->columns.items[count] = all->columns.items[i];
             all->absents[count] = all->absents[i];
             places[i] = count++;
         } else {
-            free_column(&all->columns[i]);
+            free_column(&all->columns.items[i]);
             places[i] = NO_SENSOR;
         }
     }
-    all->column_count = count;
+    all->columns.count = count;
     for (size_t i = 0; i < all->count; i++) {
         renumber_table(all, &all->tables[i], places);
     }
@@ -339,24 +306,22 @@ static int drop_unused(struct watch_tables *all) {
     return QRES_OK;
 }
 
-int watch_columns_finish(struct watch_tables *all, struct qres_error *error) {
+int watch_columns_finish(struct watch_tables *all, struct fault *fault) {
     struct watcher *watcher = &all->watcher;
-    int result = drop_unused(all);
 
-    if (result != QRES_OK) {
-        return result;
+    RETURN_IF_ERROR(drop_unused(all));
+    if (all->columns.count > WATCH_SENSORS_MAX) {
+        return watch_columns_refuse(&all->tables[all->count - 1], fault);
     }
-    if (all->column_count > WATCH_SENSORS_MAX) {
-        return watch_columns_refuse(&all->tables[all->count - 1], error);
-    }
-    watcher->sensors = calloc(all->column_count + 1, sizeof *watcher->sensors);
+    watcher->sensors = calloc(all->columns.count + 1, sizeof *watcher->sensors);
     if (watcher->sensors == NULL) {
         return QRES_E_MEMORY;
     }
-    watcher->sensor_count = all->column_count;
-    for (size_t i = 0; i < all->column_count; i++) {
-        const struct watch_column *column = &all->columns[i];
+    watcher->sensor_count = all->columns.count;
+    for (size_t i = 0; i < all->columns.count; i++) {
+        struct watch_column *column = &all->columns.items[i];
 
+        column->steps.has_last = false; /* for the second pass */
         watcher->sensors[i] = (struct sensor){.name = column->name,
                                               .unit = column->unit,
                                               .quantity = column->quantity,
@@ -371,9 +336,10 @@ void watch_columns_free(struct watch_tables *all) {
         sensor_free(&all->watcher.sensors[i]);
     }
     free(all->watcher.sensors);
-    for (size_t i = 0; i < all->column_count; i++) {
-        free_column(&all->columns[i]);
+    for (size_t i = 0; i < all->columns.count; i++) {
+        free_column(&all->columns.items[i]);
     }
-    free(all->columns);
+    ARRAY_FREE(&all->columns);
+    name_table_free(&all->names);
     free(all->absents);
 }

@@ -22,7 +22,7 @@ static void append(char *out, const char *format, ...) {
 
 static void describe_long(const struct watch_tables *all,
                           const struct watch_table *table, char *out) {
-    const struct qres_field *fields = qres_file_info(table->file)->fields;
+    const struct qres_field *fields = table->data.fields;
 
     append(out, "%slong table with one sensor per ",
            out[0] != '\0' ? "; " : "");

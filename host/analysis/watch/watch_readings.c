@@ -12,154 +12,98 @@
 
 #include "native_only.h"
 
-#define BATCH_ROWS 16384
 #define LOADED_MAX ((size_t)1 << 25) /* values, unless one column has more */
 #define HOLD_MIN_S 300               /* between repetitions of a held value */
 #define STEPS_MIN  10 /* in each direction, to judge how values are recorded */
 
-struct pass;
-typedef int take_reading(struct pass *pass, uint32_t sensor, int64_t time_s,
-                         double value);
-
-struct pass {
-    struct watch_tables *all;
-    const struct watch_table *table;
-    take_reading *take;
-    watch_visitor *visit; /* replaces `take`; or NULL */
-    void *context;
-    size_t first; /* the index of the first of the fields that are read */
-    size_t count;
-    double *loaded;     /* [count][row_count]; NULL while streaming */
-    int64_t last_row_s; /* of the readings so far, or NO_TIME */
-};
-
 /* ---- cells in time order ------------------------------------------------ */
 
-static int take_cell(struct pass *pass, size_t row, size_t index,
-                     double value) {
+struct pass {
+    struct watch_table *table;
+    watch_visitor *visit;
+    void *context;
+};
+
+static int visit_cell(const struct pass *pass, size_t row, size_t index,
+                      double value) {
     const struct watch_table *table = pass->table;
-    int64_t time_s = table->order.stamps[row].time_s;
-    uint32_t sensor = watch_table_sensor(table, row, pass->first + index);
+    const struct watch_reading reading = {
+        table, row, watch_table_sensor(table, row, index),
+        table->order.stamps[row].time_s, value};
 
-    if (time_s == NO_TIME || sensor == NO_SENSOR) {
-        return QRES_OK;
-    }
-    if (NATIVE_ONLY(pass->visit != NULL)) {
-        const struct watch_reading reading = {table, row, sensor, value};
-
-        return pass->visit(pass->context, &reading);
-    }
-    return pass->take(pass, sensor, time_s, value);
+    return reading.time_s != NO_TIME && reading.sensor != NO_SENSOR
+               ? pass->visit(pass->context, &reading)
+               : QRES_OK;
 }
 
-static int take_batch(struct pass *pass, const struct qres_batch *batch,
-                      size_t first_row) {
-    size_t row_count = pass->table->order.row_count;
-    size_t rest = first_row < row_count ? row_count - first_row : 0;
-    size_t count = batch->row_count < rest ? (size_t)batch->row_count : rest;
+static int visit_unsorted(const struct pass *pass, struct fault *fault) {
+    struct watch_table *table = pass->table;
+    size_t most = LOADED_MAX / table->order.row_count + 1;
+
+    for (size_t k = 0; k < table->field_count; k++) {
+        size_t rest = table->field_count - k;
+        const double *values;
+
+        if (k % most == 0) {
+            RETURN_IF_ERROR(number_table_load(&table->data, table->fields + k,
+                                              rest < most ? rest : most,
+                                              QRES_AS_F64, fault));
+        }
+        values = number_table_values(&table->data, table->fields[k]);
+        for (size_t i = 0; i < table->order.count; i++) {
+            uint32_t row = table->order.rows[i];
+
+            RETURN_IF_ERROR(visit_cell(pass, row, k, values[row]));
+        }
+    }
+    number_table_unload(&table->data);
+    return QRES_OK;
+}
+
+/* An error of `visit` leaves the fault for the caller to set. */
+static int visit_table(struct watch_table *table, watch_visitor *visit,
+                       void *context, struct fault *fault) {
+    const struct pass pass = {table, visit, context};
+    struct table_cursor cursor;
     int result = QRES_OK;
 
-    for (size_t k = 0; k < pass->count && count != 0; k++) {
-        const double *values = batch->cells[k].values;
-
-        if (pass->loaded != NULL) {
-            memcpy(pass->loaded + k * row_count + first_row, values,
-                   count * sizeof *values);
-            continue;
-        }
-        for (size_t i = 0; i < count && result == QRES_OK; i++) {
-            result = take_cell(pass, first_row + i, k, values[i]);
-        }
+    if (!table->order.is_sorted && !NATIVE_ONLY(table->keeps_file_order)) {
+        return visit_unsorted(&pass, fault);
     }
-    return result;
-}
+    cursor = table_cursor_open(&table->data, table->fields, table->field_count,
+                               QRES_AS_F64, fault);
+    while (result == QRES_OK && table_cursor_next(&cursor)) {
+        for (size_t k = 0; k < table->field_count; k++) {
+            const double *values = cursor.cells[k].values;
 
-static int read_fields(struct pass *pass, struct qres_error *error) {
-    const struct watch_table *table = pass->table;
-    const struct qres_field *fields = qres_file_info(table->file)->fields;
-    const char **names = calloc(pass->count + 1, sizeof *names);
-    const struct qres_selection selection = {
-        .names = names, .as = QRES_AS_F64, .batch_rows = BATCH_ROWS};
-    const struct qres_batch *batch;
-    struct qres_rows *rows = NULL;
-    size_t row = 0;
-    int result;
-
-    if (names == NULL) {
-        return QRES_E_MEMORY;
-    }
-    for (size_t i = 0; i < pass->count; i++) {
-        names[i] = fields[table->fields[pass->first + i]].name;
-    }
-    result = qres_file_read(table->file, &selection, &rows, error);
-    while (result == QRES_OK) {
-        result = qres_rows_next(rows, &batch, error);
-        if (result != QRES_OK || batch->row_count == 0) {
-            break;
-        }
-        result = take_batch(pass, batch, row);
-        row += (size_t)batch->row_count;
-    }
-    qres_rows_close(rows);
-    free((void *)names);
-    return result;
-}
-
-static int read_unsorted(struct pass *pass, struct qres_error *error) {
-    const struct row_order *order = &pass->table->order;
-    int result;
-
-    pass->loaded = calloc(pass->count * order->row_count, sizeof *pass->loaded);
-    result = pass->loaded != NULL ? read_fields(pass, error) : QRES_E_MEMORY;
-    for (size_t k = 0; k < pass->count; k++) {
-        for (size_t i = 0; i < order->count && result == QRES_OK; i++) {
-            result =
-                take_cell(pass, order->rows[i], k,
-                          pass->loaded[k * order->row_count + order->rows[i]]);
+            for (size_t i = 0; i < cursor.count && result == QRES_OK; i++) {
+                result = visit_cell(&pass, cursor.first + i, k, values[i]);
+            }
         }
     }
-    free(pass->loaded);
-    pass->loaded = NULL;
-    return result;
-}
-
-static int read_table(struct pass *pass, const struct watch_table *table,
-                      struct qres_error *error) {
-    bool is_sorted =
-        table->order.is_sorted || NATIVE_ONLY(table->keeps_file_order);
-    size_t most = is_sorted ? table->field_count
-                            : LOADED_MAX / table->order.row_count + 1;
-    int result = QRES_OK;
-
-    pass->table = table;
-    for (pass->first = 0; pass->first < table->field_count && result == QRES_OK;
-         pass->first += most) {
-        size_t rest = table->field_count - pass->first;
-
-        pass->count = rest < most ? rest : most;
-        result =
-            is_sorted ? read_fields(pass, error) : read_unsorted(pass, error);
-    }
+    RETURN_IF_ERROR(table_cursor_close(&cursor, QRES_OK));
     return result;
 }
 
 int watch_readings_visit(struct watch_tables *all, watch_visitor *visit,
                          void *context, struct qres_error *error) {
-    struct pass pass = {.all = all, .visit = visit, .context = context};
-    int result = QRES_OK;
+    struct fault fault = {0};
 
-    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
-        result = read_table(&pass, &all->tables[i], error);
+    for (size_t i = 0; i < all->count; i++) {
+        int result = visit_table(&all->tables[i], visit, context, &fault);
+
+        RETURN_IF_ERROR(
+            watch_table_fail(&all->tables[i], result, &fault, error));
     }
-    return result;
+    return QRES_OK;
 }
 
 /* The columns from..end - 1 belong to a table, and to no other file's. */
 static void find_columns(const struct watch_tables *all,
                          const struct watch_table *table, size_t *from,
                          size_t *end) {
-    *from = all->is_one_table ? 0 : all->column_count;
-    *end = all->is_one_table ? all->column_count : 0;
+    *from = all->is_one_table ? 0 : all->columns.count;
+    *end = all->is_one_table ? all->columns.count : 0;
     for (size_t i = 0;
          i < row_labels_count(&table->labels) * table->field_count; i++) {
         size_t sensor = table->sensors[i];
@@ -172,8 +116,9 @@ static void find_columns(const struct watch_tables *all,
     *from = *from < *end ? *from : *end;
 }
 
-static bool ends_columns(const struct watch_tables *all, size_t table) {
-    return !all->is_one_table || table + 1 == all->count;
+static bool ends_columns(const struct watch_tables *all,
+                         const struct watch_table *table) {
+    return !all->is_one_table || table == &all->tables[all->count - 1];
 }
 
 static bool may_hold(const struct watch_table *table) {
@@ -197,20 +142,20 @@ static void count_step(struct watch_steps *steps, double change, bool is_late) {
     steps->by_smallest[change > 0] += size < 1.5 * steps->smallest;
 }
 
-static int survey_reading(struct pass *pass, uint32_t sensor, int64_t time_s,
-                          double value) {
-    struct watch_steps *steps = &pass->all->columns[sensor].steps;
+static int survey_reading(void *context, const struct watch_reading *reading) {
+    struct watch_tables *all = context;
+    struct watch_steps *steps = &all->columns.items[reading->sensor].steps;
 
-    absent_look(&pass->all->absents[sensor], value);
-    if (may_hold(pass->table)) {
-        if (steps->has_last && isfinite(value)) {
-            count_step(steps, value - steps->last,
-                       2 * (time_s - steps->last_s) >
-                           3 * pass->table->interval_s);
+    absent_look(&all->absents[reading->sensor], reading->value);
+    if (may_hold(reading->table)) {
+        if (steps->has_last && isfinite(reading->value)) {
+            count_step(steps, reading->value - steps->last,
+                       2 * (reading->time_s - steps->last_s) >
+                           3 * reading->table->interval_s);
         }
-        steps->has_last = isfinite(value);
-        steps->last_s = time_s;
-        steps->last = value;
+        steps->has_last = isfinite(reading->value);
+        steps->last_s = reading->time_s;
+        steps->last = reading->value;
     }
     return QRES_OK;
 }
@@ -224,8 +169,8 @@ static bool is_on_change(const struct watch_tables *all) {
     struct watch_steps sum = {0};
     size_t fewer;
 
-    for (size_t i = 0; i < all->column_count; i++) {
-        const struct watch_steps *steps = &all->columns[i].steps;
+    for (size_t i = 0; i < all->columns.count; i++) {
+        const struct watch_steps *steps = &all->columns.items[i].steps;
 
         sum.repeats += steps->repeats;
         sum.late += steps->late;
@@ -237,120 +182,107 @@ static bool is_on_change(const struct watch_tables *all) {
            sum.late >= fewer / 5;
 }
 
-int watch_readings_survey(struct watch_tables *all, struct qres_error *error) {
-    struct pass pass = {.all = all, .take = survey_reading};
-    int result = QRES_OK;
+int watch_readings_survey(struct watch_tables *all, struct watch_table *table,
+                          struct fault *fault) {
+    size_t from;
+    size_t end;
 
-    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
-        size_t from;
-        size_t end;
-
-        /* In a long table, text among the numbers is usual. */
-        all->is_muted = watch_table_is_long(&all->tables[i]);
-        result = read_table(&pass, &all->tables[i], error);
-        all->is_muted = true;
-        if (ends_columns(all, i)) {
-            find_columns(all, &all->tables[i], &from, &end);
-            absent_decide(all->absents + from, end - from);
-        }
+    /* In a long table, text among the numbers is usual. */
+    all->is_muted = watch_table_is_long(table);
+    RETURN_IF_ERROR(visit_table(table, survey_reading, all, fault));
+    all->is_muted = true;
+    if (ends_columns(all, table)) {
+        find_columns(all, table, &from, &end);
+        absent_decide(all->absents + from, end - from);
     }
-    all->is_on_change = is_on_change(all);
-    return result;
+    all->is_on_change =
+        table == &all->tables[all->count - 1] && is_on_change(all);
+    return QRES_OK;
 }
 
 /* ---- the sensors -------------------------------------------------------- */
 
-static int64_t hold_interval(const struct pass *pass) {
-    int64_t interval_s = pass->table->interval_s;
-    int64_t hour_s = pass->all->watcher.clock.hour_s;
+static int64_t hold_interval(const struct watch_tables *all,
+                             const struct watch_table *table) {
+    int64_t hour_s = all->watcher.clock.hour_s;
 
-    return interval_s < HOLD_MIN_S ? HOLD_MIN_S
-           : interval_s > hour_s   ? hour_s
-                                   : interval_s;
+    return table->interval_s < HOLD_MIN_S ? HOLD_MIN_S
+           : table->interval_s > hour_s   ? hour_s
+                                          : table->interval_s;
 }
 
 /* Repeats the last reading of a sensor up to a time. */
-static int hold(struct pass *pass, size_t sensor, int64_t until_s) {
-    struct watcher *watcher = &pass->all->watcher;
-    struct watch_steps *steps = &pass->all->columns[sensor].steps;
-    int64_t interval_s = hold_interval(pass);
-    int result = QRES_OK;
+static int hold(struct watch_tables *all, size_t sensor, int64_t interval_s,
+                int64_t until_s) {
+    struct watcher *watcher = &all->watcher;
+    struct watch_steps *steps = &all->columns.items[sensor].steps;
 
-    while (steps->has_last && steps->last_s + interval_s <= until_s &&
-           result == QRES_OK) {
+    while (steps->has_last && steps->last_s + interval_s <= until_s) {
         steps->last_s += interval_s;
-        result = sensor_read(&watcher->sensors[sensor], &watcher->clock,
-                             steps->last_s, steps->last);
+        RETURN_IF_ERROR(sensor_read(&watcher->sensors[sensor], &watcher->clock,
+                                    steps->last_s, steps->last));
     }
-    return result;
+    return QRES_OK;
 }
 
-/* Holds all of the table's sensors up to its last row, and from `next_s` on. */
-static int interrupt_holding(struct pass *pass, int64_t next_s) {
+/* Holds all of the table's sensors up to `last_s`, and from `next_s` on. */
+static int interrupt_holding(struct watch_tables *all,
+                             const struct watch_table *table, int64_t last_s,
+                             int64_t next_s) {
     size_t from;
     size_t end;
-    int result = QRES_OK;
 
-    find_columns(pass->all, pass->table, &from, &end);
-    for (size_t i = from; i < end && result == QRES_OK; i++) {
-        result = hold(pass, i, pass->last_row_s);
-        pass->all->columns[i].steps.last_s = next_s - hold_interval(pass);
+    find_columns(all, table, &from, &end);
+    for (size_t i = from; i < end; i++) {
+        RETURN_IF_ERROR(hold(all, i, hold_interval(all, table), last_s));
+        all->columns.items[i].steps.last_s = next_s - hold_interval(all, table);
     }
-    return result;
+    return QRES_OK;
 }
 
-static int hold_before(struct pass *pass, uint32_t sensor, int64_t time_s) {
+static int hold_before(struct watch_tables *all,
+                       const struct watch_reading *reading) {
     /* If all sensors are silent for this long, the recorder was off. */
-    int64_t outage_s = 6 * pass->all->watcher.clock.hour_s;
-    int result = QRES_OK;
+    int64_t outage_s = 6 * all->watcher.clock.hour_s;
+    int64_t interval_s = hold_interval(all, reading->table);
+    int64_t time_s = reading->time_s;
 
-    if (pass->last_row_s != NO_TIME && time_s - pass->last_row_s > outage_s) {
-        result = interrupt_holding(pass, time_s);
+    if (all->last_row_s != NO_TIME && time_s - all->last_row_s > outage_s) {
+        RETURN_IF_ERROR(
+            interrupt_holding(all, reading->table, all->last_row_s, time_s));
     }
-    pass->last_row_s = time_s;
-    return result == QRES_OK
-               ? hold(pass, sensor, time_s - hold_interval(pass) / 2)
-               : result;
+    all->last_row_s = time_s;
+    return hold(all, reading->sensor, interval_s, time_s - interval_s / 2);
 }
 
-static int feed_reading(struct pass *pass, uint32_t sensor, int64_t time_s,
-                        double value) {
-    struct watch_tables *all = pass->all;
+static int feed_reading(void *context, const struct watch_reading *reading) {
+    struct watch_tables *all = context;
+    uint32_t sensor = reading->sensor;
+    double value = reading->value;
     bool is_known = isfinite(value) && !absent_is(&all->absents[sensor], value);
-    int result = QRES_OK;
 
-    if (all->is_on_change && may_hold(pass->table)) {
-        result = hold_before(pass, sensor, time_s);
-        all->columns[sensor].steps = (struct watch_steps){
-            .last_s = time_s, .last = value, .has_last = is_known};
+    if (all->is_on_change && may_hold(reading->table)) {
+        RETURN_IF_ERROR(hold_before(all, reading));
+        all->columns.items[sensor].steps = (struct watch_steps){
+            .last_s = reading->time_s, .last = value, .has_last = is_known};
     }
-    return result == QRES_OK && is_known
-               ? sensor_read(&all->watcher.sensors[sensor], &all->watcher.clock,
-                             time_s, value)
-               : result;
+    return is_known ? sensor_read(&all->watcher.sensors[sensor],
+                                  &all->watcher.clock, reading->time_s, value)
+                    : QRES_OK;
 }
 
-int watch_readings_feed(struct watch_tables *all, struct qres_error *error) {
-    struct pass pass = {
-        .all = all, .take = feed_reading, .last_row_s = NO_TIME};
-    int result = QRES_OK;
+int watch_readings_feed(struct watch_tables *all, struct watch_table *table,
+                        struct fault *fault) {
+    int result = visit_table(table, feed_reading, all, fault);
 
-    for (size_t i = 0; i < all->column_count; i++) {
-        all->columns[i].steps.has_last = false;
+    if (result == QRES_OK && ends_columns(all, table) &&
+        all->last_row_s != NO_TIME) {
+        result = interrupt_holding(all, table, table->last_s, table->last_s);
+        all->last_row_s = NO_TIME;
     }
-    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
-        result = read_table(&pass, &all->tables[i], error);
-        if (result == QRES_OK && ends_columns(all, i) &&
-            pass.last_row_s != NO_TIME) {
-            pass.last_row_s = all->tables[i].last_s;
-            result = interrupt_holding(&pass, pass.last_row_s);
-            pass.last_row_s = NO_TIME;
-        }
-        if (result == QRES_E_RANGE) {
-            (void)watch_table_fail(&all->tables[i], error, result,
-                                   "timestamps span more than 100 years; check "
-                                   "the timestamp column");
-        }
-    }
-    return result;
+    return result != QRES_E_RANGE
+               ? result
+               : fault_set(fault, result,
+                           "timestamps span more than 100 years; check "
+                           "the timestamp column");
 }

@@ -5,16 +5,14 @@
  */
 #include "watch_tables.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "files_dates.h"
-#include "files_types.h"
+#include "files_door.h"
 #include "long_table.h"
 #include "native_only.h"
-#include "row_times.h"
 #include "watch_columns.h"
 #include "watch_readings.h"
 
@@ -24,71 +22,23 @@
 #define YEAR_S    (366 * 86400)
 #define BILLION   INT64_C(1000000000)
 
-int watch_table_fail(const struct watch_table *table, struct qres_error *error,
-                     int result, const char *format, ...) {
-    int size =
-        snprintf(error->text, sizeof error->text, "%.200s: ", table->path);
-    va_list arguments;
-
+int watch_table_fail(const struct watch_table *table, int result,
+                     struct fault *fault, struct qres_error *error) {
+    if (fault_code(fault, result) != QRES_E_ARG ||
+        table->data.field_count == 0) {
+        return files_fail(table->path, fault, error);
+    }
+    /* These reasons keep the option names of the command. */
     error->code = result;
-    va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
-    (void)vsnprintf(error->text + size, sizeof error->text - (size_t)size,
-                    format, arguments);
-    va_end(arguments);
+    (void)snprintf(error->text, sizeof error->text, "%.200s: %s", table->path,
+                   fault->reason);
     return result;
 }
 
 /* ---- times -------------------------------------------------------------- */
 
-static int find_key(const struct watch_tables *all, struct watch_table *table,
-                    struct qres_error *error) {
-    const struct qres_options *options = &all->options;
-    struct qres_rows *rows = NULL;
-    /* Unlike qres_file_info, this reports why a file cannot be read. */
-    int result = qres_file_read(table->file, NULL, &rows, error);
-
-    qres_rows_close(rows);
-    if (result != QRES_OK) {
-        return result;
-    }
-    table->key = row_times_key(table->file, options->time);
-    if (table->key.count == 0 &&
-        !NATIVE_ONLY(all->is_unaligned && options->time == NULL)) {
-        return watch_table_fail(
-            table, error, QRES_E_ARG, "%s",
-            options->time != NULL
-                ? "cannot parse the --time column as timestamps; "
-                  "specify the format with --time-format"
-                : "no timestamp column found; select one with --time "
-                  "and specify its format with --time-format");
-    }
-    return QRES_OK;
-}
-
 static int64_t floor_divide(int64_t a, int64_t b) {
     return a / b - (a % b < 0);
-}
-
-struct time_reader {
-    struct qres_buffer stamps;
-    bool has_zone;
-};
-
-static int put_time(void *context, int64_t time_ns,
-                    const struct qres_moment *moment) {
-    struct time_reader *reader = context;
-    struct row_stamp stamp = {.time_s = NO_TIME};
-
-    if (time_ns != ROW_TIME_NONE) {
-        stamp.time_s = floor_divide(time_ns, BILLION);
-        stamp.fraction_ns = (uint32_t)((time_ns % BILLION + BILLION) % BILLION);
-        stamp.offset_s = moment->offset_s;
-        reader->has_zone = reader->has_zone || moment->has_zone;
-    }
-    return reader->stamps.size / sizeof stamp < UINT32_MAX
-               ? qres_buffer_put(&reader->stamps, &stamp, sizeof stamp)
-               : QRES_E_MEMORY;
 }
 
 /*
@@ -123,41 +73,6 @@ static void drop_strays(struct row_order *order) {
             order->stamps[i].time_s = NO_TIME;
         }
     }
-}
-
-static int read_times(const struct watch_tables *all, struct watch_table *table,
-                      struct qres_error *error) {
-    struct row_order *order = &table->order;
-    struct time_reader reader = {0};
-    int result = NATIVE_ONLY(table->key.count == 0)
-                     ? row_times_number(table->file, put_time, &reader, error)
-                     : row_times_read(table->file, &table->key, put_time,
-                                      &reader, error);
-
-    order->stamps = (void *)reader.stamps.data;
-    order->row_count = reader.stamps.size / sizeof *order->stamps;
-    table->has_zone = reader.has_zone;
-    if (result == QRES_OK) {
-        if (!NATIVE_ONLY(all->is_unaligned)) {
-            drop_strays(order);
-        }
-        result = row_order_sort(order);
-    }
-    if (result == QRES_OK &&
-        NATIVE_ONLY(all->is_unaligned && order->row_count == 0)) {
-        return watch_table_fail(table, error, QRES_E_ARG,
-                                "no rows found; expected a table");
-    }
-    if (result == QRES_OK && order->count == 0) {
-        return watch_table_fail(
-            table, error, QRES_E_ARG,
-            "no row has a valid timestamp; check --time and --time-format");
-    }
-    if (result == QRES_OK) {
-        table->first_s = order->stamps[order->rows[0]].time_s;
-        table->last_s = order->stamps[order->rows[order->count - 1]].time_s;
-    }
-    return result;
 }
 
 /* ---- the clock ---------------------------------------------------------- */
@@ -218,32 +133,28 @@ static void align_times(struct watch_table *table) {
 }
 
 static int find_zones(struct watch_tables *all) {
-    struct qres_buffer zones = {0};
     struct zone_change zone = {0};
-    int result = QRES_OK;
 
     for (size_t i = 0; i < (all->is_one_table ? all->count : 1); i++) {
         const struct row_order *order = &all->tables[i].order;
 
-        all->has_zone = all->has_zone || all->tables[i].has_zone;
-        for (size_t k = 0; k < order->count && result == QRES_OK; k++) {
+        all->has_zone = all->has_zone || order->has_zone;
+        for (size_t k = 0; k < order->count; k++) {
             const struct row_stamp *stamp = &order->stamps[order->rows[k]];
 
-            if (zones.size == 0 || stamp->offset_s != zone.offset_s) {
+            if (all->zones.count == 0 || stamp->offset_s != zone.offset_s) {
                 zone = (struct zone_change){stamp->time_s, stamp->offset_s};
-                result = qres_buffer_put(&zones, &zone, sizeof zone);
+                RETURN_IF_ERROR(ARRAY_PUSH(&all->zones, zone));
             }
         }
     }
-    all->zones = (void *)zones.data;
-    all->zone_count = zones.size / sizeof zone;
-    return result;
+    return QRES_OK;
 }
 
 /* Hours begin with those of the first table's clock. */
 static void set_clock(struct watch_tables *all) {
     struct sensor_clock *clock = &all->watcher.clock;
-    int64_t offset = all->zone_count != 0 ? all->zones[0].offset_s : 0;
+    int64_t offset = all->zones.count != 0 ? all->zones.items[0].offset_s : 0;
     int64_t first_s = INT64_MAX;
 
     clock->hour_s = INT64_MAX;
@@ -262,11 +173,12 @@ static void set_clock(struct watch_tables *all) {
 
 struct qres_moment watch_tables_moment(const struct watch_tables *all,
                                        int64_t time_s) {
-    int32_t offset = all->zone_count != 0 ? all->zones[0].offset_s : 0;
+    int32_t offset = all->zones.count != 0 ? all->zones.items[0].offset_s : 0;
 
-    for (size_t i = 1; i < all->zone_count; i++) {
-        offset =
-            all->zones[i].from_s <= time_s ? all->zones[i].offset_s : offset;
+    for (size_t i = 1; i < all->zones.count; i++) {
+        offset = all->zones.items[i].from_s <= time_s
+                     ? all->zones.items[i].offset_s
+                     : offset;
     }
     return (struct qres_moment){(time_s + offset) * BILLION, offset,
                                 all->has_zone};
@@ -284,8 +196,8 @@ static int by_first_time(const void *left, const void *right) {
 /* Whether the tables have a column in common, and none with another unit. */
 static bool is_continued(const struct watch_table *a,
                          const struct watch_table *b) {
-    const struct qres_field *a_fields = qres_file_info(a->file)->fields;
-    const struct qres_field *b_fields = qres_file_info(b->file)->fields;
+    const struct qres_field *a_fields = a->data.fields;
+    const struct qres_field *b_fields = b->data.fields;
     bool shares = false;
 
     for (size_t i = 0; i < a->field_count; i++) {
@@ -345,153 +257,153 @@ static void pass_notice(void *context, const struct qres_error *what) {
     }
 }
 
-/* All files are open before any is read, because they share a date order. */
-static int open_files(struct watch_tables *all, struct qres_error *error) {
+static int open_watched_file(struct watch_tables *all,
+                             struct watch_table *table, struct fault *fault) {
     const struct qres_options options = {.time = all->options.time,
                                          .time_format =
                                              all->options.time_format,
                                          .hints = all->options.hints,
                                          .notice = pass_notice,
                                          .context = all};
+
+    return number_table_open(&table->data, table->path, &options, fault);
+}
+
+static void share_date_order(struct watch_tables *all) {
     struct files_dates dates = {0};
     uint8_t order;
 
     for (size_t i = 0; i < all->count; i++) {
-        struct watch_table *table = &all->tables[i];
-        const char *path =
-            strcmp(table->path, "-") == 0 ? "/dev/stdin" : table->path;
-        int result = qres_open(&table->file, path, &options, error);
-
-        if (result != QRES_OK) {
-            return result;
-        }
-        files_types_keep_timestamps(table->file);
-        if (NATIVE_ONLY(all->count > 1)) {
-            (void)files_dates_add(&dates, table->file);
-        }
+        (void)files_dates_add(&dates, all->tables[i].data.file);
     }
     order = files_dates_decide(&dates, "--time-format", &all->date_warning);
     for (size_t i = 0; i < all->count; i++) {
-        files_dates_apply(all->tables[i].file, order);
+        files_dates_apply(all->tables[i].data.file, order);
     }
-    return QRES_OK;
 }
 
-static int open_table(struct watch_tables *all, struct watch_table *table,
-                      const char *sensor, struct qres_error *error) {
-    int result;
+static int order_table(struct watch_tables *all, struct watch_table *table,
+                       struct fault *fault) {
+    bool is_unaligned = NATIVE_ONLY(all->is_unaligned);
+    struct row_order *order = &table->order;
 
     all->is_muted = false;
-    result = find_key(all, table, error);
-    if (result == QRES_OK && all->date_warning.text[0] == '\0') {
-        (void)files_dates_warning(table->file, "--time-format",
-                                  &all->date_warning);
-    }
-    if (result == QRES_OK) {
-        result = read_times(all, table, error);
-    }
+    RETURN_IF_ERROR(number_table_describe(
+        &table->data, is_unaligned ? TIMES_OPTIONAL : TIMES_REQUIRED, fault));
+    RETURN_IF_ERROR(number_table_times(&table->data, order, fault));
     all->is_muted = true;
-    if (result != QRES_OK ||
-        NATIVE_ONLY(table->key.count == 0 && sensor == NULL)) {
-        return result;
+    if (all->date_warning.text[0] == '\0') {
+        all->date_warning = table->data.date_warning;
     }
-    return sensor != NULL ? long_table_choose(table, sensor, error)
-                          : long_table_detect(table, error);
+    if (!is_unaligned) {
+        drop_strays(order);
+    }
+    RETURN_IF_ERROR(row_order_sort(order));
+    table->first_s = order->stamps[order->rows[0]].time_s;
+    table->last_s = order->stamps[order->rows[order->count - 1]].time_s;
+    if (NATIVE_ONLY(all->sensor != NULL)) {
+        return long_table_choose(table, all->sensor, fault);
+    }
+    return table->data.key.count != 0 ? long_table_detect(table, fault)
+                                      : QRES_OK;
 }
 
-static int read_labels(const struct watch_tables *all,
-                       struct watch_table *table, struct qres_error *error) {
-    int result =
-        watch_table_is_long(table)
-            ? row_labels_read(&table->labels, table->file, &table->label_fields,
-                              &table->order, error)
-            : QRES_OK;
-
-    if (result == QRES_E_RANGE) {
-        return watch_columns_refuse(table, error);
-    }
-    if (result == QRES_OK) {
-        result = find_interval(table);
-    }
-    if (result == QRES_OK) {
-        if (!NATIVE_ONLY(all->is_unaligned)) {
-            align_times(table);
-        }
-        result = watch_columns_choose(table);
-    }
-    return result;
-}
-
-static int open_tables(struct watch_tables *all, const char *sensor,
-                       struct qres_error *error) {
+/* A short file may have the rows of only one sensor. */
+static void share_label_fields(struct watch_tables *all) {
     const struct watch_table *longest = all->tables;
-    int result = open_files(all, error);
 
-    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
-        result = open_table(all, &all->tables[i], sensor, error);
+    for (size_t i = 0; i < all->count; i++) {
         if (all->tables[i].label_fields.count > longest->label_fields.count) {
             longest = &all->tables[i];
         }
     }
-    for (size_t i = 0; i < all->count && result == QRES_OK; i++) {
-        /* A short file may have the rows of only one sensor. */
+    for (size_t i = 0; i < all->count; i++) {
         long_table_imitate(&all->tables[i], longest);
-        result = read_labels(all, &all->tables[i], error);
     }
-    return result == QRES_OK ? join_parts(all) : result;
 }
 
-static int read_sensors(struct watch_tables *all, struct qres_error *error) {
-    int result = find_zones(all);
+static int read_labels(struct watch_tables *all, struct watch_table *table,
+                       struct fault *fault) {
+    int result =
+        watch_table_is_long(table)
+            ? row_labels_read(&table->labels, &table->data,
+                              &table->label_fields, &table->order, fault)
+            : QRES_OK;
 
-    set_clock(all);
-    if (result == QRES_OK) {
-        result = watch_readings_survey(all, error);
+    RETURN_IF_ERROR(result == QRES_E_RANGE ? watch_columns_refuse(table, fault)
+                                           : result);
+    RETURN_IF_ERROR(find_interval(table));
+    if (!NATIVE_ONLY(all->is_unaligned)) {
+        align_times(table);
     }
-    if (result == QRES_OK) {
-        result = watch_columns_finish(all, error);
+    return watch_columns_choose(table);
+}
+
+typedef int table_step(struct watch_tables *all, struct watch_table *table,
+                       struct fault *fault);
+
+static int for_each_table(struct watch_tables *all, table_step *step,
+                          struct qres_error *error) {
+    struct fault fault = {0};
+
+    for (size_t i = 0; i < all->count; i++) {
+        struct watch_table *table = &all->tables[i];
+
+        RETURN_IF_ERROR(
+            watch_table_fail(table, step(all, table, &fault), &fault, error));
     }
-    return result == QRES_OK ? watch_readings_feed(all, error) : result;
+    return QRES_OK;
 }
 
 int watch_tables_open(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,
                       const char *sensor, struct qres_error *error) {
-    const struct watch_table first = {.path = "watch"};
-    int result = QRES_E_MEMORY;
+    struct fault fault = {0};
 
-    if (count == 0) {
-        return watch_table_fail(&first, error, QRES_E_ARG,
-                                "no input; specify at least one file");
+    all->tables = count != 0 ? calloc(count, sizeof *all->tables) : NULL;
+    if (all->tables == NULL) {
+        (void)fault_set(&fault, count != 0 ? QRES_E_MEMORY : QRES_E_ARG,
+                        "no input; specify at least one file");
+        return files_fail("watch", &fault, error);
     }
-    if (options != NULL) {
-        all->options = *options;
+    all->options = options != NULL ? *options : (struct qres_options){0};
+    all->sensor = sensor;
+    all->count = count;
+    for (size_t i = 0; i < count; i++) {
+        all->tables[i].path = paths[i];
     }
-    all->tables = calloc(count, sizeof *all->tables);
-    if (all->tables != NULL) {
-        all->count = count;
-        for (size_t i = 0; i < count; i++) {
-            all->tables[i].path = paths[i];
-        }
-        result = open_tables(all, sensor, error);
+    RETURN_IF_ERROR(for_each_table(all, open_watched_file, error));
+    if (NATIVE_ONLY(count > 1)) {
+        share_date_order(all);
     }
-    return result == QRES_OK ? watch_columns_list(all, error) : result;
+    RETURN_IF_ERROR(for_each_table(all, order_table, error));
+    share_label_fields(all);
+    RETURN_IF_ERROR(for_each_table(all, read_labels, error));
+    RETURN_IF_ERROR(
+        watch_table_fail(all->tables, join_parts(all), &fault, error));
+    return for_each_table(all, watch_columns_add, error);
 }
 
 int watch_tables_read(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,
                       const char *sensor, struct qres_error *error) {
-    const struct watch_table first = {.path = count != 0 ? paths[0] : ""};
+    struct fault fault = {0};
     int result;
 
     memset(all, 0, sizeof *all);
-    result = watch_tables_open(all, paths, count, options, sensor, error);
+    RETURN_IF_ERROR(
+        watch_tables_open(all, paths, count, options, sensor, error));
+    all->absents = calloc(all->columns.count + 1, sizeof *all->absents);
+    result = all->absents != NULL ? find_zones(all) : QRES_E_MEMORY;
     if (result == QRES_OK) {
-        result = read_sensors(all, error);
+        set_clock(all);
+        RETURN_IF_ERROR(for_each_table(all, watch_readings_survey, error));
+        result = watch_columns_finish(all, &fault);
     }
-    return result == QRES_E_MEMORY
-               ? watch_table_fail(&first, error, result, "out of memory")
-               : result;
+    all->last_row_s = NO_TIME;
+    return result == QRES_OK ? for_each_table(all, watch_readings_feed, error)
+                             : watch_table_fail(&all->tables[count - 1], result,
+                                                &fault, error);
 }
 
 void watch_tables_free(struct watch_tables *all) {
@@ -504,8 +416,8 @@ void watch_tables_free(struct watch_tables *all) {
         free(table->fields);
         row_labels_free(&table->labels);
         row_order_free(&table->order);
-        qres_file_close(table->file);
+        number_table_close(&table->data);
     }
     free(all->tables);
-    free(all->zones);
+    ARRAY_FREE(&all->zones);
 }

@@ -7,7 +7,6 @@
 #ifndef QRES_SENSORS_WATCH_TABLES_H
 #define QRES_SENSORS_WATCH_TABLES_H
 
-#include "files_text.h"
 #include "row_labels.h"
 #include "watch_absent.h"
 #include "watcher.h"
@@ -23,13 +22,11 @@ struct zone_change {
 
 struct watch_table {
     const char *path;
-    struct qres_file *file;
-    struct time_key key; /* timestamp columns; no format: they are typed */
+    struct number_table data;
     struct row_order order;
     int64_t first_s; /* of its rows */
     int64_t last_s;
-    int64_t interval_s; /* between readings, mostly */
-    bool has_zone;
+    int64_t interval_s;               /* between readings, mostly */
     bool keeps_file_order;            /* its readings are not sorted by time */
     struct label_fields label_fields; /* none: the table is wide */
     struct row_labels labels;
@@ -66,16 +63,17 @@ struct watch_tables {
     bool is_unaligned;
     bool is_one_table; /* the files follow each other in time, in this order */
     bool is_on_change; /* long tables have rows only when a value changes */
-    struct watch_column *columns; /* [column_count], like watcher.sensors */
-    struct absent *absents;       /* likewise */
-    size_t column_count;
-    size_t skipped; /* labels without numeric readings */
+    ARRAY(struct watch_column) columns; /* like watcher.sensors */
+    struct absent *absents;             /* likewise */
+    struct name_table names; /* of the listed columns, if is_one_table */
+    size_t skipped;          /* labels without numeric readings */
     struct watcher watcher;
-    struct zone_change *zones; /* of the first table */
-    size_t zone_count;
+    int64_t last_row_s; /* of the readings that it was fed, or NO_TIME */
+    ARRAY(struct zone_change) zones; /* of the first table */
     bool has_zone;
     struct qres_error date_warning; /* no text: the dates are not ambiguous */
     struct qres_options options;    /* the caller's */
+    const char *sensor;             /* likewise */
     bool is_muted;                  /* notices are not passed on */
     struct qres_error notice;       /* the last that was */
 };
@@ -90,8 +88,7 @@ int watch_tables_read(struct watch_tables *all, const char *const *paths,
                       const char *sensor, struct qres_error *error);
 /*
  * The first part of that: opens the files and lists their columns. `all` must
- * be zeroed, except for `is_unaligned`. Does not set `error` for
- * QRES_E_MEMORY.
+ * be zeroed, except for `is_unaligned`.
  */
 int watch_tables_open(struct watch_tables *all, const char *const *paths,
                       size_t count, const struct qres_options *options,
@@ -114,8 +111,8 @@ static inline bool watch_table_is_long(const struct watch_table *table) {
     return table->label_fields.count != 0;
 }
 
-/* Writes "PATH: reason" to `error` and returns `result`. */
-int watch_table_fail(const struct watch_table *table, struct qres_error *error,
-                     int result, const char *format, ...) PRINTF_LIKE(4, 5);
+/* Writes "PATH: reason" to `error` unless `result` is 0; returns `result`. */
+int watch_table_fail(const struct watch_table *table, int result,
+                     struct fault *fault, struct qres_error *error);
 
 #endif
