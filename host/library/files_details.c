@@ -16,7 +16,6 @@
 #include "pattern_page.h"
 #include "rewrite.h"
 #include "table_remix.h"
-#include "time_numbers.h"
 #include "typed_details.h"
 
 /* A column as it is added up, and the texts of its public half. */

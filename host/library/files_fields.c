@@ -13,7 +13,6 @@
 #include "files_door.h"
 #include "files_types.h"
 #include "native_only.h"
-#include "time_numbers.h"
 #include "time_span.h"
 
 #define NO_TEXT SIZE_MAX

@@ -74,7 +74,7 @@ static bool has_more(struct json_scanner scanner) {
            scanner.at < scanner.input.size;
 }
 
-/* Appends the numbers of a text. QRES_E_DATA, without a fault, at bad syntax. */
+/* Appends the numbers of a text. Bad syntax is QRES_E_DATA without a fault. */
 static int read_sequence(struct list_reader *reader, struct qres_cell text,
                          enum list_syntax syntax) {
     struct json_scanner scanner = {.input = text};

@@ -219,10 +219,17 @@ static int seek_rows(struct time_rows *rows, struct qres_cell_seeker *seekers,
     return QRES_OK;
 }
 
+int time_decoder_open(struct qres_table_decoder **decoder,
+                      const struct qres_dialect *dialect, const bool *wanted,
+                      qres_table_cell *take, void *context) {
+    RETURN_IF_ERROR(
+        qres_table_decoder_open(decoder, dialect, write_nothing, context));
+    qres_table_decoder_tell(*decoder, wanted, take);
+    return QRES_OK;
+}
+
 int time_rows_open(struct time_rows *rows, const struct qres_dialect *dialect,
                    const struct time_key *key) {
-    int result;
-
     QRES_ASSERT(key->count >= 1 && key->count <= TIME_COLUMNS_MAX);
     memset(rows, 0, sizeof *rows);
     rows->key = *key;
@@ -236,12 +243,8 @@ int time_rows_open(struct time_rows *rows, const struct qres_dialect *dialect,
         rows->last =
             key->columns[i] > rows->last ? key->columns[i] : rows->last;
     }
-    result =
-        qres_table_decoder_open(&rows->decoder, dialect, write_nothing, rows);
-    if (result == QRES_OK) {
-        qres_table_decoder_tell(rows->decoder, rows->wanted, take_cell);
-    }
-    return result;
+    return time_decoder_open(&rows->decoder, dialect, rows->wanted, take_cell,
+                             rows);
 }
 
 int time_rows_read(struct time_rows *rows,

@@ -81,4 +81,9 @@ int time_rows_read(struct time_rows *rows,
                    const struct qres_table_group *group);
 void time_rows_close(struct time_rows *rows);
 
+/* Opens a decoder that only passes the wanted cells to `take`. */
+int time_decoder_open(struct qres_table_decoder **decoder,
+                      const struct qres_dialect *dialect, const bool *wanted,
+                      qres_table_cell *take, void *context);
+
 #endif

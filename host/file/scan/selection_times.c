@@ -222,16 +222,9 @@ static int find_typed_times(struct printer *printer, struct fault *fault) {
 bool selection_is_combined(const struct printer *printer, uint32_t column) {
     const struct time_key *key = &printer->times.key;
 
-    if (!NATIVE_ONLY(printer->types != NULL) ||
-        printer->types[column] != COLUMN_TYPE_TIMESTAMP || key->count < 2) {
-        return false;
-    }
-    for (uint32_t i = 0; i < key->count; i++) {
-        if (key->columns[i] == column) {
-            return true;
-        }
-    }
-    return false;
+    return NATIVE_ONLY(printer->types != NULL) &&
+           printer->types[column] == COLUMN_TYPE_TIMESTAMP && key->count > 1 &&
+           time_key_has(key, column);
 }
 
 static int open_combined(struct printer *printer) {
@@ -249,8 +242,7 @@ const struct qres_moment *selection_combined(const struct printer *printer) {
         &printer->combined.moments[printer->row_index];
 
     return printer->combined.states[printer->row_index] == TIME_KNOWN &&
-                   moment->clock_ns != QRES_MOMENT_FAR &&
-                   moment->clock_ns != -QRES_MOMENT_FAR
+                   !qres_moment_is_far(moment)
                ? moment
                : NULL;
 }
@@ -305,8 +297,7 @@ int64_t selection_time_ns(const struct printer *printer, uint32_t index,
     if (printer->time_formats[column][0] != '\0') {
         if (cell.size != 0 &&
             qres_moment_read_cell(printer->time_formats[column], cell, &own) &&
-            own.clock_ns != QRES_MOMENT_FAR &&
-            own.clock_ns != -QRES_MOMENT_FAR) {
+            !qres_moment_is_far(&own)) {
             return qres_moment_utc(&own);
         }
         /* A duration outgrows the format of a time of day. */

@@ -5,15 +5,15 @@
  *
  * Said by the user, remembered by the file, or found: among all columns that
  * read as times the one that rises from row to row, is a day and a time, and
- * is named like one. date_evidence.h decides how 06/01/2025 is read.
+ * is named like one. time_trial.h decides how 06/01/2025 is read.
  */
 #ifndef QRES_FILE_TIME_COLUMNS_H
 #define QRES_FILE_TIME_COLUMNS_H
 
-#include "date_evidence.h"
-#include "meaning.h"
+#include "file_meanings.h"
 #include "table_groups.h"
 #include "time_key.h"
+#include "time_trial.h"
 
 /* Ends the alternative format if only the zone is ambiguous. */
 #define TIME_CST_SUFFIX " CST"
@@ -48,6 +48,12 @@ int time_columns_guess(struct time_columns *times, struct table_groups *groups,
                        const struct time_key *given, struct fault *fault);
 int time_columns_settle(struct time_columns *times, struct table_groups *groups,
                         struct fault *fault);
+/* The first step, from the first intact row group at or after `first_group`. */
+int time_columns_search(struct time_columns *times, struct table_groups *groups,
+                        const struct time_key *given, size_t first_group,
+                        struct fault *fault);
+/* Sets the key and its alternative from the evidence. */
+void time_columns_conclude(struct time_columns *times);
 
 /*
  * Turns the choice into the key that a new file stores. QRES_E_ARG also if no
@@ -83,5 +89,19 @@ bool time_columns_need_format(const struct qres_meaning *meaning,
                               const struct qres_shape *shape);
 /* Gives ambiguous dates this order if they fit it, and ends their ambiguity. */
 void time_columns_follow(struct time_columns *times, uint8_t order);
+
+/* Decodes the columns of a key in one row group; sets no fault. */
+int time_key_decode(const struct time_key *key, struct table_groups *groups,
+                    size_t index);
+
+/*
+ * Once the time key is known, turns the other columns that only look like
+ * timestamps into numbers, and clears their entry in `formats` [columns]
+ * unless that is NULL.
+ */
+void time_numbers_settle(const struct time_columns *times,
+                         const struct qres_dialect *dialect,
+                         struct file_meanings *meanings,
+                         char (*formats)[QRES_MOMENT_FORMAT_SIZE]);
 
 #endif

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "date_order.h"
 #include "number.h"
 
 #define LONG_GAP_NS  (20 * (uint64_t)TIME_DAY_NS)
@@ -122,37 +121,29 @@ static void sum_up(struct time_trial *trial, const struct time_rows *rows,
     }
 }
 
-int time_trial_run(struct time_trial *trial, const struct qres_dialect *dialect,
-                   const struct qres_table_group *group) {
-    struct time_key key = trial->key;
-    bool is_strict = trial->is_strict;
+int time_trial_run(struct time_trial *trial,
+                   const struct table_restorer *table) {
+    int64_t *times = calloc((size_t)table->group.rows + 1, sizeof *times);
     struct time_rows rows;
-    int64_t *times = calloc((size_t)group->rows + 1, sizeof *times);
-    int result = time_rows_open(&rows, dialect, &key);
+    int result = time_rows_open(&rows, &table->dialect, &trial->key);
 
-    memset(trial, 0, sizeof *trial);
-    trial->key = key;
-    rows.is_strict = trial->is_strict = is_strict;
+    rows.is_strict = trial->is_strict;
     rows.extrapolates = true;
-    if (times == NULL) {
-        result = QRES_E_MEMORY;
+    if (result == QRES_OK) {
+        result = times != NULL ? time_rows_read(&rows, &table->group)
+                               : QRES_E_MEMORY;
     }
     if (result == QRES_OK) {
-        result = time_rows_read(&rows, group);
-    }
-    if (result == QRES_OK) {
-        sum_up(trial, &rows, group->rows, times);
+        sum_up(trial, &rows, table->group.rows, times);
     }
     time_rows_close(&rows);
     free(times);
     return result;
 }
 
-bool time_trial_holds(const struct time_trial *trial) {
-    return trial->known != 0 && trial->other <= trial->known / 3;
-}
-
-void time_trial_merge(struct time_trial *whole, const struct time_trial *next) {
+/* Adds a trial of the rows that follow. Keeps `distinct` and `steady`. */
+static void time_trial_merge(struct time_trial *whole,
+                             const struct time_trial *next) {
     if (next->known == 0) {
         return;
     }
@@ -180,44 +171,129 @@ void time_trial_merge(struct time_trial *whole, const struct time_trial *next) {
     whole->is_cst &= next->is_cst;
 }
 
-unsigned time_trial_rank(const struct time_trial *trial, unsigned name) {
-    unsigned parts = qres_moment_parts(trial->key.format);
-    uint64_t moves = trial->rises + trial->falls;
-    uint64_t trend = trial->rises > trial->falls ? trial->rises - trial->falls
-                                                 : trial->falls - trial->rises;
-    /* The day when a device was built comes again and again. */
-    bool goes_on = trial->distinct * trial->distinct >= trial->known;
-    unsigned rank = !goes_on                           ? 0
-                    : moves != 0 && trend >= moves / 2 ? 1000
-                                                       : 500;
+/* ---- the order of day, month and year ----------------------------------- */
 
-    /* A counter may look like seconds since 1970; a text is no accident. */
-    rank += parts == (QRES_MOMENT_DAY | QRES_MOMENT_CLOCK) ? 200
-            : parts == QRES_MOMENT_EPOCH                   ? 170
-            : parts == QRES_MOMENT_DAY                     ? 100
-                                                           : 0;
-    return rank + 20 * name + TIME_COLUMNS_MAX - trial->key.count;
+/* A wrong order turns a day into a month or a year, so this is cautious. */
+#define GAP_RATIO_MIN 4
+/* Regular rows over such a span cannot be the days 1 to 12 of one month. */
+#define FINAL_SPAN_NS (13 * (uint64_t)TIME_DAY_NS)
+
+void date_evidence_merge(struct date_evidence *whole,
+                         const struct date_evidence *next) {
+    for (unsigned i = 0; i < QRES_DATE_ORDER_COUNT; i++) {
+        time_trial_merge(&whole->readings[i], &next->readings[i]);
+    }
+    if (whole->hint == QRES_ORDER_NONE) {
+        whole->hint = next->hint;
+    }
 }
 
-unsigned time_name_rank(const char *name) {
-    static const char *const names[] = {
-        "time",  "timestamp", "datetime", "date time", "date_time",
-        "date",  "ts",        "t",        "utc",       "zeit",
-        "datum", "zeitpunkt", "hour",     "year",      "zeitstempel"};
-    static const char *const parts[] = {"time", "date", "stamp", "zeit",
-                                        "datum"};
+bool date_evidence_fits(const struct date_evidence *evidence, uint8_t order) {
+    uint64_t known = evidence->readings[order].known;
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strcasecmp(name, names[i]) == 0) {
-            return 2;
+    for (unsigned i = 0; i < QRES_DATE_ORDER_COUNT; i++) {
+        if (evidence->readings[i].known > known) {
+            return false;
         }
     }
-    for (; *name != '\0'; name++) {
-        for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-            if (strncasecmp(name, parts[i], strlen(parts[i])) == 0) {
-                return 1;
-            }
+    return known != 0;
+}
+
+static bool is_usual(const struct date_evidence *evidence, uint8_t order) {
+    return qres_date_is_usual((uint8_t)evidence->readings[order].key.format[2],
+                              order);
+}
+
+/* Whether the rules exclude `loser`, whatever the intervals are. */
+static bool excludes(const struct date_evidence *evidence, uint8_t winner,
+                     uint8_t loser) {
+    uint64_t known = evidence->readings[winner].known;
+
+    if (known != evidence->readings[loser].known) {
+        return known > evidence->readings[loser].known;
+    }
+    if (winner == QRES_ORDER_NONE || loser == QRES_ORDER_NONE) {
+        return winner == QRES_ORDER_NONE;
+    }
+    if (evidence->hint == winner || evidence->hint == loser) {
+        return evidence->hint == winner;
+    }
+    return is_usual(evidence, winner) && !is_usual(evidence, loser);
+}
+
+static bool is_sorted(const struct time_trial *trial) {
+    return trial->rises == 0 || trial->falls == 0;
+}
+
+static bool is_more_regular(const struct time_trial *a,
+                            const struct time_trial *b) {
+    /* Twelve months are as regular as the first twelve days of a January. */
+    if (b->gap / GAP_RATIO_MIN > a->gap || a->gap / GAP_RATIO_MIN > b->gap) {
+        return a->gap < b->gap && !b->is_monthly;
+    }
+    if (is_sorted(a) != is_sorted(b)) {
+        return is_sorted(a);
+    }
+    return b->long_gaps > 2 * a->long_gaps && !b->is_monthly;
+}
+
+static bool beats(const struct date_evidence *evidence, uint8_t a, uint8_t b) {
+    return excludes(evidence, a, b) ||
+           (!excludes(evidence, b, a) &&
+            is_more_regular(&evidence->readings[a], &evidence->readings[b]));
+}
+
+static uint8_t choose_order(const struct date_evidence *evidence) {
+    uint8_t best = evidence->readings[QRES_ORDER_MDY].has_am_pm
+                       ? QRES_ORDER_MDY
+                       : QRES_ORDER_DMY;
+
+    for (unsigned i = 0; i < QRES_DATE_ORDER_COUNT; i++) {
+        if (qres_date_orders[i] != best &&
+            beats(evidence, qres_date_orders[i], best)) {
+            best = qres_date_orders[i];
         }
     }
-    return 0;
+    return best;
+}
+
+uint8_t date_evidence_swapped(const struct time_trial *trial) {
+    uint8_t order = qres_date_order(trial->key.format);
+    uint8_t swapped = order == QRES_ORDER_DMY   ? QRES_ORDER_MDY
+                      : order == QRES_ORDER_MDY ? QRES_ORDER_DMY
+                                                : QRES_ORDER_NONE;
+
+    return trial->swaps != 0 && !trial->is_strict &&
+                   qres_date_is_usual((uint8_t)trial->key.format[2], swapped)
+               ? swapped
+               : QRES_ORDER_NONE;
+}
+
+struct date_verdict date_evidence_judge(const struct date_evidence *evidence) {
+    struct date_verdict verdict = {choose_order(evidence), QRES_ORDER_NONE,
+                                   true, true};
+    const struct time_trial *best = &evidence->readings[verdict.order];
+    bool is_long =
+        (uint64_t)best->high - (uint64_t)best->low >= FINAL_SPAN_NS &&
+        best->long_gaps == 0;
+
+    for (unsigned i = QRES_DATE_ORDER_COUNT; i-- > 1;) {
+        uint8_t order = qres_date_orders[i];
+        const struct time_trial *other = &evidence->readings[order];
+
+        if (order == verdict.order || other->known == 0) {
+            continue;
+        }
+        if (!beats(evidence, verdict.order, order)) {
+            verdict.is_certain = verdict.is_final = false;
+            verdict.rival = other->sum != best->sum ? order : verdict.rival;
+        } else if (!excludes(evidence, verdict.order, order)) {
+            verdict.is_final = verdict.is_final && is_long;
+        }
+    }
+    /* Some rows require this order, and others suggest the opposite. */
+    if (verdict.is_final && evidence->hint == QRES_ORDER_NONE) {
+        verdict.rival = date_evidence_swapped(best);
+    }
+    return verdict;
 }

@@ -6,6 +6,8 @@
 #ifndef QRES_FILE_TIME_TRIAL_H
 #define QRES_FILE_TIME_TRIAL_H
 
+#include "date_order.h"
+#include "table_restorer.h"
 #include "time_rows.h"
 
 #define TIME_DAY_NS INT64_C(86400000000000)
@@ -34,17 +36,33 @@ struct time_trial {
     struct time_piece unread; /* as in struct time_rows */
 };
 
-/* Reads the group's rows; 0 or an error without words. */
-int time_trial_run(struct time_trial *trial, const struct qres_dialect *dialect,
-                   const struct qres_table_group *group);
-/* Most of what is there was read. */
-bool time_trial_holds(const struct time_trial *trial);
-/* Adds a trial of the rows that follow. Keeps `distinct` and `steady`. */
-void time_trial_merge(struct time_trial *whole, const struct time_trial *next);
-/* How much like the time of the rows it looks; `name` of the column. */
-unsigned time_trial_rank(const struct time_trial *trial, unsigned name);
+/* Reads the current row group. All but `key` and `is_strict` must be zero. */
+int time_trial_run(struct time_trial *trial,
+                   const struct table_restorer *table);
 
-/* 2: a column of this name is the time, 1: of some time, 0: of any thing. */
-unsigned time_name_rank(const char *name);
+/*
+ * Decides the order of day, month and year, by the rules in
+ * docs/reference/text-tables.md. Zeroed: no rows.
+ */
+struct date_evidence {
+    struct time_trial readings[QRES_DATE_ORDER_COUNT]; /* indexed by order */
+    uint8_t hint; /* the order that the header states */
+};
+
+struct date_verdict {
+    uint8_t order;
+    uint8_t rival;   /* also plausible, with other times; or QRES_ORDER_NONE */
+    bool is_certain; /* the evidence is against every other order */
+    bool is_final;   /* further rows need not be examined */
+};
+
+/* Adds the evidence of the rows that follow. */
+void date_evidence_merge(struct date_evidence *whole,
+                         const struct date_evidence *next);
+/* Whether no other order reads more of the rows. */
+bool date_evidence_fits(const struct date_evidence *evidence, uint8_t order);
+/* The order that some rows suggest instead of the trial's; or none. */
+uint8_t date_evidence_swapped(const struct time_trial *trial);
+struct date_verdict date_evidence_judge(const struct date_evidence *evidence);
 
 #endif

@@ -6,7 +6,6 @@
 #include "time_warning.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "schema_record.h"
@@ -88,24 +87,17 @@ static int find_times(struct time_columns *times, struct table_groups *groups,
 
 /* Appended rows may have another order although all of their dates exist. */
 static void check_last_group(struct time_columns *times,
-                             struct table_groups *groups, struct fault *fault) {
+                             struct table_groups *groups) {
     struct time_trial trial = {.key = times->key};
-    bool *wanted = calloc((size_t)groups->column_count + 1, sizeof *wanted);
 
-    for (uint32_t i = 0; wanted != NULL && i < times->key.count; i++) {
-        wanted[times->key.columns[i]] = true;
-    }
-    if (wanted != NULL &&
-        table_groups_read(groups, groups->index.places.count - 1, wanted,
-                          fault) == QRES_OK &&
-        time_trial_run(&trial, &groups->table.dialect, &groups->table.group) ==
+    if (time_key_decode(&trial.key, groups, groups->index.places.count - 1) ==
             QRES_OK &&
+        time_trial_run(&trial, &groups->table) == QRES_OK &&
         date_evidence_swapped(&trial) != QRES_ORDER_NONE) {
         times->other = times->key;
         (void)qres_date_reorder(times->other.format,
                                 date_evidence_swapped(&trial));
     }
-    free(wanted);
 }
 
 static bool examine_table(struct table_groups *groups, const char *option,
@@ -127,7 +119,7 @@ static bool examine_table(struct table_groups *groups, const char *option,
     }
     if (times.other.count == 0 && !times.is_given &&
         groups->index.places.count > 1) {
-        check_last_group(&times, groups, &ignored);
+        check_last_group(&times, groups);
     }
     time_warning_ambiguous(name, times.key.format, times.other.format, option,
                            out);
