@@ -413,7 +413,7 @@ static void write_collection(struct copy_file *file, struct duck_call call,
     duck.collection_shared_scan_state_destroy(&shared);
 }
 
-/* Other threads may reach a file before they learn that the query has failed. */
+/* Other threads may reach a file before they learn of the failure. */
 static bool check_intact(const struct copy_file *file, struct duck_call call) {
     return file->import != NULL ||
            duck_fail(call, DUCK_ERROR_IO_GENERAL,

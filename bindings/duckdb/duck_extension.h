@@ -113,7 +113,7 @@ struct duck_interface {
 
     void (*declare_column)(struct duck_call call, duck_info result,
                            const struct duck_column *column);
-    /* Returns the index of the column that belongs in a vector of the output. */
+    /* Returns the index of the column for a vector of the output. */
     uint64_t (*output_column)(duck_info info, uint64_t output);
     duck_vector (*get_vector)(duck_data_chunk chunk, uint64_t output);
     /* These two return writable memory, or NULL after an error. */
@@ -214,7 +214,7 @@ void duck_copy_register(duck_extension extension, duck_factory factory,
 
 extern const struct duck_declaration duck_parameters[PARAMETER_COUNT];
 
-/* Reads the arguments into a zeroed table, opens it and declares its columns. */
+/* Fills a zeroed table from the arguments, and declares its columns. */
 bool duck_table_bind(struct duck_table *table, struct duck_call call,
                      duck_info arguments, duck_info result);
 bool duck_table_has_flag(const struct duck_table *table,
@@ -236,7 +236,7 @@ double duck_execution_progress(const struct duck_execution *execution);
 void duck_execution_free(void *state);
 
 struct duck_worker *duck_worker_open(struct duck_call call);
-/* Returns the number of rows that it put in `chunk`: 0 at the end or on error. */
+/* Returns the number of rows put in `chunk`: 0 at the end or on error. */
 size_t duck_worker_fill(struct duck_worker *worker,
                         struct duck_execution *execution, struct duck_call call,
                         duck_data_chunk chunk, uint64_t capacity);

@@ -4,7 +4,8 @@
  * Module: duckdb. The trailer of a file names one interface. This small file
  * has the trailer of V1, and forwards to the library in the same directory.
  */
-#define _GNU_SOURCE /* dladdr */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-*): declares dladdr */
+#define _GNU_SOURCE
 #include <dlfcn.h>
 #include <stdio.h>
 #include <string.h>
@@ -37,7 +38,7 @@ static void *find_entry(void) {
     return library != NULL ? dlsym(library, "qres_duckdb_init_stable") : NULL;
 }
 
-/* DuckDB derives this name from that of the file. */
+/* DuckDB derives this name from the stem of the file, qres_stable. */
 __attribute__((visibility("default"))) duck_stable_entry qres_stable_init_c_api;
 
 bool qres_stable_init_c_api(duck_info info, const struct duck_access *access) {
