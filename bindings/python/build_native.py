@@ -48,26 +48,53 @@ const struct qres_error *files_arrow_error(const struct ArrowArrayStream *);
 struct arrow_request {
     const char *name;
     const char *zone;
+    const struct qres_logical *type;
     _Bool is_for_polars;
     _Bool is_plain;
 };
-int files_arrow(const struct qres_file *, const struct qres_selection *,
-                const struct arrow_request *, struct ArrowArrayStream *,
-                struct qres_error *);
+struct scan_source { _Bool joins_batches; ...; };
+struct scan_reader { struct qres_batch batch; ...; };
+struct scan_source scan_source_of_file(const struct qres_file *);
+int scan_reader_open(const struct scan_source *, const struct qres_selection *,
+                     struct scan_reader **, struct qres_error *);
+int scan_reader_next(struct scan_reader *, struct qres_error *);
+void scan_reader_close(struct scan_reader *);
+int files_arrow(const struct scan_source *, const struct qres_selection *,
+                const struct arrow_request *, const char *note,
+                struct ArrowArrayStream *, struct qres_error *);
 size_t recorded_name_size(const char *path);
-int recorded_name_compare(const char *left, const char *right);
 _Bool recorded_is_absent(const char *path);
-enum dataset_origin { DATASET_LIST, DATASET_PATTERN, DATASET_DIRECTORY_TEXT, ... };
-struct dataset_listing {
-    const char *const *paths;
-    size_t count;
-    enum dataset_origin origin;
-    _Bool is_remote;
-    const char *prior;
+struct string_array { char **items; size_t count; ...; };
+void string_array_free(struct string_array *);
+_Bool dataset_is_single(const char *path);
+int dataset_list_names(const char *const *paths, const struct qres_options *,
+                       struct string_array *, struct qres_error *);
+struct dataset_preset {
+    const struct qres_field *fields;
+    const struct qres_logical *types;
+    uint64_t field_count;
+    uint8_t date_order;
+    const char *root;
+    const char *directory;
+    const struct dataset_member *members;
+    ...;
 };
-struct dataset_omissions { char skipped[...]; char copies[...]; };
-int dataset_select(const struct dataset_listing *, _Bool *is_read,
-                   struct dataset_omissions *);
+struct dataset_preset dataset_preset_of(const struct qres_dataset *);
+int dataset_open_preset(struct qres_dataset **, const struct qres_dataset_plan *,
+                        const struct qres_options *, const struct dataset_preset *,
+                        struct qres_error *);
+struct dataset_member {
+    void *context;
+    uint64_t row_count;
+    uint64_t field_count;
+    uint32_t names_checksum;
+    uint32_t layout;
+};
+struct dataset_member dataset_member_at(const struct qres_dataset *, size_t index);
+struct scan_source dataset_scan_source(const struct qres_dataset *);
+int dataset_list_groups(const struct qres_dataset *, const struct qres_selection *,
+                        struct qres_row_group *, struct qres_statistics *,
+                        uint64_t *count, struct qres_error *);
 #define DATASET_TIMES_TEXT_SIZE ...
 struct append_warnings { char timeless[...]; char overlap[...]; };
 void dataset_check_append(const char *path, const char *prior, uint64_t first_row,
@@ -86,16 +113,9 @@ void files_retype_close(struct files_retype *);
 _Bool files_is_typed(const struct qres_file *file);
 struct files_numbers {
     uint8_t unit;
-    _Bool has_comma;
     _Bool is_null;
 };
 struct files_numbers files_numbers_of(const struct qres_file *, uint32_t field);
-void files_read_as_text(struct qres_file *file, uint32_t field);
-_Bool qres_number_text_same_unit(uint8_t a, uint8_t b);
-struct files_dates { ...; };
-_Bool files_dates_add(struct files_dates *, const struct qres_file *);
-uint8_t files_dates_decide(const struct files_dates *, const char *option,
-                           struct qres_error *warning);
 void files_dates_apply(struct qres_file *, uint8_t order);
 struct anomaly_request {
     const char *const *paths;
@@ -122,7 +142,7 @@ int anomaly_scan_open(struct anomaly_scan **, const struct anomaly_request *,
                       struct qres_error *);
 void anomaly_scan_close(struct anomaly_scan *);
 _Bool files_is_complete(const struct qres_file *file);
-_Bool files_may_have_grown(const struct qres_file *file);
+_Bool dataset_may_have_grown(const struct qres_file *file);
 struct array_call {
     int (*progress)(void *, uint64_t, uint64_t);
     void *context;
@@ -167,14 +187,14 @@ CODE = """
 #include <stdlib.h>
 #include "anomaly_scan.h"
 #include "arrow_abi.h"
-#include "dataset_select.h"
+#include "dataset.h"
+#include "dataset_reader.h"
 #include "dataset_times.h"
 #include "files_arrays.h"
 #include "files_arrow.h"
 #include "files_dates.h"
 #include "files_door.h"
 #include "files_retype.h"
-#include "number_text.h"
 #include "qres-scan.h"
 #include "qres-sensors.h"
 #include "recorded_names.h"
@@ -190,19 +210,9 @@ static _Bool files_is_complete(const struct qres_file *file) {
     return file->printer.index.is_complete;
 }
 
-/* Whether rows may have been appended after the categories were stored. */
-static _Bool files_may_have_grown(const struct qres_file *file) {
-    const struct group_index *index = &file->printer.index;
-
-    return !files_is_typed(file) ||
-           (index->places.count != 0 &&
-            index->places.items[index->places.count - 1].group.offset > index->fields_offset);
-}
-
 /* How the numbers in a column of a text table are written. */
 struct files_numbers {
     uint8_t unit; /* in the cells; 0: none */
-    _Bool has_comma;
     _Bool is_null; /* no cell has a value */
 };
 
@@ -213,19 +223,8 @@ static struct files_numbers files_numbers_of(const struct qres_file *file,
 
     return meaning != NULL
                ? (struct files_numbers){meaning->is_unit_rare ? 0 : meaning->unit,
-                                        meaning->comma,
                                         meaning->kind == QRES_MEANING_EMPTY}
                : (struct files_numbers){0};
-}
-
-/* Changes the type of a column of a text table, before any rows are read. */
-static void files_read_as_text(struct qres_file *file, uint32_t field) {
-    if (field < qres_file_info(file)->field_count &&
-        file->printer.source.kind == SOURCE_CSV) {
-        file->fields[field].kind = QRES_TEXT;
-        file->fields[field].unit = NULL;
-        file_meanings_confirm_text(&file->printer.meanings, field);
-    }
 }
 
 static struct ArrowArrayStream *arrow_stream_new(void) {

@@ -8,6 +8,7 @@
 #define QRES_DATASET_H
 
 #include "column_union.h"
+#include "dataset_reader.h"
 #include "group_scan.h"
 
 #define DATASET_PATH_SIZE 4096
@@ -27,6 +28,7 @@ struct dataset_file {
     bool has_ambiguous_dates;
     uint64_t field_count;
     uint32_t names_checksum; /* to notice that it has been replaced */
+    uint32_t layout;         /* see dataset_checksum_layout */
     struct qres_file *open;  /* NULL: scans open it again */
     /* By field of the dataset: 1 + its position in the file; 0: absent. */
     struct u32_array columns;
@@ -89,6 +91,7 @@ struct qres_dataset {
     const char *zoned_column;
     const char *zone;
     atomic_bool has_reported_zone;
+    bool is_reopened;                  /* with a preset */
     char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
     char root[DATASET_PATH_SIZE];      /* common to all inputs and files */
     ARRAY(struct dataset_file) files;
@@ -113,6 +116,7 @@ struct qres_scan {
     struct fault fault;
     const char *path; /* of the latest row group */
     struct qres_batch batch;
+    struct batch_columns *columns; /* the memory of `batch` */
 };
 
 /* ---- dataset_paths.c ---------------------------------------------------- */
@@ -172,10 +176,12 @@ int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count);
 struct dataset_preset {
     const struct qres_field *fields;
     const struct qres_logical *types;
-    uint64_t field_count;
+    uint64_t field_count; /* 0: the columns are decided again */
     uint8_t date_order;
     const char *root;
     const char *directory;
+    /* [inputs] limits each file to the rows that it had; or NULL. */
+    const struct dataset_member *members;
 };
 
 /* Valid until the dataset is closed. */

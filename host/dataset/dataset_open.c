@@ -27,6 +27,7 @@
 struct dataset_loader {
     struct qres_dataset *dataset;
     const struct qres_dataset_plan *plan;
+    const struct dataset_member *members; /* of the preset */
     struct files_dates dates;
     struct header_cache header; /* of the latest text table */
     uint64_t cache_size;        /* bytes that are left for small files */
@@ -102,7 +103,7 @@ static struct qres_file *open_member(const struct qres_dataset *dataset,
         dataset_mute(&options);
     }
     /* The working directory may have changed since the dataset was opened. */
-    if ((loader == NULL || dataset->schema.is_fixed) &&
+    if ((loader == NULL || dataset->is_reopened) &&
         dataset_is_local(&own->input) && path[0] != '/' &&
         dataset->directory[0] != '\0') {
         (void)snprintf(absolute, sizeof absolute, "%s/%s", dataset->directory,
@@ -314,6 +315,33 @@ static int list_file_groups(struct dataset_loader *loader, size_t number) {
     return QRES_OK;
 }
 
+/* Leaves out the rows that were appended since the dataset was first opened. */
+static int restore_member(struct dataset_loader *loader, size_t index) {
+    struct qres_dataset *dataset = loader->dataset;
+    struct dataset_file *file = &dataset->files.items[index];
+    const struct dataset_member *member = &loader->members[index];
+    uint64_t count = dataset_member_at(dataset, index).row_count;
+
+    if (count < member->row_count ||
+        checksum_names(file->open, member->field_count) !=
+            member->names_checksum) {
+        return fault_set(loader->fault, QRES_E_DATA,
+                         "the file has changed since the table was opened; "
+                         "open the table again");
+    }
+    dataset->info.row_count -= count - member->row_count;
+    for (count -= member->row_count; count != 0;) {
+        uint64_t *last = &dataset->groups.items[file->end_group - 1].row_count;
+        uint64_t removed = count < *last ? count : *last;
+
+        count -= removed;
+        *last -= removed;
+        file->end_group -= *last == 0;
+    }
+    dataset->groups.count = (size_t)file->end_group;
+    return QRES_OK;
+}
+
 static void note_time_zone(struct qres_dataset *dataset,
                            const struct qres_file *file) {
     const struct qres_field *field = dataset_time_field(file);
@@ -360,6 +388,9 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
     bool is_alone = dataset->files.count == 1;
 
     RETURN_IF_ERROR(list_file_groups(loader, index));
+    if (loader->members != NULL) {
+        RETURN_IF_ERROR(restore_member(loader, index));
+    }
     RETURN_IF_ERROR(dataset_schema_add(&dataset->schema, file->open, is_alone,
                                        &file->columns, loader->fault));
     if (is_alone && !dataset->schema.is_fixed) {
@@ -374,6 +405,7 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
     file->is_text = file->open->is_foreign;
     file->field_count = file->open->info.field_count;
     file->names_checksum = checksum_names(file->open, file->field_count);
+    file->layout = dataset_checksum_layout(file->open);
     return keep_or_close(loader, index);
 }
 
@@ -495,15 +527,18 @@ static int build_table(struct dataset_loader *loader,
 
 static int load_dataset(struct qres_dataset *dataset,
                         const struct qres_dataset_plan *plan,
+                        const struct dataset_preset *preset,
                         struct fault *fault) {
     struct dataset_loader loader = {.dataset = dataset,
                                     .plan = plan,
-                                    .is_muted = dataset->schema.is_fixed,
+                                    .members =
+                                        preset != NULL ? preset->members : NULL,
+                                    .is_muted = dataset->is_reopened,
                                     .fault = fault};
     struct qres_error date_warning = {0};
 
     RETURN_IF_ERROR(build_table(&loader, &date_warning));
-    if (dataset->schema.is_fixed) {
+    if (dataset->is_reopened) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(dataset_find_repeats(
@@ -576,14 +611,20 @@ static int check_dataset_plan(const struct qres_dataset_plan *plan,
 }
 
 struct dataset_preset dataset_preset_of(const struct qres_dataset *dataset) {
-    return (struct dataset_preset){
-        dataset->info.fields, dataset->info.types, dataset->info.field_count,
-        dataset->date_order,  dataset->root,       dataset->directory};
+    return (struct dataset_preset){dataset->info.fields,
+                                   dataset->info.types,
+                                   dataset->info.field_count,
+                                   dataset->date_order,
+                                   dataset->root,
+                                   dataset->directory,
+                                   NULL};
 }
 
 static int adopt_preset(struct qres_dataset *dataset,
                         const struct dataset_preset *preset) {
-    dataset->schema.is_fixed = true;
+    dataset->is_reopened = true;
+    dataset->schema.is_fixed = preset->field_count != 0;
+    atomic_store(&dataset->has_reported_zone, dataset->schema.is_fixed);
     dataset->date_order = preset->date_order;
     (void)snprintf(dataset->root, sizeof dataset->root, "%s", preset->root);
     (void)snprintf(dataset->directory, sizeof dataset->directory, "%s",
@@ -641,7 +682,7 @@ static int make_dataset(struct qres_dataset **dataset,
     files_enter(&locale);
     result = list_dataset(made, plan, preset, &fault);
     if (result == QRES_OK && !only_lists) {
-        result = load_dataset(made, plan, &fault);
+        result = load_dataset(made, plan, preset, &fault);
     }
     files_leave(&locale);
     if (fault_code(&fault, result) != QRES_OK) {

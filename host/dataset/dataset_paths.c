@@ -476,7 +476,7 @@ int dataset_list(struct qres_dataset *dataset,
 
         dataset->reporter.blamed = dataset_place(input);
         lister.origin = DATASET_LIST;
-        if (!dataset->schema.is_fixed &&
+        if (!dataset->is_reopened &&
             (input->listed_in != NULL ||
              (dataset_is_local(input) && !dataset_is_single(input->path)))) {
             RETURN_IF_ERROR(add_listing(&lister, dataset_place(input), &next));
@@ -485,7 +485,7 @@ int dataset_list(struct qres_dataset *dataset,
         }
     }
     dataset->reporter.blamed = NULL;
-    if (dataset->schema.is_fixed || dataset->files.count == 0) {
+    if (dataset->is_reopened || dataset->files.count == 0) {
         return QRES_OK;
     }
     (void)snprintf(dataset->root, sizeof dataset->root, "%s",

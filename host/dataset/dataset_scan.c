@@ -177,6 +177,7 @@ static int advance_scan(struct qres_scan *scan) {
         return result;
     }
     files_warn_of_encoding(&dataset->reporter, found->encoding_warning);
+    scan->columns = &found->columns;
     scan->batch.cells = found->columns.cells;
     scan->batch.row_count = found->counts.rows;
     scan->batch.left_out += found->counts.odd_rows;

@@ -1,5 +1,5 @@
 /*
- * files_arrow.c: exports rows of a file as a stream of Arrow record batches.
+ * files_arrow.c: exports a file or a dataset as Arrow record batches.
  *
  * Module: library; public header: qres-files.h.
  */
@@ -13,17 +13,17 @@
 #include "arrow_array.h"
 #include "arrow_origin.h"
 #include "arrow_schema.h"
-#include "files_rows.h"
+#include "files_door.h"
 #include "windows_1252.h"
 
 struct arrow_export {
-    struct qres_file *file;
-    struct qres_rows *rows;
+    const struct qres_file *file; /* the source's reporter */
+    const char *note;
+    struct scan_reader *rows;
     struct arrow_target *targets; /* [count] */
     uint32_t count;
     /* Without rows, an empty batch still delivers the dictionaries. */
     bool owes_batch;
-    bool has_ended;
     struct qres_error error;
     void (*on_release)(void *context);
     void *context;
@@ -75,7 +75,8 @@ static char *decode_field_name(const struct qres_file *file, const char *raw) {
 static int open_arrow_column(struct arrow_export *own, uint32_t i,
                              struct arrow_request request) {
     const struct qres_field *field = &own->rows->fields[i];
-    const struct qres_logical *logical = &own->rows->types[i];
+    const struct qres_logical *logical =
+        request.type != NULL ? request.type : &own->rows->types[i];
     struct arrow_target *target = &own->targets[i];
     const char *zone = request.zone != NULL ? request.zone : field->zone;
     struct qres_buffer written = {0};
@@ -109,7 +110,7 @@ static int open_arrow_column(struct arrow_export *own, uint32_t i,
 
 static int open_arrow_columns(struct arrow_export *own,
                               const struct arrow_request *requests) {
-    size_t count = own->rows->printer.chosen_count;
+    size_t count = own->rows->column_count;
     int result = QRES_OK;
 
     own->targets = calloc(count + 1, sizeof *own->targets);
@@ -127,12 +128,13 @@ static int open_arrow_columns(struct arrow_export *own,
 /* ---- inspection --------------------------------------------------------- */
 
 /* Damage ends it quietly: the stream reports that after the same rows. */
-static int inspect_arrow_rows(struct arrow_export *own, struct qres_rows *rows,
-                              const uint32_t *places, size_t count) {
-    const struct qres_batch *batch;
+static int inspect_arrow_rows(struct arrow_export *own,
+                              struct scan_reader *rows, const uint32_t *places,
+                              size_t count) {
+    const struct qres_batch *batch = &rows->batch;
     int result;
 
-    while ((result = qres_rows_next(rows, &batch, &own->error)) == QRES_OK &&
+    while ((result = scan_reader_next(rows, &own->error)) == QRES_OK &&
            batch->row_count != 0) {
         for (size_t i = 0; i < count && result == QRES_OK; i++) {
             result = arrow_target_inspect(&own->targets[places[i]],
@@ -153,7 +155,7 @@ static int inspect_arrow_columns(struct arrow_export *own,
                                  struct qres_selection selection) {
     const char **names = calloc((size_t)own->count + 1, sizeof *names);
     uint32_t *places = calloc((size_t)own->count + 1, sizeof *places);
-    struct qres_rows *rows = NULL;
+    struct scan_reader *rows = NULL;
     size_t count = 0;
     int result = QRES_OK;
 
@@ -173,12 +175,13 @@ static int inspect_arrow_columns(struct arrow_export *own,
     selection.counts = NULL;
     selection.batch_rows = 0;
     if (count != 0) {
-        result = qres_file_read(own->file, &selection, &rows, &own->error);
+        result = scan_reader_open(&own->rows->source, &selection, &rows,
+                                  &own->error);
     }
     if (rows != NULL) {
         result = inspect_arrow_rows(own, rows, places, count);
     }
-    qres_rows_close(rows);
+    scan_reader_close(rows);
     free(names);
     free(places);
     return result;
@@ -199,15 +202,15 @@ static int on_get_schema(struct ArrowArrayStream *stream,
     const struct arrow_export *own = stream->private_data;
 
     return errno_of(
-        arrow_schema_make(own->targets, own->count, own->file->info.note, out));
+        arrow_schema_make(own->targets, own->count, own->note, out));
 }
 
 /* Whether the iterator can give its values away, without much unused room. */
 static bool can_hand_over(const struct arrow_export *own, uint32_t i) {
-    const struct qres_buffer *values = &own->rows->columns.of[i].values;
+    const struct batch_columns *owner = own->rows->owner;
 
-    return own->rows->given == own->rows->count &&
-           values->size >= values->capacity / 2 &&
+    return owner != NULL && own->rows->batch.row_count != 0 &&
+           owner->of[i].values.size >= owner->of[i].values.capacity / 2 &&
            own->targets[i].logical.categories == NULL &&
            arrow_type_is_verbatim(&own->targets[i].type);
 }
@@ -222,7 +225,7 @@ static int make_arrow_batch(struct arrow_export *own,
     for (uint32_t i = 0; i < own->count && result == QRES_OK; i++) {
         name = own->targets[i].name;
         if (can_hand_over(own, i)) {
-            result = arrow_array_adopt(&own->rows->columns.of[i].values,
+            result = arrow_array_adopt(&own->rows->owner->of[i].values,
                                        batch->cells[i].present,
                                        batch->row_count, out->children[i]);
             continue;
@@ -242,17 +245,13 @@ static int make_arrow_batch(struct arrow_export *own,
 static int on_get_next(struct ArrowArrayStream *stream,
                        struct ArrowArray *out) {
     struct arrow_export *own = stream->private_data;
-    const struct qres_batch *batch;
+    const struct qres_batch *batch = &own->rows->batch;
     struct ArrowArray made = {0};
-    int result = qres_rows_next(own->rows, &batch, &own->error);
+    int result = scan_reader_next(own->rows, &own->error);
 
     if (result == QRES_OK && (batch->row_count != 0 || own->owes_batch)) {
         own->owes_batch = false;
         result = make_arrow_batch(own, batch, &made);
-    }
-    if (result == QRES_OK && batch->row_count == 0 && !own->has_ended) {
-        own->has_ended = true;
-        files_say_malformed(own->file, batch->left_out);
     }
     if (result == QRES_OK) {
         *out = made;
@@ -270,8 +269,7 @@ static void close_arrow_export(struct arrow_export *own) {
     for (uint32_t i = 0; i < own->count; i++) {
         arrow_target_close(&own->targets[i]);
     }
-    qres_rows_close(own->rows);
-    qres_file_close(own->file);
+    scan_reader_close(own->rows);
     if (own->on_release != NULL) {
         own->on_release(own->context);
     }
@@ -285,9 +283,10 @@ static void on_stream_release(struct ArrowArrayStream *stream) {
 }
 
 static int open_arrow_export(struct arrow_export *own,
+                             const struct scan_source *source,
                              const struct qres_selection *selection,
                              const struct arrow_request *requests) {
-    int result = qres_file_read(own->file, selection, &own->rows, &own->error);
+    int result = scan_reader_open(source, selection, &own->rows, &own->error);
 
     if (result != QRES_OK) {
         return result;
@@ -304,20 +303,20 @@ static int open_arrow_export(struct arrow_export *own,
     return result;
 }
 
-int files_arrow(const struct qres_file *file,
+int files_arrow(const struct scan_source *source,
                 const struct qres_selection *selection,
-                const struct arrow_request *requests,
+                const struct arrow_request *requests, const char *note,
                 struct ArrowArrayStream *stream, struct qres_error *error) {
     static const struct qres_selection all;
     struct arrow_export *own = calloc(1, sizeof *own);
     int result;
 
     if (own == NULL) {
-        return fail_arrow_export(file, QRES_E_MEMORY, "", error);
+        return fail_arrow_export(source->reporter, QRES_E_MEMORY, "", error);
     }
-    own->file = files_share(file);
-    result =
-        open_arrow_export(own, selection != NULL ? selection : &all, requests);
+    own->file = source->reporter;
+    result = open_arrow_export(own, source,
+                               selection != NULL ? selection : &all, requests);
     if (result != QRES_OK) {
         if (error != NULL) {
             *error = own->error;
@@ -325,6 +324,7 @@ int files_arrow(const struct qres_file *file,
         close_arrow_export(own);
         return result;
     }
+    own->note = note != NULL ? note : own->file->info.note;
     *stream = (struct ArrowArrayStream){.get_schema = on_get_schema,
                                         .get_next = on_get_next,
                                         .get_last_error = on_get_last_error,
@@ -349,5 +349,7 @@ void files_arrow_on_release(struct ArrowArrayStream *stream,
 int qres_file_arrow(const struct qres_file *file,
                     const struct qres_selection *selection,
                     struct ArrowArrayStream *stream, struct qres_error *error) {
-    return files_arrow(file, selection, NULL, stream, error);
+    const struct scan_source source = scan_source_of_file(file);
+
+    return files_arrow(&source, selection, NULL, NULL, stream, error);
 }

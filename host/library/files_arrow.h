@@ -8,12 +8,13 @@
 
 #include <stdbool.h>
 
-#include "qres-files.h"
+#include "scan_reader.h"
 
 /* Changes to the schema of one column. Zeroed: none. */
 struct arrow_request {
     const char *name;
     const char *zone;
+    const struct qres_logical *type; /* must outlive the stream */
     bool is_for_polars;
     bool is_plain; /* nullable and not categorical, which saves a pass */
 };
@@ -22,10 +23,11 @@ struct arrow_request {
  * As qres_file_arrow.
  *
  *   requests  in  [chosen columns]  copied; or NULL
+ *   note      in  must outlive the stream; NULL: that of the file
  */
-int files_arrow(const struct qres_file *file,
+int files_arrow(const struct scan_source *source,
                 const struct qres_selection *selection,
-                const struct arrow_request *requests,
+                const struct arrow_request *requests, const char *note,
                 struct ArrowArrayStream *stream, struct qres_error *error);
 
 /* The next two accept only streams of files_arrow. */

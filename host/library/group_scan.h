@@ -112,6 +112,10 @@ struct scan_cursor {
 int scan_cursor_may_match(struct scan_cursor *cursor,
                           const struct qres_row_group *group, bool *may_match,
                           struct fault *fault);
+/* The same, and by the time range, which decoding otherwise applies. */
+int scan_cursor_may_select(struct scan_cursor *cursor,
+                           const struct qres_row_group *group, bool *may_match,
+                           struct fault *fault);
 void scan_cursor_read(struct scan_cursor *cursor,
                       const struct qres_row_group *group,
                       struct scan_batch *batch);

@@ -177,6 +177,36 @@ int scan_cursor_may_match(struct scan_cursor *cursor,
     return result;
 }
 
+int scan_cursor_may_select(struct scan_cursor *cursor,
+                           const struct qres_row_group *group, bool *may_match,
+                           struct fault *fault) {
+    const struct qres_selection *selection = &cursor->plan->selection;
+    bool has_range = selection->start != NULL || selection->stop != NULL;
+    struct printer *printer;
+    size_t at;
+
+    *may_match = true;
+    if (has_range || cursor->plan->filter_count != 0) {
+        RETURN_IF_ERROR(scan_cursor_may_match(cursor, group, may_match, fault));
+    }
+    if (!has_range || !*may_match) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(open_scan_decoder(cursor, true, fault));
+    printer = &cursor->decoders[true].rows->printer;
+    at = printer_find_place(printer, group->first_row);
+    /* A file that was rewritten meanwhile may have other row groups. */
+    if (at < printer->index.places.count &&
+        at == printer_find_place(printer,
+                                 group->first_row + group->row_count - 1)) {
+        const struct group_place *place = &printer->index.places.items[at];
+
+        RETURN_IF_ERROR(printer_adopt(printer, place, fault));
+        *may_match = selection_has_place(printer, place);
+    }
+    return QRES_OK;
+}
+
 /* ---- decoding ----------------------------------------------------------- */
 
 static bool needs_no_cast(const struct qres_rows *rows, uint32_t at,

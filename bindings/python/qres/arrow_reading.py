@@ -1,25 +1,21 @@
 """arrow_reading.py: chosen rows as Arrow streams, for to_arrow and to_polars.
 
-The library exports each file in the types of its schema. That is not enough for a
-text table whose types are only in its note, or for a column whose type differs among
-files. Such columns are decoded as NumPy arrays, as for `to_numpy`.
+The library exports a table in the types of its schema. That is not enough for a text
+table whose types are only in its note, or for values that the common type of several
+files may not hold. Such columns are decoded as NumPy arrays, as for `to_numpy`.
 """
 
-from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, Callable, Optional
+from typing import Any, Callable, Optional
 
 import numpy as np
 
 from ._native import ffi, lib
-from .arrow import Producer, make_capsule, origin_item, read_batches, stream_in
+from .arrow import Producer, make_capsule, origin_item, stream_in
 from .casting import Array
-from .columns import DTYPES
+from .columns import Lent
 from .fields import Field
-from .joining import common_field
-
-if TYPE_CHECKING:
-    from .table_files import Choice, File
+from .table_files import Choice, Reader
 
 
 @dataclass(frozen=True)
@@ -32,18 +28,22 @@ class Request:
     is_plain: bool = False
 
 
-def export(file: "File", choice: "Choice", requests: list[Request]) -> Any:
-    """A capsule with the chosen rows of one file."""
-    keep: list[Any] = []
+def export(reader: Reader, choice: Choice, requests: list[Request]) -> Any:
+    """A capsule with the chosen rows."""
+    lent, note = Lent(), ffi.new("char[]", reader.note_text)
+    keep: list[Any] = [reader.calls, lent, note]
     structs = ffi.new("struct arrow_request[]", len(requests))
-    for struct, request in zip(structs, requests):
+    for struct, name, request in zip(structs, choice.names, requests):
         keep += [ffi.new("char[]", text.encode("utf-8", "backslashreplace"))
                  for text in (request.name, request.zone or "")]
         struct.name, struct.zone = keep[-2:]
         struct.is_for_polars, struct.is_plain = request.is_for_polars, request.is_plain
-    capsule = make_capsule(lambda stream: file.calls.run(
-        lib.files_arrow, file.file, file.lend(choice, keep), structs, stream))
-    lib.arrow_stream_hold(stream_in(capsule), id(file.calls))
+        if name in reader.declared:
+            struct.type = lent.types([reader.declared[name]])
+    capsule = make_capsule(lambda stream: reader.calls.run(
+        lib.files_arrow, reader.lend_source(), reader.lend(choice, keep), structs, note,
+        stream))
+    lib.arrow_stream_hold(stream_in(capsule), id(keep))
     return capsule
 
 
@@ -54,85 +54,43 @@ def written_name(field: Field) -> str:
 
 
 class Selection:
-    """Rows and columns of one or more files."""
+    """Rows and columns of a table."""
 
-    def __init__(self, files: "list[File]", choices: "list[Choice]",
-                 names: list[str]) -> None:
-        self.parts = list(zip(files, choices))
-        self.sources = {name: [(file, file.fields[file.places[name]]) for file in files
-                               if name in file.kinds] for name in names}
-        self.fields = {name: self.join_fields(name) for name in names}
-
-    def join_fields(self, name: str) -> Field:
-        fields = [field for _, field in self.sources[name]]
-        return common_field(fields, fields[0].dtype)
+    def __init__(self, reader: Reader, choice: Choice) -> None:
+        self.fields = {name: reader.field(name) for name in choice.names}
+        self.reader, self.choice = reader, replace(choice, names=list(self.fields))
 
     def needs_array(self, name: str) -> bool:
-        sources = self.sources[name]
-        if any(field.logical.type == "clock" for _, field in sources):
-            return False
-        return len({field.dtype for _, field in sources}) > 1 or any(
-            not file.is_typed and field.dtype != DTYPES[file.kinds[name]]
-            for file, field in sources)
+        return self.fields[name].logical.type not in ("clock", "decimal") and (
+            name in self.reader.widened or self.reader.has_noted_type(name))
 
     def is_native(self) -> bool:
         """Whether one stream of the library has all rows in their written types."""
-        return len(self.parts) == 1 and not any(
+        return not any(
             self.needs_array(name) or field.categories is not None
-            and not self.parts[0][0].is_typed for name, field in self.fields.items())
+            and not self.reader.is_typed for name, field in self.fields.items())
 
     def native_stream(self) -> Any:
-        file, choice = self.parts[0]
-        return export(file, choice, [Request(written_name(field), field.zone)
-                                     for field in self.fields.values()])
+        return export(self.reader, self.choice, [
+            Request(written_name(field), field.zone) for field in self.fields.values()])
 
-    def is_uniform(self) -> bool:
-        """Whether every file exports the same schema, whatever its values."""
-        return bool(self.fields) and all(
-            len(sources) == len(self.parts) and not self.needs_array(name) and all(
-                field == sources[0][1] and field.categories is None
-                and not origin_item(field.logical.origin, "required")
-                and (origin_item(field.logical.origin, "type") or "?")[0] not in "nw"
-                and field.logical.type != "clock" for _, field in sources)
-            for name, sources in self.sources.items())
-
-    def chain(self, pyarrow: Any) -> Any:
-        """A reader of uniform files that holds one batch at a time."""
-        requests = [Request(written_name(field), field.zone)
-                    for field in self.fields.values()]
-        first = pyarrow.RecordBatchReader.from_stream(Producer(self.native_stream()))
-        return pyarrow.RecordBatchReader.from_batches(first.schema, (
-            pyarrow.record_batch(batch) for file, choice in self.parts
-            for batch in read_batches(export(file, choice, requests), file.calls)))
-
-    def arrays(self) -> dict[str, Array]:
-        """The columns that the library cannot export in their type."""
-        from .tables import Rows
-        names = [name for name in self.fields if self.needs_array(name)]
+    def read(self, request: Callable[[Field], Request],
+             consume: Callable[[Producer], Any]) -> tuple[dict[str, Array], Any]:
+        """The columns that need arrays, and a table of the others or else None."""
+        arrays = self.reader.read(replace(
+            self.choice, names=list(filter(self.needs_array, self.fields))))
+        names = [name for name in self.fields if name not in arrays]
         if not names:
-            return {}
-        found = Rows([file for file, _ in self.parts], names,
-                     [narrow(choice, names) for _, choice in self.parts]).to_numpy()
-        return {name: array for name, array in found.items() if array.dtype.kind != "O"}
-
-    def read(self, names: list[str], request: Callable[[Field], Request],
-             consume: Callable[[Producer], Any]) -> Iterator[tuple[list[str], Any]]:
-        """For each file its columns and their table, or else its number of rows."""
-        for file, choice in self.parts if names else ():
-            choice = narrow(choice, names)
-            if not choice.names:
-                yield [], file.count(choice)
-                continue
-            capsule = export(file, choice,
-                             [request(self.fields[name]) for name in choice.names])
-            with file.calls.raising():
-                table = consume(Producer(capsule))
-            yield list(choice.names), table
+            return arrays, None
+        capsule = export(self.reader, replace(self.choice, names=names),
+                         [request(self.fields[name]) for name in names])
+        with self.reader.calls.raising():
+            return arrays, consume(Producer(capsule))
 
 
-def narrow(choice: "Choice", names: list[str]) -> "Choice":
-    wanted = set(names)
-    return replace(choice, names=[name for name in choice.names if name in wanted])
+def as_strings(objects: Array) -> list[Optional[str]]:
+    """For values that no other Arrow type holds exactly."""
+    return [None if one is None else str(one) for one in objects.tolist()]
 
 
 def in_units(values: Array, units: tuple[str, ...]) -> Array:

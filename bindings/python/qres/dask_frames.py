@@ -1,5 +1,6 @@
 """dask_frames.py: a table as a Dask data frame."""
 
+import contextlib
 import glob
 import importlib
 import os
@@ -8,11 +9,12 @@ from collections.abc import Sequence
 from typing import Any, Optional, Union
 
 from .dask_filters import Filters
-from .dask_parts import ColumnType, FilePart, column_type, split_file
+from .dask_parts import ColumnType, FilePart, column_type, split_dataset
 from .dask_series import SeriesPart, find_series_stream, split_stream
+from .datasets import Dataset, as_dataset
 from .errors import ColumnError, UsageError
 from .sources import UrlSource
-from .table_files import Choice, File
+from .table_files import Choice
 from .tables import Rows, Table, open_table, time_text
 from .time_warnings import check_range
 
@@ -52,23 +54,24 @@ class PartitionReader:
         return frame
 
 
-def stored_index(file: File) -> dict[str, Optional[str]]:
+def stored_index(dataset: Dataset) -> dict[str, Optional[str]]:
     """The column that was the index, with its label. Dask has no MultiIndex."""
-    names = list(file.kinds)[:file.note.index] or file.arrow_index
-    if len(names) != 1 or names[0] not in file.kinds:
+    names = list(dataset.kinds)[:dataset.note.index] or dataset.arrow_index
+    if len(names) != 1 or names[0] not in dataset.kinds:
         return {}
-    empty = Rows([file], names, [Choice(names, end=0)]).to_pandas()
+    empty = Rows(dataset, Choice(names, end=0)).to_pandas()
     return {names[0]: empty.index.name}
 
 
-def open_files(source: Any, options: dict[str, Any]) -> list[File]:
+def open_dataset(source: Any, options: dict[str, Any]) -> Dataset:
     table = source if isinstance(source, Table) else open_table(
         source, **{"threads": 1, **options})
-    files = table._with_rows()
-    if any(not isinstance(file.data, (UrlSource, type(None))) for file in files):
+    dataset = as_dataset([table._reader])
+    if not all(isinstance(one.data, (UrlSource, type(None)))
+               for one in dataset.recipe.inputs):
         raise UsageError("read_dask cannot send bytes or file objects to its workers; "
                          "pass paths or URLs")
-    return files
+    return dataset
 
 
 def make_frame(reader: PartitionReader, parts: Sequence[Part],
@@ -111,8 +114,8 @@ def read_dask(source: Any, columns: Union[str, Sequence[str], None] = None, *,
         filters: Conditions that must all hold, such as `[("temp", ">", 30)]`, or a
             list of such lists, of which one must hold. The operators are `==`, `!=`,
             `<`, `<=`, `>`, `>=`, `in` and `not in`. Null and NaN never match.
-        partition_rows: Join adjacent row groups of a file until a partition has at
-            least this many rows.
+        partition_rows: Join adjacent row groups until a partition has at least this
+            many rows, also across files.
         **options: Keyword arguments of `qres.open`. `threads` defaults to 1.
 
     Returns:
@@ -132,12 +135,16 @@ def read_dask(source: Any, columns: Union[str, Sequence[str], None] = None, *,
                              "separate calls")
         types, ranges = split_stream(stream, start, stop)
         return make_frame(PartitionReader(types, {}, filters or []), ranges, columns)
-    files = open_files(source, options)
-    names = dict.fromkeys(name for file in files for name in file.kinds)
-    reader = PartitionReader({name: column_type(files, name) for name in names},
-                             stored_index(files[0]), filters or [])
+    dataset = open_dataset(source, options)
+    types = {name: column_type(dataset, name) for name in dataset.kinds}
+    reader = PartitionReader(types, stored_index(dataset), filters or [])
     choice = Choice([], time_text(start), time_text(stop),
                     clauses=reader.filters.clauses)
-    check_range(files, choice.start, choice.stop)
-    parts = [one for file in files for one in split_file(file, choice, partition_rows)]
-    return make_frame(reader, parts, columns)
+    check_range(dataset.path, dataset.zoned_time_field(), choice.start, choice.stop)
+    frame = make_frame(reader, split_dataset(dataset, choice, partition_rows), columns)
+    if not (filters or choice.start or choice.stop):
+        with contextlib.suppress(ImportError, AttributeError):  # another Dask version
+            from .dask_statistics import with_statistics
+            return with_statistics(
+                frame, FilePart.of(dataset.subset(0, len(dataset.paths))))
+    return frame

@@ -9,12 +9,13 @@ from typing import Any
 import numpy as np
 
 from .casting import Array, cast_exactly, null_array, null_mask
+from .datasets import Dataset
 from .errors import DataError
 from .fields import Field
-from .joining import as_objects, common_field, common_flavor, unify
+from .joining import as_objects
 from .labels import Traits
 from .pandas_frames import to_column
-from .table_files import Choice, File, layout_of
+from .table_files import Choice
 
 Arrays = tuple[dict[str, Array], int]  # the columns that exist, and the row count
 
@@ -57,78 +58,57 @@ class ColumnType:
         return series
 
 
-def column_type(files: list[File], name: str) -> ColumnType:
-    typed = [file for file in files if name in file.kinds]
-    if len({file.fields[file.places[name]] for file in typed}) > 1:
-        typed = [file for file in typed if file.has_values(name)] or typed[:1]
-    fields = [file.fields[file.places[name]] for file in typed]
-    dtypes = dict.fromkeys(field.dtype for field in fields)
-    dtype = unify(name, [np.empty(0, one) for one in dtypes])[0].dtype
-    field = common_field(fields, dtype)
-    flavor = common_flavor([file.note.flavors[file.places[name]] for file in typed])
-    if dtype.kind == "O" and len({(one.dtype, one.logical.type, one.logical.scale)
-                                  for one in fields}) > 1:
-        flavor = "object"
-    elif dtype.kind in "biu" and not flavor and field.categories is None and (
-            len(typed) < len(files)
-            or any(file.may_have(name, "null") for file in typed)):
+def column_type(dataset: Dataset, name: str) -> ColumnType:
+    field, place = dataset.field(name), dataset.places[name]
+    flavor = dataset.note.flavors[place]
+    if field.dtype.kind in "biu" and not flavor and field.categories is None and (
+            dataset.may_have(name, "null")):
         flavor = "masked"
-    return ColumnType(field, flavor,
-                      typed[0].note.traits.get(typed[0].places[name], {}))
-
-
-@dataclass(frozen=True)
-class FileRecipe:
-    """How to open a file again. Unlike a `File`, it opens nothing when unpickled."""
-
-    token: str
-    steps: Any = attribute(compare=False)
-    layout: list[Any] = attribute(compare=False)
-
-    @staticmethod
-    def of(file: File) -> "FileRecipe":
-        return FileRecipe(uuid.uuid4().hex, file.__reduce__(),
-                          file.layout or layout_of(file.file))
-
-
-@functools.lru_cache(maxsize=4)  # neighbouring partitions share a file
-def open_recipe(recipe: FileRecipe) -> File:
-    reopen, (path, data, options, *_), text_places = recipe.steps
-    file: File = reopen(path, data, options, True)
-    file.__setstate__(text_places)
-    return file
+    return ColumnType(field, flavor, dataset.note.traits.get(place, {}))
 
 
 @dataclass(frozen=True)
 class FilePart:
-    path: str
-    recipe: FileRecipe
-    choice: Choice
+    """Rows of consecutive files. Parts of the same files compare as equal."""
+
+    token: str
+    files: Dataset = attribute(compare=False)  # never opened; see open_part
+    start: int = attribute(compare=False)  # the first row of `files` in the table
+    choice: Choice = attribute(compare=False)
+
+    @staticmethod
+    def of(files: Dataset, start: int = 0) -> "FilePart":
+        return FilePart(uuid.uuid4().hex, files, start, Choice([]))
+
+    @property
+    def path(self) -> str:
+        return self.files.path
 
     def __dask_tokenize__(self) -> str:
-        return f"{self.recipe.token}-{self.choice.first}"
+        return f"{self.token}-{self.choice.first}"
 
     def read(self, names: list[str]) -> Arrays:
-        file = open_recipe(self.recipe)
-        if file.row_count < (self.choice.end or 0) or (
-                layout_of(file.file) != self.recipe.layout):
-            raise DataError(f"{file.path}: the file has changed since the table was "
-                            "opened; call read_dask again")
-        own = [name for name in names if name in file.kinds]
-        if not own:
-            return {}, file.count(self.choice)
-        arrays = file.read(replace(self.choice, names=own))
-        return arrays, len(arrays[own[0]])
+        files = open_part(self)
+        arrays = files.read(replace(self.choice, names=names))
+        return arrays, len(arrays[names[0]]) if names else files.count(self.choice)
 
 
-def split_file(file: File, choice: Choice, rows_min: int) -> list[FilePart]:
+@functools.lru_cache(maxsize=4)  # neighbouring partitions share a file
+def open_part(part: FilePart) -> Dataset:
+    return part.files.subset(0, len(part.files.paths))
+
+
+def split_dataset(dataset: Dataset, choice: Choice, rows_min: int) -> list[FilePart]:
     """One partition for each row group that may match, or for a run of small ones."""
-    choice = replace(choice, names=list(file.kinds)[:1], end=file.row_count)
-    ranges: list[tuple[int, int]] = []
-    for first, end in file.row_groups(choice):
-        if ranges and ranges[-1][1] == first and first - ranges[-1][0] < rows_min:
-            first = ranges.pop()[0]
-        ranges.append((first, end))
-    recipe = FileRecipe.of(file)
-    return [FilePart(file.path, recipe, replace(choice, first=first, end=end))
-            for first, end in ranges]
+    runs: list[tuple[int, int, int, int]] = []
+    for file, first, end in dataset.row_groups(choice):
+        first_file = file
+        if runs and runs[-1][1] == first and first - runs[-1][0] < rows_min:
+            first, _, first_file, _ = runs.pop()
+        runs.append((first, end, first_file, file + 1))
+    starts = dataset.starts()
+    shared = {files: FilePart.of(dataset.subset(*files), starts[files[0]])
+              for files in {run[2:] for run in runs}}
+    return [replace(shared[file, end_file], choice=replace(
+        choice, first=first - starts[file], end=end - starts[file]))
+        for first, end, file, end_file in runs]

@@ -79,6 +79,7 @@ def notify(text: str) -> None:
 # Of the command, as --time COLUMN: here it is the argument time.
 OPTION = re.compile(r"`(?:qres|python|soffice) [^`]*`|"
                     r"(?<=[ (])--([a-z][a-z-]+)( COLUMN)?")
+MISSING = re.compile("No such file|: (no|all) matching files ")
 CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
@@ -120,8 +121,10 @@ def make_error(code: int, text: str) -> QresError:
     }
     text = own_words(text)
     kind = classes.get(code, DataError)
-    if code in (lib.QRES_E_IO, lib.QRES_E_FOUND) and "No such file" in text:
+    if code in (lib.QRES_E_IO, lib.QRES_E_FOUND) and MISSING.search(text):
         kind = MissingFileError
+    elif code == lib.QRES_E_RANGE and "the common type of all files" in text:
+        kind = DataError
     error = kind(text)
     error.code = code
     if isinstance(error, OSError):

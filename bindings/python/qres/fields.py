@@ -38,16 +38,22 @@ class Field:
     categories: Optional[Array] = dataclasses.field(default=None, compare=False)
 
 
+def read_categories(kind: int, types: Any, note: Note) -> Optional[Array]:
+    """The stored values of the categories in a struct qres_logical."""
+    if not types.categories:
+        return None
+    listed = Gathered(kind, types.category_count, note.is_python, read_logical(types))
+    if types.category_count:
+        listed.take(types.categories[0], types.category_count)
+    return listed.array()
+
+
 def read_field(name: str, source: Any, types: Any, note: Note, place: int) -> Field:
     """From a struct qres_field and its struct qres_logical."""
     logical = read_logical(types)
     dtype = flavored_dtype(np.dtype(DTYPES[source.kind]), logical, note.flavors[place])
-    categories = None
-    if types.categories:
-        listed = Gathered(source.kind, types.category_count, note.is_python, logical)
-        if types.category_count:
-            listed.take(types.categories[0], types.category_count)
-        categories = decode_values(listed.array(), logical, dtype)
+    listed = read_categories(source.kind, types, note)
+    categories = None if listed is None else decode_values(listed, logical, dtype)
     field = Field(name, dtype, name_of(source.unit) or None,
                   text_of(source.zone) or None, logical, categories)
     spec = note.specs[place]
@@ -65,6 +71,13 @@ def with_spec(field: Field, spec: str, listed: Optional[list[Any]]) -> Field:
     values, is_ordered = listed or ([], False)
     return replace(field, logical=Logical(is_ordered=is_ordered),
                    categories=as_objects(values).astype(field.dtype))
+
+
+def with_dtype(field: Field, dtype: "np.dtype[Any]") -> Field:
+    """The field of values that needed another type, which its categories lack."""
+    return field if field.dtype == dtype else replace(
+        field, dtype=dtype, categories=None,
+        logical=replace(field.logical, is_ordered=False))
 
 
 def from_field(name: str, array: Array, field: Field) -> Column:

@@ -1,14 +1,14 @@
-"""joining.py: one column from several files, whose types may differ."""
+"""joining.py: concatenates arrays that were decoded from each file separately.
 
-from dataclasses import replace
+Columns normally get their common type from the library; datasets.py has the exceptions.
+"""
+
 from typing import Any, Optional, Union
 
 import numpy as np
 
 from .casting import Array, cast_exactly, null_array, null_mask
-from .errors import DataError, notify
-from .fields import Field
-from .logical import Logical
+from .errors import DataError
 
 
 def cast_all(arrays: list[Array], dtype: "np.dtype[Any]") -> Optional[list[Array]]:
@@ -59,30 +59,3 @@ def join(name: str, parts: list[Union[Array, int]]) -> Array:
     if dtype.kind == "f":  # null integers were 0 before they became floats
         values[mask] = np.nan
     return np.ma.MaskedArray(values, mask) if mask.any() else values
-
-
-def common_field(fields: list[Field], dtype: "np.dtype[Any]") -> Field:
-    """The field of a joined column, whose values have that dtype."""
-    if len(fields) == 1 and fields[0].dtype == dtype:
-        return fields[0]
-    times = [one for one in fields if one.dtype.kind == "M"]
-    if len({one.zone is None for one in times}) > 1:
-        notify(f"column {fields[0].name} has a time zone in only some of the files; "
-               "timestamps without one are assumed to be UTC")
-    first = next((one for one in fields if one.dtype == dtype), fields[0])
-    logical = replace(first.logical, has_nan=any(one.logical.has_nan for one in fields))
-    if len({(one.logical.type, one.logical.scale) for one in fields}) > 1:
-        logical = Logical(has_nan=logical.has_nan)  # the values tell the type
-    listed = [one.categories for one in fields]
-    is_categorical = all(one is not None and one.dtype == dtype for one in listed)
-    return replace(first, dtype=dtype, zone=times[0].zone if times else None,
-                   logical=replace(logical, is_ordered=is_categorical
-                                   and first.logical.is_ordered),
-                   categories=first.categories if is_categorical else None)
-
-
-def common_flavor(flavors: list[str]) -> str:
-    """A file of objects without nulls does not name its kind of null."""
-    if all(flavor.startswith("object") for flavor in flavors):
-        return max(flavors, key=len)
-    return flavors[0] if len(set(flavors)) == 1 else ""

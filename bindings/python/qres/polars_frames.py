@@ -6,7 +6,7 @@ from typing import Any, Optional
 import numpy as np
 
 from .arrow import require
-from .arrow_reading import Request, Selection, in_units
+from .arrow_reading import Request, Selection, as_strings, in_units
 from .casting import Array
 from .errors import notify
 from .fields import Field
@@ -37,6 +37,8 @@ def polars_zone(polars: Any, zone: Optional[str]) -> Optional[str]:
 
 
 def from_numpy(polars: Any, array: Array, field: Field) -> Any:
+    if array.dtype.kind == "O":
+        return polars.Series(as_strings(array), dtype=polars.String)
     values = in_units(np.ma.getdata(array), ("ms", "us", "ns"))
     if values.dtype == np.float16 and not hasattr(polars, "Float16"):
         values = values.astype("f4")
@@ -63,38 +65,16 @@ def with_categories(polars: Any, series: Any, field: Field) -> Any:
     return series.cast(polars.Enum(values.unique(maintain_order=True)))
 
 
-def concatenate(polars: Any, parts: list[Any]) -> Any:
-    """An integer is the row count of a file without the column."""
-    found = [polars.Series([None] * part, dtype=polars.Null) if isinstance(part, int)
-             else part for part in parts]
-    if len(found) == 1:
-        return found[0]
-    # A file without values says nothing about the type.
-    typed = [one for one in found if one.null_count() < len(one)] or [
-        next(part for part in parts if not isinstance(part, int))]
-    if any(one.dtype != typed[0].dtype for one in typed):
-        found = [one.cast(polars.String)
-                 if one.dtype in (polars.Categorical, polars.Enum) else one
-                 for one in found]
-        typed = [one for one in found if one.null_count() < len(one)]
-    frames = [(one if one.null_count() < len(one) else typed[0].clear(len(one))
-               ).to_frame("values") for one in found]
-    return polars.concat(frames, how="vertical_relaxed").to_series()
-
-
 def to_polars(selection: Selection) -> Any:
     polars = require("polars")
-    arrays = selection.arrays()
     # Numbers stand in for the names, which polars would alter if they are empty.
     numbers = {name: str(i) for i, name in enumerate(selection.fields)}
-    parts = [(dict(zip(names, frame.get_columns())), len(frame)) if names else
-             ({}, frame) for names, frame in selection.read(
-        [name for name in selection.fields if name not in arrays],
+    arrays, frame = selection.read(
         lambda field: Request(numbers[field.name], polars_zone(polars, field.zone),
-                              is_for_polars=True), polars.DataFrame)]
+                              is_for_polars=True), polars.DataFrame)
     columns = {}
     for name, field in selection.fields.items():
         series = (from_numpy(polars, arrays[name], field) if name in arrays else
-                  concatenate(polars, [own.get(name, rows) for own, rows in parts]))
+                  frame[numbers[name]])
         columns[name] = with_categories(polars, series, field)
     return polars.DataFrame(columns)

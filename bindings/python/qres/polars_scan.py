@@ -7,19 +7,16 @@ import importlib
 import time
 import weakref
 from collections.abc import Iterator
-from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Optional
 
-from ._native import lib
 from .arrow import origin_item, read_batches, require
 from .arrow_reading import Request, Selection, export
 from .errors import DataError
 from .fields import Field
-from .joining import common_field
 from .polars_frames import polars_zone, to_polars
 from .polars_predicates import extract_clauses
-from .pushdown import NANOSECONDS, Clause
-from .table_files import Choice, File
+from .pushdown import Clause
+from .table_files import Choice, Reader
 from .tables import Table, open_table
 
 if TYPE_CHECKING:
@@ -39,8 +36,8 @@ def wait_for_scans() -> None:
             return
 
 
-def read_eagerly(file: File, choice: Choice) -> Any:
-    return to_polars(Selection([file], [choice], list(choice.names)))
+def read_eagerly(reader: Reader, choice: Choice) -> Any:
+    return to_polars(Selection(reader, choice))
 
 
 def plain_dtype(polars: Any, field: Field) -> Any:
@@ -54,70 +51,35 @@ def plain_dtype(polars: Any, field: Field) -> Any:
                  for unit in ("ns", "us", "ms") if field.dtype == f"M8[{unit}]"), None)
 
 
-def file_schema(polars: Any, file: File) -> dict[str, Any]:
-    schema = {field.name: plain_dtype(polars, field) for field in file.fields}
+def table_schema(polars: Any, reader: Reader) -> dict[str, Any]:
+    schema = {field.name: plain_dtype(polars, field) for field in reader.fields}
     if others := [name for name, dtype in schema.items() if dtype is None]:
-        schema.update(read_eagerly(file, Choice(others, end=0)).schema)
-    for name, dtype in schema.items():
-        # Appended rows may have values that the declared type lacks.
-        if isinstance(dtype, (polars.Enum, polars.Null)) and lib.files_may_have_grown(
-                file.file):
-            schema[name] = read_eagerly(file, Choice([name])).dtypes[0]
+        schema.update(read_eagerly(reader, Choice(others, end=0)).schema)
+    for name in others:
+        if isinstance(schema[name], (polars.Enum, polars.Null)) and (
+                reader.may_exceed_type(name)):
+            schema[name] = read_eagerly(reader, Choice([name])).dtypes[0]
     return schema
 
 
-def common_dtype(polars: Any, dtypes: list[Any]) -> Any:
-    """A type for the values of all files; strings as a last resort."""
-    if len(dtypes) > 1:
-        dtypes = [*dict.fromkeys(one for one in dtypes if one != polars.Null)]
-    if len(dtypes) < 2:
-        return dtypes[0] if dtypes else polars.Null
-    unit = min((getattr(one, "time_unit", "ms") for one in dtypes),
-               key=lambda one: NANOSECONDS[one])
-    if all(one in (polars.Datetime, polars.Date) for one in dtypes):
-        zones = (getattr(one, "time_zone", None) for one in dtypes)
-        return polars.Datetime(unit, next(filter(None, zones), None))
-    if all(one == polars.Duration for one in dtypes):
-        return polars.Duration(unit)
-    if all(one.is_numeric() or one == polars.Boolean for one in dtypes):
-        return polars.concat([polars.DataFrame(schema={"x": one}) for one in dtypes],
-                             how="vertical_relaxed").dtypes[0]
-    return polars.Binary if polars.Binary in dtypes else polars.String
-
-
-def table_schema(polars: Any, files: list[File]) -> dict[str, Any]:
-    found: dict[str, dict[File, Any]] = {}
-    for file in files:
-        for name, dtype in file_schema(polars, file).items():
-            found.setdefault(name, {})[file] = dtype
-    return {name: column_dtype(polars, name, own) for name, own in found.items()}
-
-
-def column_dtype(polars: Any, name: str, dtypes: dict[File, Any]) -> Any:
-    files = list(dtypes)
-    if len(files) > 1 and any(one != dtypes[files[0]] for one in dtypes.values()):
-        files = [file for file in files if file.has_values(name)] or files[:1]
-        fields = [file.fields[file.places[name]] for file in files]
-        common_field(fields, fields[0].dtype)  # warns of mixed time zones
-    return common_dtype(polars, [dtypes[file] for file in files])
-
-
-def cast_column(polars: Any, file: File, series: Any, dtype: Any) -> Any:
+def cast_column(polars: Any, path: str, series: Any, dtype: Any) -> Any:
+    if series.null_count() == len(series):
+        return polars.Series(dtype=dtype).clear(len(series))
     with contextlib.suppress(polars.exceptions.PolarsError):
         cast = series.cast(dtype)
         if not series.dtype.is_integer() or cast.cast(series.dtype).equals(series):
             return cast
-    raise DataError(f"{file.path}: column \"{series.name}\" has a value that does not "
-                    f"fit {dtype}, the common type of all files; read this file "
+    raise DataError(f"{path}: column \"{series.name}\" has a value that does not "
+                    f"fit {dtype}, the common type of all files; read the files "
                     "separately")
 
 
 class Scan:
     """The source that polars calls for each execution of the frame."""
 
-    def __init__(self, files: list[File]) -> None:
-        self.files = files
-        self.schema = table_schema(require("polars"), files)
+    def __init__(self, reader: Reader) -> None:
+        self.reader = reader
+        self.schema = table_schema(require("polars"), reader)
 
     def __call__(self, columns: Optional[list[str]], predicate: Any,
                  row_limit: Optional[int], batch_size: Optional[int]) -> Iterator[Any]:
@@ -136,44 +98,32 @@ class Scan:
             if row_limit is None:  # the limit counts rows before the predicate
                 clauses = extract_clauses(polars, predicate, self.schema)
         names = list(dict.fromkeys([*wanted, *tested])) or list(self.schema)[:1]
-        for file in self.files:
-            for frame in self.read(polars, file, names, clauses):
-                if row_limit is not None:
-                    frame = frame.head(row_limit)
-                    row_limit -= len(frame)
-                if predicate is not None:
-                    frame = frame.filter(predicate)
-                yield frame if names == wanted else frame[wanted]
-                if row_limit == 0:
-                    return
-
-    def read(self, polars: Any, file: File, names: list[str],
-             clauses: tuple[Clause, ...]) -> Iterator[Any]:
-        """The row groups of a file in the types of the table."""
-        # A file without these columns still has to count its rows.
-        own = [name for name in names if name in file.kinds] or list(file.kinds)[:1]
         dtypes = [self.schema[name] for name in names]
-        for frame in read_groups(polars, file, Choice(own, end=file.row_count,
-                                                      clauses=clauses)):
-            if own != names or frame.dtypes != dtypes:
+        for frame in read_groups(polars, self.reader, Choice(
+                names, end=self.reader.row_count, clauses=clauses)):
+            if frame.dtypes != dtypes:
                 frame = polars.DataFrame({
-                    name: cast_column(polars, file, frame[name], dtype)
-                    if name in own and frame[name].null_count() < len(frame)
-                    else polars.Series(dtype=dtype).clear(len(frame))
+                    name: cast_column(polars, self.reader.path, frame[name], dtype)
                     for name, dtype in zip(names, dtypes)})
-            yield frame
+            if row_limit is not None:
+                frame = frame.head(row_limit)
+                row_limit -= len(frame)
+            if predicate is not None:
+                frame = frame.filter(predicate)
+            yield frame if names == wanted else frame[wanted]
+            if row_limit == 0:
+                return
 
 
-def read_groups(polars: Any, file: File, choice: Choice) -> Iterator[Any]:
-    selection = Selection([file], [choice], list(choice.names))
-    if any(map(selection.needs_array, choice.names)):
-        for first, end in file.row_groups(choice):
-            yield read_eagerly(file, replace(choice, first=first, end=end))
+def read_groups(polars: Any, reader: Reader, choice: Choice) -> Iterator[Any]:
+    if any(map(reader.has_noted_type, choice.names)):
+        for _, first, end in reader.row_groups(choice):
+            yield read_eagerly(reader, Choice(choice.names, first=first, end=end))
         return
-    requests = [Request(str(i), polars_zone(polars, field.zone), is_for_polars=True,
-                        is_plain=True)
-                for i, field in enumerate(selection.fields.values())]
-    for batch in read_batches(export(file, choice, requests), file.calls):
+    requests = [Request(str(i), polars_zone(polars, reader.field(name).zone),
+                        is_for_polars=True, is_plain=True)
+                for i, name in enumerate(choice.names)]
+    for batch in read_batches(export(reader, choice, requests), reader.calls):
         frame = polars.DataFrame(batch)
         frame.columns = choice.names
         yield frame
@@ -199,7 +149,7 @@ def scan_polars(source: Any, **options: Any) -> "polars.LazyFrame":
     """
     options.setdefault("threads", require("polars").thread_pool_size())
     table = source if isinstance(source, Table) else open_table(source, **options)
-    scan = Scan(table._with_rows())
+    scan = Scan(table._reader.look())
     frame: polars.LazyFrame = importlib.import_module(
         "polars.io.plugins").register_io_source(scan, schema=scan.schema)
     return frame

@@ -11,11 +11,10 @@ from fractions import Fraction
 from typing import TYPE_CHECKING, Any, Optional, Union
 
 from ._native import ffi, lib
-from .columns import DTYPES
 from .logical import Logical
 
 if TYPE_CHECKING:
-    from .table_files import File
+    from .table_files import Reader
 
 COMPARISONS = {"==": lib.QRES_EQUAL, "!=": lib.QRES_NOT_EQUAL, "<": lib.QRES_LESS,
                "<=": lib.QRES_LESS_EQUAL, ">": lib.QRES_GREATER,
@@ -85,14 +84,12 @@ def to_scalar(value: Value, kind: int, logical: Logical) -> Optional[dict[str, A
     return None
 
 
-def to_filter(file: "File", condition: Condition) -> Optional[dict[str, Any]]:
+def to_filter(file: "Reader", condition: Condition) -> Optional[dict[str, Any]]:
     """The members of a struct qres_filter, if the file can evaluate it."""
-    if condition.name not in file.kinds:
+    if condition.name not in file.kinds or file.has_noted_type(condition.name):
         return None
     place, kind = file.places[condition.name], file.kinds[condition.name]
     field = file.fields[place]
-    if not file.is_typed and field.dtype != DTYPES[kind]:
-        return None  # only the note has its type
     value = {} if condition.comparison.endswith("null") else to_scalar(
         condition.value, kind, field.logical)
     name = ffi.new("char[]", file.stored[place].encode("utf-8", "surrogateescape"))
@@ -100,7 +97,7 @@ def to_filter(file: "File", condition: Condition) -> Optional[dict[str, Any]]:
         "name": name, "comparison": COMPARISONS[condition.comparison], "value": value}
 
 
-def lend_filters(file: "File", clauses: Iterable[Clause], selection: Any,
+def lend_filters(file: "Reader", clauses: Iterable[Clause], selection: Any,
                  keep: list[Any]) -> None:
     """Sets the filters of a struct qres_selection; `keep` holds their memory."""
     filters: list[dict[str, Any]] = []

@@ -1,7 +1,6 @@
 """sources.py: file objects and URLs, of which only the needed bytes are read."""
 
 import abc
-import functools
 import importlib
 import io
 import os
@@ -9,9 +8,8 @@ import re
 import threading
 from typing import Any, Optional
 
-from ._native import ffi, lib
+from ._native import ffi
 from .errors import FileError, MissingFileError, UsageError
-from .listing import compare, select_tables
 
 URL = re.compile(r"(\w+::)*[A-Za-z][\w+.-]*://")
 HEAD_SIZE, TAIL_SIZE = 4096, 8192  # hold the metadata of most files
@@ -25,6 +23,7 @@ class Source(abc.ABC):
         self.name, self.size = name, size
         self.cache: list[tuple[int, bytes]] = []
         self.is_opening = True
+        self.listed_in: Optional[str] = None  # a remote directory or pattern
 
     @abc.abstractmethod
     def fetch(self, start: int, end: int) -> bytes:
@@ -119,25 +118,22 @@ def is_url(path: Any) -> bool:
     return isinstance(path, str) and bool(URL.match(path)) and not os.path.exists(path)
 
 
-def list_remote(system: Any, path: str) -> dict[str, Any]:
-    """The details of each file by its path. In HTTP, "?" begins a query."""
+def list_remote(system: Any, path: str) -> list[Source]:
+    """In HTTP, "?" begins a query."""
     is_http = "http" in system.protocol
     if "*" in path.partition("?")[0] if is_http else re.search(r"[*?[]", path):
-        found, origin = system.glob(path, detail=True), lib.DATASET_PATTERN
+        found = system.glob(path, detail=True)
     elif (details := system.info(path))["type"] == "directory" or path.endswith("/"):
-        found = {one["name"].rstrip("/") + "/" * (one["type"] == "directory"): one
-                 for one in system.ls(path, detail=True)
-                 if one["name"].rstrip("/") != path.rstrip("/")}
-        origin = lib.DATASET_DIRECTORY_TEXT
+        found = system.find(path, detail=True)
     else:
-        return {path: details}
-    names = sorted(name for name, one in found.items()
-                   if origin != lib.DATASET_PATTERN or one["type"] != "directory")
-    if names:
-        place = display_name(system.unstrip_protocol(path))
-        names = select_tables(place, names, origin, is_remote=True)
-    return {name: found[name] if found[name].get("size") else system.info(name)
-            for name in names}
+        return [UrlSource(system, path, details.get("size"))]
+    sources: list[Source] = [
+        UrlSource(system, name, one.get("size") or system.info(name).get("size"))
+        for name, one in found.items()
+        if one["type"] != "directory" and not name.endswith("/")]
+    for source in sources:
+        source.listed_in = display_name(system.unstrip_protocol(path))
+    return sources
 
 
 def resolve_url(url: str, storage_options: Optional[dict[str, Any]]) -> tuple[Any, str]:
@@ -154,7 +150,7 @@ def resolve_url(url: str, storage_options: Optional[dict[str, Any]]) -> tuple[An
 
 
 def find_urls(url: str, storage_options: Optional[dict[str, Any]]) -> list[Source]:
-    """The files of a URL, which may be a directory or a pattern, in row order."""
+    """All files that a URL matches or contains; the library selects among them."""
     try:
         system, path = resolve_url(url, storage_options)
         found = list_remote(system, path)
@@ -167,8 +163,7 @@ def find_urls(url: str, storage_options: Optional[dict[str, Any]]) -> list[Sourc
                                "check the URL and storage_options") from error
     if not found:
         raise MissingFileError(f"{display_name(url)}: no matching files found")
-    return [UrlSource(system, name, found[name].get("size"))
-            for name in sorted(found, key=functools.cmp_to_key(compare))]
+    return found
 
 
 def on_read(context: Any, offset: int, out: Any, size: int) -> int:

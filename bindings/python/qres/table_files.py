@@ -1,10 +1,12 @@
-"""table_files.py: one open file of a table, and a choice of its columns and rows."""
+"""table_files.py: reads chosen columns and rows of a table, and opens one file."""
 
+import abc
 import os
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import (
     Any,
+    NamedTuple,
     Optional,
 )
 
@@ -14,7 +16,7 @@ from ._native import ffi, lib
 from .arrow import origin_item
 from .arrow_pandas import stored_index
 from .calls import Calls, Progress, text_of
-from .columns import Gathered
+from .columns import DTYPES, Column, Gathered
 from .errors import DataError, notify
 from .fields import Field, read_field
 from .listing import PathLike
@@ -55,47 +57,158 @@ class Choice:
         return keep[-1]
 
 
-class File:
-    """One open file. Threads may share it."""
+class RowGroup(NamedTuple):
+    file: int
+    first: int  # row of the table
+    end: int
 
-    def __init__(self, path: PathLike, data: Any, progress: Optional[Progress],
+
+class Reader(abc.ABC):
+    """The columns of a file or a dataset, and their decoding. Threads may share it."""
+
+    def __init__(self, path: PathLike, progress: Optional[Progress],
                  options: dict[str, Any]) -> None:
-        self.path = os.fspath(path)
-        self.data, self.options = data, options
+        self.path, self.options = os.fspath(path), options
+        self.paths = [self.path]
         self.calls = Calls(os.path.basename(self.path), progress)
-        self.source = self.path  # to open again
-        self.text_places: set[int] = set()  # of columns that are read as text
-        self.handle = self.open()
         self.stored: list[str] = []  # the library's names, with surrogates for bytes
         self.places: dict[str, int] = {}  # by listed or else by stored name
         self.kinds: dict[str, int] = {}
         self.fields: list[Field] = []
-        self.note = Note()
+        self.note, self.note_text = Note(), b""
         self.arrow_index: list[str] = []  # see arrow_pandas.py
         self.row_count = -1
         self.is_typed = False  # a typed table, not a text table or an array
-        self.layout: list[Any] = []
-        self.cell_units: list[int] = []  # these three are for units.py
-        self.has_comma: list[bool] = []
+        # Only a dataset has the next two; see datasets.py.
+        self.declared: dict[str, Column] = {}
+        self.widened: set[str] = set()
+
+    @abc.abstractmethod
+    def scan_source(self) -> Any:
+        """A struct scan_source, which is valid as long as this object."""
+
+    @abc.abstractmethod
+    def files(self) -> Iterator["File"]:
+        """Each file, with its own columns and types."""
+
+    @abc.abstractmethod
+    def has_noted_type(self, name: str) -> bool:
+        """Whether the library returns the column in another type than its field's."""
+
+    @abc.abstractmethod
+    def may_exceed_type(self, name: str) -> bool:
+        """Whether rows may have values that the field's categories do not list."""
+
+    @abc.abstractmethod
+    def row_groups(self, choice: Choice) -> list[RowGroup]:
+        """The row groups that statistics cannot rule out."""
+
+    @abc.abstractmethod
+    def zoned_time_field(self) -> Optional[Field]:
+        """The column that a time range applies to, if it has a named zone."""
+
+    def look(self) -> "Reader":
+        return self
+
+    def field(self, name: str) -> Field:
+        return self.fields[self.places[name]]
+
+    def listed_name(self, name: str) -> str:
+        """The name itself, unless it is only the substitute in a header row."""
+        return self.field(name).name if name in self.places else name
+
+    def list_names(self, stored: list[bytes]) -> list[str]:
+        names = listed_names(stored, self.note.names)
+        self.stored = [name.decode("utf-8", "surrogateescape") for name in stored]
+        self.places = {name: i for listed in (self.stored, names)
+                       for i, name in enumerate(listed)}
+        for raw, name in zip(stored, names):
+            if decode(raw).encode() != raw:
+                notify(f"{self.path}: column names are not valid UTF-8 and are "
+                       f"decoded as Windows-1252, such as \"{name}\"")
+                break
+        return names
+
+    def lend(self, choice: Choice, keep: list[Any]) -> Any:
+        """The choice with stored names. To the library, end 0 means all rows."""
+        names = [self.stored[self.places[name]] for name in choice.names]
+        if choice.end is not None and choice.end <= choice.first:
+            choice = replace(choice, first=self.row_count, end=self.row_count)
+        selection = replace(choice, names=names).lend(keep)
+        if choice.clauses:
+            lend_filters(self, choice.clauses, selection, keep)
+        return selection
+
+    def lend_source(self) -> Any:
+        source = ffi.new("struct scan_source *", self.scan_source())
+        source.joins_batches = True
+        return source
+
+    def gather(self, choice: Choice, columns: list[Gathered]) -> int:
+        """Fills the columns, and returns the number of rows."""
+        keep: list[Any] = []
+        place, total = ffi.new("struct scan_reader **"), 0
+        with self.calls.create(place, lib.scan_reader_close, lib.scan_reader_open,
+                               self.lend_source(), self.lend(choice, keep),
+                               place) as rows:
+            while True:
+                self.calls.run(lib.scan_reader_next, rows)
+                count = rows.batch.row_count
+                if not count:
+                    return total
+                for i, column in enumerate(columns):
+                    column.take(rows.batch.cells[i], count)
+                total += count
+
+    def read(self, choice: Choice) -> dict[str, np.ndarray]:
+        """Columns as arrays, in the types that they were written from."""
+        end = self.row_count if choice.end is None else choice.end
+        is_filtered = choice.start or choice.stop or choice.clauses
+        count = 0 if is_filtered else max(end - choice.first, 0)
+        fields = list(map(self.field, choice.names))
+        columns = [Gathered(self.kinds[field.name], count, self.note.is_python,
+                            field.logical) for field in fields]
+        if end > choice.first and columns:
+            self.gather(choice, columns)
+        arrays = {}
+        for name, field, column in zip(choice.names, fields, columns):
+            if column.guessed:
+                notify(f"{self.path}: column {name}: {column.guessed} cells are not "
+                       "valid UTF-8 and are decoded as Windows-1252")
+            spec = self.note.specs[self.places[name]]
+            arrays[name] = (
+                restore(column.array(), spec)
+                if spec and not self.is_typed and field.logical.type == "plain"
+                else decode_values(column.array(), field.logical, field.dtype))
+        return arrays
+
+    def text(self, name: str) -> np.ndarray:
+        column = Gathered(lib.QRES_TEXT, self.row_count, self.note.is_python, Logical())
+        if self.row_count:
+            self.gather(Choice([name], end=self.row_count, as_text=True), [column])
+        return column.array()
+
+    def may_have(self, name: str, test: str) -> bool:
+        """Whether a row may be "null" or "not null". Small files lack statistics."""
+        choice = Choice([name], end=self.row_count, clauses=((Condition(name, test),),))
+        groups = self.row_groups(choice)
+        parts = (self.read(replace(choice, first=one.first, end=one.end))[name]
+                 for one in groups)
+        return len(groups) > len({one.file for one in groups}) or any(
+            (np.ma.getmaskarray(part) == (test == "null")).any() for part in parts)
+
+
+class File(Reader):
+    """One open file. `handle` is its struct qres_file, if a dataset has opened it."""
+
+    def __init__(self, path: PathLike, data: Any, progress: Optional[Progress],
+                 options: dict[str, Any], handle: Any = None) -> None:
+        super().__init__(path, progress, options)
+        self.data = data
+        self.source = os.path.abspath(path) if data is None else self.path  # to reopen
+        self.file = self.open() if handle is None else handle
+        self.cell_units: list[int] = []
         self.is_null: list[bool] = []
-
-    @property
-    def file(self) -> Any:
-        """The struct qres_file, which stays open as long as it is referred to."""
-        if self.handle is not None:
-            return self.handle
-        handle = self.open()
-        info = lib.qres_file_info(handle)
-        if info.row_count < self.row_count or layout_of(handle) != self.layout:
-            raise DataError(f"{self.path}: the file has changed since the table was "
-                            "opened; open the table again")
-        return handle
-
-    def release(self) -> None:
-        """Closes the file between reads. Rows that are appended later stay unread."""
-        self.layout = layout_of(self.look().handle)
-        self.source = os.path.abspath(self.path) if self.data is None else self.path
-        self.handle = None
 
     def encoding(self) -> str:
         """Empty unless the file was made from text."""
@@ -124,43 +237,24 @@ class File:
             given.bytes, given.size = held, len(held)
         place = ffi.new("struct qres_file **")
         handle = self.calls.create(place, lib.qres_file_close, lib.qres_open, place,
-                                   self.calls.text(self.source), given)
+                                   self.calls.text(self.path), given)
         lib.files_dates_apply(handle, date_order)
-        for column in self.text_places:
-            lib.files_read_as_text(handle, column)
         return handle
 
-    def read_as_text(self, place: int) -> None:
-        """Makes strings of a column of a text table."""
-        self.text_places.add(place)
-        name = self.fields[place].name
-        self.fields[place] = Field(name, np.dtype(object))
-        self.kinds[name], self.note.specs[place] = lib.QRES_TEXT, ""
-        if self.handle is not None:
-            lib.files_read_as_text(self.handle, place)
-        else:
-            stored, _, *rest = self.layout[place]
-            self.layout[place] = (stored, lib.QRES_TEXT, *rest)
-
-    def __setstate__(self, text_places: set[int]) -> None:
-        for place in text_places:
-            self.look().read_as_text(place)
+    def __setstate__(self, state: Any) -> None:
+        """Ignores what pickles of release 0.4 record about the other files."""
 
     def __reduce__(self) -> Any:
-        """Other processes, as those of Dask, open the file again."""
-        options = {name: os.path.abspath(value) if name == "prior" and value
-                   else value for name, value in self.options.items()}
-        return reopen, (self.path if self.data is not None else
-                        os.path.abspath(self.source),
+        """Other processes open the file again."""
+        return reopen, (self.source,
                         self.data if self.data is None or isinstance(self.data, Source)
                         else bytes(self.data),
-                        options, self.row_count >= 0, self.handle is None
-                        ), self.text_places
+                        portable_options(self.options), self.row_count >= 0)
 
-    def look(self, fate: str = "read") -> "File":
+    def look(self, fate: Optional[str] = "read") -> "File":
         """Finds out what the columns are, once.
 
-        fate   of the rows before damage, for who is told
+        fate   of the rows before damage, for the warning; None: no warning
         """
         if self.row_count >= 0:
             return self
@@ -170,6 +264,7 @@ class File:
             place = ffi.new("struct qres_rows **")
             self.calls.run(lib.qres_file_read, self.file, ffi.NULL, place)
             lib.qres_rows_close(place[0])
+        self.note_text = ffi.string(info.note) if info.note else b""
         self.note = read_note(text_of(info.note), info.field_count)
         fields = info.fields[0:info.field_count]
         types = lib.qres_file_logical(self.file)
@@ -180,11 +275,10 @@ class File:
                        for i, name in enumerate(names)]
         numbers = [lib.files_numbers_of(self.file, i) for i in range(len(names))]
         self.cell_units = [one.unit for one in numbers]
-        self.has_comma = [one.has_comma for one in numbers]
         self.is_null = [one.is_null for one in numbers]
         self.is_typed = bool(lib.files_is_typed(self.file))
         self.row_count = info.row_count
-        damage = self.look_behind() if self.fields else None
+        damage = self.look_behind() if self.fields and fate else None
         if damage is not None:
             notify(f"{damage}; only the first {self.row_count} rows are {fate}")
         if isinstance(self.data, Source):
@@ -199,50 +293,43 @@ class File:
             if name is not None:
                 self.note.names.setdefault(i, name)
 
-    def list_names(self, stored: list[bytes]) -> list[str]:
-        names = listed_names(stored, self.note.names)
-        self.stored = [name.decode("utf-8", "surrogateescape") for name in stored]
-        self.places = {name: i for listed in (self.stored, names)
-                       for i, name in enumerate(listed)}
-        for raw, name in zip(stored, names):
-            if decode(raw).encode() != raw:
-                notify(f"{self.path}: column names are not valid UTF-8 and are "
-                       f"decoded as Windows-1252, such as \"{name}\"")
-                break
-        return names
+    def scan_source(self) -> Any:
+        return lib.scan_source_of_file(self.file)
 
-    def lend(self, choice: Choice, keep: list[Any]) -> Any:
-        """The choice with stored names. To the library, end 0 means all rows."""
-        names = [self.stored[self.places[name]] for name in choice.names]
-        if choice.end is not None and choice.end <= choice.first:
-            choice = replace(choice, first=self.row_count, end=self.row_count)
-        selection = replace(choice, names=names).lend(keep)
-        if choice.clauses:
-            lend_filters(self, choice.clauses, selection, keep)
-        return selection
+    def files(self) -> Iterator["File"]:
+        yield self
 
-    def row_groups(self, choice: Choice) -> list[tuple[int, int]]:
-        """The row ranges of the row groups that statistics cannot rule out."""
+    def has_noted_type(self, name: str) -> bool:
+        return not self.is_typed and self.field(name).dtype != DTYPES[self.kinds[name]]
+
+    def may_exceed_type(self, name: str) -> bool:
+        return bool(lib.dataset_may_have_grown(self.file))
+
+    def row_groups(self, choice: Choice) -> list[RowGroup]:
         keep: list[Any] = []
         file, count = self.file, ffi.new("uint64_t *")
         groups = ffi.new("struct qres_row_group[]", lib.qres_file_group_count(file))
         self.calls.run(lib.qres_file_groups, file, self.lend(choice, keep), groups,
                        count)
-        return [(one.first_row, min(one.first_row + one.row_count, self.row_count))
+        return [RowGroup(0, one.first_row,
+                         min(one.first_row + one.row_count, self.row_count))
                 for one in groups[0:count[0]]]
+
+    def zoned_time_field(self) -> Optional[Field]:
+        times = [(place, field) for place, field in enumerate(self.fields)
+                 if field.dtype.kind == "M"]
+        zoned = {place: field for place, field in times
+                 if field.zone and lib.dataset_zone_is_named(field.zone.encode())}
+        if not zoned:
+            return None
+        if not self.is_typed:  # a frame of release 0.3, whose text is in UTC
+            return zoned.get(times[0][0])
+        key = lib.dataset_time_field(self.file)
+        return zoned.get(key - lib.qres_file_info(self.file).fields) if key else None
 
     def has_values(self, name: str) -> bool:
         """False if all rows are null. Decodes one row group at most."""
         return not self.is_null[self.places[name]] and self.may_have(name, "not null")
-
-    def may_have(self, name: str, test: str) -> bool:
-        """Whether a row may be "null" or "not null". Small files lack statistics."""
-        choice = Choice([name], end=self.row_count, clauses=((Condition(name, test),),))
-        groups = self.row_groups(choice)
-        if len(groups) != 1:
-            return bool(groups)
-        nulls = np.ma.getmaskarray(self.read(choice)[name])
-        return bool((nulls == (test == "null")).any())
 
     def look_behind(self) -> Optional[DataError]:
         """A file that was cut or damaged has fewer rows than were written."""
@@ -261,66 +348,14 @@ class File:
             return error
         return None
 
-    def read(self, choice: Choice) -> dict[str, np.ndarray]:
-        """Columns as arrays, in the types that they were written from."""
-        end = self.row_count if choice.end is None else choice.end
-        is_filtered = choice.start or choice.stop or choice.clauses
-        count = 0 if is_filtered else max(end - choice.first, 0)
-        fields = [self.fields[self.places[name]] for name in choice.names]
-        columns = [Gathered(self.kinds[field.name], count, self.note.is_python,
-                            field.logical) for field in fields]
-        if end > choice.first and columns:
-            self.gather(choice, columns)
-        for name, column in zip(choice.names, columns):
-            if column.guessed:
-                notify(f"{self.path}: column {name}: {column.guessed} cells are not "
-                       "valid UTF-8 and are decoded as Windows-1252")
-        return {name: decode_values(column.array(), field.logical, field.dtype)
-                if self.is_typed or field.logical.type != "plain" else
-                restore(column.array(), self.note.specs[self.places[name]])
-                for name, field, column in zip(choice.names, fields, columns)}
 
-    def text(self, name: str) -> np.ndarray:
-        column = Gathered(lib.QRES_TEXT, self.row_count, self.note.is_python, Logical())
-        if self.row_count:
-            self.gather(Choice([name], end=self.row_count, as_text=True), [column])
-        return column.array()
-
-    def count(self, choice: Choice) -> int:
-        """The number of chosen rows, for a file that has none of the columns."""
-        name = self.fields[0].name
-        return len(self.read(replace(choice, names=[name]))[name])
-
-    def gather(self, choice: Choice, columns: list[Gathered]) -> None:
-        keep: list[Any] = []
-        place = ffi.new("struct qres_rows **")
-        rows = self.calls.create(place, lib.qres_rows_close, lib.qres_file_read,
-                                 self.file, self.lend(choice, keep), place)
-        batch = ffi.new("const struct qres_batch **")
-        while True:
-            self.calls.run(lib.qres_rows_next, rows, batch)
-            count = batch[0].row_count
-            if not count:
-                break
-            for column, cells in zip(columns, batch[0].cells[0:len(columns)]):
-                column.take(cells, count)
-        if batch[0].left_out:
-            notify(f"{self.path}: skipped {batch[0].left_out} malformed row(s) that "
-                   "do not match the columns of the table; they remain in the file, "
-                   "and `qres decompress` restores them")
-        ffi.release(rows)
-
-
-def layout_of(handle: Any) -> list[Any]:
-    """What decoding relies on: the names, kinds and logical types of the columns."""
-    info, types = lib.qres_file_info(handle), lib.qres_file_logical(handle)
-    return [(ffi.string(info.fields[i].name), info.fields[i].kind, types[i].type,
-             types[i].time_unit, types[i].scale) for i in range(info.field_count)]
+def portable_options(options: dict[str, Any]) -> dict[str, Any]:
+    """The options for a process with another working directory."""
+    return {name: os.path.abspath(value) if name == "prior" and value else value
+            for name, value in options.items()}
 
 
 def reopen(path: str, data: Optional[bytes], options: dict[str, Any],
-           is_known: bool, is_released: bool = False) -> File:
+           is_known: bool, *_: Any) -> File:
     file = File(path, data, None, options)
-    if is_released:
-        file.release()
     return file.look() if is_known else file

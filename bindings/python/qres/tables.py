@@ -15,44 +15,30 @@ from typing import (
 
 import numpy as np
 
-from .arrow import require
 from .arrow_pandas import restore_index
 from .arrow_reading import Selection
 from .calls import Progress
 from .column_types import ColumnTypes, format_types, read_timestamps
 from .columns import Column
-from .dates import DateOrder
+from .datasets import Dataset, Input, Recipe, combine_files
 from .errors import ColumnError, MissingFileError, UsageError
-from .fields import Field, from_field
-from .joining import common_field, common_flavor, join
-from .listing import PathLike, find_files, given_files, is_absent, is_single
+from .fields import Field, from_field, with_dtype
+from .joining import join
+from .listing import PathLike, is_single, table_path
 from .names import stored_names
 from .notes import Note
 from .pandas_frames import to_pandas
 from .polars_frames import to_polars
 from .pyarrow_tables import to_arrow
-from .repeated_rows import check_repeats
-from .sources import ObjectSource, Source, find_urls, is_url
-from .table_files import Choice, File
+from .sources import ObjectSource, find_urls, is_url
+from .table_files import Choice, File, Reader
 from .table_files import reopen as reopen  # named in pickles of earlier releases
 from .time_warnings import check_range
-from .units import reconcile
 
 if TYPE_CHECKING:
     import pandas
     import polars
     import pyarrow
-
-OPEN_MAX = 64  # files of a table that stay open; the others are opened for each read
-
-
-def listed_name(files: list[File], name: str) -> str:
-    """The name itself, unless it is only the substitute in a file's header row."""
-    if not any(name in file.kinds for file in files):
-        for file in files:
-            if name in file.places:
-                return file.fields[file.places[name]].name
-    return name
 
 
 class Rows:
@@ -67,22 +53,18 @@ class Rows:
         FileError: A file cannot be read.
     """
 
-    def __init__(self, files: list[File], names: Sequence[str],
-                 choices: list[Choice]) -> None:
-        self._files = files
-        self._names = list(names)
-        self._choices = choices
+    def __init__(self, reader: Reader, choice: Choice) -> None:
+        self._reader, self._choice = reader, choice
+        self._names = list(choice.names)
         self._arrays: Optional[dict[str, np.ndarray]] = None
 
-    def _decode(self) -> dict[str, np.ndarray]:
-        parts = [file.read(choice) for file, choice in zip(self._files, self._choices)]
-        if len(parts) == 1:
-            return parts[0]
-        sizes = [len(next(iter(part.values()))) if part else file.count(choice)
-                 for part, file, choice in zip(parts, self._files, self._choices)]
-        return {name: join(name, [part.get(name, size)
-                                  for part, size in zip(parts, sizes)])
-                for name in self._names}
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        if choices := state.pop("_choices", None):  # release 0.4 had one for each file
+            state["_reader"] = combine_files(state.pop("_files"))
+            state["_choice"] = replace(choices[0], names=state["_names"],
+                                       first=sum(one.first for one in choices),
+                                       end=sum(one.end for one in choices))
+        vars(self).update(state)
 
     def to_numpy(self) -> dict[str, np.ndarray]:
         """Decodes the selection into NumPy arrays.
@@ -92,7 +74,7 @@ class Rows:
             and timestamps are `datetime64` in UTC.
         """
         if self._arrays is None:
-            self._arrays = self._decode()
+            self._arrays = self._reader.read(self._choice)
         return self._arrays
 
     def __getitem__(self, name: str) -> np.ndarray:
@@ -101,8 +83,7 @@ class Rows:
         Raises:
             KeyError: The column is not in the selection.
         """
-        arrays = self.to_numpy()
-        return arrays[name if name in arrays else listed_name(self._files, name)]
+        return self.to_numpy()[self._reader.listed_name(name)]
 
     def __iter__(self) -> Iterator[str]:
         """Iterates over the selected column names."""
@@ -113,27 +94,20 @@ class Rows:
         return len(next(iter(self.to_numpy().values()), ()))
 
     def _known(self, arrays: dict[str, np.ndarray]) -> tuple[list[Field], Note]:
-        """The fields and the note of the chosen columns, from all files."""
-        first = self._files[0]
-        places = [first.places.get(name) for name in self._names[:first.note.index]]
-        has_index = places == list(range(first.note.index))
-        note = replace(first.note, index=first.note.index if has_index else 0,
-                       flavors=[], names={}, labels={}, traits={})
-        fields = []
-        for k, name in enumerate(self._names):
-            sources = [(file, file.places[name]) for file in self._files
-                       if name in file.kinds]
-            fields.append(common_field([file.fields[i] for file, i in sources],
-                                       arrays[name].dtype))
-            note.flavors.append(common_flavor(
-                [file.note.flavors[i] for file, i in sources]))
-            file, i = sources[0]
-            for own, theirs in ((note.names, file.note.names),
-                                (note.labels, file.note.labels),
-                                (note.traits, file.note.traits)):
-                if i in theirs:
-                    own[k] = theirs[i]
-        return fields, note
+        """The fields and the note of the chosen columns."""
+        note = self._reader.note
+        places = [self._reader.places[name] for name in self._names]
+
+        def select(items: dict[int, Any]) -> dict[int, Any]:
+            return {k: items[i] for k, i in enumerate(places) if i in items}
+
+        has_index = places[:note.index] == list(range(note.index))
+        fields = [with_dtype(self._reader.field(name), arrays[name].dtype)
+                  for name in self._names]
+        return fields, replace(
+            note, index=note.index if has_index else 0, names=select(note.names),
+            flavors=[note.flavors[i] for i in places], labels=select(note.labels),
+            traits=select(note.traits))
 
     def to_pandas(self) -> "pandas.DataFrame":
         """Decodes the selection into a pandas data frame.
@@ -145,10 +119,10 @@ class Rows:
         Raises:
             ImportError: pandas is not installed.
         """
-        arrays = self._decode() if self._arrays is None else {
+        arrays = self._reader.read(self._choice) if self._arrays is None else {
             name: array.copy() for name, array in self._arrays.items()}
         frame: pandas.DataFrame = restore_index(
-            to_pandas(arrays, *self._known(arrays)), self._files[0].arrow_index)
+            to_pandas(arrays, *self._known(arrays)), self._reader.arrow_index)
         return frame
 
     def to_columns(self) -> tuple[list[Column], Note]:
@@ -175,15 +149,13 @@ class Rows:
         selection = self._selection()
         if not selection.is_native():
             if find_spec("pyarrow"):
-                found = (selection.chain(require("pyarrow")) if selection.is_uniform()
-                         else to_arrow(selection))
-                return found.__arrow_c_stream__(requested_schema)
-            if len(self._files) > 1 or find_spec("polars"):
+                return to_arrow(selection).__arrow_c_stream__(requested_schema)
+            if find_spec("polars"):
                 return to_polars(selection).__arrow_c_stream__(requested_schema)
         return selection.native_stream()
 
     def _selection(self) -> Selection:
-        return Selection(self._files, self._choices, self._names)
+        return Selection(self._reader, self._choice)
 
     def to_arrow(self) -> "pyarrow.Table":
         """Returns the selection as a pyarrow table.
@@ -212,43 +184,34 @@ class Table:
     `close`, accessing it raises `UsageError`.
     """
 
-    _is_listed = False  # by a directory or a pattern
+    def __init__(self, files: Sequence[Reader]) -> None:
+        self._open: Optional[Reader] = combine_files(files)
 
-    def __init__(self, files: list[File]) -> None:
-        self._open: Optional[list[File]] = files
-        self._is_reconciled = len(files) == 1
+    def __getstate__(self) -> dict[str, Any]:
+        """Unlike a selection, a table gets the rows that the files have by then."""
+        reader = self._open
+        return {"_open": reader and [
+            reader.recipe if isinstance(reader, Dataset) else reader]}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        self._open = state["_open"] and combine_files([
+            Dataset(one) if isinstance(one, Recipe) else one for one in state["_open"]])
 
     @property
-    def _files(self) -> list[File]:
+    def _reader(self) -> Reader:
         if self._open is None:
             raise UsageError("the table is closed; open it again with qres.open")
         return self._open
 
-    def _with_rows(self) -> list[File]:
-        """Files without rows count only for columns that no other file has."""
-        files = [file.look() for file in self._files]
-        if not self._is_reconciled:
-            reconcile(files)
-            if self._is_listed:
-                check_repeats(files)
-            self._is_reconciled = True
-        names = {name for file in files if file.row_count for name in file.kinds}
-        return [file for file in files
-                if file.row_count or not names.issuperset(file.kinds)] or files
-
     @property
     def fields(self) -> list[Field]:
         """The name, type, unit and time zone of each column."""
-        found: dict[str, Field] = {}
-        for file in self._with_rows():
-            for field in file.fields:
-                found.setdefault(field.name, field)
-        return list(found.values())
+        return list(self._reader.look().fields)
 
     @property
     def paths(self) -> list[str]:
         """The paths of the files, in row order."""
-        return [file.path for file in self._files]
+        return list(self._reader.paths)
 
     @property
     def encoding(self) -> Optional[str]:
@@ -257,13 +220,13 @@ class Table:
         Different encodings of several files are separated by commas. None for a typed
         table or an array. The first use reads each file completely.
         """
-        found = [file.encoding() for file in self._files]
+        found = [file.encoding() for file in self._reader.files()]
         return ", ".join(dict.fromkeys(filter(None, found))) or None
 
     @property
     def preamble(self) -> str:
         """The lines above the data of the first file, except the header row."""
-        return self._files[0].preamble()[0]
+        return next(self._reader.files()).preamble()[0]
 
     @property
     def metadata(self) -> dict[str, str]:
@@ -272,7 +235,7 @@ class Table:
         The values of a key that repeats are joined by line breaks.
         """
         values: dict[str, list[str]] = {}
-        for key, value in self._files[0].preamble()[1]:
+        for key, value in next(self._reader.files()).preamble()[1]:
             values.setdefault(key, []).append(value)
         return {key: "\n".join(parts) for key, parts in values.items()}
 
@@ -293,7 +256,7 @@ class Table:
 
     def __len__(self) -> int:
         """Returns the number of rows."""
-        return sum(file.look().row_count for file in self._files)
+        return self._reader.look().row_count
 
     def __iter__(self) -> Iterator[str]:
         """Iterates over the column names."""
@@ -301,7 +264,7 @@ class Table:
 
     def __contains__(self, name: object) -> bool:
         """Returns whether the table has a column called `name`."""
-        return name in self.names or any(name in file.places for file in self._files)
+        return name in self.names or name in self._reader.places
 
     @overload
     def __getitem__(self, name: str) -> np.ndarray: ...
@@ -330,7 +293,7 @@ class Table:
     def __repr__(self) -> str:
         if self._open is None:
             return "<qres.Table (closed)>"
-        paths = [file.path for file in self._files]
+        paths = self.paths
         more = f" and {len(paths) - 1} more file(s)" if len(paths) > 1 else ""
         columns = ", ".join(f"{field.name}: {field.dtype}"
                             for field in self.fields)
@@ -358,13 +321,13 @@ class Table:
             ColumnError: A column does not exist.
             UsageError: `rows`, `start` or `stop` is invalid.
         """
-        known = dict.fromkeys(self.names)
-        files = self._with_rows()
-        wanted = [listed_name(files, name) for name in (
+        reader = self._reader.look()
+        known = reader.kinds
+        wanted = [reader.listed_name(name) for name in (
             known if names is None else [names] if isinstance(names, str) else names)]
         for name in wanted:
             if name not in known:
-                raise ColumnError(f"{self._files[0].path}: unknown column "
+                raise ColumnError(f"{reader.path}: unknown column "
                                   f"\"{name}\"; available columns: {', '.join(known)}")
         if rows is not None and not isinstance(rows, slice):
             raise UsageError(f"invalid rows {rows!r}: expected a slice, such as "
@@ -372,15 +335,10 @@ class Table:
         first, end, step = (rows or slice(None)).indices(len(self))
         if step != 1:
             raise UsageError(f"invalid rows {rows!r}: the step must be 1")
-        check_range(files, time_text(start), time_text(stop))
-        choices = []
-        for file in files:
-            own = [name for name in wanted if name in file.kinds]
-            choices.append(Choice(own, time_text(start), time_text(stop),
-                                  min(max(first, 0), file.row_count),
-                                  min(max(end, 0), file.row_count)))
-            first, end = first - file.row_count, end - file.row_count
-        return Rows(files, wanted, choices)
+        start, stop = time_text(start), time_text(stop)
+        if start or stop:
+            check_range(reader.path, reader.zoned_time_field(), start, stop)
+        return Rows(reader, Choice(wanted, start, stop, first, end))
 
     def text(self, name: str) -> np.ndarray:
         """Reads a column as strings, including cells that do not fit its type.
@@ -396,8 +354,7 @@ class Table:
             DataError: The column is corrupt.
         """
         (name,) = self.read([name])
-        return join(name, [file.text(name) if name in file.kinds else file.row_count
-                           for file in self._with_rows()])
+        return self._reader.text(name)
 
     def timestamps(self) -> np.ndarray:
         """Reads the timestamp of each row, also from separate date and time columns.
@@ -410,7 +367,10 @@ class Table:
             UsageError: A file has no timestamp column.
             DataError: The columns are corrupt.
         """
-        return join("timestamps", [read_timestamps(file) for file in self._with_rows()])
+        is_empty = not len(self)
+        return join("timestamps", [
+            read_timestamps(file) for file in self._reader.files()
+            if file.row_count or is_empty])
 
     def to_numpy(self) -> dict[str, np.ndarray]:
         """Returns all columns as arrays; short for `read().to_numpy()`."""
@@ -458,48 +418,24 @@ def time_text(time: Any) -> Optional[str]:
                      "or a numpy.datetime64")
 
 
-def add_file(files: list[File], file: File, dates: DateOrder) -> None:
-    if len(files) == 1:  # a single file is not examined until it is used
-        dates.add(files[0])
-    if files:
-        dates.add(file)
-    if len(files) >= OPEN_MAX:
-        file.release()
-    files.append(file)
-
-
-def open_listed(path: PathLike, progress: Optional[Progress],
-                options: dict[str, Any]) -> list[File]:
-    """Skips files that a recorder deletes between listing and opening."""
-    files: list[File] = []
-    dates = DateOrder()
-    for one in find_files(path, options["prior"]):
-        try:
-            add_file(files, File(one, None, progress, options), dates)
-        except MissingFileError:
-            if is_single(os.fspath(path)) or not is_absent(one):
-                raise
-    if not files:
-        raise MissingFileError(f"{os.fspath(path)}: all matching files were deleted "
-                               "before they could be opened")
-    dates.apply()
-    return files
-
-
-def list_sources(given: list[Any], storage_options: Optional[dict[str, Any]]
-                 ) -> Iterator[tuple[str, Optional[Source]]]:
-    """The name of each file, with its source unless it is a local path."""
-    if not any(map(is_external, given)):
-        yield from ((path, None) for path in given_files(given))
-        return
-    for one in given:
-        if is_url(one):
-            yield from ((url.name, url) for url in find_urls(one, storage_options))
-        elif is_external(one):
-            source = ObjectSource(one)
-            yield source.name, source
+def list_inputs(path: Any, storage_options: Optional[dict[str, Any]]) -> list[Input]:
+    if isinstance(path, (bytes, bytearray, memoryview)):
+        return [Input("memory", path)]
+    is_one = is_external(path) or isinstance(path, (str, os.PathLike))
+    if not is_one and not hasattr(path, "__iter__"):
+        raise UsageError(f"invalid path of type {type(path).__name__}: expected a "
+                         "path, a list of paths, bytes or a file object")
+    inputs = []
+    for one in [path] if is_one else path:
+        if is_external(one):
+            inputs += [Input(source.name, source, source.listed_in) for source in (
+                find_urls(one, storage_options) if is_url(one)
+                else [ObjectSource(one)])]
         else:
-            yield os.fspath(one), None
+            inputs.append(Input(os.fsdecode(one)))
+    if not inputs:
+        raise MissingFileError("the list of files is empty")
+    return inputs
 
 
 def is_external(path: Any) -> bool:
@@ -515,13 +451,16 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
                header: Union[int, str, None] = None, skip: int = 0,
                encoding: Optional[str] = None,
                column_types: Optional[ColumnTypes] = None,
-               storage_options: Optional[dict[str, Any]] = None) -> Table:
+               storage_options: Optional[dict[str, Any]] = None,
+               filename: Union[bool, str] = False,
+               hive_partitioning: Optional[bool] = None) -> Table:
     """Opens one or more files as a table.
 
     The columns of a .qres file are decoded only when they are requested. A directory or
     pattern includes rows that are still in a recorder's write-ahead logs. A truncated
-    file yields its complete row groups, with a `Notice`. A text file beside its .qres
-    file is not read again; a `Notice` names any other table that is skipped.
+    file yields its complete row groups, with a `Notice`. Directories are read
+    recursively. docs/reference/datasets.md describes which files are read and how their
+    columns are matched.
 
     Args:
         path: A .qres, CSV or .npy file, a directory, a glob pattern, a list of paths,
@@ -545,6 +484,10 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
             `{"count": "integer"}`: `"text"`, `"integer"`, `"real"`, `"time"`,
             `"timestamp"` or `"auto"`. Cells that do not fit are null, with a `Notice`.
         storage_options: Arguments for the fsspec file system of a URL.
+        filename: True adds a column `filename` with the path of each row's file. A
+            string is another name for that column.
+        hive_partitioning: Whether directories such as `site=a` become columns. By
+            default, only those below the given directory do.
 
     Returns:
         A `Table` with the rows of all files.
@@ -559,19 +502,19 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
                "threads": threads, "memory_max": memory_max, "header": header,
                "skip": skip, "encoding": encoding,
                "column_types": format_types(column_types)}
-    if isinstance(path, (bytes, bytearray, memoryview)):
-        return Table([File("memory", path, progress, options)])
-    given: Any = [path] if is_external(path) else path
-    if isinstance(given, (str, os.PathLike)):
-        table = Table(open_listed(given, progress, options))
-        table._is_listed = True
-        return table
-    if not hasattr(given, "__iter__"):
-        raise UsageError(f"invalid path of type {type(path).__name__}: expected a "
-                         "path, a list of paths, bytes or a file object")
-    files: list[File] = []
-    dates = DateOrder()
-    for name, source in list_sources(list(given), storage_options):
-        add_file(files, File(name, source, progress, options), dates)
-    dates.apply()
-    return Table(files)
+    if not isinstance(filename, (bool, str)) or filename == "":
+        raise UsageError(f"invalid filename {filename!r}: expected True, False or the "
+                         "name of the new column")
+    if hive_partitioning not in (None, True, False):
+        raise UsageError(f"invalid hive_partitioning {hive_partitioning!r}: expected "
+                         "True, False or None")
+    inputs = list_inputs(path, storage_options)
+    name, data, listed_in = inputs[0]
+    if len(inputs) == 1 and not (filename or hive_partitioning or listed_in):
+        if data is not None:
+            return Table([File(name, data, progress, options)])
+        if is_single(name):
+            return Table([File(table_path(name), None, progress, options)])
+    column = "filename" if filename is True else filename or None
+    recipe = Recipe(inputs, options, column, hive_partitioning)
+    return Table([Dataset(recipe, progress)])

@@ -11,7 +11,6 @@ from .calls import text_of
 from .errors import notify
 from .fields import Field
 from .listing import PathLike
-from .table_files import File
 
 
 def check_appended(path: PathLike, first_row: int) -> None:
@@ -22,31 +21,14 @@ def check_appended(path: PathLike, first_row: int) -> None:
         notify(f"{os.fspath(path)}: {text}")
 
 
-def zoned_time_field(file: File) -> Optional[Field]:
-    """The column that a time range applies to, if it has a named zone."""
-    times = [(place, field) for place, field in enumerate(file.fields)
-             if field.dtype.kind == "M"]
-    zoned = {place: field for place, field in times
-             if field.zone and lib.dataset_zone_is_named(field.zone.encode())}
-    if not zoned:
-        return None
-    if not file.is_typed:  # a frame of release 0.3, whose text is in UTC
-        return zoned.get(times[0][0])
-    handle = file.file
-    key = lib.dataset_time_field(handle)
-    return zoned.get(key - lib.qres_file_info(handle).fields) if key else None
-
-
-def check_range(files: list[File], start: Optional[str], stop: Optional[str]) -> None:
+def check_range(path: str, field: Optional[Field], start: Optional[str],
+                stop: Optional[str]) -> None:
     """Warns if a bound without a zone is not read as the local time of its column."""
-    if start is None and stop is None:
+    if field is None:
         return
     bounds = [ffi.NULL if one is None else one.encode("utf-8", "replace")
               for one in (start, stop)]
     text = ffi.new("char[]", lib.DATASET_TIMES_TEXT_SIZE)
-    for file in files:
-        if field := zoned_time_field(file):
-            if lib.dataset_zone_warning(field.name.encode("utf-8", "replace"),
-                                        str(field.zone).encode(), *bounds, text):
-                notify(f"{file.path}: {text_of(text)}")
-            return
+    if lib.dataset_zone_warning(field.name.encode("utf-8", "replace"),
+                                str(field.zone).encode(), *bounds, text):
+        notify(f"{path}: {text_of(text)}")

@@ -131,7 +131,7 @@ def input_files(table: Any, given: dict[str, Any]
                 ) -> Iterator[tuple[list[str], dict[str, Any]]]:
     """The paths and reading hints of a table. A frame becomes a temporary file."""
     if isinstance(table, Table):  # with the hints that it was opened with
-        opened = table._files[0].options
+        opened = table._reader.options
         paths = table.paths
         given = {name: opened.get(name) if value in (None, 0) else value
                  for name, value in given.items()}

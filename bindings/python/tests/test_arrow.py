@@ -221,9 +221,9 @@ def test_several_files(directory):
     qres.write(paths[1], pl.DataFrame({
         "time": pl.Series([1]).cast(pl.Datetime("ns", "Asia/Tokyo")), "on": [7],
         "n": [.5], "v": ["text"], "state": ["new"], "took": [None]}))
-    opened = qres.open(paths)
-    with noticed('column "v" has numbers'):
-        assert opened.to_arrow()["time"].type == pa.timestamp("ns", "Europe/Berlin")
+    with noticed('column "v" has text'):
+        opened = qres.open(paths)
+    assert opened.to_arrow()["time"].type == pa.timestamp("ns", "Europe/Berlin")
     for last in (opened.to_arrow()[100:].drop("time").to_pylist(),
                  opened.to_polars()[100:].drop("time").to_dicts()):
         assert last == [{"on": 7, "n": .5, "v": "text", "took": None, "state": "new"}]

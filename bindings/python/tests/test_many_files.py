@@ -106,24 +106,20 @@ def test_text_that_was_compressed_under_another_name(directory):
     for day in 1, 2:
         save(f"logs/{day}.csv", day_text(day))
     command("compress", "logs/1.csv", "logs/2.csv", "--join", "-o", "logs/june.qres")
-    expect("logs", 96, "is also in logs/june.qres", PYTHON_READERS)
-    expect("logs", 48, "skipped 1.csv, 2.csv", [query])
+    expect("logs", 48, "is also in logs/june.qres")
     os.remove("logs/2.csv")
     save("logs/1.csv", day_text(1).replace(".5", ".25"))  # another sensor
-    expect("logs", 72, readers=PYTHON_READERS)
+    expect("logs", 72)
 
 
 def test_extensions(directory):
     os.chdir(directory)
     for day, name in enumerate(("a.csv", "B.CSV", "c.csv.gz"), 1):
         save(f"logs/{name}", day_text(day))
-    expect("logs", 72, readers=PYTHON_READERS)
-    with raises(Exception, "skipped .*a.csv"):
-        query("logs")
+    expect("logs", 72)
     qres.write("logs/D.QRES", qres.open(day_text(4).encode()))
-    expect("logs", 96, readers=PYTHON_READERS)
     for source in "logs", "logs/**":
-        expect(source, 24, "c.csv.gz, because only the .qres files", [query])
+        expect(source, 96)
 
 
 def test_skipped_tables_are_named(directory):
@@ -136,13 +132,14 @@ def test_skipped_tables_are_named(directory):
     Path("logs/cycle").mkdir()
     Path("logs/cycle/up").symlink_to("../plots")
     expect("logs", 24)
-    for name, shown in (("x.dat", "x.dat"), ("x.parquet", "x.parquet"),
-                        ("site=a/p.qres", "site=a/"), ("series/y/p.csv", "series/")):
-        save(f"logs/{name}", day_text(2))
-        expect("logs", 24, f"skipped {shown},")
-        os.remove(f"logs/{name}")
-    save("only/site=a/p.qres", "")
-    with raises(qres.MissingFileError, "skipped site=a/"):
+    for name in "x.dat", "x.parquet":
+        save(f"logs/deep/{name}", day_text(2))
+        expect("logs", 24, f"skipped {name},")
+        os.remove(f"logs/deep/{name}")
+    save("logs/series/y/p.csv", day_text(2))  # not a recorder's directory
+    expect("logs", 48)
+    save("only/site=a/p.dat", day_text(2))
+    with raises(qres.MissingFileError, "skipped p.dat"):
         qres.open("only")
 
 
@@ -169,7 +166,9 @@ def test_remote_directory(directory):
     for source in "memory://many", "memory://many/*":
         expect(source, 24, "skipped A.csv in favour of A.QRES", PYTHON_READERS)
     system.mv("/many/A.csv", "/many/old/b.csv")
-    expect("memory://many", 24, "skipped old/", PYTHON_READERS)
+    expect("memory://many", 24, "is also in", PYTHON_READERS)
+    system.pipe("/many/old/b.csv", day_text(2).encode())
+    expect("memory://many", 48, readers=PYTHON_READERS)
 
 
 def test_word_among_numbers(directory):
@@ -179,14 +178,11 @@ def test_word_among_numbers(directory):
             save_compressed(f"{bad}/{day}.csv",
                             day_text(day, word="ERR" * (day == bad), count=144))
         for source in f"{bad}/*.qres", [f"{bad}/{day}.qres" for day in (1, 2, 3)]:
-            for reader in READERS:
-                with warnings.catch_warnings(record=True) as caught:
-                    warnings.simplefilter("always")
-                    assert reader(source) == 432
-                # The file with the word may report its own cause as well.
-                messages = [str(one.message) for one in caught
-                            if 'such as "ERR" are not numbers' not in str(one.message)]
-                assert messages and all('column "v" has ' in text for text in messages)
+            expect(source, 432, '"ERR"', PYTHON_READERS)
+            with noticed('"ERR"'):
+                assert query(source, "[max(v), count(v)]") == [3143.5, 431]
+                assert qres.open(source).to_pandas()["v"].max() == 3143.5
+            assert qres.open(source).text("v")[144 * bad - 139] == "ERR"
     qres.write("a.qres", {"v": np.array([1.5])})
     qres.write("b.qres", {"v": ["ERR"]})
     qres.write("c.qres", {"v": np.array([np.nan])})

@@ -8,7 +8,6 @@ import pickle
 import subprocess
 import sys
 import warnings
-from unittest import mock
 
 import numpy as np
 import pyarrow as pa
@@ -99,10 +98,9 @@ def test_files_with_different_units_give_text(tmp_path):
     cells = ["20.3 kW", "20.4 kW", "20100 W", "20200 W"]
     paths = two_days(tmp_path, cells[:2], cells[2:])
     for read in READERS:
-        with mock.patch("qres.tables.OPEN_MAX", 1):
+        with noticed("unit"):
             table = qres.open(paths)
-        with noticed("has kW in"):
-            assert read(table, "v") == cells
+        assert read(table, "v") == cells
         assert read(pickle.loads(pickle.dumps(table)), "v") == cells
 
 
@@ -113,9 +111,9 @@ def test_files_with_the_same_unit_give_numbers(tmp_path):
 
 
 def test_files_with_different_marks_are_reported(tmp_path):
-    table = qres.open(two_days(tmp_path, ["20,3", "20,4"], ["25.212", "25.112"]))
     with noticed("has a decimal comma in"):
-        assert table["v"].tolist() == [20.3, 20.4, 25.212, 25.112]
+        table = qres.open(two_days(tmp_path, ["20,3", "20,4"], ["25.212", "25.112"]))
+    assert table["v"].tolist() == [20.3, 20.4, 25.212, 25.112]
 
 
 def test_append_refuses_other_numbers(tmp_path):

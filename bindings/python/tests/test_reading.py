@@ -102,9 +102,9 @@ def test_files_with_different_types(directory):
     qres.write(directory / "both.qres", table)
     same(read(directory / "both.qres"), table.to_pandas())
     times = pd.Series(pd.date_range("2025", periods=1))
-    table = open_parts(directory, {"t": times}, {"t": times.dt.tz_localize("CET")})
     with noticed("time zone"):
-        table.to_pandas()
+        table = open_parts(directory, {"t": times}, {"t": times.dt.tz_localize("CET")})
+    assert table.to_pandas()["t"].dt.hour.tolist() == [1, 0]
 
 
 # ---- write-ahead logs -------------------------------------------------------

@@ -196,9 +196,12 @@ def test_more_files_than_descriptors(directory):
         resource.setrlimit(resource.RLIMIT_NOFILE, limits)
     qres.append(directory / "1099.qres", {"n": [1]})
     assert table["n"].tolist() == [0] * 1100
-    qres.write(directory / "1099.qres", {"n": ["x"]})
-    with rejected(directory, "has changed"):
-        table["n"]
+    # The files beyond a small cache are opened again for each read.
+    table = qres.open(directory / "*.qres", memory_max=1 << 24)
+    for data, words in ({"n": ["x"]}, "does not fit"), ({"m": [0]}, "other columns"):
+        qres.write(directory / "1001.qres", data)
+        with rejected(directory, words):
+            table["n"]
 
 
 def test_empty_file(directory):
