@@ -27,4 +27,6 @@ run test_duckdb.py "$tree" "$qres"
 for version in 1.4.0 1.5.0 1.5.6 2.0.0; do
     QRES_SEEDS=3 "$tests/with_duckdb.sh" "$venv" $version "$tree" "$qres" || status=$?
 done
+run test_datasets.py "$tree" "$qres"
+run test_random_datasets.py "$tree" "$qres"
 exit $status
