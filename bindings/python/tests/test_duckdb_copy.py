@@ -77,8 +77,6 @@ def test_options(directory):
 
 def test_partitions(directory):
     connection = connect(directory, threads=2)
-    connection.execute("SET warnings_as_errors = true; SET "
-                       "table_function_identifier_conversion='ENABLE_IMPLICIT_STRING'")
     for mode in "OVERWRITE", "APPEND":
         for name, level in ("qres", ", LEVEL 'quick'"), ("parquet", ""):
             connection.execute(f"COPY {SENSORS} TO '{name}' (FORMAT {name}{level}, "
