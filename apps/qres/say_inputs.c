@@ -7,11 +7,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "dataset.h"
 #include "dataset_select.h"
-#include "number_text.h"
 #include "union.h"
 #include "watch_tables.h"
 
@@ -63,22 +61,17 @@ void say_differences(struct watch_tables *all) {
     dataset_schema_free(&schema);
 }
 
-static struct qres_cell bare_name(const struct qres_union_column *column) {
-    return qres_number_text_bare(
-        (struct qres_cell){column->name.data, column->name.size});
-}
-
 void say_split_columns(const struct qres_union *table) {
-    for (uint32_t i = 0; i < table->column_count; i++) {
-        struct qres_cell own = bare_name(&table->columns[i]);
+    for (uint32_t i = 0; i < table->names.count; i++) {
+        struct qres_cell own = column_union_name(&table->names, i);
 
         for (uint32_t k = 0; k < i && own.size != 0; k++) {
-            struct qres_cell other = bare_name(&table->columns[k]);
+            struct qres_cell other = column_union_name(&table->names, k);
 
-            if (table->columns[k].layout != table->columns[i].layout &&
-                other.size == own.size && !qres_cell_same(own, other) &&
-                strncasecmp((const char *)own.text, (const char *)other.text,
-                            own.size) == 0) {
+            if (table->columns.items[k].layout !=
+                    table->columns.items[i].layout &&
+                !qres_cell_same(own, other) &&
+                column_names_match(own, other, NAMES_IGNORE_CASE)) {
                 say("warning: columns \"%.*s\" and \"%.*s\" of different files "
                     "differ only in case and stay two columns; rename one to "
                     "join them",

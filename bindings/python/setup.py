@@ -37,7 +37,7 @@ COLD_SOURCES = (
     r"series/store/(segment_(list|summary)|series_(checkpoint|claim))",
     r"text/csv/(append_head|data_run|dialect|header|input_encoding|preamble\w*"
     r"|table_names|upper_lines)",
-    r"text/encoding/encoding_names", r"text/join/union(_head|_look|_match)?",
+    r"text/encoding/encoding_names", r"text/join/union",
     r"text/shape/(dress_guess|shape_(pack|times)|survey_shapes)",
     r"text/table/(array|column_role|meanings|rewrite)",
     r"text/time/(date_order|written_guess)")

@@ -137,7 +137,7 @@ static const struct joining joinings[] = {
      "",
      NULL},
     {"a short last row, separators too many",
-     {"a,b,c\n1,2,3\n4,5", "a,b,c\n6,7,8,,\n9,1,2\n"},
+     {"a,b,c\n1,2,3\n4,5\n", "a,b,c\n6,7,8,,\n9,1,2\n"},
      "a,b,c\n1,2,3\n4,5,\n6,7,8\n9,1,2\n",
      "",
      NULL},
@@ -180,8 +180,38 @@ static const struct joining joinings[] = {
      NULL},
     {"another header within",
      {"a,b\n1,2\n", "a,b\n3,4\nb,a\n6,5\n"},
-     "a,b\n1,2\n",
+     "a,b\n1,2\n3,4\n5,6\n",
+     "",
+     NULL},
+    {"another header that begins like a row",
+     {"time,101\n1,2\n", "time,101\n3,4\n101,time\n6,5\n"},
+     "time,101\n1,2\n",
      "1",
+     NULL},
+    {"a truncated last row",
+     {"a,b,c\n1,2,3\n4,5", "a,b,c\n6,7,8\n"},
+     "a,b,c\n1,2,3\n6,7,8\n",
+     "",
+     NULL},
+    {"a malformed row keeps the order of its header row",
+     {"a,b,c\n1,2,3\nc,b,a\n6,5,4\n9,off\n3,2,1\n"},
+     "a,b,c\n1,2,3\n4,5,6\n,off,9\n1,2,3\n",
+     "",
+     NULL},
+    {"units that the first table lacks are no names",
+     {"t,v\n1,2\n", "t,v\ns,m/s\n3,4\n5,6\n"},
+     "t,v\n1,2\ns,m/s\n3,4\n5,6\n",
+     "",
+     NULL},
+    {"another header in a short file",
+     {"t,a,b\n1,2,3\n", "t,a,b\n4,5,6\nt,b\n7,9\n"},
+     "t,a,b\n1,2,3\n4,5,6\n7,,9\n",
+     "",
+     NULL},
+    {"exact names are matched first",
+     {"t,a b,ab\n1,2,3\n", "t,ab,a b\n4,6,5\n"},
+     "t,a b,ab\n1,2,3\n4,5,6\n",
+     "",
      NULL},
     {"strange columns", {"a,b\n1,2\n", "x,y\n3,4\n"}, "a,b\n1,2\n", "1", NULL},
     {"lines of two cells and more",
@@ -252,7 +282,7 @@ static void join(const struct joining *row, size_t piece) {
     }
     for (size_t i = 0; i < TEXTS && row->texts[i] != NULL; i++) {
         struct source text = {row->texts[i], strlen(row->texts[i]), piece};
-        struct qres_union_problem problem;
+        struct fault problem = {0};
         int result =
             qres_union_look(&table, read_source, &text, &parts[i], &problem);
 
@@ -321,7 +351,7 @@ static void tells_order(void **state) {
 
     for (; count < TEXTS && row->texts[count] != NULL; count++) {
         struct source text = {row->texts[count], strlen(row->texts[count]), 9};
-        struct qres_union_problem problem;
+        struct fault problem = {0};
 
         assert_int_equal(qres_union_look(&table, read_source, &text,
                                          &parts[count], &problem),
@@ -351,13 +381,13 @@ static int read_nothing(void *context, uint8_t *out, size_t size, size_t *got) {
 static void source_fails(void **state) {
     struct qres_union table = {0};
     struct qres_union_part part;
-    struct qres_union_problem problem;
+    struct fault problem = {0};
 
     (void)state;
     assert_int_equal(
         qres_union_look(&table, read_nothing, NULL, &part, &problem),
         QRES_E_IO);
-    assert_int_equal(table.column_count, 0);
+    assert_int_equal(table.columns.count, 0);
     qres_union_free(&table);
 }
 
@@ -366,7 +396,7 @@ static void source_name_is_taken(void **state) {
     struct qres_cell source = {(const uint8_t *)"b", 1};
     struct qres_union table = {0};
     struct qres_union_part part;
-    struct qres_union_problem problem;
+    struct fault problem = {0};
 
     (void)state;
     assert_int_equal(

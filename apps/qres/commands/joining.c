@@ -189,8 +189,7 @@ static void warn_truncated(const struct joined *joined) {
     for (size_t i = 0; i < joined->count; i++) {
         const struct joined_part *part = &joined->parts[i];
 
-        if (part->is_joined && part->layouts != NULL &&
-            part->layouts->is_truncated) {
+        if (part->is_joined && part->table.is_truncated) {
             say("%s: warning: dropped the last line, which ends in mid-row; if "
                 "the row is complete, add a line ending",
                 part->path);

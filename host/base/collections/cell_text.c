@@ -1,5 +1,5 @@
 /*
- * cell_text.c: trims and quotes the text of cells.
+ * cell_text.c: trims, splits and quotes text.
  *
  * Module: base/collections.
  */
@@ -14,6 +14,33 @@ struct qres_cell qres_cell_trim(struct qres_cell cell, const char *leading,
         cell.size--;
     }
     return cell;
+}
+
+struct qres_cell qres_line_unmarked(struct qres_cell line) {
+    return line.size >= 3 && memcmp(line.text, "\xef\xbb\xbf", 3) == 0
+               ? qres_cell_after(line, 3)
+               : line;
+}
+
+struct qres_cell qres_text_next_line(struct qres_cell text, size_t *at) {
+    struct qres_cell line =
+        *at < text.size ? qres_cell_after(text, *at) : qres_cell_of("");
+    const uint8_t *end = memchr(line.text, '\n', line.size);
+
+    line.size = end != NULL ? (size_t)(end - line.text) : line.size;
+    *at += line.size + (end != NULL);
+    line.size -= qres_cell_byte(line, line.size - 1) == '\r';
+    return line;
+}
+
+size_t qres_buffer_drain(const struct qres_buffer *buffer, size_t *used,
+                         uint8_t *out, size_t size) {
+    size = size < buffer->size - *used ? size : buffer->size - *used;
+    if (size != 0) {
+        memcpy(out, buffer->data + *used, size);
+    }
+    *used += size;
+    return size;
 }
 
 int qres_cell_put_quoted(struct qres_buffer *out, struct qres_cell text) {

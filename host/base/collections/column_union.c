@@ -10,6 +10,7 @@
 struct union_entry {
     uint32_t name;
     uint32_t next;  /* column with the same name, or COLUMN_NONE */
+    uint32_t last;  /* of these columns; set in the first one */
     uint32_t table; /* that took it last */
 };
 
@@ -73,8 +74,7 @@ bool column_names_match(struct qres_cell a, struct qres_cell b,
 }
 
 int column_union_add(struct column_union *all, struct qres_cell name) {
-    struct union_entry entry = {NAME_NONE, COLUMN_NONE, all->table};
-    uint32_t *link;
+    struct union_entry entry = {NAME_NONE, COLUMN_NONE, all->count, all->table};
 
     if (ARRAY_RESERVE(&all->entries, 1) == QRES_OK &&
         ARRAY_RESERVE(&all->firsts, 1) == QRES_OK) {
@@ -84,13 +84,15 @@ int column_union_add(struct column_union *all, struct qres_cell name) {
         return QRES_E_MEMORY;
     }
     if (entry.name == all->firsts.count) {
-        all->firsts.items[all->firsts.count++] = COLUMN_NONE;
+        all->firsts.items[all->firsts.count++] = all->count;
+    } else {
+        struct union_entry *first =
+            &all->entries.items[all->firsts.items[entry.name]];
+
+        all->entries.items[first->last].next = all->count;
+        first->last = all->count;
     }
-    link = &all->firsts.items[entry.name];
-    while (*link != COLUMN_NONE) {
-        link = &all->entries.items[*link].next;
-    }
-    *link = all->count++;
+    all->count++;
     all->entries.items[all->entries.count++] = entry;
     return QRES_OK;
 }
@@ -163,4 +165,27 @@ void column_union_free(struct column_union *all) {
     ARRAY_FREE(&all->firsts);
     ARRAY_FREE(&all->entries);
     all->count = 0;
+}
+
+size_t column_list_find(const struct u32_array *order, uint32_t column,
+                        size_t hint) {
+    for (size_t i = 0; i < order->count; i++) {
+        if (order->items[(hint + i) % order->count] == column) {
+            return (hint + i) % order->count;
+        }
+    }
+    return order->count;
+}
+
+int column_list_merge(struct u32_array *order, const struct u32_array *own) {
+    for (size_t i = 0, next = 0; i < own->count; i++, next++) {
+        size_t found = column_list_find(order, own->items[i], next);
+
+        if (found < order->count) {
+            next = found;
+        } else if (ARRAY_INSERT(order, next, own->items[i]) != QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+    }
+    return QRES_OK;
 }

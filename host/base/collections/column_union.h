@@ -63,4 +63,14 @@ struct qres_cell column_union_name(const struct column_union *all,
 /* Leaves it empty. */
 void column_union_free(struct column_union *all);
 
+/*
+ * Inserts each column of `own` that `order` lacks after the one that it follows
+ * in `own`. Returns 0 or QRES_E_MEMORY.
+ */
+QRES_MUST_CHECK int column_list_merge(struct u32_array *order,
+                                      const struct u32_array *own);
+/* The position of a column, which is likely `hint`; else the count. */
+size_t column_list_find(const struct u32_array *order, uint32_t column,
+                        size_t hint);
+
 #endif

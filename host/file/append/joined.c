@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cell_text.h"
 #include "foreign_format.h"
 #include "packed_input.h"
 #include "packer.h"
@@ -86,8 +87,6 @@ void joined_begin(struct joined *joined, const struct joined_part *part) {
     qres_rewriter_free(&joined->rewriter);
     joined->rewriter.how = part->is_rewritten ? &part->rewrite : NULL;
     joined->rewriter.one_way = true;
-    qres_layout_converter_close(&joined->converter);
-    joined->layouts = part->layouts;
 }
 
 static int read_bytes(struct joined *joined, uint8_t *out, size_t size,
@@ -103,8 +102,7 @@ static int read_bytes(struct joined *joined, uint8_t *out, size_t size,
     return result;
 }
 
-static int read_rewritten(void *context, uint8_t *out, size_t size,
-                          size_t *got) {
+int joined_read(void *context, uint8_t *out, size_t size, size_t *got) {
     struct joined *joined = context;
     size_t piece = 1;
     int result = QRES_OK;
@@ -124,33 +122,8 @@ static int read_rewritten(void *context, uint8_t *out, size_t size,
                          : qres_rewriter_end(&joined->rewriter, &joined->text);
         }
     }
-    *got = joined->text.size - joined->used;
-    *got = *got < size ? *got : size;
-    if (result == QRES_OK && *got != 0) {
-        memcpy(out, joined->text.data + joined->used, *got);
-        joined->used += *got;
-    }
+    *got = qres_buffer_drain(&joined->text, &joined->used, out, size);
     return result;
-}
-
-int joined_read(void *context, uint8_t *out, size_t size, size_t *got) {
-    struct joined *joined = context;
-    struct qres_layout_converter *converter = &joined->converter;
-    int result = QRES_OK;
-
-    if (joined->layouts == NULL) {
-        return read_rewritten(joined, out, size, got);
-    }
-    if (converter->rows.read == NULL) {
-        converter->rows.read = read_rewritten;
-        converter->rows.context = joined;
-        converter->is_one_way = true;
-        result = qres_layout_converter_open(
-            converter, &joined->layouts->columns, &joined->layouts->all.head);
-    }
-    return result == QRES_OK
-               ? qres_layout_converter_read(converter, out, size, got)
-               : result;
 }
 
 /* ---- all of them as one text -------------------------------------------- */
@@ -302,11 +275,9 @@ void joined_close(struct joined *joined) {
     qres_buffer_free(&joined->head);
     qres_dialect_free(&joined->dialect);
     qres_buffer_free(&joined->text);
-    qres_layout_converter_close(&joined->converter);
     qres_rewriter_free(&joined->rewriter);
     for (size_t i = 0; joined->parts != NULL && i < joined->count; i++) {
         qres_rewrite_free(&joined->parts[i].rewrite);
-        joined_free_layouts(&joined->parts[i]);
     }
     free(joined->parts);
     free(joined);

@@ -14,20 +14,11 @@
 
 #include <sys/types.h>
 
-#include "layout_converter.h"
 #include "output.h"
 #include "source_format.h"
 #include "recoded_input.h"
 #include "rewrite.h"
 #include "union.h"
-
-/* A file whose header row repeats, or whose rows lack cells. */
-struct joined_layouts {
-    struct qres_dialect first; /* of its first header row */
-    struct qres_layout_columns columns;
-    struct qres_dialect all; /* with all its columns */
-    bool is_truncated;       /* its last line is incomplete, and is dropped */
-};
 
 /* One file, as it was when it was looked at. */
 struct joined_part {
@@ -44,8 +35,7 @@ struct joined_part {
     ino_t number; /* 0: it is no regular file */
     struct qres_rewrite rewrite;
     char converted_from[ENCODING_NAME_SIZE]; /* to UTF-8; or "" */
-    bool is_rewritten;              /* lines of JSON, columns cut by spaces */
-    struct joined_layouts *layouts; /* NULL: all rows have the same layout */
+    bool is_rewritten; /* lines of JSON, columns cut by spaces */
 };
 
 struct joined {
@@ -69,8 +59,6 @@ struct joined {
     struct qres_rewriter rewriter; /* how: NULL if it stays as it is */
     struct qres_buffer text;       /* rewritten, to be read */
     size_t used;                   /* bytes of that */
-    struct qres_layout_converter converter;
-    const struct joined_layouts *layouts;
     struct fault *fault;
     /* the text so far */
     struct qres_union_feed *feed;
@@ -121,10 +109,6 @@ int joined_open_file(struct joined *joined, const char *path,
 /* qres_table_read of the file in work; the context is `joined`. */
 /* After joined_begin(). */
 int joined_read(void *context, uint8_t *out, size_t size, size_t *got);
-
-/* Scans the open file for part->layouts, and leaves its position alone. */
-int joined_find_layouts(struct joined *joined, struct joined_part *part);
-void joined_free_layouts(struct joined_part *part);
 
 /* Begins to read the file that is open. */
 void joined_begin(struct joined *joined, const struct joined_part *part);

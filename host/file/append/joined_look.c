@@ -198,23 +198,17 @@ static int check_kind(struct joined *joined, struct joined_part *part,
 
 static int look(struct joined *joined, struct joined_part *part,
                 struct fault *fault) {
-    struct qres_union_problem problem = {{0}, UINT64_MAX};
     int result = open_part(joined, part, fault);
 
     if (result == QRES_OK) {
         result = check_kind(joined, part, fault);
     }
     joined->fault = fault;
-    if (result == QRES_OK) {
-        result = joined_find_layouts(joined, part);
-    }
+    joined->table.has_only_rows = part->rewrite.kind == QRES_REWRITE_JSON;
     if (result == QRES_OK) {
         joined_begin(joined, part);
         result = qres_union_look(&joined->table, joined_read, joined,
-                                 &part->table, &problem);
-        if (part->layouts != NULL) {
-            part->layouts->is_truncated = joined->converter.is_truncated;
-        }
+                                 &part->table, fault);
         part->sum = joined->sum;
         part->size -= joined->left;
         (void)recoded_from(&joined->in, part->converted_from);
@@ -222,16 +216,8 @@ static int look(struct joined *joined, struct joined_part *part,
     if (!part->is_copied && part->given == NULL) {
         input_close(&joined->in);
     }
-    if (result == QRES_OK) {
-        part->is_joined = true;
-        return result;
-    }
-    if (problem.text[0] != '\0' && problem.offset != UINT64_MAX) {
-        return fault_at(fault, result, problem.offset, "%s", problem.text);
-    }
-    return fault_set(fault, result, "%s",
-                     problem.text[0] != '\0' ? problem.text
-                                             : qres_result_text(result));
+    part->is_joined = result == QRES_OK;
+    return fault_code(fault, result);
 }
 
 int joined_add(struct joined *joined, const char *path,
@@ -339,7 +325,7 @@ static int look_at_last(struct joined *joined, const struct qres_buffer *last,
                         const struct qres_head_choice *own) {
     const struct qres_head_choice choice = joined->table.choice;
     struct qres_union_part part;
-    struct qres_union_problem problem;
+    struct fault ignored = {0};
     struct qres_buffer text = {0};
     struct input in;
     const uint8_t *row =
@@ -355,8 +341,9 @@ static int look_at_last(struct joined *joined, const struct qres_buffer *last,
     if (result == QRES_OK) {
         input_memory(&in, text.data, text.size);
         joined->table.choice = *own;
+        joined->table.has_only_rows = true;
         result =
-            qres_union_look(&joined->table, read_memory, &in, &part, &problem);
+            qres_union_look(&joined->table, read_memory, &in, &part, &ignored);
         joined->table.choice = choice;
     }
     qres_buffer_free(&text);

@@ -209,11 +209,11 @@ static int pack_converted(struct layout_packer *packer, struct pack_job *job,
 
 static void note_similar_names(struct pack_counts *counts,
                                const struct qres_layout_columns *columns) {
-    for (size_t i = 0; i < 2 && columns->similar[0].size != 0; i++) {
-        (void)snprintf(counts->similar[i], sizeof counts->similar[i], "%.*s",
-                       (int)columns->similar[i].size,
-                       (const char *)columns->texts.data +
-                           columns->similar[i].from);
+    for (size_t i = 0; i < 2 && columns->similar[1] != 0; i++) {
+        (void)snprintf(counts->similar[i], sizeof counts->similar[i], "%s",
+                       (const char *)column_union_name(&columns->names,
+                                                       columns->similar[i])
+                           .text);
     }
 }
 

@@ -6,6 +6,7 @@
 #ifndef QRES_CELL_FORM_H
 #define QRES_CELL_FORM_H
 
+#include "cell_text.h"
 #include "row_reader.h"
 
 enum qres_cell_form {
@@ -16,6 +17,10 @@ enum qres_cell_form {
     QRES_CELL_WORD
 };
 #define QRES_CELL_FORMS 5
+
+static inline bool qres_form_is_value(unsigned form) {
+    return form == QRES_CELL_NUMBER || form == QRES_CELL_TIME;
+}
 
 /* A cell without the spaces and quotes around it. */
 struct qres_cell qres_cell_bare(const uint8_t *text, struct qres_span span);

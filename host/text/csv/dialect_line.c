@@ -37,13 +37,6 @@ size_t qres_line_numbers(struct qres_cell line, uint8_t separator) {
     return count;
 }
 
-struct qres_cell qres_line_unmarked(struct qres_cell line) {
-    size_t size = qres_dialect_mark_size(line.text, line.size);
-
-    return size != 0 ? (struct qres_cell){line.text + size, line.size - size}
-                     : line;
-}
-
 /* ---- the separator ------------------------------------------------------- */
 
 static bool has_only_decimal_commas(struct qres_cell row, bool has_labels) {

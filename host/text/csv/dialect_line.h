@@ -9,6 +9,7 @@
 #ifndef QRES_DIALECT_LINE_H
 #define QRES_DIALECT_LINE_H
 
+#include "cell_text.h"
 #include "row_reader.h"
 
 /* The separator of a row; `above` is the line before it, or empty. */
@@ -36,8 +37,6 @@ bool qres_line_has_units(struct qres_cell line, uint8_t separator);
 /* Whether the line has nulls wherever `row` has numbers. */
 bool qres_line_has_nulls(struct qres_cell line, struct qres_cell row,
                          uint8_t separator);
-/* The line without a byte order mark. */
-struct qres_cell qres_line_unmarked(struct qres_cell line);
 
 /* Indexes into the lines above a row; their count stands for none. */
 struct qres_line_header {

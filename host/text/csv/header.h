@@ -38,4 +38,13 @@ QRES_MUST_CHECK int qres_dialect_take(struct qres_dialect *dialect,
                                       const struct qres_header *header,
                                       const uint8_t *text);
 
+/* qres_dialect_name() as a view. */
+static inline struct qres_cell
+qres_dialect_column(const struct qres_dialect *dialect, uint32_t column) {
+    struct qres_cell name;
+
+    name.text = qres_dialect_name(dialect, column, &name.size);
+    return name;
+}
+
 #endif

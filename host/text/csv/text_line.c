@@ -96,6 +96,29 @@ bool qres_line_next_bare(struct qres_cell *line, uint8_t separator,
     return true;
 }
 
+size_t qres_line_count_if(struct qres_cell line, uint8_t separator,
+                          bool (*test)(struct qres_cell)) {
+    struct qres_cell cell;
+    size_t count = 0;
+
+    while (qres_line_next_bare(&line, separator, &cell)) {
+        count += test(cell);
+    }
+    return count;
+}
+
+bool qres_cell_is_value(struct qres_cell cell) {
+    return qres_form_is_value(qres_cell_form_of(cell));
+}
+
+bool qres_cell_is_word(struct qres_cell cell) {
+    return qres_cell_form_of(cell) >= QRES_CELL_MIXED;
+}
+
+bool qres_cell_is_filled(struct qres_cell cell) {
+    return cell.size != 0;
+}
+
 static size_t marker_size(struct qres_cell line) {
     uint8_t first = line.size != 0 ? line.text[0] : 0;
     size_t size = 0;

@@ -6,7 +6,7 @@
 #ifndef QRES_TEXT_LINE_H
 #define QRES_TEXT_LINE_H
 
-#include "row_reader.h"
+#include "cell_form.h"
 
 enum qres_cell_role {
     QRES_ROLE_NULL,
@@ -34,6 +34,13 @@ static inline struct qres_cell qres_line_at(struct qres_cell text, size_t at) {
 /* Takes the next cell off a line, without quotes and padding. */
 bool qres_line_next_bare(struct qres_cell *line, uint8_t separator,
                          struct qres_cell *cell);
+/* The number of cells that pass a test, without their quotes and padding. */
+size_t qres_line_count_if(struct qres_cell line, uint8_t separator,
+                          bool (*test)(struct qres_cell));
+/* Such tests: a number or timestamp; a word or code; not empty. */
+bool qres_cell_is_value(struct qres_cell cell);
+bool qres_cell_is_word(struct qres_cell cell);
+bool qres_cell_is_filled(struct qres_cell cell);
 /* The first usual delimiter that splits the line; else QRES_BLANKS. */
 uint8_t qres_line_guess_separator(struct qres_cell line);
 /*

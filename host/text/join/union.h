@@ -13,42 +13,40 @@
 #ifndef QRES_UNION_H
 #define QRES_UNION_H
 
+#include "column_union.h"
+#include "fault.h"
 #include "table.h"
 
 #define QRES_UNION_START_MAX 80 /* bytes kept of a table's first row */
 
 /* What some of the tables share: head, separator and columns. */
 struct qres_union_layout {
-    struct qres_dialect dialect;
-    uint32_t *column; /* [dialect.columns] index in the union's columns */
-    struct qres_buffer units; /* where in head the cells below names are */
+    struct qres_dialect dialect; /* with the names of all of its header rows */
+    struct qres_dialect first; /* of the first one; zeroed if all rows fit it */
+    struct u32_array columns;  /* in the union */
+    struct cell_array headings; /* the header row, then the rows of units */
 };
 
 struct qres_union_column {
-    struct qres_buffer name; /* as it is spelled; empty: it has none */
-    uint32_t copy;           /* a header may say a name again: from 0 */
-    uint32_t layout;         /* that brought it, as its column `index` */
+    uint32_t layout; /* that named it, as its column `index` */
     uint32_t index;
-    uint8_t unit;   /* in its cells; see union_numbers.c */
-    uint32_t place; /* in the rows of the union, once it is settled */
+    uint8_t unit; /* in its cells; see number_text.h */
 };
 
 struct qres_union {
-    struct qres_head_choice
-        choice; /* for every table; set it before the first */
-    struct qres_union_column *columns; /* [column_count] as they were met */
-    uint32_t *order;                   /* [column_count] as they stand */
-    uint32_t column_count;
-    struct qres_union_layout *layouts;
-    uint32_t layout_count;
+    struct qres_head_choice choice; /* set it before the first table */
+    bool has_only_rows; /* below the next table's header, as in JSON */
+    ARRAY(struct qres_union_column) columns; /* in order of appearance */
+    struct column_union names; /* of these; empty without a header row */
+    struct u32_array order;    /* of the columns in the joined rows */
+    ARRAY(struct qres_union_layout) layouts;
     uint32_t recent;   /* the layout of the last table that went in */
     uint32_t titled;   /* the layout that gives the head */
     uint8_t separator; /* of the union */
     uint8_t mark;      /* of decimals: '.' or ','; 0: none met */
     bool crlf;         /* rows of the union end so */
-    bool named;        /* there is a header line */
     bool fixed;        /* no column may come to it */
-    uint32_t source;   /* place of a column for the source; UINT32_MAX */
+    uint32_t source;   /* the column for the source, or COLUMN_NONE */
 };
 
 /* What is kept of a table that went in. */
@@ -59,14 +57,11 @@ struct qres_union_part {
     bool is_empty;      /* it has no columns, and brings nothing */
     bool is_clean;      /* its rows may stay as they are spelled */
     bool is_titled;     /* other lines above its header than the union has */
+    bool is_truncated;  /* its last line is incomplete, and is dropped */
+    bool has_only_rows;
+    bool has_known_names;
     uint8_t start_size;
     uint8_t start[QRES_UNION_START_MAX]; /* of its first row */
-};
-
-/* Why a table does not fit. */
-struct qres_union_problem {
-    char text[160];
-    uint64_t offset; /* of the row, in bytes; UINT64_MAX: of no row */
 };
 
 /*
@@ -78,8 +73,8 @@ QRES_MUST_CHECK int qres_union_begin(struct qres_union *table,
 /*
  * Reads a table to its end and takes its columns in.
  *
- *   part     out  what to feed it by
- *   problem  out  on QRES_E_DATA
+ *   part   out  what to feed it by
+ *   fault  out  on QRES_E_DATA
  *
  * Returns 0, QRES_E_DATA if the table does not fit or what `read` returned:
  * then the union is as it was. QRES_E_MEMORY leaves one to be freed.
@@ -87,7 +82,7 @@ QRES_MUST_CHECK int qres_union_begin(struct qres_union *table,
 QRES_MUST_CHECK int qres_union_look(struct qres_union *table,
                                     qres_table_read *read, void *context,
                                     struct qres_union_part *part,
-                                    struct qres_union_problem *problem);
+                                    struct fault *fault);
 /*
  * All tables were looked at. `source` names one more column, which tells where
  * a row is from; empty: there is none. QRES_E_ARG if a column has that name; in
@@ -118,7 +113,7 @@ void qres_union_free(struct qres_union *table);
 
 struct qres_union_feed;
 
-/* `source`: the text of the source's cell, which must outlive the feed. */
+/* `source`: the text of the source's cell. Close the feed after errors too. */
 QRES_MUST_CHECK int qres_union_feed_open(struct qres_union_feed **feed,
                                          const struct qres_union *table,
                                          const struct qres_union_part *part,

@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "union_parts.h"
+#include "row_reader.h"
+#include "union.h"
 
 #define COLUMNS_TRIED 8
 
@@ -15,7 +16,8 @@
 static struct qres_cell find_cell(const struct qres_union *table,
                                   const struct qres_union_part *part,
                                   uint32_t column) {
-    const struct qres_union_layout *layout = &table->layouts[part->layout];
+    const struct qres_union_layout *layout =
+        &table->layouts.items[part->layout];
     const struct qres_cut cut = {layout->dialect.separator, false, true};
     struct qres_span spans[2 * COLUMNS_TRIED];
     struct qres_cell cell = {NULL, 0};
@@ -29,7 +31,7 @@ static struct qres_cell find_cell(const struct qres_union *table,
     for (uint32_t i = 0;
          i < row.cells && i < 2 * COLUMNS_TRIED && i < layout->dialect.columns;
          i++) {
-        if (layout->column[i] == column &&
+        if (layout->columns.items[i] == column &&
             spans[i].from + spans[i].size < QRES_UNION_START_MAX) {
             cell.text = part->start + spans[i].from;
             cell.size = spans[i].size;
@@ -79,7 +81,7 @@ int qres_union_is_ascending(const struct qres_union *table,
     *is_ascending = true;
     *at = count;
     for (uint32_t place = 0; result == QRES_OK && place < COLUMNS_TRIED &&
-                             place < table->column_count;
+                             place < table->order.count;
          place++) {
         struct qres_shape shape;
         size_t found = 0;
@@ -87,7 +89,8 @@ int qres_union_is_ascending(const struct qres_union *table,
         for (size_t i = 0; i < count; i++) {
             cells[i].text = NULL;
             if (parts[i]->rows != 0) {
-                cells[i] = find_cell(table, parts[i], table->order[place]);
+                cells[i] =
+                    find_cell(table, parts[i], table->order.items[place]);
             }
             found += cells[i].text != NULL;
         }

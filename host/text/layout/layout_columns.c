@@ -89,35 +89,20 @@ uint8_t qres_cell_count_decimals(struct qres_cell cell) {
 
 /* ---- the list -------------------------------------------------------- */
 
-struct qres_layout_column *
-qres_layout_column(const struct qres_layout_columns *columns, uint32_t index) {
-    QRES_ASSERT(index < columns->count);
-    return (struct qres_layout_column *)(void *)columns->list.data + index;
-}
-
-static struct qres_cell text_of(const struct qres_layout_columns *columns,
-                                struct qres_span span) {
-    return span.size != 0
-               ? (struct qres_cell){columns->texts.data + span.from, span.size}
-               : no_text;
+static struct qres_cell column_unit(const struct qres_layout_columns *columns,
+                                    uint32_t index) {
+    return name_table_at(&columns->units, columns->list.items[index].unit);
 }
 
 static int add_column(struct qres_layout_columns *columns,
                       struct qres_cell name, struct qres_cell unit) {
-    uint32_t from = (uint32_t)columns->texts.size;
     struct qres_layout_column column = {
-        .name = {from, (uint32_t)name.size},
-        .unit = {from + (uint32_t)name.size, (uint32_t)unit.size}};
-    int result = qres_buffer_put(&columns->texts, name.text, name.size);
+        .unit = name_table_add(&columns->units, unit)};
 
-    if (result == QRES_OK) {
-        result = qres_buffer_put(&columns->texts, unit.text, unit.size);
-    }
-    if (result == QRES_OK) {
-        result = qres_buffer_put(&columns->list, &column, sizeof column);
-    }
-    columns->count += result == QRES_OK;
-    return result;
+    return column.unit != NAME_NONE &&
+                   ARRAY_PUSH(&columns->list, column) == QRES_OK
+               ? column_union_add(&columns->names, name)
+               : QRES_E_MEMORY;
 }
 
 /* Splits the first header row and the line below it, if there are any. */
@@ -163,85 +148,52 @@ int qres_layout_columns_open(struct qres_layout_columns *columns,
         result = add_column(columns, qres_split_name(&names, i),
                             qres_split_cell(&units, i));
     }
-    columns->first_count = columns->count;
+    columns->first_count = columns->names.count;
     ARRAY_FREE(&names.spans);
     ARRAY_FREE(&units.spans);
     return result;
 }
 
+int qres_layout_columns_copy(struct qres_layout_columns *copy,
+                             const struct qres_layout_columns *columns) {
+    *copy = (struct qres_layout_columns){.dialect = columns->dialect,
+                                         .first_count = columns->first_count,
+                                         .limit = columns->names.count,
+                                         .has_units = columns->has_units,
+                                         .has_values = columns->has_values};
+    for (uint32_t i = 0; i < columns->names.count; i++) {
+        RETURN_IF_ERROR(add_column(copy, column_union_name(&columns->names, i),
+                                   column_unit(columns, i)));
+        copy->list.items[i] = columns->list.items[i];
+    }
+    return QRES_OK;
+}
+
 void qres_layout_columns_free(struct qres_layout_columns *columns) {
-    qres_buffer_free(&columns->list);
-    qres_buffer_free(&columns->texts);
+    column_union_free(&columns->names);
+    ARRAY_FREE(&columns->list);
+    name_table_free(&columns->units);
 }
 
 uint32_t qres_layout_columns_find(const struct qres_layout_columns *columns,
                                   struct qres_cell name) {
-    for (uint32_t i = 0; name.size != 0 && i < columns->count; i++) {
-        struct qres_span own = qres_layout_column(columns, i)->name;
-
-        if (own.size == name.size &&
-            qres_cell_same(text_of(columns, own), name)) {
-            return i;
-        }
-    }
-    return QRES_NO_COLUMN;
-}
-
-/* The next character of a name that tells it from others; 0 at its end. */
-static uint8_t next_significant(struct qres_cell name, size_t *at) {
-    while (*at < name.size) {
-        uint8_t byte = name.text[(*at)++];
-        uint8_t next = qres_cell_byte(name, *at);
-
-        if (byte == 0xc2 && next == 0xa0) {
-            byte = ' ';
-            *at += 1;
-        } else if (byte == 0xef && (next == 0xbc || next == 0xbd)) {
-            /* U+FF01 to U+FF5E are the full-width forms of ASCII. */
-            byte = (uint8_t)((next - 0xbc) * 64 + ' ' +
-                             (qres_cell_byte(name, *at + 1) & 0x3f));
-            *at += 2;
-        } else if ((byte >= 0xc3 && byte <= 0xc5) ||
-                   (byte < 0x80 && next == 0xcc)) {
-            /* Any accented letter, composed or with a combining mark. */
-            *at += byte < 0x80 ? 2 : 1;
-            byte = 0xc3;
-        }
-        if (byte != 0 && !is_byte_in(byte, " ._")) {
-            return byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
-        }
-    }
-    return 0;
-}
-
-static bool names_resemble(struct qres_cell a, struct qres_cell b) {
-    size_t a_at = 0;
-    size_t b_at = 0;
-    uint8_t byte;
-
-    do {
-        byte = next_significant(a, &a_at);
-        if (byte != next_significant(b, &b_at)) {
-            return false;
-        }
-    } while (byte != 0);
-    return !qres_cell_same(a, b);
+    return name.size != 0
+               ? column_union_find(&columns->names, name, NAMES_EXACT)
+               : COLUMN_NONE;
 }
 
 /* `count`: the columns before the header row that has just been matched. */
 static void note_similar(struct qres_layout_columns *columns, uint32_t count) {
-    for (uint32_t i = count; i < columns->count; i++) {
-        struct qres_span added = qres_layout_column(columns, i)->name;
+    const struct column_union *names = &columns->names;
 
-        for (uint32_t k = 0; k < count && columns->similar[0].size == 0; k++) {
-            const struct qres_layout_column *old =
-                qres_layout_column(columns, k);
+    for (uint32_t i = count; i < names->count && columns->similar[1] == 0;
+         i++) {
+        uint32_t old = column_union_peek(names, column_union_name(names, i),
+                                         NAMES_IGNORE_FORM);
 
-            if (!old->is_taken && names_resemble(text_of(columns, old->name),
-                                                 text_of(columns, added))) {
-                columns->similar[0] = old->name;
-                columns->similar[1] = added;
-            }
+        if (old != COLUMN_NONE && column_union_name(names, old).size != 0) {
+            columns->similar[0] = old;
+            columns->similar[1] = i;
         }
     }
 }
@@ -301,9 +253,9 @@ static void settle_column(struct qres_layout_column *column,
 
 int qres_layout_columns_sample(struct qres_layout_columns *columns,
                                struct qres_cell rows) {
-    struct tally *tallies = calloc(columns->count + 1, sizeof *tallies);
+    struct tally *tallies = calloc(columns->names.count + 1, sizeof *tallies);
     struct qres_split_line line = {0};
-    uint32_t most = 4 + SAMPLE_CELLS / (columns->count + 1);
+    uint32_t most = 4 + SAMPLE_CELLS / (columns->names.count + 1);
     bool had_values = false;
     int result = tallies != NULL ? QRES_OK : QRES_E_MEMORY;
 
@@ -314,7 +266,7 @@ int qres_layout_columns_sample(struct qres_layout_columns *columns,
         rows.text += line.row.size;
         rows.size -= line.row.size;
         if (result == QRES_OK && line.row.cells > 1) {
-            bool has_values = tally_row(tallies, columns->count, &line);
+            bool has_values = tally_row(tallies, columns->names.count, &line);
 
             /* This may be the next header row. */
             if (had_values && !has_values) {
@@ -323,8 +275,8 @@ int qres_layout_columns_sample(struct qres_layout_columns *columns,
             had_values = has_values;
         }
     }
-    for (uint32_t i = 0; result == QRES_OK && i < columns->count; i++) {
-        struct qres_layout_column *column = qres_layout_column(columns, i);
+    for (uint32_t i = 0; result == QRES_OK && i < columns->names.count; i++) {
+        struct qres_layout_column *column = &columns->list.items[i];
 
         settle_column(column, &tallies[i]);
         columns->has_values |= qres_form_is_value(column->form);
@@ -335,21 +287,6 @@ int qres_layout_columns_sample(struct qres_layout_columns *columns,
 }
 
 /* ---- a later header row ---------------------------------------------- */
-
-/* Repeated names are matched in their order. */
-static uint32_t find_free(const struct qres_layout_columns *columns,
-                          struct qres_cell name) {
-    for (uint32_t i = 0; i < columns->count; i++) {
-        const struct qres_layout_column *column =
-            qres_layout_column(columns, i);
-
-        if (!column->is_taken && column->name.size == name.size &&
-            qres_cell_same(text_of(columns, column->name), name)) {
-            return i;
-        }
-    }
-    return QRES_NO_COLUMN;
-}
 
 static int qualify_name(struct qres_buffer *out, struct qres_cell name,
                         struct qres_cell unit) {
@@ -367,51 +304,44 @@ static int take_column(struct qres_layout_columns *columns,
                        struct qres_cell name, struct qres_cell unit,
                        struct u32_array *order) {
     struct qres_buffer qualified = {0};
-    uint32_t index = find_free(columns, name);
+    uint32_t index = column_union_peek(&columns->names, name, NAMES_EXACT);
     int result = QRES_OK;
 
-    if (index != QRES_NO_COLUMN && unit.size != 0) {
-        struct qres_span own = qres_layout_column(columns, index)->unit;
-
-        if (own.size != 0 && !qres_cell_same(text_of(columns, own), unit)) {
-            result = qualify_name(&qualified, name, unit);
-            name = (struct qres_cell){qualified.data, qualified.size};
-            index = find_free(columns, name);
-        }
+    if (index != COLUMN_NONE && unit.size != 0 &&
+        column_unit(columns, index).size != 0 &&
+        !qres_cell_same(column_unit(columns, index), unit)) {
+        result = qualify_name(&qualified, name, unit);
+        name = qres_buffer_view(&qualified);
     }
-    if (result == QRES_OK && index == QRES_NO_COLUMN) {
-        index = columns->count;
+    index = column_union_take(&columns->names, name, NAMES_EXACT);
+    if (result == QRES_OK && index == COLUMN_NONE) {
+        index = columns->names.count;
         result = index < columns->limit ? add_column(columns, name, unit)
                                         : QRES_E_RANGE;
     }
     qres_buffer_free(&qualified);
-    if (result != QRES_OK) {
-        return result;
-    }
-    qres_layout_column(columns, index)->is_taken = true;
-    return ARRAY_PUSH(order, index);
+    return result == QRES_OK ? ARRAY_PUSH(order, index) : result;
 }
 
 int qres_layout_columns_match(struct qres_layout_columns *columns,
                               const struct qres_split_line *names,
                               const struct qres_split_line *units,
                               struct u32_array *order) {
-    uint32_t count = columns->count;
+    uint32_t count = columns->names.count;
     int result = QRES_OK;
 
     order->count = 0;
-    for (uint32_t i = 0; i < columns->count; i++) {
-        qres_layout_column(columns, i)->is_taken = false;
-    }
+    column_union_next_table(&columns->names);
     for (uint32_t i = 0; result == QRES_OK && i < names->filled; i++) {
         result = take_column(columns, qres_split_name(names, i),
                              qres_split_cell(units, i), order);
     }
-    if (NATIVE_ONLY(columns->count > count)) {
+    if (NATIVE_ONLY(columns->names.count > count)) {
         note_similar(columns, count);
     }
     /* Unnamed last columns of the first header row stay in use. */
-    while (result == QRES_OK && find_free(columns, no_text) != QRES_NO_COLUMN) {
+    while (result == QRES_OK && column_union_peek(&columns->names, no_text,
+                                                  NAMES_EXACT) != COLUMN_NONE) {
         result = take_column(columns, no_text, no_text, order);
     }
     return result;
@@ -483,12 +413,11 @@ static int extend_line(struct head_writer *writer,
                     spans[kept - 1].from + spans[kept - 1].size);
     size_t start = writer->text.size;
 
-    for (uint32_t i = kept; result == QRES_OK && i < columns->count; i++) {
-        const struct qres_layout_column *column =
-            qres_layout_column(columns, i);
-
-        result = put_cell(
-            writer, text_of(columns, is_units ? column->unit : column->name));
+    for (uint32_t i = kept; result == QRES_OK && i < columns->names.count;
+         i++) {
+        result =
+            put_cell(writer, is_units ? column_unit(columns, i)
+                                      : column_union_name(&columns->names, i));
     }
     if (result == QRES_OK && last != NULL) {
         result = put_cell(writer, qres_cell_of(last));
@@ -525,7 +454,7 @@ int qres_layout_columns_dialect(const struct qres_layout_columns *columns,
                                  .from = first->header_from,
                                  .is_there = first->header};
 
-    dialect->columns = columns->count + (record != NULL);
+    dialect->columns = columns->names.count + (record != NULL);
     dialect->separator = first->separator;
     dialect->crlf = first->crlf;
     dialect->quotes_strings = first->quotes_strings;
@@ -537,8 +466,8 @@ int qres_layout_columns_dialect(const struct qres_layout_columns *columns,
         result = qres_dialect_take(dialect, &header, writer.text.data);
     }
     if (record != NULL) {
-        *record = (struct qres_layout_record){first->separator, columns->count,
-                                              writer.edits};
+        *record = (struct qres_layout_record){
+            first->separator, columns->names.count, writer.edits};
     } else {
         ARRAY_FREE(&writer.edits);
     }

@@ -7,9 +7,9 @@
 #define QRES_LAYOUT_COLUMNS_H
 
 #include "cell_form.h"
+#include "column_union.h"
+#include "fault.h"
 #include "layout_format.h"
-
-#define QRES_NO_COLUMN UINT32_MAX
 
 /* A line and its cells. */
 struct qres_split_line {
@@ -29,28 +29,26 @@ struct qres_cell qres_split_name(const struct qres_split_line *line,
                                  uint32_t index);
 
 struct qres_layout_column {
-    struct qres_span name; /* in `texts` */
-    struct qres_span unit;
+    uint32_t unit;    /* in `units` */
     uint8_t form;     /* enum qres_cell_form of most cells; EMPTY: unknown */
     uint8_t decimals; /* that every sampled number has, or 0 */
     uint8_t size;     /* of the shortest sampled timestamp, or 0 */
-    bool is_taken;    /* by the header row that is being matched */
 };
 
 struct qres_layout_columns {
     const struct qres_dialect *dialect;
-    struct qres_buffer list; /* struct qres_layout_column */
-    struct qres_buffer texts;
-    uint32_t count;
+    struct column_union names;
+    ARRAY(struct qres_layout_column) list;
+    struct name_table units;
     uint32_t first_count; /* columns of the first header row */
     uint32_t limit;       /* no column is added beyond this count */
     bool has_units;       /* a units row follows the first header row */
     bool has_values;      /* a column contains numbers or timestamps */
     /*
-     * In `texts`: a name, and one that replaces it in a later header row but
-     * differs only in case, spacing or the form of its letters. Size 0: none.
+     * A column, and one that replaces it in a later header row but differs only
+     * in case, spacing or the form of its letters. Both 0: none.
      */
-    struct qres_span similar[2];
+    uint32_t similar[2];
 };
 
 /*
@@ -64,9 +62,11 @@ qres_layout_columns_open(struct qres_layout_columns *columns,
 QRES_MUST_CHECK int
 qres_layout_columns_sample(struct qres_layout_columns *columns,
                            struct qres_cell rows);
-struct qres_layout_column *
-qres_layout_column(const struct qres_layout_columns *columns, uint32_t index);
-/* The first column with this name, or QRES_NO_COLUMN. */
+/* Copies the columns to a list that allows no others. */
+QRES_MUST_CHECK int
+qres_layout_columns_copy(struct qres_layout_columns *copy,
+                         const struct qres_layout_columns *columns);
+/* The first column with this name, or COLUMN_NONE. */
 uint32_t qres_layout_columns_find(const struct qres_layout_columns *columns,
                                   struct qres_cell name);
 /*
@@ -86,10 +86,6 @@ qres_layout_columns_dialect(const struct qres_layout_columns *columns,
                             struct qres_dialect *dialect,
                             struct qres_layout_record *record);
 void qres_layout_columns_free(struct qres_layout_columns *columns);
-
-static inline bool qres_form_is_value(unsigned form) {
-    return form == QRES_CELL_NUMBER || form == QRES_CELL_TIME;
-}
 
 /* Digits after the decimal mark at the end of a cell. */
 uint8_t qres_cell_count_decimals(struct qres_cell cell);

@@ -64,14 +64,8 @@ static int flush_before(struct qres_layout_converter *converter) {
 
 static int put_malformed(struct qres_layout_converter *converter,
                          struct qres_cell text) {
-    int result = flush_before(converter);
-
-    if (result != QRES_OK) {
-        return result;
-    }
-    return converter->is_one_way
-               ? qres_buffer_put(&converter->out, text.text, text.size)
-               : put_verbatim(converter, QRES_LAYOUT_MALFORMED, text);
+    RETURN_IF_ERROR(flush_before(converter));
+    return put_verbatim(converter, QRES_LAYOUT_MALFORMED, text);
 }
 
 static int keep_before(struct qres_layout_converter *converter,
@@ -80,7 +74,7 @@ static int keep_before(struct qres_layout_converter *converter,
                      ? flush_before(converter)
                      : QRES_OK;
 
-    return result == QRES_OK && !converter->is_one_way
+    return result == QRES_OK
                ? qres_buffer_put(&converter->before, text.text, text.size)
                : result;
 }
@@ -95,7 +89,7 @@ static int prepare_order(struct qres_layout_converter *converter) {
 
     converter->runs_header = tracker->headers + 1;
     converter->runs.size = 0;
-    result = ARRAY_RESIZE(&converter->places, tracker->columns.count);
+    result = ARRAY_RESIZE(&converter->places, tracker->columns.names.count);
     if (result != QRES_OK) {
         return result;
     }
@@ -111,7 +105,7 @@ static int put_cells(struct qres_layout_converter *converter) {
     const struct qres_split_line *line = &converter->tracker.line;
     const struct qres_span *spans = line->spans.items;
     const uint32_t *places = converter->places.items;
-    uint32_t count = converter->tracker.columns.count;
+    uint32_t count = converter->tracker.columns.names.count;
     struct qres_buffer *out = &converter->out;
     size_t at = out->size;
     int result = qres_buffer_put(out, NULL, line->text.size + count);
@@ -125,7 +119,7 @@ static int put_cells(struct qres_layout_converter *converter) {
         }
         out->data[at++] = separator_of(converter);
     }
-    out->size = at - (result == QRES_OK && converter->is_one_way);
+    out->size = at;
     return result;
 }
 
@@ -157,7 +151,7 @@ static int put_row(struct qres_layout_converter *converter,
     if (result == QRES_OK) {
         result = put_cells(converter);
     }
-    if (result == QRES_OK && !converter->is_one_way) {
+    if (result == QRES_OK) {
         result = put_layout(converter);
     }
     if (result != QRES_OK) {
@@ -189,10 +183,7 @@ static int take_line(void *context, enum qres_tracked_kind kind,
                      struct qres_cell text) {
     struct qres_layout_converter *converter = context;
 
-    converter->is_truncated =
-        converter->is_one_way &&
-        qres_layout_is_truncated(&converter->tracker, kind);
-    if (is_dropped(converter, kind) || converter->is_truncated) {
+    if (is_dropped(converter, kind)) {
         return QRES_OK;
     }
     if (kind == QRES_TRACKED_ROW) {
@@ -222,30 +213,18 @@ static int begin(struct qres_layout_converter *converter,
 int qres_layout_converter_open(struct qres_layout_converter *converter,
                                const struct qres_layout_columns *columns,
                                const struct qres_buffer *head) {
-    struct qres_layout_columns *own = &converter->tracker.columns;
     struct qres_row_reader *rows = &converter->rows;
-    int result = qres_layout_rows_begin(rows, columns->dialect->head.size);
 
-    *own = *columns;
-    own->list = own->texts = (struct qres_buffer){0};
-    own->limit = own->count;
-    if (result == QRES_OK) {
-        result =
-            qres_buffer_put(&own->list, columns->list.data, columns->list.size);
+    RETURN_IF_ERROR(qres_layout_rows_begin(rows, columns->dialect->head.size));
+    RETURN_IF_ERROR(
+        qres_layout_columns_copy(&converter->tracker.columns, columns));
+    if (head != NULL) {
+        RETURN_IF_ERROR(
+            qres_buffer_put(&converter->out, head->data, head->size));
     }
-    if (result == QRES_OK) {
-        result = qres_buffer_put(&own->texts, columns->texts.data,
-                                 columns->texts.size);
-    }
-    if (result == QRES_OK && head != NULL) {
-        result = qres_buffer_put(&converter->out, head->data, head->size);
-    }
-    return result == QRES_OK
-               ? begin(converter,
-                       (struct qres_cell){rows->text.data + rows->used,
-                                          rows->text.size - rows->used},
-                       NULL)
-               : result;
+    return begin(converter,
+                 qres_cell_after(qres_buffer_view(&rows->text), rows->used),
+                 NULL);
 }
 
 /* Parses the layout of the last row; its order stays empty if there is none. */
@@ -327,12 +306,7 @@ int qres_layout_converter_read(void *context, uint8_t *out, size_t size,
         converter->used = 0;
         result = convert_group(converter);
     }
-    *got = converter->out.size - converter->used;
-    *got = *got < size ? *got : size;
-    if (result == QRES_OK && *got != 0) {
-        memcpy(out, converter->out.data + converter->used, *got);
-        converter->used += *got;
-    }
+    *got = qres_buffer_drain(&converter->out, &converter->used, out, size);
     return result;
 }
 

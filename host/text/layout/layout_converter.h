@@ -8,15 +8,13 @@
 
 #include "layout_guard.h"
 
-/* The caller zeroes it and sets rows.read, rows.context and is_one_way. */
+/* The caller zeroes it and sets rows.read and rows.context. */
 struct qres_layout_converter {
     struct qres_row_reader rows;
-    bool is_one_way; /* plain rows, from which the text cannot be restored */
     struct qres_layout_tracker tracker;
     uint64_t row_count;
     uint64_t malformed; /* lines, without the next */
     uint64_t unmatched; /* lines below a header row with an unknown column */
-    bool is_truncated;  /* one way: the last line was dropped as incomplete */
 
     bool may_drop;             /* a header that changes nothing */
     struct u32_array initial;  /* the order that it would have */

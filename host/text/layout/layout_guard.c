@@ -67,14 +67,17 @@ static int take_line(void *context, enum qres_tracked_kind kind,
     struct qres_layout_guard *guard = context;
     const struct qres_layout_tracker *tracker = &guard->tracker;
     const struct qres_dialect *dialect = tracker->columns.dialect;
+    const struct qres_row *cut = &tracker->line.row;
     uint64_t row = guard->next++;
     bool is_misplaced = kind != QRES_TRACKED_HEAD &&
                         kind != QRES_TRACKED_BLANK &&
                         !qres_layout_tracker_is_in_order(tracker);
 
     guard->ragged += kind == QRES_TRACKED_ROW && !is_misplaced &&
-                     tracker->line.row.cells != dialect->columns;
-    guard->is_truncated = qres_layout_is_truncated(tracker, kind);
+                     cut->cells != dialect->columns;
+    guard->is_truncated = kind == QRES_TRACKED_MALFORMED &&
+                          cut->ending == QRES_ENDING_NONE && cut->cells != 0 &&
+                          cut->cells < tracker->order.count;
     guard->differs |=
         kind == QRES_TRACKED_HEAD || is_misplaced || guard->ragged != 0;
     if (is_misplaced) {
@@ -88,6 +91,10 @@ static int take_line(void *context, enum qres_tracked_kind kind,
         row >= guard->group_start) {
         mark_malformed(guard, (uint32_t)(row - guard->group_start));
     }
+    if (guard->visit != NULL) {
+        RETURN_IF_ERROR(guard->visit(guard->context, kind, &tracker->line));
+    }
+    guard->offset += text.size;
     return QRES_OK;
 }
 
@@ -121,6 +128,8 @@ static uint32_t skip_data(const struct qres_layout_guard *guard, uint32_t row) {
 
     if (tracker->held.size != 0 || tracker->names.size != 0 ||
         tracker->key >= columns ||
+        (guard->visit != NULL && guard->differs &&
+         tracker->order.count != columns) ||
         (tracker->headers != 0 && !qres_layout_tracker_is_in_order(tracker))) {
         return row;
     }
@@ -134,6 +143,28 @@ static uint32_t skip_data(const struct qres_layout_guard *guard, uint32_t row) {
         }
     }
     return row;
+}
+
+/* The row reader has split this row, but may have left a CR in its last cell. */
+static int visit_data_row(struct qres_layout_guard *guard, uint32_t row) {
+    uint32_t columns = guard->tracker.columns.dialect->columns;
+    struct qres_span *spans = spans_of(guard->group, columns, row);
+    struct qres_span extent = extent_of(guard->group, columns, row);
+    uint32_t end = extent.from + extent.size;
+    struct qres_split_line line = {.text = {guard->group->text.data, end},
+                                   .row.cells = columns,
+                                   .filled = columns,
+                                   .spans.items = spans};
+
+    if (line.text.text[end - 1] == '\n') {
+        line.row.ending = qres_cell_byte(line.text, end - 2) == '\r'
+                              ? QRES_ENDING_CRLF
+                              : QRES_ENDING_LF;
+    }
+    spans[columns - 1].size = end - line.row.ending - spans[columns - 1].from;
+    RETURN_IF_ERROR(guard->visit(guard->context, QRES_TRACKED_ROW, &line));
+    guard->offset += extent.size;
+    return QRES_OK;
 }
 
 int qres_layout_guard_check(struct qres_layout_guard *guard,
@@ -156,6 +187,9 @@ int qres_layout_guard_check(struct qres_layout_guard *guard,
         uint32_t next = skip_data(guard, row);
 
         guard->next += next - row;
+        for (; guard->visit != NULL && row < next; row++) {
+            RETURN_IF_ERROR(visit_data_row(guard, row));
+        }
         row = next;
         if (row < group->rows) {
             result = qres_layout_track_row(tracker, group, columns, row);
@@ -189,14 +223,6 @@ int qres_layout_guard_scan(struct qres_layout_guard *guard,
     guard->group = NULL;
     qres_row_reader_free(&rows);
     return result;
-}
-
-bool qres_layout_is_truncated(const struct qres_layout_tracker *tracker,
-                              enum qres_tracked_kind kind) {
-    const struct qres_row *row = &tracker->line.row;
-
-    return kind == QRES_TRACKED_MALFORMED && row->ending == QRES_ENDING_NONE &&
-           row->cells != 0 && row->cells < tracker->order.count;
 }
 
 void qres_layout_guard_close(struct qres_layout_guard *guard) {

@@ -22,6 +22,12 @@ struct qres_layout_guard {
     bool is_truncated; /* the last line lacks cells and a line ending */
     bool is_exposed;   /* readers would split one of them all the same */
 
+    /* Unless NULL, receives every line; `line` is not split for a header. */
+    int (*visit)(void *context, enum qres_tracked_kind kind,
+                 const struct qres_split_line *line);
+    void *context;
+    uint64_t offset; /* of that line; the caller sets that of the first */
+
     struct qres_row_reader *group;
     uint64_t group_start; /* rows in earlier groups */
     uint64_t next;        /* the row that is reported next */
@@ -39,9 +45,6 @@ QRES_MUST_CHECK int qres_layout_guard_scan(struct qres_layout_guard *guard,
                                            void *context);
 void qres_layout_guard_close(struct qres_layout_guard *guard);
 
-/* Whether the line that is being reported ends the text in mid-row. */
-bool qres_layout_is_truncated(const struct qres_layout_tracker *tracker,
-                              enum qres_tracked_kind kind);
 /* Passes a row of a group to a tracker. */
 QRES_MUST_CHECK int qres_layout_track_row(struct qres_layout_tracker *tracker,
                                           const struct qres_row_reader *group,

@@ -8,8 +8,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "header.h"
-
 #define HELD_SIZE_MAX ((size_t)1 << 20)
 #define JUDGED_CELLS  64 /* of a line that may be a header row */
 
@@ -19,9 +17,7 @@ static uint32_t order_count(const struct qres_layout_tracker *tracker) {
 
 static struct qres_layout_column *
 column_at(const struct qres_layout_tracker *tracker, uint32_t position) {
-    const uint32_t *order = tracker->order.items;
-
-    return qres_layout_column(&tracker->columns, order[position]);
+    return &tracker->columns.list.items[tracker->order.items[position]];
 }
 
 static unsigned form_at(const struct qres_split_line *line, uint32_t index) {
@@ -45,29 +41,16 @@ static int split(const struct qres_layout_tracker *tracker,
 /* ---- the first preamble ---------------------------------------------- */
 
 static struct qres_cell trim_line(struct qres_cell line) {
-    size_t mark = qres_dialect_mark_size(line.text, line.size);
-
-    line.text += mark;
-    line.size -= mark;
-    while (line.size != 0 && (line.text[line.size - 1] == '\n' ||
-                              line.text[line.size - 1] == '\r')) {
-        line.size--;
-    }
-    return line;
+    return qres_cell_trim(qres_line_unmarked(line), "", "\r\n");
 }
 
 /* Whether a line of the preamble equals `text`, or begins with it. */
 static bool find_in_head(const struct qres_dialect *dialect,
                          struct qres_cell text, bool is_prefix) {
-    const struct qres_buffer *head = &dialect->head;
+    for (size_t at = 0; at < dialect->head.size;) {
+        struct qres_cell line = trim_line(
+            qres_text_next_line(qres_buffer_view(&dialect->head), &at));
 
-    for (size_t at = 0; at < head->size;) {
-        const uint8_t *end = memchr(head->data + at, '\n', head->size - at);
-        struct qres_cell line = {head->data + at, head->size - at};
-
-        line.size = end != NULL ? (size_t)(end - line.text) + 1 : line.size;
-        at += line.size;
-        line = trim_line(line);
         line.size = is_prefix && line.size > text.size ? text.size : line.size;
         if (qres_cell_same(line, text)) {
             return true;
@@ -127,7 +110,7 @@ bool qres_layout_tracker_is_data(const struct qres_layout_tracker *tracker,
     }
     first.spans.items = &span;
     return qres_layout_columns_find(columns, qres_split_name(&first, 0)) ==
-           QRES_NO_COLUMN;
+           COLUMN_NONE;
 }
 
 /* Whether a line has the values of a row, in the current order of columns. */
@@ -263,12 +246,12 @@ static struct evidence weigh(const struct qres_layout_tracker *tracker,
         unsigned form = qres_cell_form_of(name);
 
         seen.cells += name.size != 0;
-        if (index != QRES_NO_COLUMN) {
+        if (index != COLUMN_NONE) {
             seen.known++;
             seen.has_word |= !qres_form_is_value(form);
             seen.has_time_name |=
-                qres_layout_column(columns, index)->form == QRES_CELL_TIME ||
-                (qres_layout_column(columns, index)->form == QRES_CELL_MIXED &&
+                columns->list.items[index].form == QRES_CELL_TIME ||
+                (columns->list.items[index].form == QRES_CELL_MIXED &&
                  qres_cell_is_time_name(name));
         } else if (form == QRES_CELL_TIME) {
             return (struct evidence){0};
@@ -299,8 +282,8 @@ static bool is_certain(const struct qres_layout_tracker *tracker,
 /* Words where every row has values; the next row has to confirm it. */
 static bool is_possible(const struct qres_layout_tracker *tracker,
                         const struct evidence *seen) {
-    return tracker->columns.has_values && seen->cells >= 2 &&
-           seen->numbers == 0 && !seen->is_message &&
+    return tracker->columns.has_values && !tracker->expects_units &&
+           seen->cells >= 2 && seen->numbers == 0 && !seen->is_message &&
            count_values(&tracker->line) == 0 &&
            (qres_form_is_value(column_at(tracker, 0)->form) ||
             column_at(tracker, tracker->key)->form == QRES_CELL_TIME) &&
@@ -365,9 +348,8 @@ static bool is_confirmed(const struct qres_layout_tracker *tracker) {
         uint32_t index = qres_layout_columns_find(&tracker->columns,
                                                   qres_split_name(names, i));
 
-        if (index != QRES_NO_COLUMN && form_at(line, i) == QRES_CELL_TIME &&
-            qres_layout_column(&tracker->columns, index)->form !=
-                QRES_CELL_TIME) {
+        if (index != COLUMN_NONE && form_at(line, i) == QRES_CELL_TIME &&
+            tracker->columns.list.items[index].form != QRES_CELL_TIME) {
             return false;
         }
     }
@@ -470,7 +452,7 @@ static size_t find_joined_names(const struct qres_layout_tracker *tracker) {
              cell.size != 0 && cell.size < JUDGED_CELLS;
              cell.text++, cell.size--) {
             if (qres_layout_columns_find(&tracker->columns, cell) !=
-                QRES_NO_COLUMN) {
+                COLUMN_NONE) {
                 return (size_t)(cell.text - line->text.text);
             }
         }

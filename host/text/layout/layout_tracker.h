@@ -27,6 +27,7 @@ struct qres_layout_tracker {
     struct qres_layout_columns columns;
     qres_tracked_report *report;
     void *context;
+    bool expects_units; /* so unknown words are not a header row */
 
     struct qres_split_line line;
     struct u32_array order; /* the column of each cell */
