@@ -85,23 +85,33 @@ static bool opens_container(enum json_token_kind kind) {
     return kind == JSON_TOKEN_OBJECT || kind == JSON_TOKEN_ARRAY;
 }
 
-struct json_token json_token_value(struct json_scanner *scanner) {
-    struct json_token value = scan_token(scanner);
-    size_t from = scanner->at - value.span.size;
-    size_t depth = opens_container(value.kind);
+static bool begins_value(enum json_token_kind kind) {
+    return kind == JSON_TOKEN_STRING || kind == JSON_TOKEN_LITERAL ||
+           opens_container(kind);
+}
 
-    if (depth == 0 && value.kind != JSON_TOKEN_STRING &&
-        value.kind != JSON_TOKEN_LITERAL) {
-        value.kind = JSON_TOKEN_END;
-    }
-    while (depth != 0 && value.kind != JSON_TOKEN_END) {
+bool json_token_complete(struct json_scanner *scanner,
+                         struct json_token *value) {
+    size_t from = scanner->at - value->span.size;
+    size_t depth = opens_container(value->kind);
+    bool is_value = begins_value(value->kind);
+
+    while (depth != 0 && is_value) {
         enum json_token_kind kind = scan_token(scanner).kind;
 
         depth += opens_container(kind);
         depth -= kind == JSON_TOKEN_OBJECT_END || kind == JSON_TOKEN_ARRAY_END;
-        value.kind = kind == JSON_TOKEN_END ? kind : value.kind;
+        is_value = kind != JSON_TOKEN_END;
     }
-    value.span.size = scanner->at - from;
+    value->kind = is_value ? value->kind : JSON_TOKEN_END;
+    value->span.size = scanner->at - from;
+    return is_value;
+}
+
+struct json_token json_token_value(struct json_scanner *scanner) {
+    struct json_token value = scan_token(scanner);
+
+    (void)json_token_complete(scanner, &value);
     return value;
 }
 
@@ -109,55 +119,62 @@ static struct qres_cell span_between(const uint8_t *from, const uint8_t *to) {
     return (struct qres_cell){from, (size_t)(to - from)};
 }
 
-/* Skips the brace or comma before a member, and returns the next token. */
-static struct json_token next_key(struct json_scanner *scanner) {
-    bool is_first = scanner->at == 0;
-    struct json_token token = scan_token(scanner);
+const char *json_token_item(struct json_scanner *scanner,
+                            enum json_token_kind end, bool is_first,
+                            struct json_token_member *item) {
+    const uint8_t *start = scanner->input.text + scanner->at - is_first;
+    bool is_lenient = scanner->syntax == JSON_LENIENT;
+    struct json_token *token = &item->value;
+    size_t commas = 0;
 
-    if (token.kind == (is_first ? JSON_TOKEN_OBJECT : JSON_TOKEN_COMMA)) {
-        token = scan_token(scanner);
-    } else if (is_first || !scanner->is_lenient) {
-        token.kind = JSON_TOKEN_END;
+    *token = scan_token(scanner);
+    for (; token->kind == JSON_TOKEN_COMMA &&
+           (is_lenient || (!is_first && commas == 0));
+         commas++) {
+        *token = scan_token(scanner);
     }
-    while (scanner->is_lenient && token.kind == JSON_TOKEN_COMMA) {
-        token = scan_token(scanner);
+    item->before = span_between(start, token->span.text);
+    item->key = token->span;
+    if (token->kind == end &&
+        commas <= (scanner->syntax != JSON_STRICT && !is_first)) {
+        return NULL;
     }
-    return token;
-}
-
-static struct json_token next_member_value(struct json_scanner *scanner) {
-    if (scanner->is_lenient) {
-        struct json_scanner ahead = *scanner;
-        struct json_token next = scan_token(&ahead);
-
-        if (next.kind == JSON_TOKEN_COMMA ||
-            next.kind == JSON_TOKEN_OBJECT_END) {
-            return (struct json_token){JSON_TOKEN_LITERAL, {next.span.text, 0}};
+    if (commas == 0 && !is_first && !is_lenient) {
+        return end == JSON_TOKEN_ARRAY_END ? "',' or ']'" : "',' or '}'";
+    }
+    if (end == JSON_TOKEN_OBJECT_END) {
+        if (token->kind != JSON_TOKEN_STRING) {
+            return "a name in double quotes";
         }
+        *token = scan_token(scanner);
+        if (token->kind != JSON_TOKEN_COLON) {
+            return "':'";
+        }
+        *token = scan_token(scanner);
+        item->colon =
+            span_between(item->key.text + item->key.size, token->span.text);
     }
-    return json_token_value(scanner);
+    if (is_lenient && (token->kind == JSON_TOKEN_COMMA || token->kind == end)) {
+        *token = (struct json_token){JSON_TOKEN_LITERAL, {token->span.text, 0}};
+        scanner->at--;
+    }
+    return begins_value(token->kind) ? NULL : "a value";
 }
 
 bool json_token_member(struct json_scanner *scanner,
                        struct json_token_member *member) {
     struct json_scanner ahead = *scanner;
-    struct json_token key = next_key(&ahead);
-    struct json_token value;
+    struct json_token_member next;
 
-    if (key.kind != JSON_TOKEN_STRING ||
-        scan_token(&ahead).kind != JSON_TOKEN_COLON) {
+    if ((scanner->at == 0 && scan_token(&ahead).kind != JSON_TOKEN_OBJECT) ||
+        json_token_item(&ahead, JSON_TOKEN_OBJECT_END, scanner->at == 0,
+                        &next) != NULL ||
+        !json_token_complete(&ahead, &next.value)) {
         return false;
     }
-    value = next_member_value(&ahead);
-    if (value.kind == JSON_TOKEN_END) {
-        return false;
-    }
+    *member = next;
     member->before =
-        span_between(scanner->input.text + scanner->at, key.span.text);
-    member->key = key.span;
-    member->colon =
-        span_between(key.span.text + key.span.size, value.span.text);
-    member->value = value;
+        span_between(ahead.input.text + scanner->at, next.key.text);
     *scanner = ahead;
     return true;
 }

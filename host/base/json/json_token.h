@@ -29,12 +29,17 @@ struct json_token {
     struct qres_cell span;
 };
 
+enum json_syntax {
+    JSON_STRICT,
+    JSON_TRAILING_COMMAS,
+    JSON_LENIENT /* members may also lack a value or comma, as firmware prints */
+};
+
 /* The input also ends at a NUL byte, so a C string may have size SIZE_MAX. */
 struct json_scanner {
     struct qres_cell input;
     size_t at; /* offset after the last token */
-    /* Members may lack a value or the comma before them, as firmware prints. */
-    bool is_lenient;
+    enum json_syntax syntax;
 };
 
 /* Returns the next token, skipping white space. */
@@ -46,6 +51,10 @@ struct json_token json_token_next(struct json_scanner *scanner);
  */
 struct json_token json_token_value(struct json_scanner *scanner);
 
+/* Extends the last token to its whole value; false if that is incomplete. */
+bool json_token_complete(struct json_scanner *scanner,
+                         struct json_token *value);
+
 /* The four spans are adjacent and together cover the scanned bytes. */
 struct json_token_member {
     struct qres_cell before; /* "{" or "," with the white space around it */
@@ -53,6 +62,15 @@ struct json_token_member {
     struct qres_cell colon;  /* with the white space around it */
     struct json_token value;
 };
+
+/*
+ * Reads the next member or element of a container that ends with `end`, up to
+ * the first token of its value. After the last, the value is that end. Returns
+ * NULL, or a description of what was expected instead of item->value.
+ */
+const char *json_token_item(struct json_scanner *scanner,
+                            enum json_token_kind end, bool is_first,
+                            struct json_token_member *item);
 
 /*
  * Reads the next member of the object that the input begins with. Returns

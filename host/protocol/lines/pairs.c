@@ -6,7 +6,6 @@
 #include "pairs.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -27,7 +26,8 @@ struct scan {
     struct qres_buffer *values;
     struct qres_buffer text; /* of a name or value, without its escapes */
     size_t count;            /* of values */
-    struct qres_buffer path; /* of an array's element */
+    struct qres_buffer path; /* of the outermost open array */
+    unsigned array_level;    /* of its elements */
     bool has_reading;        /* a number or a Boolean */
     bool has_sentence;
     uint8_t filter[FILTER_BITS / 8]; /* a bit for the hash of each name */
@@ -123,17 +123,15 @@ static size_t unescape_as_released(uint8_t *text, size_t size) {
     return used;
 }
 
-/* Appends the contents of a string token to scan->text. */
-static bool decode_string(struct scan *scan, struct qres_cell string,
+/* Appends the text between the quotes of a string to scan->text. */
+static bool decode_string(struct scan *scan, struct qres_cell body,
                           bool as_released) {
     struct qres_buffer *text = &scan->text;
     size_t from = text->size;
-    struct qres_cell body;
 
-    if (qres_buffer_put(text, string.text + 1, string.size - 1) != QRES_OK) {
+    if (qres_buffer_put(text, body.text, body.size + 1) != QRES_OK) {
         return false;
     }
-    body = (struct qres_cell){text->data + from, string.size - 2};
     text->size =
         from + (as_released ? unescape_as_released(text->data + from, body.size)
                             : json_token_unescape(body, text->data + from));
@@ -143,12 +141,21 @@ static bool decode_string(struct scan *scan, struct qres_cell string,
 
 static bool put_path(struct scan *scan, const struct json_leaves *leaves,
                      bool as_released) {
-    bool is_put = leaves->path[leaves->depth].key.size > 2;
+    bool is_in_array = leaves->arrays != 0;
+    char digits[JSON_INDEX_SIZE];
+    bool is_put;
 
     scan->text.size = 0;
-    for (unsigned i = 0; is_put && i <= leaves->depth; i++) {
+    is_put = is_in_array
+                 ? scan->names->size < NAMES_SIZE_MAX &&
+                       csv_output_raw(&scan->text,
+                                      qres_buffer_view(&scan->path)) == QRES_OK
+                 : leaves->path[leaves->depth].key.size > 2;
+    for (unsigned i = is_in_array ? scan->array_level : 0;
+         is_put && i <= leaves->depth; i++) {
         is_put = (i == 0 || csv_output_plain(&scan->text, ".") == QRES_OK) &&
-                 decode_string(scan, leaves->path[i].key, as_released);
+                 decode_string(scan, json_leaves_key(leaves, i, digits),
+                               as_released);
     }
     return is_put && put_name(scan, qres_buffer_view(&scan->text));
 }
@@ -180,7 +187,9 @@ bool pairs_is_quoted_string(struct qres_cell name, struct qres_cell value,
 static bool put_string(struct scan *scan, struct qres_cell name,
                        struct qres_cell string) {
     scan->text.size = 0;
-    if (!decode_string(scan, string, false)) {
+    if (!decode_string(scan,
+                       (struct qres_cell){string.text + 1, string.size - 2},
+                       false)) {
         return false;
     }
     string = qres_buffer_view(&scan->text);
@@ -192,150 +201,60 @@ static bool put_string(struct scan *scan, struct qres_cell name,
                          : csv_output_string);
 }
 
-static bool is_empty_object(struct json_token value) {
-    struct json_scanner scanner = {.input = value.span};
+static bool put_item(struct scan *scan, struct json_leaves *leaves,
+                     bool has_escapes) {
+    struct json_token value = leaves->path[leaves->depth].value;
+    struct json_scanner inner = {.input = value.span, .at = 1};
+    bool is_object = value.kind == JSON_TOKEN_OBJECT;
+    bool is_short =
+        value.kind == JSON_TOKEN_ARRAY &&
+        (unsigned)json_count_elements(inner, ELEMENTS_MAX) <= ELEMENTS_MAX;
+    bool is_in_array = leaves->arrays != 0;
+    size_t before = scan->names->size;
 
-    (void)json_token_next(&scanner); /* the opening brace */
-    return json_token_next(&scanner).kind == JSON_TOKEN_OBJECT_END;
-}
-
-/* The value of the name that was put when the list had `before` bytes. */
-static bool put_leaf(struct scan *scan, size_t before,
-                     struct json_token value) {
-    return value.kind == JSON_TOKEN_STRING
-               ? put_string(scan, last_name(scan, before), value.span)
-               : put_literal(scan, value.span);
-}
-
-static bool is_short_array(struct json_token value) {
-    struct json_scanner scanner = {.input = value.span};
-    enum json_token_kind kind = json_token_next(&scanner).kind;
-
-    for (size_t i = 0; i < ELEMENTS_MAX && value.kind == JSON_TOKEN_ARRAY;
-         i++) {
-        if (json_token_value(&scanner).kind == JSON_TOKEN_END) {
-            return i == 0 && scanner.at == value.span.size;
-        }
-        kind = json_token_next(&scanner).kind;
-        if (kind != JSON_TOKEN_COMMA) {
-            break;
-        }
-    }
-    return kind == JSON_TOKEN_ARRAY_END;
-}
-
-/* An array, or an object inside one, that is being flattened. */
-struct container {
-    bool is_array;
-    struct json_scanner elements;
-    size_t index;
-    struct json_leaves members;
-    size_t path_size;
-};
-
-/* False if the value is a leaf. */
-static bool open_container(struct container *container, struct json_token value,
-                           size_t path_size) {
     /* An empty object has no fields, like an empty array. */
-    container->is_array = value.kind == JSON_TOKEN_OBJECT
-                              ? is_empty_object(value)
-                              : is_short_array(value);
-    container->elements = (struct json_scanner){.input = value.span};
-    container->index = 0;
-    container->path_size = path_size;
-    if (value.kind == JSON_TOKEN_OBJECT) {
-        json_leaves_begin(
-            &container->members,
-            (struct json_scanner){.input = value.span, .is_lenient = true}, 1);
+    if (is_in_array ? (is_object || is_short) &&
+                          leaves->depth + 1 < scan->array_level + JSON_DEPTH_MAX
+                    : is_object && json_token_next(&inner).kind ==
+                                       JSON_TOKEN_OBJECT_END) {
+        json_leaves_enter(leaves);
+        return true;
     }
-    return container->is_array || value.kind == JSON_TOKEN_OBJECT;
-}
-
-/* Sets scan->path and the next value, which at the end is JSON_TOKEN_END. */
-static bool next_child(struct scan *scan, struct container *container,
-                       struct json_token *value) {
-    struct json_token rest;
-    char index[24];
-
-    scan->path.size = container->path_size;
-    if (container->is_array) {
-        (void)json_token_next(&container->elements); /* a bracket or comma */
-        *value = json_token_value(&container->elements);
-        (void)snprintf(index, sizeof index, ".%zu", container->index++);
-        return csv_output_plain(&scan->path, index) == QRES_OK;
+    if (!put_key(scan, leaves, has_escapes && !is_in_array)) {
+        return false;
     }
-    if (!json_leaves_next(&container->members)) {
-        value->kind = JSON_TOKEN_END;
-        return json_leaves_end(&container->members, &rest);
+    if (value.kind == JSON_TOKEN_STRING) {
+        return put_string(scan, last_name(scan, before), value.span);
     }
-    *value = container->members.path[0].value;
-    scan->text.size = 0;
-    return csv_output_plain(&scan->text, ".") == QRES_OK &&
-           decode_string(scan, container->members.path[0].key, false) &&
-           qres_buffer_put(&scan->path, scan->text.data, scan->text.size) ==
-               QRES_OK;
-}
-
-/* Flattens a value whose name is scan->path. */
-static bool put_nested(struct scan *scan, struct json_token value) {
-    struct container open[JSON_DEPTH_MAX];
-    size_t depth = 0;
-
-    do {
-        size_t before = scan->names->size;
-
-        if (value.kind == JSON_TOKEN_END) {
-            depth--;
-        } else if (depth < JSON_DEPTH_MAX &&
-                   open_container(&open[depth], value, scan->path.size)) {
-            depth++;
-        } else if (before >= NAMES_SIZE_MAX ||
-                   !put_name(scan, qres_buffer_view(&scan->path)) ||
-                   !put_leaf(scan, before, value)) {
-            return false;
-        }
-    } while (depth != 0 && next_child(scan, &open[depth - 1], &value));
-    return depth == 0;
-}
-
-/* The name that put_key() has just put becomes the prefix of the elements. */
-static bool put_array(struct scan *scan, size_t before,
-                      struct json_token array) {
-    if (scan->options->keeps_arrays &&
-        pairs_has_name(scan->options->stored, last_name(scan, before))) {
-        return put_literal(scan, array.span);
+    if (!is_short || is_in_array ||
+        (scan->options->keeps_arrays &&
+         pairs_has_name(scan->options->stored, last_name(scan, before)))) {
+        return put_literal(scan, value.span);
     }
+    /* The name of the array becomes the prefix of its elements. */
+    json_leaves_enter(leaves);
+    scan->array_level = leaves->depth;
     scan->names->size = before;
     scan->path.size = 0;
-    return qres_buffer_put(&scan->path, scan->text.data, scan->text.size) ==
-               QRES_OK &&
-           put_nested(scan, array);
+    return csv_output_raw(&scan->path, qres_buffer_view(&scan->text)) ==
+           QRES_OK;
 }
 
 static bool read_object(struct scan *scan, struct qres_cell line) {
-    bool has_escapes = memchr(line.text, '\\', line.size) != NULL;
+    bool has_escapes = qres_cell_has(line, '\\');
     struct json_leaves leaves;
-    struct json_token rest;
 
-    json_leaves_begin(&leaves,
-                      (struct json_scanner){.input = line, .is_lenient = true},
+    json_leaves_begin(&leaves, (struct json_scanner){line, 0, JSON_LENIENT},
                       JSON_DEPTH_MAX);
     while (json_leaves_next(&leaves)) {
-        struct json_token value = leaves.path[leaves.depth].value;
-        size_t before = scan->names->size;
-
-        if (value.kind == JSON_TOKEN_OBJECT && is_empty_object(value)) {
-            continue;
-        }
-        if (!put_key(scan, &leaves, has_escapes) ||
-            !(value.kind == JSON_TOKEN_ARRAY ? put_array(scan, before, value)
-                                             : put_leaf(scan, before, value))) {
+        if (!put_item(scan, &leaves, has_escapes)) {
             return false;
         }
     }
     /* {"state":"open"} is a reading, and {"log":"door is open"} is not. */
     scan->has_reading |= scan->count != 0 && !scan->has_sentence;
-    return json_leaves_end(&leaves, &rest) && rest.span.size == 0;
+    return leaves.expected == NULL &&
+           json_token_next(&leaves.scanner).span.size == 0;
 }
 
 /* ---- words -------------------------------------------------------------- */

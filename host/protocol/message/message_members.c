@@ -5,26 +5,16 @@
  */
 #include "message_members.h"
 
-#include <stdio.h>
 #include <string.h>
 
+#include "cell_text.h"
+#include "json_leaves.h"
 #include "row_reader.h"
 
 #define ESCAPE_SIZE_MAX 6 /* bytes of JSON per decoded byte */
 
-static bool is_space(uint8_t byte) {
-    return byte == ' ' || (byte >= '\t' && byte <= '\r');
-}
-
 struct qres_cell message_trim(struct qres_cell text) {
-    while (text.size != 0 && is_space(text.text[0])) {
-        text.text++;
-        text.size--;
-    }
-    while (text.size != 0 && is_space(text.text[text.size - 1])) {
-        text.size--;
-    }
-    return text;
+    return qres_cell_trim(text, " \t\n\v\f\r", " \t\n\v\f\r");
 }
 
 static uint8_t level_separator(const struct message_parser *parser) {
@@ -103,20 +93,11 @@ int message_members_from_word(struct message_parser *parser,
 
 /* ---- JSON --------------------------------------------------------------- */
 
-/* An object or array that has not ended yet. */
-struct level {
-    size_t path_size;
-    unsigned count; /* of its members or elements so far */
-    bool is_array;
-};
-
 struct walk {
     struct message_parser *parser;
-    struct json_scanner *scanner;
     struct fault *fault;
-    struct level levels[MESSAGE_DEPTH_MAX];
-    unsigned depth;
-    unsigned array_depth;
+    struct json_leaves leaves;
+    size_t prefix_sizes[MESSAGE_DEPTH_MAX]; /* of the paths at each depth */
     size_t parent_size;
     size_t path_size;
     uint8_t path[(ESCAPE_SIZE_MAX + 1) * (SERIES_NAME_MAX + 1)];
@@ -155,7 +136,7 @@ static int add_leaf(struct walk *walk, struct json_token token) {
     }
     member->parent_size = walk->parent_size;
     member->is_string = token.kind != JSON_TOKEN_LITERAL;
-    member->is_in_array = walk->array_depth != 0;
+    member->is_in_array = walk->leaves.arrays != 0;
     if (is_quoted && memchr(text.text, '\\', text.size) != NULL) {
         member->text_size =
             json_token_unescape(text, writable_text(walk->parser, member));
@@ -163,134 +144,69 @@ static int add_leaf(struct walk *walk, struct json_token token) {
     return QRES_OK;
 }
 
-/* Adds the container that begins at `start` as one member. */
-static int add_container(struct walk *walk, size_t start) {
-    struct json_token token;
-
-    walk->scanner->at = start;
-    token = json_token_value(walk->scanner);
-    return token.kind == JSON_TOKEN_END
-               ? message_syntax_error(walk->scanner, token, "a closing bracket",
-                                      walk->fault)
-               : add_leaf(walk, token);
+/* Whether the value that begins with the scanner's last token is entered. */
+static bool is_flattened(const struct json_scanner *scanner,
+                         struct json_token token) {
+    return token.kind == JSON_TOKEN_OBJECT ||
+           (token.kind == JSON_TOKEN_ARRAY &&
+            json_count_elements(*scanner, MESSAGE_ARRAY_MAX) <=
+                MESSAGE_ARRAY_MAX);
 }
 
-static bool is_long_array(struct json_scanner ahead) {
-    for (int i = 0; i < MESSAGE_ARRAY_MAX; i++) {
-        if (json_token_value(&ahead).kind == JSON_TOKEN_END ||
-            json_token_next(&ahead).kind != JSON_TOKEN_COMMA) {
-            return false;
-        }
-    }
-    return json_token_next(&ahead).kind != JSON_TOKEN_ARRAY_END;
-}
+static int visit_item(struct walk *walk) {
+    struct json_leaves *leaves = &walk->leaves;
+    const struct json_token *value = &leaves->path[leaves->depth].value;
+    char digits[JSON_INDEX_SIZE];
+    struct qres_cell key = json_leaves_key(leaves, leaves->depth, digits);
 
-/* Adds the value that begins with `token`, or enters it. */
-static int visit_value(struct walk *walk, struct json_token token) {
-    bool is_array = token.kind == JSON_TOKEN_ARRAY;
-
-    if (token.kind == JSON_TOKEN_LITERAL || token.kind == JSON_TOKEN_STRING) {
-        return add_leaf(walk, token);
-    }
-    if (!is_array && token.kind != JSON_TOKEN_OBJECT) {
-        return message_syntax_error(walk->scanner, token, "a value",
-                                    walk->fault);
-    }
-    if (walk->depth == MESSAGE_DEPTH_MAX ||
-        (is_array && is_long_array(*walk->scanner))) {
-        return add_container(walk, walk->scanner->at - 1);
-    }
-    walk->levels[walk->depth++] =
-        (struct level){.path_size = walk->path_size, .is_array = is_array};
-    walk->array_depth += is_array;
-    return QRES_OK;
-}
-
-/* Names a member or element of the innermost container. Decodes escapes. */
-static int set_path(struct walk *walk, struct qres_cell name) {
-    walk->path_size = walk->levels[walk->depth - 1].path_size;
+    walk->path_size = walk->prefix_sizes[leaves->depth];
     if (walk->path_size != 0) {
         walk->path[walk->path_size++] = level_separator(walk->parser);
     }
     walk->parent_size = walk->path_size;
     walk->path_size +=
-        name.size > (size_t)ESCAPE_SIZE_MAX * SERIES_NAME_MAX
-            ? name.size
-            : json_token_unescape(name, walk->path + walk->path_size);
-    return check_name_size(walk->path_size, walk->fault);
-}
-
-static int visit_element(struct walk *walk, unsigned index,
-                         struct json_token token) {
-    char digits[12];
-    int size = snprintf(digits, sizeof digits, "%u", index);
-    int result = set_path(
-        walk, (struct qres_cell){(const uint8_t *)digits, (size_t)size});
-
-    return result != QRES_OK ? result : visit_value(walk, token);
-}
-
-static int visit_member(struct walk *walk, struct json_token key) {
-    struct json_token colon;
-    int result;
-
-    if (key.kind != JSON_TOKEN_STRING) {
-        return message_syntax_error(walk->scanner, key,
-                                    "a name in double quotes", walk->fault);
-    }
-    colon = json_token_next(walk->scanner);
-    if (colon.kind != JSON_TOKEN_COLON) {
-        return message_syntax_error(walk->scanner, colon, "':'", walk->fault);
-    }
-    result = set_path(walk, strip_quotes(key.span));
-    return result != QRES_OK
-               ? result
-               : visit_value(walk, json_token_next(walk->scanner));
-}
-
-/* Continues or leaves the innermost container, which may end with a comma. */
-static int visit_next(struct walk *walk) {
-    struct level *level = &walk->levels[walk->depth - 1];
-    enum json_token_kind end =
-        level->is_array ? JSON_TOKEN_ARRAY_END : JSON_TOKEN_OBJECT_END;
-    struct json_token token = json_token_next(walk->scanner);
-    unsigned index = level->count++;
-
-    if (index != 0 && token.kind == JSON_TOKEN_COMMA) {
-        token = json_token_next(walk->scanner);
-    } else if (index != 0 && token.kind != end) {
-        return message_syntax_error(
-            walk->scanner, token, level->is_array ? "',' or ']'" : "',' or '}'",
-            walk->fault);
-    }
-    if (token.kind == end) {
-        walk->array_depth -= level->is_array;
-        walk->depth--;
+        key.size > (size_t)ESCAPE_SIZE_MAX * SERIES_NAME_MAX
+            ? key.size
+            : json_token_unescape(key, walk->path + walk->path_size);
+    RETURN_IF_ERROR(check_name_size(walk->path_size, walk->fault));
+    if (leaves->depth + 1 < MESSAGE_DEPTH_MAX &&
+        is_flattened(&leaves->scanner, *value)) {
+        json_leaves_enter(leaves);
+        walk->prefix_sizes[leaves->depth] = walk->path_size;
         return QRES_OK;
     }
-    return level->is_array ? visit_element(walk, index, token)
-                           : visit_member(walk, token);
+    return json_leaves_complete(leaves) ? add_leaf(walk, *value) : QRES_OK;
 }
 
 int message_members_from_json(struct message_parser *parser,
                               struct json_scanner *scanner,
                               struct qres_cell name, struct fault *fault) {
-    struct walk walk = {.parser = parser, .scanner = scanner, .fault = fault};
-    int result = check_name_size(name.size, fault);
+    struct walk walk = {.parser = parser,
+                        .fault = fault,
+                        .prefix_sizes = {name.size},
+                        .path_size = name.size};
+    struct json_leaves *leaves = &walk.leaves;
 
     clear_members(parser);
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(check_name_size(name.size, fault));
     if (name.size != 0) {
         memcpy(walk.path, name.text, name.size);
     }
-    walk.path_size = name.size;
-    result = visit_value(&walk, json_token_next(scanner));
-    while (result == QRES_OK && walk.depth != 0) {
-        result = visit_next(&walk);
+    scanner->syntax = JSON_TRAILING_COMMAS;
+    json_leaves_begin(leaves, *scanner, 0);
+    if (is_flattened(&leaves->scanner, leaves->path[0].value)) {
+        while (json_leaves_step(leaves)) {
+            RETURN_IF_ERROR(visit_item(&walk));
+        }
+    } else if (json_leaves_complete(leaves)) {
+        RETURN_IF_ERROR(add_leaf(&walk, leaves->path[0].value));
     }
-    return result;
+    *scanner = leaves->scanner;
+    return leaves->expected == NULL
+               ? QRES_OK
+               : message_syntax_error(scanner,
+                                      leaves->path[leaves->depth].value,
+                                      leaves->expected, fault);
 }
 
 /* ---- CSV ---------------------------------------------------------------- */

@@ -15,9 +15,7 @@ void qres_json_marks_vote(struct qres_json_marks *marks, uint32_t index,
                           struct qres_cell text, uint64_t weight) {
     struct qres_json_vote *vote = &marks->of[index];
 
-    if (text.size == vote->text.size &&
-        (text.size == 0 ||
-         memcmp(text.text, vote->text.data, text.size) == 0)) {
+    if (qres_cell_same(text, qres_buffer_view(&vote->text))) {
         vote->lead += weight;
     } else if (vote->lead >= weight) {
         vote->lead -= weight;
@@ -69,7 +67,6 @@ void qres_json_marks_take(struct qres_json_marks *marks,
                           struct qres_cell object, uint64_t weight) {
     const uint8_t *seen = object.text;
     struct json_leaves leaves;
-    size_t end;
 
     qres_json_walk(rewrite, object, &leaves);
     while (json_leaves_next(&leaves)) {
@@ -82,9 +79,13 @@ void qres_json_marks_take(struct qres_json_marks *marks,
             if (member->key.text < seen) {
                 continue;
             }
-            qres_json_marks_vote(marks,
-                                 first + (opens ? MARK_OPEN : MARK_COMMA),
-                                 member->before, weight);
+            qres_json_marks_vote(
+                marks, first + (opens ? MARK_OPEN : MARK_COMMA),
+                opens && i == 0 ? (struct qres_cell){object.text,
+                                                     (size_t)(member->key.text -
+                                                              object.text)}
+                                : member->before,
+                weight);
             qres_json_marks_vote(marks, first + MARK_COLON, member->colon,
                                  weight);
             if (opens && i != 0) {
@@ -96,10 +97,7 @@ void qres_json_marks_take(struct qres_json_marks *marks,
         seen = leaves.path[leaves.depth].value.span.text;
         take_indent(marks, &leaves.path[leaves.depth], weight);
     }
-    end = leaves.scanners[0].at;
-    qres_json_marks_vote(
-        marks, MARK_CLOSE,
-        (struct qres_cell){object.text + end, object.size - end}, weight);
+    qres_json_marks_vote(marks, MARK_CLOSE, json_leaves_rest(&leaves), weight);
 }
 
 int qres_json_marks_add(const struct qres_json_marks *marks,

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cell_text.h"
 #include "json_leaves.h"
 
 int qres_json_line_unescape(struct qres_cell line, struct qres_buffer *out) {
@@ -55,14 +56,7 @@ size_t qres_json_to_cell(uint8_t *value, size_t size) {
 }
 
 size_t qres_json_lead_size(struct qres_cell text) {
-    static const char lead[] = {' ', '\t', '\r', '\n', ','};
-    size_t size = 0;
-
-    while (size < text.size &&
-           memchr(lead, text.text[size], sizeof lead) != NULL) {
-        size++;
-    }
-    return size;
+    return text.size - qres_cell_trim(text, " \t\r\n,", "").size;
 }
 
 /* Whether `name` begins with the quoted name of the leaf's column. */
@@ -120,7 +114,6 @@ static int cut_object(const struct qres_dialect *dialect,
     size_t lead = qres_json_lead_size(object);
     struct name_cursor cursor = {0, 0};
     struct json_leaves leaves;
-    size_t end;
 
     object = (struct qres_cell){object.text + lead, object.size - lead};
     json_leaves_begin(&leaves, (struct json_scanner){.input = object},
@@ -136,17 +129,10 @@ static int cut_object(const struct qres_dialect *dialect,
                 (uint32_t)qres_json_to_cell(text->data + from, value.size);
         }
     }
-    /* An object without members ends after its opening brace. */
-    if (leaves.scanners[0].at == 0) {
-        leaves.scanners[0].at = object.size != 0 && object.text[0] == '{';
-    }
-    if (leaves.depth != 0 || leaves.scanners[0].at == 0 ||
-        json_token_next(&leaves.scanners[0]).kind != JSON_TOKEN_OBJECT_END) {
-        return QRES_E_RANGE;
-    }
-    end = leaves.scanners[0].at;
-    object = (struct qres_cell){object.text + end, object.size - end};
-    return qres_json_lead_size(object) == object.size ? QRES_OK : QRES_E_RANGE;
+    object = qres_cell_after(object, leaves.scanner.at);
+    return leaves.expected == NULL && qres_json_lead_size(object) == object.size
+               ? QRES_OK
+               : QRES_E_RANGE;
 }
 
 int qres_json_row_cut(const struct qres_dialect *dialect, struct qres_cell row,

@@ -10,117 +10,46 @@
 
 #include <string.h>
 
+#include "fault.h"
 #include "json_leaves.h"
 
 #define SAMPLE_LINES 200
 #define ODD_LINES    8 /* of the first ones, such as {} */
 
-static struct qres_span span_at(const struct qres_json_order *order,
-                                uint32_t index) {
-    const struct qres_span *list = (const void *)order->list.data;
+/* Appends the leaf's key to keys->own, and adds it to keys->all if it is new. */
+static int list_key(struct qres_json_keys *keys,
+                    const struct json_leaves *leaves, bool *is_repeated) {
+    struct column_union *all = &keys->all;
+    struct qres_cell path;
+    uint32_t column;
 
-    return list[index];
-}
-
-static struct qres_cell path_at(const struct qres_json_keys *keys,
-                                const struct qres_json_order *order,
-                                uint32_t index) {
-    struct qres_span span = span_at(order, index);
-
-    return (struct qres_cell){keys->paths.data + span.from, span.size};
-}
-
-/* The leaf's place in the list, where it is likely from `place` on. */
-static uint32_t find_leaf(const struct qres_json_keys *keys,
-                          const struct qres_json_order *order,
-                          const struct json_leaves *leaves, uint32_t place) {
-    for (uint32_t i = 0; i < order->count; i++) {
-        uint32_t index = (place + i) % order->count;
-
-        if (qres_json_is_at(leaves, path_at(keys, order, index))) {
-            return index;
-        }
-    }
-    return order->count;
-}
-
-/* The same for a key of another list. */
-static uint32_t find_key(const struct qres_json_order *order,
-                         struct qres_span key, uint32_t place) {
-    for (uint32_t i = 0; i < order->count; i++) {
-        uint32_t index = (place + i) % order->count;
-
-        if (span_at(order, index).from == key.from) {
-            return index;
-        }
-    }
-    return order->count;
-}
-
-static int insert_key(struct qres_json_order *order, struct qres_span key,
-                      uint32_t place) {
-    int result = qres_buffer_put(&order->list, NULL, sizeof key);
-
-    if (result == QRES_OK) {
-        struct qres_span *list = (void *)order->list.data;
-
-        memmove(&list[place + 1], &list[place],
-                (order->count++ - place) * sizeof *list);
-        list[place] = key;
-    }
-    return result;
-}
-
-static int add_path(struct qres_json_keys *keys,
-                    const struct json_leaves *leaves) {
-    struct qres_buffer *paths = &keys->paths;
-    struct qres_span path = {(uint32_t)paths->size, 0};
-    int result = QRES_OK;
-
-    for (unsigned i = 0; result == QRES_OK && i <= leaves->depth; i++) {
+    keys->path.size = 0;
+    for (unsigned i = 0; i <= leaves->depth; i++) {
         struct qres_cell key = leaves->path[i].key;
 
-        result = i != 0 ? qres_buffer_put(paths, "\t", 1) : QRES_OK;
-        if (result == QRES_OK) {
-            result = qres_buffer_put(paths, key.text, key.size);
-        }
+        RETURN_IF_ERROR(qres_buffer_put(&keys->path, "\t", i != 0));
+        RETURN_IF_ERROR(qres_buffer_put(&keys->path, key.text, key.size));
     }
-    path.size = (uint32_t)paths->size - path.from;
-    keys->inner_count += leaves->depth != 0;
-    /* One column is left for the order. */
-    keys->has_too_many = paths->size > QRES_JSON_KEYS_SIZE_MAX ||
-                         keys->all.count + 1 >= QRES_TABLE_COLUMNS_MAX;
-    return result == QRES_OK ? insert_key(&keys->all, path, keys->all.count)
-                             : result;
+    path = qres_buffer_view(&keys->path);
+    column = column_union_take(all, path, NAMES_EXACT);
+    if (column == COLUMN_NONE &&
+        column_union_find(all, path, NAMES_EXACT) == COLUMN_NONE) {
+        column = all->count;
+        RETURN_IF_ERROR(column_union_add(all, path));
+        keys->inner_count += leaves->depth != 0;
+        /* One column is left for the order. */
+        keys->has_too_many =
+            all->names.text.size - all->count > QRES_JSON_KEYS_SIZE_MAX ||
+            all->count >= QRES_TABLE_COLUMNS_MAX;
+    }
+    *is_repeated |= column == COLUMN_NONE;
+    return ARRAY_PUSH(&keys->own, column);
 }
 
-/* Lists the keys of an object in `own`, and adds new ones to keys->all. */
-static int list_keys(struct qres_json_keys *keys, struct qres_cell line,
-                     struct qres_json_order *own) {
-    struct json_leaves leaves;
-    uint32_t place = 0;
-    int result = QRES_OK;
-
-    qres_json_walk(keys->rewrite, line, &leaves);
-    while (result == QRES_OK && !keys->has_too_many &&
-           json_leaves_next(&leaves)) {
-        place = find_leaf(keys, &keys->all, &leaves, place);
-        if (place == keys->all.count) {
-            result = add_path(keys, &leaves);
-        }
-        if (result == QRES_OK) {
-            result = insert_key(own, span_at(&keys->all, place++), own->count);
-        }
-    }
-    return result;
-}
-
-static bool has_order(const struct qres_json_order *order,
-                      const struct qres_json_order *own) {
-    uint32_t place = 0;
-
-    for (uint32_t i = 0; i < own->count; i++) {
-        uint32_t found = find_key(order, span_at(own, i), place);
+static bool has_order(const struct u32_array *order,
+                      const struct u32_array *own) {
+    for (size_t i = 0, place = 0; i < own->count; i++) {
+        size_t found = column_list_find(order, own->items[i], place);
 
         if (found < place) {
             return false;
@@ -130,51 +59,15 @@ static bool has_order(const struct qres_json_order *order,
     return true;
 }
 
-/* New keys stand after the one that they follow in the line. */
-static int extend_order(struct qres_json_order *order,
-                        const struct qres_json_order *own) {
-    uint32_t place = 0;
-    int result = QRES_OK;
-
-    for (uint32_t i = 0; result == QRES_OK && i < own->count; i++) {
-        uint32_t found = find_key(order, span_at(own, i), place);
-
-        if (found < order->count) {
-            place = found + 1;
-        } else {
-            result = insert_key(order, span_at(own, i), place++);
-        }
-    }
-    return result;
-}
-
-static bool has_duplicate(const struct qres_json_order *own) {
-    uint8_t seen[QRES_JSON_KEYS_SIZE_MAX / 16 + 1] = {0};
-
-    for (uint32_t i = 0; i < own->count; i++) {
-        uint32_t bit = span_at(own, i).from / 2; /* a key has two quotes */
-
-        if ((seen[bit / 8] >> bit % 8 & 1) != 0) {
-            return true;
-        }
-        seen[bit / 8] |= (uint8_t)(1u << bit % 8);
-    }
-    return false;
-}
-
 /* An object that fits no order is stored verbatim; see json_rows.h. */
-static int take_order(struct qres_json_keys *keys,
-                      const struct qres_json_order *own) {
-    uint32_t order = 0;
-
-    while (order < keys->order_count && !has_order(&keys->orders[order], own)) {
-        order++;
+static int take_order(struct qres_json_keys *keys) {
+    for (uint32_t i = 0; i <= QRES_JSON_ORDERS; i++) {
+        if (has_order(&keys->orders[i], &keys->own)) {
+            keys->order_count += i == keys->order_count;
+            return column_list_merge(&keys->orders[i], &keys->own);
+        }
     }
-    if (order > QRES_JSON_ORDERS || has_duplicate(own)) {
-        return QRES_OK;
-    }
-    keys->order_count += order == keys->order_count;
-    return extend_order(&keys->orders[order], own);
+    return QRES_OK;
 }
 
 /* Keys are a header row too, so they cannot contain tabs or line endings. */
@@ -190,8 +83,6 @@ static bool is_plain_key(struct qres_cell key) {
 static bool is_object(const struct qres_json_keys *keys,
                       struct qres_cell line) {
     struct json_leaves leaves;
-    struct json_token rest;
-    size_t end;
 
     qres_json_walk(keys->rewrite, line, &leaves);
     while (json_leaves_next(&leaves)) {
@@ -201,87 +92,79 @@ static bool is_object(const struct qres_json_keys *keys,
             }
         }
     }
-    end = leaves.scanners[0].at;
-    return json_leaves_end(&leaves, &rest) &&
-           memchr(line.text + end, '{', line.size - end) == NULL;
+    return leaves.expected == NULL && leaves.counts[0] != 0 &&
+           !qres_cell_has(json_leaves_rest(&leaves), '{');
 }
 
 int qres_json_keys_take(struct qres_json_keys *keys, struct qres_cell line) {
-    struct qres_json_order own = {0};
-    int result;
+    struct json_leaves leaves;
+    bool is_repeated = false;
 
     if (!is_object(keys, line)) {
         return QRES_E_RANGE;
     }
     keys->objects++;
     qres_json_marks_take(&keys->marks, keys->rewrite, line, 1);
-    result = list_keys(keys, line, &own);
-    if (result == QRES_OK && !keys->has_too_many) {
-        result = take_order(keys, &own);
+    keys->own.count = 0;
+    column_union_next_table(&keys->all);
+    qres_json_walk(keys->rewrite, line, &leaves);
+    while (!keys->has_too_many && json_leaves_next(&leaves)) {
+        RETURN_IF_ERROR(list_key(keys, &leaves, &is_repeated));
     }
-    if (own.count > keys->leaves_max) {
-        keys->leaves_max = own.count;
+    if (keys->own.count > keys->leaves_max) {
+        keys->leaves_max = (uint32_t)keys->own.count;
     }
-    qres_buffer_free(&own.list);
-    return result;
+    return keys->has_too_many || is_repeated ? QRES_OK : take_order(keys);
 }
 
 /* ---- the rewrite ----------------------------------------------------- */
 
-/* Appends the keys of `all` that an order lacks. */
-static int complete_order(struct qres_json_order *order,
-                          const struct qres_json_order *all) {
-    int result = QRES_OK;
-
-    for (uint32_t i = 0; result == QRES_OK && i < all->count; i++) {
-        if (find_key(order, span_at(all, i), i) == order->count) {
-            result = insert_key(order, span_at(all, i), order->count);
-        }
-    }
-    return result;
+/* Appends a key to an order that lacks it. */
+static int complete_order(struct u32_array *order, uint32_t key) {
+    return column_list_find(order, key, key) == order->count
+               ? ARRAY_PUSH(order, key)
+               : QRES_OK;
 }
 
 static int add_order(struct qres_rewrite *rewrite,
-                     const struct qres_json_order *columns,
-                     struct qres_json_order *order) {
-    int result = complete_order(order, columns);
-
-    for (uint32_t i = 0; result == QRES_OK && i < order->count; i++) {
-        uint32_t column = find_key(columns, span_at(order, i), i);
-
-        result = ARRAY_PUSH(&rewrite->orders, column);
+                     const struct u32_array *columns, struct u32_array *order) {
+    for (size_t i = 0; i < columns->count; i++) {
+        RETURN_IF_ERROR(complete_order(order, columns->items[i]));
+        RETURN_IF_ERROR(ARRAY_PUSH(
+            &rewrite->orders,
+            (uint32_t)column_list_find(columns, order->items[i], i)));
     }
     rewrite->order_count++;
-    return result;
+    return QRES_OK;
 }
 
 int qres_json_keys_finish(struct qres_json_keys *keys) {
     struct qres_rewrite *rewrite = keys->rewrite;
-    struct qres_json_order *columns = &keys->orders[0];
-    int result = complete_order(columns, &keys->all);
+    struct u32_array *columns = &keys->orders[0];
 
     QRES_ASSERT(keys->objects != 0 && !keys->has_too_many);
     rewrite->kind = QRES_REWRITE_JSON;
-    rewrite->keys = columns->count;
-    rewrite->columns = columns->count + (keys->order_count > 1);
-    if (result == QRES_OK) {
-        result = qres_json_marks_add(&keys->marks, rewrite);
+    rewrite->keys = keys->all.count;
+    rewrite->columns = rewrite->keys + (keys->order_count > 1);
+    RETURN_IF_ERROR(qres_json_marks_add(&keys->marks, rewrite));
+    for (uint32_t i = 0; i < rewrite->keys; i++) {
+        RETURN_IF_ERROR(complete_order(columns, i));
+        RETURN_IF_ERROR(qres_rewrite_add(
+            rewrite, column_union_name(&keys->all, columns->items[i])));
     }
-    for (uint32_t i = 0; result == QRES_OK && i < columns->count; i++) {
-        result = qres_rewrite_add(rewrite, path_at(keys, columns, i));
+    for (uint32_t i = 1; i < keys->order_count; i++) {
+        RETURN_IF_ERROR(add_order(rewrite, columns, &keys->orders[i]));
     }
-    for (uint32_t i = 1; result == QRES_OK && i < keys->order_count; i++) {
-        result = add_order(rewrite, columns, &keys->orders[i]);
-    }
-    return result;
+    return QRES_OK;
 }
 
 void qres_json_keys_free(struct qres_json_keys *keys) {
     for (uint32_t i = 0; i <= QRES_JSON_ORDERS; i++) {
-        qres_buffer_free(&keys->orders[i].list);
+        ARRAY_FREE(&keys->orders[i]);
     }
-    qres_buffer_free(&keys->all.list);
-    qres_buffer_free(&keys->paths);
+    column_union_free(&keys->all);
+    qres_buffer_free(&keys->path);
+    ARRAY_FREE(&keys->own);
     qres_json_marks_free(&keys->marks);
 }
 

@@ -6,22 +6,19 @@
 #ifndef QRES_REWRITE_KEYS_H
 #define QRES_REWRITE_KEYS_H
 
+#include "column_union.h"
 #include "json_marks.h"
 
 /* Bytes of all keys; with the marks they fit a record and a header row. */
 #define QRES_JSON_KEYS_SIZE_MAX 60000
 
-struct qres_json_order {
-    struct qres_buffer list; /* struct qres_span [count], in paths */
-    uint32_t count;
-};
-
 /* Zeroed, except for `rewrite`, whose `nested` and `is_array` are set. */
 struct qres_json_keys {
     struct qres_rewrite *rewrite;
-    struct qres_buffer paths;
-    struct qres_json_order all; /* in the order of their first appearance */
-    struct qres_json_order orders[QRES_JSON_ORDERS + 1];
+    struct column_union all; /* paths: quoted keys with tabs between them */
+    struct qres_buffer path;
+    struct u32_array own; /* the keys of the current object */
+    struct u32_array orders[QRES_JSON_ORDERS + 1];
     uint32_t order_count;
     uint32_t inner_count; /* keys inside inner objects */
     uint32_t leaves_max;  /* of one object */
