@@ -36,7 +36,7 @@ COLD_SOURCES = (
     r"|fields|hints|open|preamble|retype|statistics))",
     r"series/store/(segment_(list|summary)|series_(checkpoint|claim))",
     r"text/csv/(append_head|data_run|dialect|header|input_encoding|preamble\w*"
-    r"|table_names|upper_lines)",
+    r"|table_names|head_lines)",
     r"text/encoding/encoding_names", r"text/join/union",
     r"text/shape/(dress_guess|shape_(pack|times)|survey_shapes)",
     r"text/table/(array|column_role|meanings|rewrite)",

@@ -10,7 +10,6 @@
 #include "cell_form.h"
 #include "dialect_line.h"
 #include "header.h"
-#include "preamble_line.h"
 
 #define SHAPE_CELLS    32   /* leading cells that describe a line */
 #define KEY_COUNT      32   /* leading rows in which a key may repeat */

@@ -11,24 +11,18 @@
 
 #include "header.h"
 #include "cell_form.h"
-#include "native_only.h"
+#include "data_run.h"
 #include "nmea_log.h"
-#include "preamble.h"
-#include "preamble_line.h"
-#include "table_sections.h"
 #include "text_coder.h"
 #include "qres/bits.h"
 
-#define PROBE_ROWS 100
+#define PROBE_ROWS       100
+#define SECTION_ROWS_MIN 25
 
 #define SEPARATOR_COUNT (sizeof QRES_SEPARATORS - 1)
 
 size_t qres_dialect_mark_size(const uint8_t *text, size_t size) {
-    static const uint8_t mark[3] = {0xef, 0xbb, 0xbf};
-
-    return size >= sizeof mark && memcmp(text, mark, sizeof mark) == 0
-               ? sizeof mark
-               : 0;
+    return size - qres_line_unmarked((struct qres_cell){text, size}).size;
 }
 
 /* How one separator cuts the probe. */
@@ -39,6 +33,7 @@ struct probe {
     uint32_t columns; /* the commonest count of cells */
     uint32_t agree;   /* rows that have it */
     uint32_t run;     /* rows at the end that have one count, blank ones out */
+    uint32_t run_columns;
     size_t run_from;
     size_t last_from;
 };
@@ -47,7 +42,6 @@ static struct probe probe_rows(const struct qres_cut *cut, const uint8_t *text,
                                size_t size) {
     uint32_t counts[PROBE_ROWS] = {0};
     struct probe probe = {0};
-    uint32_t last = 0;
     struct qres_row row;
 
     for (size_t at = 0; probe.rows < PROBE_ROWS && at < size &&
@@ -59,10 +53,10 @@ static struct probe probe_rows(const struct qres_cut *cut, const uint8_t *text,
         if (text[at] == '\n' || text[at] == '\r') {
             continue;
         }
-        if (row.cells != last) {
+        if (row.cells != probe.run_columns) {
             probe.run = 0;
             probe.run_from = at;
-            last = row.cells;
+            probe.run_columns = row.cells;
         }
         probe.run++;
         probe.last_from = at;
@@ -78,60 +72,29 @@ static struct probe probe_rows(const struct qres_cut *cut, const uint8_t *text,
             probe.columns = counts[i];
         }
     }
-    probe.run = last > 1 ? probe.run : 0;
+    probe.run = probe.run_columns > 1 ? probe.run : 0;
     return probe;
 }
 
 /* ---- tables below a long head ---------------------------------------- */
 
-/* Cells of the text's first row that are numbers or times, and words. */
-static void count_looks(const struct qres_cut *cut, const uint8_t *text,
-                        size_t size, uint32_t *values, uint32_t *words) {
-    struct qres_span spans[64];
-    struct qres_row row;
-
-    *values = 0;
-    *words = 0;
-    if (!qres_row_cut(&row, cut, text, size, spans, 64) || row.irregular) {
-        return;
-    }
-    for (uint32_t i = 0; i < row.cells && i < 64; i++) {
-        enum qres_cell_form look =
-            qres_cell_form_of(qres_cell_bare(text, spans[i]));
-
-        *values += look == QRES_CELL_NUMBER || look == QRES_CELL_TIME;
-        *words += look == QRES_CELL_WORD || look == QRES_CELL_MIXED;
-    }
-}
-
 /*
  * True if the probe ends in a line of names and rows of values below it, with
  * as many cells: then the lines above are no rows, however many.
  */
-static bool ends_in_table(const struct qres_cut *cut, const uint8_t *text,
-                          size_t size, struct probe *probe) {
-    uint32_t values;
-    uint32_t words;
-    struct qres_row row;
+static bool ends_in_table(uint8_t separator, struct qres_cell text,
+                          struct probe *probe) {
+    struct qres_cell names = qres_line_at(text, probe->run_from);
+    struct qres_cell row = qres_line_at(text, probe->last_from);
+    size_t values = qres_line_count_if(row, separator, qres_cell_is_value);
 
-    if (probe->run < 2) {
-        return false;
-    }
-    count_looks(cut, text + probe->run_from, size - probe->run_from, &values,
-                &words);
-    if (values != 0 || words == 0) {
-        return false;
-    }
-    count_looks(cut, text + probe->last_from, size - probe->last_from, &values,
-                &words);
-    if (values == 0 || values < words ||
-        !qres_row_cut(&row, cut, text + probe->last_from,
-                      size - probe->last_from, NULL, 0)) {
-        return false;
-    }
-    probe->columns = row.cells;
+    probe->columns = probe->run_columns;
     probe->agree = probe->run;
-    return probe->columns <= QRES_TABLE_COLUMNS_MAX;
+    return probe->run >= 2 && probe->columns <= QRES_TABLE_COLUMNS_MAX &&
+           qres_line_count_if(names, separator, qres_cell_is_value) == 0 &&
+           qres_line_count_if(names, separator, qres_cell_is_word) != 0 &&
+           values != 0 &&
+           values >= qres_line_count_if(row, separator, qres_cell_is_word);
 }
 
 /* ---- head ------------------------------------------------------------ */
@@ -141,9 +104,7 @@ static size_t skip_lines(const uint8_t *text, size_t size, uint32_t lines) {
     size_t at = 0;
 
     for (; lines != 0 && at < size; lines--) {
-        const uint8_t *end = memchr(text + at, '\n', size - at);
-
-        at = end != NULL ? (size_t)(end - text) + 1 : size;
+        (void)qres_text_next_line((struct qres_cell){text, size}, &at);
     }
     return at;
 }
@@ -248,7 +209,8 @@ static void find_separator(struct qres_dialect *dialect, struct qres_cut *cut,
         is_table = i < SEPARATOR_COUNT
                        ? probe.columns > 1 && probe.agree * 2 > probe.rows &&
                              probe.columns <= QRES_TABLE_COLUMNS_MAX
-                       : ends_in_table(cut, text, size, &probe);
+                       : ends_in_table(separator,
+                                       (struct qres_cell){text, size}, &probe);
         if (is_table && probe.agree > best.agree) {
             best = probe;
             dialect->separator = separator;
@@ -289,6 +251,19 @@ static int find_header(struct qres_header *header, const struct qres_cut *cut,
     return result;
 }
 
+/* Whether a long run has no row with the detected number of cells. */
+static bool is_later_width(const struct qres_dialect *dialect,
+                           struct qres_cell text,
+                           const struct qres_data_run *run) {
+    for (size_t at = run->above; at < run->to;) {
+        if (qres_row_count_cells(qres_line_next(text, &at),
+                                 dialect->separator) == dialect->columns) {
+            return false;
+        }
+    }
+    return run->rows >= SECTION_ROWS_MIN;
+}
+
 /* The line above the rows votes too: "a,b" above "1,x;y". */
 static void find_run_separator(struct qres_dialect *dialect,
                                struct qres_cut *cut, struct qres_cell text,
@@ -306,8 +281,7 @@ static void find_run_separator(struct qres_dialect *dialect,
     }
     /* A later table must not set the number of cells for a long run. */
     if (run->separator != QRES_BLANKS &&
-        (dialect->separator == 0 ||
-         qres_sections_is_later_width(dialect, text, run))) {
+        (dialect->separator == 0 || is_later_width(dialect, text, run))) {
         find_separator(dialect, cut, 0, text.text + run->from,
                        run->to - run->from);
     }
@@ -417,7 +391,7 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
                        struct qres_header *header, struct qres_cell text) {
     size_t from = header->rows_from;
     struct qres_cell rest = {text.text + from, text.size - from};
-    struct qres_preamble_choice found = {0};
+    struct qres_header found = {0};
     struct qres_data_run run;
     int result = QRES_OK;
 
@@ -443,26 +417,19 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
             return result;
         }
     }
-    result = qres_preamble_find(&found, rest, &run, dialect->separator,
-                                dialect->columns);
-    if (result != QRES_OK ||
-        from + found.header.rows_from > QRES_TABLE_PREAMBLE_MAX) {
+    result = qres_header_find_above(&found, dialect, rest, &run);
+    if (result != QRES_OK || from + found.rows_from > QRES_TABLE_PREAMBLE_MAX) {
+        dialect->is_located = false;
+        dialect->doubt = QRES_DOUBT_NONE;
         return result;
     }
-    if (!found.is_decided) {
+    if (!dialect->is_located) {
         header->rows_from += run.above;
         return find_header(header, cut, dialect->columns, text.text, text.size);
     }
-    if (NATIVE_ONLY(found.doubt == QRES_DOUBT_NONE)) {
-        qres_sections_doubt(&found, rest, &run);
-    }
-    *header = found.header;
-    header->from += from;
-    header->rows_from += from;
-    dialect->is_located = true;
-    dialect->doubt = (uint8_t)found.doubt;
-    dialect->doubt_line =
-        qres_lines_count(text.text, from + found.doubt_from) + 1;
+    *header = (struct qres_header){from + found.rows_from, from + found.from,
+                                   found.is_there};
+    dialect->doubt_line += qres_lines_count(text.text, from);
     return QRES_OK;
 }
 

@@ -9,9 +9,7 @@
 
 #include "cell_form.h"
 #include "header.h"
-#include "preamble.h"
-
-#define UNIT_SEPARATOR 0x1f /* between the cells that header.c gets */
+#include "text_line.h"
 
 static struct qres_cell bare_cell(struct qres_cell cell) {
     return qres_cell_bare(cell.text,
@@ -113,13 +111,7 @@ uint8_t qres_line_separator(struct qres_cell above, struct qres_cell row) {
 
 /* A number, also in hexadecimal, or a time with a month's name or a zone. */
 static bool is_certain_value(struct qres_cell cell) {
-    size_t hexadecimal = 0;
-
-    while (hexadecimal < cell.size &&
-           is_byte_in(cell.text[hexadecimal], "0123456789abcdefxABCDEF")) {
-        hexadecimal++;
-    }
-    if (hexadecimal == cell.size && cell.size >= 4) {
+    if (cell.size >= 4 && qres_cell_has_only(cell, "0123456789abcdefxABCDEF")) {
         return true;
     }
     for (size_t i = 1; i + 1 < cell.size; i++) {
@@ -133,12 +125,8 @@ static bool is_certain_value(struct qres_cell cell) {
 
 /* "10m_wind" and "2m temperature", unlike "21.5 kW" and "3fa9". */
 static bool has_word_after_number(struct qres_cell cell) {
-    size_t at = 0;
-
-    while (at < cell.size && is_byte_in(cell.text[at], "0123456789+-., ")) {
-        at++;
-    }
-    for (; at < cell.size; at++) {
+    cell = qres_cell_trim(cell, "0123456789+-., ", "");
+    for (size_t at = 0; at < cell.size; at++) {
         if (is_byte_in(cell.text[at], "_ ([")) {
             return true;
         }
@@ -154,16 +142,8 @@ static bool has_time_name(struct qres_cell line, uint8_t separator) {
 }
 
 bool qres_line_has_units(struct qres_cell line, uint8_t separator) {
-    struct qres_cell cell;
-    size_t cells = 0;
-    size_t units = 0;
-
-    while (qres_row_next_cell(&line, separator, &cell)) {
-        cell = bare_cell(cell);
-        cells += cell.size != 0;
-        units += qres_cell_is_unit(cell);
-    }
-    return units * 2 > cells;
+    return qres_line_count_if(line, separator, qres_cell_is_unit) * 2 >
+           qres_line_count_if(line, separator, qres_cell_is_filled);
 }
 
 struct cell_census {
@@ -255,103 +235,4 @@ bool qres_line_has_nulls(struct qres_cell line, struct qres_cell row,
         }
     }
     return line.text == NULL;
-}
-
-/* ---- the header ---------------------------------------------------------- */
-
-/* Appends a line whose cells need no quoting, whatever separated them. */
-static int put_flat_line(struct qres_buffer *text, struct qres_cell line,
-                         uint8_t separator) {
-    struct qres_cell cell;
-
-    while (qres_row_next_cell(&line, separator, &cell)) {
-        size_t from = text->size;
-        uint8_t end = line.text != NULL ? UNIT_SEPARATOR : '\n';
-
-        if (qres_buffer_put(text, cell.text, cell.size) != QRES_OK ||
-            qres_buffer_put(text, &end, 1) != QRES_OK) {
-            return QRES_E_MEMORY;
-        }
-        for (size_t i = from; i + 1 < text->size; i++) {
-            if (text->data[i] == '\n' || text->data[i] == UNIT_SEPARATOR) {
-                text->data[i] = ' ';
-            }
-        }
-    }
-    return QRES_OK;
-}
-
-static size_t line_index(const struct qres_buffer *text, size_t offset,
-                         size_t most) {
-    size_t index = 0;
-
-    for (size_t i = 0; i < offset && i < text->size; i++) {
-        index += text->data[i] == '\n';
-    }
-    return index < most ? index : most;
-}
-
-static bool describes_columns(struct qres_cell line) {
-    struct qres_cell cell;
-    size_t cells = 0;
-    size_t units = 0;
-
-    while (qres_line_next_bare(&line, UNIT_SEPARATOR, &cell)) {
-        cells += cell.size != 0;
-        units += qres_cell_describes_column(cell);
-    }
-    return units * 2 > cells;
-}
-
-/* If the names are units or types, the rules for files look further up. */
-static int look_above_units(struct qres_header *found, struct qres_cell text,
-                            uint32_t columns) {
-    struct qres_data_run run = {.to = text.size, .rows = 1, .rival = SIZE_MAX};
-    struct qres_preamble_choice choice;
-    int result;
-
-    if (!found->is_there || found->from == 0 || found->rows_from >= text.size ||
-        !describes_columns(qres_line_at(text, found->from))) {
-        return QRES_OK;
-    }
-    run.from = found->rows_from;
-    result = qres_preamble_find(&choice, text, &run, UNIT_SEPARATOR, columns);
-    if (result == QRES_OK && choice.header.is_there &&
-        choice.header.from < found->from) {
-        found->from = choice.header.from;
-    }
-    return result;
-}
-
-int qres_line_find_header(struct qres_line_header *header,
-                          const struct qres_cell *above, size_t count,
-                          struct qres_cell row, uint8_t separator) {
-    static const struct qres_cut cut = {UNIT_SEPARATOR, true, true};
-    struct qres_buffer text = {0};
-    struct qres_header found;
-    int result = QRES_OK;
-
-    *header = (struct qres_line_header){count, count};
-    for (size_t i = 0; i <= count && result == QRES_OK; i++) {
-        result = put_flat_line(&text, i < count ? above[i] : row, separator);
-    }
-    if (result == QRES_OK) {
-        result = qres_header_find_above(
-            &found, &cut, (uint32_t)qres_row_count_cells(row, separator),
-            text.data, text.size);
-    }
-    if (result == QRES_OK) {
-        result =
-            look_above_units(&found, (struct qres_cell){text.data, text.size},
-                             (uint32_t)qres_row_count_cells(row, separator));
-    }
-    if (result == QRES_OK) {
-        header->names =
-            found.is_there ? line_index(&text, found.from, count) : count;
-        header->rows_from = found.is_there && header->names == count
-                                ? 0
-                                : line_index(&text, found.rows_from, count);
-    }
-    qres_buffer_free(&text);
-    return result;
 }

@@ -27,11 +27,17 @@ QRES_MUST_CHECK int qres_header_find(struct qres_header *header,
                                      uint32_t columns, const uint8_t *text,
                                      size_t size);
 
-/* The same for a stream: only the last line of the text is known as a row. */
+struct qres_data_run;
+
+/*
+ * The same for the lines above a run of data. Sets dialect->is_located, unless
+ * the run has no values in the dialect's columns, and the doubt, whose line
+ * counts from the start of `text`.
+ */
 QRES_MUST_CHECK int qres_header_find_above(struct qres_header *header,
-                                           const struct qres_cut *cut,
-                                           uint32_t columns,
-                                           const uint8_t *text, size_t size);
+                                           struct qres_dialect *dialect,
+                                           struct qres_cell text,
+                                           const struct qres_data_run *run);
 
 /* Takes over what stands above the rows of a text, and cuts the names. */
 QRES_MUST_CHECK int qres_dialect_take(struct qres_dialect *dialect,

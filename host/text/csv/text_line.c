@@ -11,6 +11,8 @@
 #include "dialect_line.h"
 #include "header.h"
 
+#define SHARED_NAMES_MAX 64 /* that are compared */
+
 /* "1 Jun 2025 10:00", unlike the name "Time, GMT+01:00". */
 static bool is_worded_time(struct qres_cell cell) {
     size_t digits = 0;
@@ -220,4 +222,33 @@ uint32_t qres_lines_count(const uint8_t *text, size_t size) {
         lines += text[i] == '\n';
     }
     return lines;
+}
+
+bool qres_lines_share_names(struct qres_cell first, struct qres_cell line,
+                            uint8_t separator) {
+    struct qres_cell name;
+    uint32_t count = 0;
+    uint32_t shared = 0;
+
+    for (; count < SHARED_NAMES_MAX &&
+           qres_line_next_bare(&first, separator, &name);
+         count++) {
+        struct qres_cell second = line;
+        struct qres_cell other;
+        bool is_shared = false;
+
+        while (!is_shared && qres_line_next_bare(&second, separator, &other)) {
+            is_shared = name.size != 0 && qres_cell_same(name, other);
+        }
+        shared += is_shared;
+    }
+    return shared * 2 > count;
+}
+
+bool qres_line_is_toa5(struct qres_cell text) {
+    size_t at = qres_dialect_mark_size(text.text, text.size);
+
+    at += qres_cell_byte(text, at) == '"';
+    return text.size > at + 4 && memcmp(text.text + at, "TOA5", 4) == 0 &&
+           is_byte_in(text.text[at + 4], "\"" QRES_SEPARATORS);
 }

@@ -41,6 +41,9 @@ size_t qres_line_count_if(struct qres_cell line, uint8_t separator,
 bool qres_cell_is_value(struct qres_cell cell);
 bool qres_cell_is_word(struct qres_cell cell);
 bool qres_cell_is_filled(struct qres_cell cell);
+static inline bool qres_cell_has_only(struct qres_cell cell, const char *set) {
+    return qres_cell_trim(cell, set, "").size == 0;
+}
 /* The first usual delimiter that splits the line; else QRES_BLANKS. */
 uint8_t qres_line_guess_separator(struct qres_cell line);
 /*
@@ -58,5 +61,11 @@ size_t qres_line_label_size(struct qres_cell line);
 bool qres_line_is_one_time(struct qres_cell line);
 /* The number of line feeds. */
 uint32_t qres_lines_count(const uint8_t *text, size_t size);
+
+/* Whether most cells of `first` are also in `line`, in any order. */
+bool qres_lines_share_names(struct qres_cell first, struct qres_cell line,
+                            uint8_t separator);
+/* Whether a text begins like the files of Campbell Scientific loggers. */
+bool qres_line_is_toa5(struct qres_cell text);
 
 #endif
