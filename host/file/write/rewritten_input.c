@@ -5,7 +5,7 @@
  */
 #include "rewritten_input.h"
 
-#include <string.h>
+#include "cell_text.h"
 
 #define PIECE_SIZE 16384
 
@@ -52,12 +52,7 @@ int rewritten_read(struct rewritten_input *input, void *out, size_t size,
            !input->is_ended) {
         result = read_on(input);
     }
-    *got = input->text.size - input->used;
-    *got = *got < size ? *got : size;
-    if (result == QRES_OK && *got != 0) {
-        memcpy(out, input->text.data + input->used, *got);
-        input->used += *got;
-    }
+    *got = qres_buffer_drain(&input->text, &input->used, out, size);
     return result;
 }
 

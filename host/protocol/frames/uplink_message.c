@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cell_text.h"
 #include "uplink_event.h"
 #include "uplink_field.h"
 
@@ -18,9 +19,7 @@ static bool is_blank(uint8_t byte) {
 
 /* Also removes a byte order mark, a C string's end and a serial break. */
 static struct qres_cell trim(struct qres_cell text) {
-    if (text.size >= 3 && memcmp(text.text, "\xef\xbb\xbf", 3) == 0) {
-        text = qres_cell_after(text, 3);
-    }
+    text = qres_line_unmarked(text);
     while (text.size != 0 && (is_blank(text.text[0]) || text.text[0] == 0)) {
         text = qres_cell_after(text, 1);
     }

@@ -62,21 +62,9 @@ struct qres_cell csv_output_bare_number(struct qres_cell cell) {
     return !needs_quotes(inner) && looks_numeric(inner) ? inner : cell;
 }
 
-int csv_output_quoted(struct qres_buffer *out, struct qres_cell string) {
-    int result = qres_buffer_put(out, "\"", 1);
-
-    for (size_t i = 0; i < string.size && result == QRES_OK; i++) {
-        result = qres_buffer_put(out, &string.text[i], 1);
-        if (result == QRES_OK && string.text[i] == '"') {
-            result = qres_buffer_put(out, "\"", 1);
-        }
-    }
-    return result == QRES_OK ? qres_buffer_put(out, "\"", 1) : result;
-}
-
 int csv_output_string(struct qres_buffer *out, struct qres_cell string) {
     return needs_quotes(string)
-               ? csv_output_quoted(out, string)
+               ? qres_cell_put_quoted(out, string)
                : qres_buffer_put(out, string.text, string.size);
 }
 

@@ -19,8 +19,6 @@ int csv_output_raw(struct qres_buffer *out, struct qres_cell cell);
 int csv_output_next(struct qres_buffer *out, bool is_first,
                     int (*put)(struct qres_buffer *, struct qres_cell),
                     struct qres_cell cell);
-/* A string in quotes. */
-int csv_output_quoted(struct qres_buffer *out, struct qres_cell string);
 /* A string, in quotes if it needs them. */
 int csv_output_string(struct qres_buffer *out, struct qres_cell string);
 /* The same, but a cell that is already quoted stays as it is. */

@@ -54,14 +54,7 @@ uint64_t lines_waiting(const struct lines *lines) {
 /* ---- lines --------------------------------------------------------------- */
 
 struct qres_cell lines_trim(struct qres_cell text) {
-    while (text.size != 0 && (text.text[0] == ' ' || text.text[0] == '\t')) {
-        text = (struct qres_cell){text.text + 1, text.size - 1};
-    }
-    while (text.size != 0 && (text.text[text.size - 1] == ' ' ||
-                              text.text[text.size - 1] == '\t')) {
-        text.size--;
-    }
-    return text;
+    return qres_cell_trim(text, " \t", " \t");
 }
 
 /* Pairs after other words may as well be a message between a table's rows. */
@@ -88,20 +81,9 @@ static int take_text(struct lines *lines, struct qres_cell line,
     return result == QRES_OK ? lines_keep_text(lines, line, time) : result;
 }
 
-static struct qres_cell trim_line(struct qres_cell line) {
-    while (line.size != 0 && line.text[0] == '\r') { /* of an LF CR ending */
-        line = (struct qres_cell){line.text + 1, line.size - 1};
-    }
-    while (line.size != 0 && (line.text[line.size - 1] == '\r' ||
-                              line.text[line.size - 1] == ' ' ||
-                              line.text[line.size - 1] == '\t')) {
-        line.size--;
-    }
-    return line;
-}
-
 int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
-    struct qres_cell marked = trim_line(line);
+    /* A leading CR is that of an LF CR ending. */
+    struct qres_cell marked = qres_cell_trim(line, "\r", "\r \t");
     struct qres_cell plain = qres_line_unmarked(marked);
     bool is_fragment = lines->is_fragment;
     bool is_taken;

@@ -197,7 +197,7 @@ static bool put_string(struct scan *scan, struct qres_cell name,
         string.size != 0 && memchr(string.text, ' ', string.size) != NULL;
     return put_value(scan, string,
                      must_quote(name, string, scan->options->numeric)
-                         ? csv_output_quoted
+                         ? qres_cell_put_quoted
                          : csv_output_string);
 }
 

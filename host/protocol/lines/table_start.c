@@ -232,18 +232,13 @@ static int prefer_stored(struct lines *lines, struct table_start *start,
 /* ---- a new table --------------------------------------------------------- */
 
 static struct qres_cell drop_comment_mark(struct qres_cell names) {
-    size_t at = 0;
+    struct qres_cell rest =
+        qres_cell_trim(qres_cell_trim(names, "#", ""), " ", "");
 
-    while (at < names.size && names.text[at] == '#') {
-        at++;
-    }
-    while (at != 0 && at < names.size && names.text[at] == ' ') {
-        at++;
-    }
     /* "#" alone is the name of a counter. */
-    return at != 0 && at < names.size &&
-                   strchr(QRES_SEPARATORS, names.text[at]) == NULL
-               ? (struct qres_cell){names.text + at, names.size - at}
+    return rest.size != 0 && names.text[0] == '#' &&
+                   !is_byte_in(rest.text[0], QRES_SEPARATORS)
+               ? rest
                : names;
 }
 

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cell_text.h"
 #include "message_time.h"
 #include "utf8.h"
 
@@ -268,10 +269,7 @@ static int put_payload(struct reading *reading) {
 
 /* Windows adds a byte order mark, and firmware the terminator of a C string. */
 static struct qres_cell trim_payload(struct qres_cell payload) {
-    if (payload.size >= 3 && memcmp(payload.text, "\xef\xbb\xbf", 3) == 0) {
-        payload.text += 3;
-        payload.size -= 3;
-    }
+    payload = qres_line_unmarked(payload);
     if (payload.size > 1 && payload.text[payload.size - 1] == '\0') {
         payload.size--;
     }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cell_text.h"
 #include "json_text.h"
 #include "json_token.h"
 
@@ -93,16 +94,10 @@ static int read_error(struct model_request *request, struct json_token token,
                      quoted_size(token.span), (const char *)token.span.text);
 }
 
-/* Windows editors put a byte order mark before the JSON text. */
-static struct qres_cell skip_byte_order_mark(const uint8_t *body, size_t size) {
-    return size >= 3 && memcmp(body, "\xef\xbb\xbf", 3) == 0
-               ? (struct qres_cell){body + 3, size - 3}
-               : (struct qres_cell){body, size};
-}
-
 int model_request_parse(struct model_request *request, const void *body,
                         size_t size, struct fault *fault) {
-    struct json_scanner scanner = {.input = skip_byte_order_mark(body, size)};
+    struct json_scanner scanner = {
+        .input = qres_line_unmarked((struct qres_cell){body, size})};
     struct json_token_member member;
     bool has_weights = false;
     bool has_error = false;

@@ -20,30 +20,11 @@
 
 /* ---- lines ----------------------------------------------------------- */
 
-/* The line at *at without its ending; moves *at behind it. */
-static struct qres_cell next_line(struct qres_cell text, size_t *at) {
-    struct qres_cell line = {text.text, 0};
-    const uint8_t *end;
-
-    if (*at >= text.size) {
-        return line;
-    }
-    line.text += *at;
-    line.size = text.size - *at;
-    end = memchr(line.text, '\n', line.size);
-    if (end != NULL) {
-        line.size = (size_t)(end - line.text);
-    }
-    *at += line.size + (end != NULL);
-    line.size -= line.size != 0 && line.text[line.size - 1] == '\r';
-    return line;
-}
-
 static bool has_line(struct qres_cell text, struct qres_cell line) {
     size_t at = 0;
 
     while (at < text.size) {
-        if (qres_cell_same(next_line(text, &at), line)) {
+        if (qres_cell_same(qres_text_next_line(text, &at), line)) {
             return true;
         }
     }
@@ -80,8 +61,8 @@ static uint32_t find_strange(struct qres_cell lines, struct qres_cell text,
     size_t at = 0;
 
     while (at < lines.size) {
-        struct qres_cell line = next_line(lines, &at);
-        struct qres_cell same = next_line(text, &text_at);
+        struct qres_cell line = qres_text_next_line(lines, &at);
+        struct qres_cell same = qres_text_next_line(text, &text_at);
 
         index++;
         if (line.size == 0 || qres_cell_same(line, same) ||
@@ -96,10 +77,6 @@ static uint32_t find_strange(struct qres_cell lines, struct qres_cell text,
     return 0;
 }
 
-static size_t mark_size(struct qres_cell text) {
-    return text.size >= 3 && memcmp(text.text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-}
-
 /* Both tables lack a header row, and the text has an evident preamble. */
 static bool has_own_preamble(const struct qres_dialect *dialect,
                              const struct qres_dialect *own) {
@@ -111,8 +88,8 @@ void qres_dialect_keep_rows(const struct qres_dialect *dialect,
                             struct qres_dialect *own) {
     struct qres_cell known = head_of(dialect, 0);
     struct qres_cell head = head_of(own, 0);
-    size_t at = mark_size(head);
-    size_t known_at = mark_size(known);
+    size_t at = qres_dialect_mark_size(head.text, head.size);
+    size_t known_at = qres_dialect_mark_size(known.text, known.size);
 
     if (has_own_preamble(dialect, own)) {
         return;
@@ -120,22 +97,23 @@ void qres_dialect_keep_rows(const struct qres_dialect *dialect,
     if (own->header) {
         at = own->header_from;
         known_at = dialect->header_from;
-        (void)next_line(head, &at);
-        (void)next_line(known, &known_at);
+        (void)qres_text_next_line(head, &at);
+        (void)qres_text_next_line(known, &known_at);
     }
     while (at < head.size && known_at < known.size) {
         size_t from = at;
 
-        if (!qres_cell_same(next_line(head, &at),
-                            next_line(known, &known_at))) {
+        if (!qres_cell_same(qres_text_next_line(head, &at),
+                            qres_text_next_line(known, &known_at))) {
             /* Other units below the same names are to be compared. */
             own->head.size =
                 own->header && dialect->header ? own->head.size : from;
             return;
         }
     }
-    for (size_t end = at; own->header && end < head.size &&
-                          qres_line_marker_size(next_line(head, &end)) != 0;) {
+    for (size_t end = at;
+         own->header && end < head.size &&
+         qres_line_marker_size(qres_text_next_line(head, &end)) != 0;) {
         at = end;
     }
     own->head.size = at < head.size ? at : own->head.size;
@@ -151,7 +129,7 @@ static int put_sample(struct qres_buffer *sample, struct qres_cell text,
     int result;
 
     for (unsigned i = 0; i < TOP_LINES && top < text.size; i++) {
-        (void)next_line(text, &top);
+        (void)qres_text_next_line(text, &top);
     }
     for (unsigned i = 0; i <= LAST_LINES && from != 0; i++) {
         do {
@@ -198,11 +176,9 @@ static void compare_names(const struct qres_dialect *dialect,
         own->columns > dialect->columns ? own->columns : dialect->columns;
 
     for (uint32_t i = 0; i < most; i++) {
-        struct qres_cell a;
-        struct qres_cell b;
+        struct qres_cell a = qres_dialect_column(dialect, i);
+        struct qres_cell b = qres_dialect_column(own, i);
 
-        a.text = qres_dialect_name(dialect, i, &a.size);
-        b.text = qres_dialect_name(own, i, &b.size);
         if (!qres_cell_same(a, b)) {
             follow->other = i;
             follow->name = b;
@@ -246,7 +222,7 @@ static int find_same_names(const struct qres_dialect *dialect,
     for (unsigned i = 0; i < TOP_LINES && at < text.size; i++) {
         struct qres_header header = {0, at, true};
         struct qres_dialect found = {0};
-        struct qres_cell line = next_line(text, &at);
+        struct qres_cell line = qres_text_next_line(text, &at);
 
         header.rows_from = at;
         found.columns = dialect->columns;
@@ -272,7 +248,7 @@ static int find_same_names(const struct qres_dialect *dialect,
 static void find_same_head(const struct qres_dialect *dialect,
                            struct qres_cell text, struct qres_header *header) {
     struct qres_cell head = head_of(dialect, 0);
-    size_t at = mark_size(head);
+    size_t at = qres_dialect_mark_size(head.text, head.size);
     size_t text_at = 0;
     size_t from = 0;
 
@@ -284,7 +260,8 @@ static void find_same_head(const struct qres_dialect *dialect,
                    ? text_at + (dialect->header_from - at)
                    : from;
         if (text_at == text.size ||
-            !qres_cell_same(next_line(head, &at), next_line(text, &text_at))) {
+            !qres_cell_same(qres_text_next_line(head, &at),
+                            qres_text_next_line(text, &text_at))) {
             return;
         }
     }
@@ -365,7 +342,7 @@ int qres_dialect_append(const struct qres_dialect *dialect,
                         struct qres_append_head *follow) {
     static const struct qres_head_choice none;
     struct qres_dialect own = {0};
-    size_t mark = mark_size(text);
+    size_t mark = qres_dialect_mark_size(text.text, text.size);
     int result;
 
     memset(follow, 0, sizeof *follow);
@@ -396,8 +373,8 @@ int qres_dialect_append(const struct qres_dialect *dialect,
             size_t below = dialect->header_from;
 
             compare_names(dialect, &own, text, follow);
-            (void)next_line(head, &at);
-            (void)next_line(head_of(dialect, 0), &below);
+            (void)qres_text_next_line(head, &at);
+            (void)qres_text_next_line(head_of(dialect, 0), &below);
             if (below != dialect->head.size) {
                 follow->units =
                     find_strange(head_of(&own, at), head_of(dialect, below),

@@ -198,13 +198,7 @@ bool qres_cell_alike(struct qres_cell a, struct qres_cell b) {
 }
 
 bool qres_cell_is_blank(struct qres_cell cell) {
-    size_t i = 0;
-
-    while (i < cell.size && (cell.text[i] == ' ' || cell.text[i] == '\t' ||
-                             cell.text[i] == '\r' || cell.text[i] == '\n')) {
-        i++;
-    }
-    return i == cell.size;
+    return qres_cell_trim(cell, " \t\r\n", "").size == 0;
 }
 
 bool qres_cell_is_unit(struct qres_cell cell) {

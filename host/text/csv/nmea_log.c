@@ -7,14 +7,15 @@
 
 #include <string.h>
 
+#include "cell_text.h"
+
 #define SAMPLE_LINES 100
 #define ADDRESS_SIZE 6 /* "$GPGGA" */
 
 /* A start delimiter, an address, fields and "*hh". */
-static bool is_sentence(const uint8_t *line, size_t size) {
-    size -= size != 0 && line[size - 1] == '\r';
-    return size > ADDRESS_SIZE + 3 && (line[0] == '$' || line[0] == '!') &&
-           line[size - 3] == '*';
+static bool is_nmea_sentence(struct qres_cell line) {
+    return line.size > ADDRESS_SIZE + 3 && is_byte_in(line.text[0], "$!") &&
+           line.text[line.size - 3] == '*';
 }
 
 bool qres_nmea_is_mixed(const uint8_t *text, size_t size) {
@@ -24,17 +25,15 @@ bool qres_nmea_is_mixed(const uint8_t *text, size_t size) {
     bool is_mixed = false;
 
     for (size_t at = 0; at < size && lines < SAMPLE_LINES;) {
-        const uint8_t *line = text + at;
-        const uint8_t *end = memchr(line, '\n', size - at);
-        size_t length = end != NULL ? (size_t)(end - line) : size - at;
+        struct qres_cell line =
+            qres_text_next_line((struct qres_cell){text, size}, &at);
 
-        if (is_sentence(line, length)) {
-            first = first != NULL ? first : line;
-            is_mixed = is_mixed || memcmp(first, line, ADDRESS_SIZE) != 0;
+        if (is_nmea_sentence(line)) {
+            first = first != NULL ? first : line.text;
+            is_mixed = is_mixed || memcmp(first, line.text, ADDRESS_SIZE) != 0;
             sentences++;
         }
-        lines += length > 1 && line[0] != '#';
-        at += length + 1;
+        lines += line.size > 1 && line.text[0] != '#';
     }
     return is_mixed && sentences * 2 > lines;
 }

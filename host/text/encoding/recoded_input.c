@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cell_text.h"
 #include "encoding_guess.h"
 #include "native_only.h"
 #include "text_layer.h"
@@ -75,9 +76,7 @@ static int encode_lines(struct recoder *recoder, struct qres_cell text,
     bool is_lenient = recoder->how.goal == RECODING_LENIENT;
     int result = QRES_OK;
 
-    if (text.size >= 3 && memcmp(text.text, "\xef\xbb\xbf", 3) == 0) {
-        text = (struct qres_cell){text.text + 3, text.size - 3};
-    }
+    text = qres_line_unmarked(text);
     while (result == QRES_OK && text.size != 0) {
         const uint8_t *end = memchr(text.text, '\n', text.size);
         struct qres_cell line = {

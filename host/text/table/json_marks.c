@@ -7,9 +7,11 @@
 
 #include <string.h>
 
+#include "cell_text.h"
 #include "json_leaves.h"
 
 #define MARK_SIZE_MAX 128
+#define JSON_SPACES   " \t\r\n"
 
 void qres_json_marks_vote(struct qres_json_marks *marks, uint32_t index,
                           struct qres_cell text, uint64_t weight) {
@@ -26,18 +28,12 @@ void qres_json_marks_vote(struct qres_json_marks *marks, uint32_t index,
     }
 }
 
-static bool is_blank(uint8_t byte) {
-    return byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
-}
-
 /* The closing brace of an object, with the white space before it. */
 static struct qres_cell get_close(struct qres_cell object) {
-    size_t from = object.size - 1;
+    struct qres_cell inside = {object.text, object.size - 1};
 
-    while (is_blank(object.text[from - 1])) {
-        from--;
-    }
-    return (struct qres_cell){object.text + from, object.size - from};
+    return qres_cell_after(object,
+                           qres_cell_trim(inside, "", JSON_SPACES).size);
 }
 
 /* What the first line inside a value is indented by, beyond its member. */
@@ -52,7 +48,7 @@ static void take_indent(struct qres_json_marks *marks,
         member->value.kind != JSON_TOKEN_OBJECT) {
         return;
     }
-    while (is_blank(value.text[end])) {
+    while (is_byte_in(value.text[end], JSON_SPACES)) {
         end++;
     }
     if (end > from && memchr(value.text, '\n', end) != NULL) {

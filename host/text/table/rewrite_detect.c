@@ -9,21 +9,10 @@
 #include "rewrite.h"
 
 struct qres_cell qres_rewrite_line(struct qres_cell text, size_t *at) {
-    const uint8_t *end = memchr(text.text + *at, '\n', text.size - *at);
-    size_t from = *at;
-    struct qres_cell line;
-
-    while (from != 0 && text.text[from - 1] != '\n') {
-        from--;
+    while (*at != 0 && text.text[*at - 1] != '\n') {
+        --*at;
     }
-    *at = end != NULL ? (size_t)(end - text.text) + 1 : text.size;
-    line.text = text.text + from;
-    line.size = *at - from;
-    while (line.size != 0 && (line.text[line.size - 1] == '\n' ||
-                              line.text[line.size - 1] == '\r')) {
-        line.size--;
-    }
-    return line;
+    return qres_cell_trim(qres_text_next_line(text, at), "", "\r");
 }
 
 static int detect_lines(struct qres_rewrite *rewrite,
