@@ -12,23 +12,8 @@
 #include "day_reader.h"
 #include "utf8.h"
 
-static uint32_t number_name(struct query_columns *columns,
-                            struct qres_cell name) {
-    uint32_t number = name_table_add(&columns->names, name);
-
-    if (number == NAME_NONE ||
-        (number >= columns->firsts.count &&
-         ARRAY_PUSH(&columns->firsts, QUERY_NO_COLUMN) != QRES_OK)) {
-        columns->lacks_memory = true;
-    }
-    return number;
-}
-
-static bool append(struct query_columns *columns, uint32_t name,
-                   struct qres_cell heading) {
-    struct query_column column = {.name = name,
-                                  .next_same = QUERY_NO_COLUMN,
-                                  .position = QUERY_NO_COLUMN};
+static bool append(struct query_columns *columns, struct qres_cell heading) {
+    struct query_column column = {.position = QUERY_NO_COLUMN};
 
     if (qres_buffer_put(&column.heading, heading.text, heading.size) !=
             QRES_OK ||
@@ -44,7 +29,7 @@ static bool append(struct query_columns *columns, uint32_t name,
 
 int query_columns_open(struct query_columns *columns) {
     *columns = (struct query_columns){0};
-    if (!append(columns, NAME_NONE, (struct qres_cell){0})) {
+    if (!append(columns, (struct qres_cell){0})) {
         return QRES_E_MEMORY;
     }
     columns->of[0].types = QUERY_TIME_TYPE;
@@ -54,30 +39,22 @@ int query_columns_open(struct query_columns *columns) {
 uint32_t query_columns_add(struct query_columns *columns, struct qres_cell name,
                            struct qres_cell heading, enum query_role role,
                            unsigned types) {
-    uint32_t number = number_name(columns, name);
-    uint32_t last = QUERY_NO_COLUMN;
     uint32_t at;
 
     if (columns->lacks_memory) {
         return 0;
     }
-    at = columns->firsts.items[number];
-    while (
-        at != QUERY_NO_COLUMN &&
-        (columns->of[at].source == columns->source ||
-         (role == QUERY_FIELD && (columns->of[at].roles & QUERY_TAG) != 0))) {
-        last = at;
-        at = columns->of[at].next_same;
-    }
-    if (at == QUERY_NO_COLUMN) {
+    do { /* COLUMN_NONE + 1 is 0 */
+        at = column_union_take(&columns->names, name, NAMES_EXACT) + 1;
+    } while (role == QUERY_FIELD && (columns->of[at].roles & QUERY_TAG) != 0);
+    if (at == 0) {
         at = columns->count;
-        if (!append(columns, number, heading)) {
+        if (!append(columns, heading) ||
+            column_union_add(&columns->names, name) != QRES_OK) {
+            columns->lacks_memory = true;
             return 0;
         }
-        *(last == QUERY_NO_COLUMN ? &columns->firsts.items[number]
-                                  : &columns->of[last].next_same) = at;
     }
-    columns->of[at].source = columns->source;
     columns->of[at].roles |= (uint8_t)role;
     columns->of[at].types |= (uint8_t)types;
     return at;
@@ -86,16 +63,19 @@ uint32_t query_columns_add(struct query_columns *columns, struct qres_cell name,
 void query_columns_name_time(struct query_columns *columns,
                              struct qres_cell name, struct qres_cell heading) {
     struct query_column *column = &columns->of[0];
-    uint32_t number = number_name(columns, name);
 
-    if (column->name == NAME_NONE) {
-        column->name = number;
-        columns->lacks_memory |= qres_buffer_put(&column->heading, heading.text,
-                                                 heading.size) != QRES_OK;
-    } else if (column->name != number) {
-        column->name = number_name(columns, qres_cell_of("time"));
-        column->heading.size = 0;
+    if (columns->has_time_name) {
+        if (qres_cell_same(name, qres_buffer_view(&columns->time_name))) {
+            return;
+        }
+        name = qres_cell_of("time");
+        heading.size = column->heading.size = columns->time_name.size = 0;
     }
+    columns->has_time_name = true;
+    columns->lacks_memory |=
+        qres_buffer_put(&columns->time_name, name.text, name.size) != QRES_OK ||
+        qres_buffer_put(&column->heading, heading.text, heading.size) !=
+            QRES_OK;
 }
 
 void query_columns_add_day(struct query_columns *columns,
@@ -116,10 +96,9 @@ void query_columns_add_day(struct query_columns *columns,
 
 uint32_t query_columns_find(const struct query_columns *columns,
                             struct qres_cell name) {
-    uint32_t number = name_table_find(&columns->names, name);
+    uint32_t found = column_union_find(&columns->names, name, NAMES_EXACT);
 
-    return number == NAME_NONE ? QUERY_NO_COLUMN
-                               : columns->firsts.items[number];
+    return found == COLUMN_NONE ? QUERY_NO_COLUMN : found + 1;
 }
 
 /* ---- titles ------------------------------------------------------------- */
@@ -174,9 +153,10 @@ static int make_titles(struct query_columns *columns) {
     int result = QRES_OK;
 
     for (uint32_t i = 0; i < columns->count && result == QRES_OK; i++) {
-        result =
-            put_valid(&columns->of[i].title,
-                      name_table_at(&columns->names, columns->of[i].name), i);
+        result = put_valid(&columns->of[i].title,
+                           i != 0 ? column_union_name(&columns->names, i - 1)
+                                  : qres_buffer_view(&columns->time_name),
+                           i);
         result = result == QRES_OK ? claim_title(columns, i, 1) : result;
     }
     for (uint32_t i = 0; i < columns->count; i++) {
@@ -207,7 +187,7 @@ int query_columns_finish(struct query_columns *columns, const char *list,
                          const char *option, struct fault *fault) {
     uint32_t count = columns->count;
 
-    if (columns->of[0].name == NAME_NONE) {
+    if (!columns->has_time_name) {
         query_columns_name_time(columns, qres_cell_of("time"),
                                 qres_cell_of(""));
     }
@@ -236,8 +216,8 @@ void query_columns_free(struct query_columns *columns) {
         qres_buffer_free(&columns->of[i].title);
     }
     qres_buffer_free(&columns->memory);
-    ARRAY_FREE(&columns->firsts);
-    name_table_free(&columns->names);
+    qres_buffer_free(&columns->time_name);
+    column_union_free(&columns->names);
     name_table_free(&columns->titles);
     free(columns->output);
     *columns = (struct query_columns){0};

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "name_table.h"
+#include "column_union.h"
 #include "series_row.h"
 
 #define QUERY_NO_COLUMN UINT32_MAX
@@ -25,13 +25,10 @@ enum query_role {
 };
 
 struct query_column {
-    uint32_t name;      /* in `names` */
-    uint32_t next_same; /* the next column of that name, or QUERY_NO_COLUMN */
-    uint32_t source;    /* that used it last */
-    uint32_t position;  /* in the output, or QUERY_NO_COLUMN */
-    uint8_t roles;      /* of enum query_role */
-    uint8_t types;      /* bit 1 << enum series_type, or QUERY_TIME_TYPE */
-    bool is_needed;     /* for the output or a condition */
+    uint32_t position; /* in the output, or QUERY_NO_COLUMN */
+    uint8_t roles;     /* of enum query_role */
+    uint8_t types;     /* bit 1 << enum series_type, or QUERY_TIME_TYPE */
+    bool is_needed;    /* for the output or a condition */
     bool has_title;
     struct qres_buffer heading; /* CSV as in a day file; empty: the title */
     struct qres_buffer title;   /* unique UTF-8, with a NUL byte after `size` */
@@ -41,9 +38,9 @@ struct query_columns {
     struct query_column *of; /* [count] */
     uint32_t count;
     struct qres_buffer memory;
-    struct name_table names;
-    struct u32_array firsts; /* per name: a column, or none */
-    uint32_t source;
+    struct column_union names; /* of the columns from 1 on */
+    struct qres_buffer time_name;
+    bool has_time_name;
     struct name_table titles;
     uint32_t *output; /* [output_count] columns */
     uint32_t output_count;
@@ -56,7 +53,7 @@ struct query_columns {
 int query_columns_open(struct query_columns *columns);
 /* The columns that follow belong to one source, and are therefore distinct. */
 static inline void query_columns_next_source(struct query_columns *columns) {
-    columns->source++;
+    column_union_next_table(&columns->names);
 }
 /*
  * The first column of that name which the source does not have yet, or a new

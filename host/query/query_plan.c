@@ -264,8 +264,8 @@ static void begin_source(struct archive_query *query,
                          const struct query_part *part) {
     query_columns_next_source(&query->columns);
     if (part->measurement[0] != '\0') {
-        query->columns.of[query->measurement_column].source =
-            query->columns.source;
+        (void)column_union_take(&query->columns.names,
+                                qres_cell_of("measurement"), NAMES_EXACT);
     }
 }
 
@@ -370,7 +370,7 @@ int query_plan(struct archive_query *query, const char **parameter) {
     RETURN_IF_ERROR(survey_parts(query));
     RETURN_IF_ERROR(add_columns(query));
     query->has_columns =
-        query->columns.count > 1 || query->columns.of[0].name != NAME_NONE;
+        query->columns.count > 1 || query->columns.has_time_name;
     if (!query->has_columns) {
         query->request.columns = NULL;
         query->request.where_count = 0;
