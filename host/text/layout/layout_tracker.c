@@ -113,6 +113,21 @@ bool qres_layout_tracker_is_data(const struct qres_layout_tracker *tracker,
            COLUMN_NONE;
 }
 
+/* "pump,NaN" is a row, but "Day 2," may be a title if the table has one. */
+static bool is_labelled_nulls(const struct qres_layout_tracker *tracker) {
+    const struct qres_split_line *line = &tracker->line;
+
+    for (uint32_t i = 0; i < order_count(tracker); i++) {
+        if (column_at(tracker, i)->form < QRES_CELL_MIXED &&
+            form_at(line, i) != QRES_CELL_EMPTY) {
+            return false;
+        }
+    }
+    return form_at(line, 0) != QRES_CELL_EMPTY &&
+           (line->filled > 1 ||
+            qres_dialect_header(tracker->columns.dialect) == 1);
+}
+
 /* Whether a line has the values of a row, in the current order of columns. */
 static bool is_data(const struct qres_layout_tracker *tracker) {
     const struct qres_split_line *line = &tracker->line;
@@ -123,7 +138,8 @@ static bool is_data(const struct qres_layout_tracker *tracker) {
                qres_layout_tracker_is_data(tracker, qres_split_cell(line, 0));
     }
     return qres_form_is_value(form_at(line, tracker->key)) ||
-           (line->row.cells >= count && count_values(line) != 0 &&
+           (line->row.cells >= count &&
+            (count_values(line) != 0 || is_labelled_nulls(tracker)) &&
             !is_preamble(tracker));
 }
 
