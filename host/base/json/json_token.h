@@ -32,7 +32,7 @@ struct json_token {
 enum json_syntax {
     JSON_STRICT,
     JSON_TRAILING_COMMAS,
-    JSON_LENIENT /* members may also lack a value or comma, as firmware prints */
+    JSON_LENIENT /* members may also lack a value or a comma */
 };
 
 /* The input also ends at a NUL byte, so a C string may have size SIZE_MAX. */

@@ -145,7 +145,7 @@ static uint32_t skip_data(const struct qres_layout_guard *guard, uint32_t row) {
     return row;
 }
 
-/* The row reader has split this row, but may have left a CR in its last cell. */
+/* The row reader has split this row, but its last cell may end in CR. */
 static int visit_data_row(struct qres_layout_guard *guard, uint32_t row) {
     uint32_t columns = guard->tracker.columns.dialect->columns;
     struct qres_span *spans = spans_of(guard->group, columns, row);

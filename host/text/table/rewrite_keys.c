@@ -16,7 +16,7 @@
 #define SAMPLE_LINES 200
 #define ODD_LINES    8 /* of the first ones, such as {} */
 
-/* Appends the leaf's key to keys->own, and adds it to keys->all if it is new. */
+/* Appends the leaf's key to keys->own, and to keys->all if it is new. */
 static int list_key(struct qres_json_keys *keys,
                     const struct json_leaves *leaves, bool *is_repeated) {
     struct column_union *all = &keys->all;
