@@ -94,13 +94,14 @@ static int add_rows(struct time_span *span, struct time_rows *rows,
     return result;
 }
 
-static int look_at_rows(struct time_span *span, struct time_rows *rows,
+static int look_at_rows(struct time_span *span, const struct time_rows *rows,
                         struct table_groups *groups, size_t index) {
     struct fault ignored = {0};
     int result = table_groups_read(groups, index, rows->wanted, &ignored);
 
     if (result == QRES_OK) {
-        result = add_rows(span, rows, &groups->table.group);
+        result = time_span_add(span, &rows->key, &groups->table.dialect,
+                               &groups->table.group);
     }
     return result == QRES_E_MEMORY ? result : QRES_OK;
 }
