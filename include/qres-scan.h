@@ -138,8 +138,8 @@ struct qres_input {
     void *context; /* passed to `read` */
     /*
      * With `bytes` or `read`: the directory or pattern in whose recursive
-     * listing the caller found the file; or NULL. Adjacent inputs of one listing
-     * are selected and ordered like local files.
+     * listing the caller found the file; or NULL. Adjacent inputs of one
+     * listing are selected and ordered like local files.
      */
     const char *listed_in;
     uint64_t later[4]; /* reserved */

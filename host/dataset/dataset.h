@@ -86,6 +86,7 @@ struct qres_dataset {
     /* Holds only the name and the options, for errors and notices. */
     struct qres_file reporter;
     struct qres_text_hints hints;
+    bool selects_types; /* see struct files_access */
     uint8_t date_order;
     /* The first timestamp column with a zone other than UTC; or NULL. */
     const char *zoned_column;
@@ -172,7 +173,7 @@ int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count);
 
 /* ---- dataset_open.c ----------------------------------------------------- */
 
-/* What was decided for a whole dataset, so that another process reads a part. */
+/* What was decided for a dataset, so that another process can read a part. */
 struct dataset_preset {
     const struct qres_field *fields;
     const struct qres_logical *types;

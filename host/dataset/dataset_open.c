@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "batch_cast.h"
+#include "column_types.h"
 #include "dataset.h"
 #include "dataset_times.h"
 #include "date_order.h"
@@ -29,6 +30,7 @@ struct dataset_loader {
     const struct qres_dataset_plan *plan;
     const struct dataset_member *members; /* of the preset */
     struct files_dates dates;
+    ARRAY(bool) used_types;     /* by offset in the hints' column_types */
     struct header_cache header; /* of the latest text table */
     uint64_t cache_size;        /* bytes that are left for small files */
     bool is_muted;              /* the files have already given their notices */
@@ -90,7 +92,8 @@ static struct qres_file *open_member(const struct qres_dataset *dataset,
     static const struct header_cache none;
     const struct files_access access = {
         own->input.context, dataset->files.count > 1 ? SMALL_FILE_SIZE_MAX : 0,
-        loader != NULL ? &loader->header : &none};
+        loader != NULL ? &loader->header : &none, dataset->selects_types,
+        loader != NULL ? loader->used_types.items : NULL};
     struct qres_options options = dataset->reporter.options;
     char absolute[2 * DATASET_PATH_SIZE];
     const char *path = own->path;
@@ -445,6 +448,35 @@ static int examine_files(struct dataset_loader *loader) {
                            "be opened");
 }
 
+/* Each declared type must apply to some file, to reveal a misspelt name. */
+static int examine_with_types(struct dataset_loader *loader) {
+    struct qres_dataset *dataset = loader->dataset;
+    const char *text = dataset->hints.column_types;
+    size_t end;
+    int result;
+
+    dataset->selects_types |=
+        dataset->files.count > 1 || dataset->schema.is_fixed;
+    if (text == NULL || !dataset->selects_types || loader->is_muted) {
+        return examine_files(loader);
+    }
+    end = strlen(text) + 1;
+    RETURN_IF_ERROR(ARRAY_PAD(&loader->used_types, end));
+    result = examine_files(loader);
+    for (size_t at = 0, size; at < end && result == QRES_OK; at += size + 1) {
+        size = column_types_item_size(text + at);
+        if (!loader->used_types.items[at]) {
+            result = fault_set(
+                loader->fault, QRES_E_ARG,
+                "--column-types: unknown column or type in '%.*s'; expected a "
+                "column of a text table and a type, such as count=integer",
+                size < 60 ? (int)size : 60, text + at);
+        }
+    }
+    ARRAY_FREE(&loader->used_types);
+    return result;
+}
+
 /* ---- the dataset -------------------------------------------------------- */
 
 static void forget_member(struct dataset_file *file) {
@@ -497,7 +529,7 @@ static int build_table(struct dataset_loader *loader,
         memset(&loader->dates, 0, sizeof loader->dates);
         loader->cache_size =
             dataset->reporter.options.memory_max / DATASET_CACHE_SHARE;
-        result = examine_files(loader);
+        result = examine_with_types(loader);
         header_cache_free(&loader->header);
         RETURN_IF_ERROR(result);
         loader->is_muted = true;

@@ -266,7 +266,7 @@ static void compare_column_units(struct merged_column column, const char *unit,
     traits->has_cell_unit |= meaning != NULL;
 }
 
-/* 25.212 is read as a fraction, but may be thousands beside a file with 20,3. */
+/* 25.212 is a fraction, but may be thousands beside a file with 20,3. */
 static void compare_decimal_marks(struct merged_column column, bool has_comma) {
     char own = has_comma ? ',' : '.';
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "chunks.h"
+#include "column_types.h"
 #include "compress_job.h"
 #include "files_door.h"
 #include "foreign_format.h"
@@ -528,6 +529,37 @@ static int load_small_file(struct qres_file *file, struct fault *fault) {
     return QRES_OK;
 }
 
+/* Like find_reader, but keeps only the declared types of its own columns. */
+static int find_member_reader(struct qres_file *file,
+                              const struct files_access *access,
+                              struct fault *fault) {
+    const struct print_job job = {
+        .in = &file->qres, .format = &csv_format, .end_row = 1};
+    char *types = file->hints.column_types;
+    struct qres_counts counts;
+    struct printer printer;
+
+    if (types == NULL || !access->selects_types) {
+        return find_reader(file, access->earlier, fault);
+    }
+    file->hints.column_types = NULL;
+    if (find_reader(file, access->earlier, fault) == QRES_OK &&
+        (file->qres.can_seek || keep_whole(file, fault) == QRES_OK)) {
+        if (printer_open(&printer, &job, &counts, fault) == QRES_OK &&
+            printer.source.kind == SOURCE_CSV) {
+            column_types_select(&printer.reader.schema, printer.column_count,
+                                types, access->used_types);
+            file->hints.column_types = types[0] != '\0' ? types : NULL;
+        }
+        printer_close(&printer);
+        input_seek(&file->qres, 0);
+    }
+    if (file->hints.column_types == NULL) {
+        free(types);
+    }
+    return fault->result;
+}
+
 struct qres_file *files_open_member(const char *path,
                                     const struct qres_options *options,
                                     const struct files_access *access,
@@ -540,7 +572,7 @@ struct qres_file *files_open_member(const char *path,
         (void)load_small_file(made, fault);
     }
     if (fault->result == QRES_OK &&
-        find_reader(made, access->earlier, fault) == QRES_OK &&
+        find_member_reader(made, access, fault) == QRES_OK &&
         made->is_converted) {
         /* Only the converted table is read from here on. */
         recorded_close(&made->in);

@@ -412,6 +412,26 @@ static void words_count_as_in_a_joined_file(void **state) {
     leave_scratch();
 }
 
+static void declared_types_apply_where_the_column_is(void **state) {
+    struct qres_text_hints hints = {.column_types = "v=integer,w=real"};
+    const struct qres_options options = {.hints = &hints};
+    const char *const paths[] = {".", NULL};
+    struct qres_dataset *dataset;
+
+    enter_scratch(state);
+    save("a.qres", "v,n\nERR,1\n5,2\n");
+    save("b.csv", "w,n\n0.5,3\noff,4\n");
+    save("c.qres", "n\n5\n");
+    must(qres_dataset_open(&dataset, paths, &options, &error));
+    expect_rows(dataset, NULL, "|-,1,-|5,2,-|-,3,0.5|-,4,-|-,5,-");
+    qres_dataset_close(dataset);
+    hints.column_types = "v=integer,x=real";
+    assert_int_equal(qres_dataset_open(&dataset, paths, &options, &error),
+                     QRES_E_ARG);
+    assert_non_null(strstr(error.text, "unknown column or type in 'x=real'"));
+    leave_scratch();
+}
+
 /* ---- shortcuts for small files ------------------------------------------ */
 
 static void a_shared_header_changes_no_value(void **state) {
@@ -602,6 +622,7 @@ int main(void) {
 
     ROWS_TABLE(&rows, files_form_the_table, rule_cases);
     ROWS_TABLE(&rows, words_count_as_in_a_joined_file, word_cases);
+    ROWS_TEST(&rows, declared_types_apply_where_the_column_is);
     ROWS_TEST(&rows, a_shared_header_changes_no_value);
     ROWS_TEST(&rows, typed_nulls_decide_no_type);
     ROWS_TEST(&rows, keys_and_row_ranges_prune_files);

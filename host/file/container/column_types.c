@@ -130,14 +130,43 @@ static int parse_declaration(char *types, const struct qres_schema *names,
     return QRES_OK;
 }
 
+/* A comma before the first '=' is part of the name. */
+size_t column_types_item_size(const char *text) {
+    size_t size = strcspn(text, "=");
+
+    return size + strcspn(text + size, ",");
+}
+
+void column_types_select(const struct qres_schema *names, uint32_t count,
+                         char *text, bool *is_used) {
+    char types[QRES_COLUMNS_MAX];
+    size_t end = strlen(text);
+    size_t kept = 0;
+
+    for (size_t at = 0, size; at < end; at += size + 1) {
+        struct fault ignored = {0};
+
+        size = column_types_item_size(text + at);
+        if (parse_declaration(
+                types, names, count,
+                (struct qres_cell){(const uint8_t *)text + at, size},
+                &ignored) == QRES_OK) {
+            memmove(text + kept, text + at, size + 1);
+            kept += size + 1;
+            if (is_used != NULL) {
+                is_used[at] = true;
+            }
+        }
+    }
+    text[kept - (kept != 0)] = '\0';
+}
+
 int column_types_parse(char **types, const struct qres_schema *names,
                        uint32_t count, const char *text, struct fault *fault) {
     RETURN_IF_ERROR(reserve_types(types, count, fault));
     for (;;) {
-        /* A comma before the first '=' is part of the name. */
-        size_t size = strcspn(text, "=");
+        size_t size = column_types_item_size(text);
 
-        size += strcspn(text + size, ",");
         RETURN_IF_ERROR(parse_declaration(
             *types, names, count,
             (struct qres_cell){(const uint8_t *)text, size}, fault));

@@ -42,4 +42,13 @@ int column_types_refuse(struct fault *fault);
 /* Overrides the inferred types. `types` may be NULL. */
 void column_types_apply(const char *types, struct file_meanings *meanings);
 
+/* The length of the first NAME=TYPE of a list. */
+size_t column_types_item_size(const char *text);
+/*
+ * Removes from a list what does not apply to a table. Marks the former offsets
+ * of the other items in `is_used`, unless that is NULL.
+ */
+void column_types_select(const struct qres_schema *names, uint32_t count,
+                         char *text, bool *is_used);
+
 #endif
