@@ -85,10 +85,10 @@ static uint32_t checksum_names(const struct qres_file *file, uint64_t count) {
 }
 
 /* A scan has no `loader`. The caller closes the file, also after an error. */
-static struct qres_file *open_member(const struct qres_dataset *dataset,
-                                     const struct dataset_file *own,
-                                     const struct dataset_loader *loader,
-                                     struct fault *fault) {
+static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
+                                           const struct dataset_file *own,
+                                           const struct dataset_loader *loader,
+                                           struct fault *fault) {
     static const struct header_cache none;
     const struct files_access access = {
         own->input.context, dataset->files.count > 1 ? SMALL_FILE_SIZE_MAX : 0,
@@ -132,7 +132,7 @@ static int reopen_dataset_file(const void *context, uint64_t index,
         *file = files_share(own->open);
         return QRES_OK;
     }
-    *file = open_member(dataset, own, NULL, fault);
+    *file = open_dataset_file(dataset, own, NULL, fault);
     RETURN_IF_ERROR(fault->result);
     if (checksum_names(*file, own->field_count) != own->names_checksum) {
         return fault_set(fault, QRES_E_DATA,
@@ -319,7 +319,7 @@ static int list_file_groups(struct dataset_loader *loader, size_t number) {
 }
 
 /* Leaves out the rows that were appended since the dataset was first opened. */
-static int restore_member(struct dataset_loader *loader, size_t index) {
+static int restore_dataset_file(struct dataset_loader *loader, size_t index) {
     struct qres_dataset *dataset = loader->dataset;
     struct dataset_file *file = &dataset->files.items[index];
     const struct dataset_member *member = &loader->members[index];
@@ -392,7 +392,7 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
 
     RETURN_IF_ERROR(list_file_groups(loader, index));
     if (loader->members != NULL) {
-        RETURN_IF_ERROR(restore_member(loader, index));
+        RETURN_IF_ERROR(restore_dataset_file(loader, index));
     }
     RETURN_IF_ERROR(dataset_schema_add(&dataset->schema, file->open, is_alone,
                                        &file->columns, loader->fault));
@@ -424,7 +424,7 @@ static int examine_files(struct dataset_loader *loader) {
         dataset->reporter.blamed = file->path;
         RETURN_IF_ERROR(
             progress_tell(&progress, i, dataset->files.count, fault));
-        file->open = open_member(dataset, file, loader, fault);
+        file->open = open_dataset_file(dataset, file, loader, fault);
         if (fault->result == QRES_OK) {
             RETURN_IF_ERROR(examine_file(loader, i++));
         } else if (file->is_listed && dataset_is_local(&file->input) &&

@@ -40,7 +40,7 @@ static uint64_t mix_row_hash(uint64_t hash, uint64_t word) {
     return (hash ^ hash >> 29) + 1;
 }
 
-static void extend_run(struct row_run *run, uint64_t hash) {
+static void extend_row_run(struct row_run *run, uint64_t hash) {
     *run = (struct row_run){mix_row_hash(run->hash, hash), run->count + 1};
 }
 
@@ -84,7 +84,7 @@ static int hash_text_file(struct repeat_search *search,
             uint64_t hash = hash_batch_row(search, batch, row);
 
             text.first_hash = text.whole.count == 0 ? hash : text.first_hash;
-            extend_run(&text.whole, hash);
+            extend_row_run(&text.whole, hash);
             if (text.whole.count <= REPEAT_HEAD_ROWS) {
                 text.head = text.whole;
             }
@@ -118,7 +118,7 @@ static void match_stored_row(struct repeat_search *search, uint64_t hash,
     }
     for (size_t i = search->active.count; i-- > 0;) {
         text = search->active.items[i];
-        extend_run(&text->seen, hash);
+        extend_row_run(&text->seen, hash);
         text->holder = text->seen.hash == text->head.hash ? path : text->holder;
         if (text->seen.count == text->whole.count) {
             text->file->is_dropped = text->seen.hash == text->whole.hash;

@@ -34,7 +34,7 @@ static bool counts_units(const struct qres_logical *type) {
            type->type == QRES_LOGICAL_CLOCK;
 }
 
-static uint64_t find_common_kind(uint64_t a, uint64_t b) {
+static uint64_t find_wider_kind(uint64_t a, uint64_t b) {
     if (a == b) {
         return a;
     }
@@ -61,7 +61,7 @@ static void widen_column_type(struct merged_column column, uint64_t kind,
                 other->type == QRES_LOGICAL_DECIMAL)) {
         kind = QRES_F64;
     } else {
-        kind = find_common_kind(column.field->kind, kind);
+        kind = find_wider_kind(column.field->kind, kind);
         common.type = own.type == other->type ? own.type : QRES_LOGICAL_PLAIN;
         common.scale = LARGER(own.scale, other->scale);
         common.precision =
@@ -83,8 +83,8 @@ static void widen_column_type(struct merged_column column, uint64_t kind,
 /* ---- words among numbers ------------------------------------------------ */
 
 /* A schema record may lack the counts, so that the cells must be read. */
-static struct qres_meaning_counts count_cells(const struct qres_file *file,
-                                              uint32_t index) {
+static struct qres_meaning_counts
+count_column_cells(const struct qres_file *file, uint32_t index) {
     const struct file_meanings *known = &file->printer.meanings;
     struct qres_meaning_counts counts = known->known.counts[index];
     struct input in = file->qres;
@@ -120,7 +120,7 @@ static bool has_only_words(const struct qres_file *file, uint32_t index,
         meaning->is_declared || file->fields[index].kind != QRES_TEXT) {
         return false;
     }
-    rest = *counts = count_cells(file, index);
+    rest = *counts = count_column_cells(file, index);
     if (rest.count[COUNT_WORD] + rest.count[COUNT_OTHER] == 0 ||
         rest.count[COUNT_STRING] != 0) {
         return false;

@@ -126,11 +126,10 @@ struct qres_file *files_open(const char *path,
 /* How a dataset opens one of its files. */
 struct files_access {
     void *read_context;     /* replaces options->context for options->read */
-    uint64_t load_size_max; /* a local file up to this size is read whole */
+    uint64_t load_size_max; /* a local file up to this is read whole */
     const struct header_cache *earlier; /* of the previous file; may be empty */
-    bool
-        selects_types; /* hints may declare columns that only other files have */
-    bool *used_types;  /* see column_types_select */
+    bool selects_types; /* hints may name columns of other files */
+    bool *used_types;   /* see column_types_select */
 };
 struct qres_file *files_open_member(const char *path,
                                     const struct qres_options *options,

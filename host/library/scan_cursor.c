@@ -233,8 +233,8 @@ static void exchange_columns(const struct scan_plan *plan,
 }
 
 /* Fills a column that the file does not store. */
-static int fill_column(const struct scan_cursor *cursor, uint32_t column,
-                       size_t count, struct batch_column *out) {
+static int fill_absent_column(const struct scan_cursor *cursor, uint32_t column,
+                              size_t count, struct batch_column *out) {
     const struct batch_value null = {.form = BATCH_NULL};
     const struct scan_table *table = &cursor->plan->table;
     const struct scan_column *own = &cursor->plan->columns[column];
@@ -266,7 +266,7 @@ static int complete_column(const struct scan_cursor *cursor,
     int result = QRES_OK;
 
     if (at == NOT_DECODED) {
-        return fill_column(cursor, column, (size_t)rows->count, out);
+        return fill_absent_column(cursor, column, (size_t)rows->count, out);
     }
     if (!needs_no_cast(rows, at, type)) {
         struct qres_cells cells;
