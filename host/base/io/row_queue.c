@@ -1,7 +1,7 @@
 /*
  * row_queue.c: a priority queue of rows by time, in bounded memory.
  *
- * Module: query.
+ * Module: base/io.
  */
 #include "row_queue.h"
 
