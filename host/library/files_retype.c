@@ -75,14 +75,12 @@ static int copy_retyped(struct files_retype *retype,
 static int begin_retype(struct files_retype *retype,
                         const struct qres_plan *plan,
                         const struct qres_logical *types, struct fault *fault) {
-    const struct pack_job wish = {.level = QRES_LEVEL_DEFAULT};
     struct append_job job = {0};
     struct input in = {.fd = -1};
     int result;
 
-    RETURN_IF_ERROR(row_tail_open(&retype->tail, retype->path, fault));
-    RETURN_IF_ERROR(fold_recover(retype->path, &retype->tail, &wish, fault));
-    RETURN_IF_ERROR(append_lock(&retype->lock, retype->path, fault));
+    RETURN_IF_ERROR(
+        fold_lock(retype->path, &retype->tail, &retype->lock, fault));
     RETURN_IF_ERROR(input_open(&in, retype->path, fault));
     result = append_job_open(&job, &in, NULL, 0, fault);
     if (result == QRES_OK) {

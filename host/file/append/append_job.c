@@ -41,6 +41,15 @@ static int lock_whole(int file) {
     return fcntl(file, F_SETLK, &whole);
 }
 
+/* A merge may replace the file between opening and locking it. */
+static bool is_lock_stale(int lock, const char *path) {
+    struct stat locked;
+    struct stat named;
+
+    return fstat(lock, &locked) == 0 && stat(path, &named) == 0 &&
+           locked.st_ino != named.st_ino;
+}
+
 int append_lock(int *lock, const char *path, struct fault *fault) {
     *lock = open(path, O_RDWR | O_CLOEXEC);
     if (*lock < 0) {
@@ -50,7 +59,8 @@ int append_lock(int *lock, const char *path, struct fault *fault) {
                                "compress` before appending")
                    : fault_system(fault, "cannot open for writing");
     }
-    if (lock_whole(*lock) != 0 && (errno == EACCES || errno == EAGAIN)) {
+    if ((lock_whole(*lock) != 0 && (errno == EACCES || errno == EAGAIN)) ||
+        is_lock_stale(*lock, path)) {
         return fault_set(
             fault, QRES_E_IO,
             "file is locked by another append; retry when it has finished");
@@ -209,7 +219,7 @@ static int check_kind(const struct append_job *job, struct pack_job *next,
     if (type == 0 && next->before_size >= QRES_MAGIC_SIZE &&
         qres_magic_check(next->before) != QRES_E_DATA) {
         return fault_set(fault, QRES_E_DATA,
-                         "cannot append a .qres file; decompress it first");
+                         "cannot append a .qres file; use `qres merge`");
     }
     if (type != 0 ||
         (job->tail.source.kind == SOURCE_RAW && next->kind != SOURCE_NPY)) {

@@ -271,6 +271,16 @@ int fold_left(const char *path, struct fault *fault) {
 
 /* ---- replacing the file ------------------------------------------------- */
 
+int fold_lock(const char *path, struct row_tail *tail, int *lock,
+              struct fault *fault) {
+    RETURN_IF_ERROR(row_tail_open(tail, path, fault));
+    RETURN_IF_ERROR(fold_recover(path, tail, &default_wish, fault));
+    /* The mark of an obsolete log would not match the new file. */
+    RETURN_IF_ERROR(row_tail_repair(tail, fault));
+    RETURN_IF_ERROR(row_tail_sync(tail, fault));
+    return append_lock(lock, path, fault);
+}
+
 /* Its truncation may not be durable, so the old rows could return. */
 static int remove_empty_log(struct row_tail *tail, struct fault *fault) {
     int result = unlink(tail->path) == 0

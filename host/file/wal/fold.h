@@ -37,6 +37,12 @@ int fold_secure(const char *path, struct fault *fault);
 int fold_find(const struct tail_fold *fold, const struct input *file,
               uint8_t **chunks, struct fault *fault);
 /*
+ * Before a file is rewritten: moves the logged rows into it, empties the log
+ * durably, and excludes all writers. Close `tail` and `*lock` in any case.
+ */
+int fold_lock(const char *path, struct row_tail *tail, int *lock,
+              struct fault *fault);
+/*
  * As output_commit. The rows in the old file's write-ahead log never appear in
  * the new file, and after an error they are still part of the old one.
  *
