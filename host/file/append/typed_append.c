@@ -8,15 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "batch_text.h"
 #include "native_only.h"
 #include "typed_stored.h"
 #include "typed_table.h"
-
-#define ABSENT_COLUMN   UINT32_MAX
-#define WIDER_TYPES_MAX 4
 
 int typed_append_schema(const struct append_job *job,
                         struct batch_schema *schema, struct fault *fault) {
@@ -35,87 +31,82 @@ int typed_append_schema(const struct append_job *job,
 
 /* ---- names -------------------------------------------------------------- */
 
-static struct qres_cell trim_name(struct qres_cell name) {
-    while (name.size != 0 && (name.text[0] == ' ' || name.text[0] == '#')) {
-        name.text++;
-        name.size--;
-    }
-    while (name.size != 0 && name.text[name.size - 1] == ' ') {
-        name.size--;
-    }
-    return name;
-}
-
-bool typed_append_is_named(struct qres_cell name, const char *other) {
-    struct qres_cell wanted = trim_name(qres_cell_of(other));
-
-    name = trim_name(name);
-    return name.size == wanted.size &&
-           (name.size == 0 ||
-            strncasecmp((const char *)name.text, (const char *)wanted.text,
-                        name.size) == 0);
-}
-
-/* The search starts at `hint`, where the column usually is. */
-static uint32_t find_target(const struct batch_schema *schema,
-                            const uint32_t *sources, const char *name,
-                            uint32_t hint, bool is_exact) {
-    const struct qres_cell cell = {(const uint8_t *)name, strlen(name)};
-
-    for (uint32_t i = 0; i < schema->count; i++) {
-        uint32_t column = (hint + i) % schema->count;
-        const char *other = schema->fields[column].name;
-
-        if (is_exact ? strcmp(name, other) == 0
-                     : sources[column] == ABSENT_COLUMN &&
-                           typed_append_is_named(cell, other)) {
-            return column;
-        }
-    }
-    return ABSENT_COLUMN;
-}
-
-/* Fills `sources` [schema->count]; exact names go first. */
-static int match_fields(const struct batch_schema *schema,
-                        const struct typed_rows *rows, uint32_t *sources,
-                        struct fault *fault) {
-    memset(sources, 0xff, schema->count * sizeof *sources);
-    for (uint32_t step = 0; step < 2 * rows->count; step++) {
-        uint32_t index = step < rows->count ? step : step - rows->count;
-        const struct qres_field *field = &rows->fields[index];
-        uint32_t column =
-            find_target(schema, sources, field->name, index, true);
-        const char *unit;
-
-        if ((column == ABSENT_COLUMN) == (step < rows->count)) {
-            continue;
-        }
-        if (column == ABSENT_COLUMN) {
-            column = find_target(schema, sources, field->name, index, false);
-        }
-        if (column == ABSENT_COLUMN || sources[column] != ABSENT_COLUMN) {
-            return fault_set(fault, QRES_E_DATA,
-                             "the new rows have a column \"%.80s\" that the "
-                             "file does not have; drop or rename it",
-                             field->name);
-        }
-        unit = schema->fields[column].unit;
-        if (unit != NULL && field->unit != NULL &&
-            strcmp(unit, field->unit) != 0) {
-            return fault_set(fault, QRES_E_DATA,
-                             "column %.60s has the unit %.30s, but the new "
-                             "rows use %.30s; convert them",
-                             field->name, unit, field->unit);
-        }
-        sources[column] = index;
+int typed_append_index(struct column_union *names,
+                       const struct qres_field *fields, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        RETURN_IF_ERROR(column_union_add(names, qres_cell_of(fields[i].name)));
     }
     return QRES_OK;
 }
 
+int typed_append_match(struct column_union *names,
+                       const struct qres_field *fields, uint32_t count,
+                       uint32_t *places) {
+    struct qres_cell *given = calloc((size_t)count + 1, sizeof *given);
+
+    if (given == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        given[i] = qres_cell_of(fields[i].name);
+    }
+    (void)column_union_match(names, given, count, NAMES_IGNORE_PADDING, places);
+    free(given);
+    return QRES_OK;
+}
+
+int typed_append_check_unit(const struct qres_field *stored,
+                            const struct qres_field *given,
+                            struct fault *fault) {
+    return stored->unit == NULL || given->unit == NULL ||
+                   strcmp(stored->unit, given->unit) == 0
+               ? QRES_OK
+               : fault_set(fault, QRES_E_DATA,
+                           "column %.60s has the unit %.30s, but the new "
+                           "rows use %.30s; convert them",
+                           given->name, stored->unit, given->unit);
+}
+
+/* Fills `sources` [schema->count], which has room for rows->count more. */
+static int match_fields(const struct batch_schema *schema,
+                        const struct typed_rows *rows, uint32_t *sources,
+                        struct fault *fault) {
+    uint32_t *places = sources + schema->count;
+    struct column_union names = {0};
+    bool is_in_order = rows->count <= schema->count;
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < rows->count; i++) {
+        places[i] = i;
+        is_in_order = is_in_order &&
+                      strcmp(rows->fields[i].name, schema->fields[i].name) == 0;
+    }
+    if (!is_in_order &&
+        (result = typed_append_index(&names, schema->fields, schema->count)) ==
+            QRES_OK) {
+        result = typed_append_match(&names, rows->fields, rows->count, places);
+    }
+    column_union_free(&names);
+    memset(sources, 0xff, schema->count * sizeof *sources);
+    for (uint32_t i = 0; i < rows->count && result == QRES_OK; i++) {
+        if (places[i] == COLUMN_NONE) {
+            return fault_set(
+                fault, QRES_E_DATA,
+                "the new rows have a column \"%.80s\" that the "
+                "file does not have; drop or rename it, or use --add-columns",
+                rows->fields[i].name);
+        }
+        sources[places[i]] = i;
+        result = typed_append_check_unit(&schema->fields[places[i]],
+                                         &rows->fields[i], fault);
+    }
+    return result;
+}
+
 /* ---- widening ----------------------------------------------------------- */
 
-static size_t list_wider_types(const struct batch_type *type,
-                               struct batch_type wider[WIDER_TYPES_MAX]) {
+size_t typed_append_wider_types(const struct batch_type *type,
+                                struct batch_type wider[WIDER_TYPES_MAX]) {
     static const uint8_t times[][2] = {{QRES_TIME_US, QRES_TIME_UNIT_S},
                                        {QRES_TIME_US, QRES_TIME_UNIT_MS},
                                        {QRES_TIME_US, QRES_TIME_UNIT_US},
@@ -151,7 +142,7 @@ static int widen_column(const struct append_job *job,
                         struct fault *fault) {
     struct batch_type type = batch_schema_type(schema, column);
     struct batch_type wider[WIDER_TYPES_MAX];
-    size_t count = list_wider_types(&type, wider);
+    size_t count = typed_append_wider_types(&type, wider);
     int result = QRES_E_RANGE;
 
     for (size_t i = 0; i < count && result == QRES_E_RANGE; i++) {
@@ -237,7 +228,7 @@ static int retype_column(const struct append_job *job,
 
 /* ---- columns ------------------------------------------------------------ */
 
-static int reject_value(const struct batch_schema *schema, uint32_t column,
+int typed_append_reject(const struct batch_schema *schema, uint32_t column,
                         const struct batch_view *view, size_t row,
                         uint64_t first_row, struct fault *fault) {
     struct batch_type type = batch_schema_type(schema, column);
@@ -276,7 +267,8 @@ int typed_append_conform(const struct append_job *job,
                          struct batch_schema *schema,
                          const struct typed_rows *rows,
                          struct batch_columns *out, struct fault *fault) {
-    uint32_t *sources = malloc(schema->count * sizeof *sources);
+    uint32_t *sources =
+        calloc((size_t)schema->count + rows->count, sizeof *sources);
     size_t count = rows->views[0].count;
     int result = sources != NULL
                      ? batch_columns_reset(out, schema->fields, schema->count)
@@ -290,7 +282,7 @@ int typed_append_conform(const struct append_job *job,
         const struct batch_view *view;
         size_t row = 0;
 
-        if (sources[i] == ABSENT_COLUMN) {
+        if (sources[i] == COLUMN_NONE) {
             result = put_nulls(&out->of[i], count);
             continue;
         }
@@ -304,7 +296,8 @@ int typed_append_conform(const struct append_job *job,
             result = retype_column(job, schema, i, view, &out->of[i], fault);
         }
         if (result == QRES_E_RANGE) {
-            (void)reject_value(schema, i, view, row, rows->first_row, fault);
+            (void)typed_append_reject(schema, i, view, row, rows->first_row,
+                                      fault);
         }
     }
     free(sources);

@@ -9,6 +9,9 @@
 #include "append_job.h"
 #include "batch_cast.h"
 #include "batch_schema.h"
+#include "column_union.h"
+
+#define WIDER_TYPES_MAX 4
 
 /* New rows. */
 struct typed_rows {
@@ -18,8 +21,24 @@ struct typed_rows {
     uint64_t first_row; /* for messages */
 };
 
-/* Compares names without case, surrounding spaces and a leading '#'. */
-bool typed_append_is_named(struct qres_cell name, const char *other);
+/* Adds the names of stored fields. Returns 0 or QRES_E_MEMORY, as the next. */
+int typed_append_index(struct column_union *names,
+                       const struct qres_field *fields, uint32_t count);
+/* Fills `places` [count] with the column of each new field, or COLUMN_NONE. */
+int typed_append_match(struct column_union *names,
+                       const struct qres_field *fields, uint32_t count,
+                       uint32_t *places);
+/* QRES_E_DATA if both have a unit, and not the same. */
+int typed_append_check_unit(const struct qres_field *stored,
+                            const struct qres_field *given,
+                            struct fault *fault);
+/* Lists the types that a column may widen to, narrowest first. */
+size_t typed_append_wider_types(const struct batch_type *type,
+                                struct batch_type wider[WIDER_TYPES_MAX]);
+/* Returns QRES_E_RANGE with a message about a value that does not fit. */
+int typed_append_reject(const struct batch_schema *schema, uint32_t column,
+                        const struct batch_view *view, size_t row,
+                        uint64_t first_row, struct fault *fault);
 
 /* The last schema of the job's file, with its categories; to be freed. */
 int typed_append_schema(const struct append_job *job,

@@ -62,6 +62,10 @@ static struct qres_cell skip_preamble(const struct qres_buffer *text,
     return rest;
 }
 
+static bool is_cell_named(struct qres_cell cell, const char *name) {
+    return column_names_match(cell, qres_cell_of(name), NAMES_IGNORE_PADDING);
+}
+
 /* Empty for null. */
 static struct qres_cell imported_cell(const struct csv_import *import,
                                       uint32_t column, size_t row) {
@@ -81,9 +85,9 @@ static uint32_t count_known_names(const struct csv_import *import,
 
         for (uint32_t k = 0; k < (in_order ? 1 : schema->count) && !is_known;
              k++) {
-            is_known = typed_append_is_named(
-                imported_cell(import, i, 0),
-                schema->fields[(i + k) % schema->count].name);
+            is_known =
+                is_cell_named(imported_cell(import, i, 0),
+                              schema->fields[(i + k) % schema->count].name);
         }
         known += is_known;
     }
@@ -102,7 +106,7 @@ static bool has_units_row(const struct csv_import *import) {
         for (uint32_t k = 0; k < import->schema.count && !is_unit; k++) {
             const char *unit = import->schema.fields[k].unit;
 
-            is_unit = unit != NULL && typed_append_is_named(cell, unit);
+            is_unit = unit != NULL && is_cell_named(cell, unit);
         }
         if (cell.size != 0 && !is_unit) {
             return false;
@@ -173,8 +177,8 @@ static void mark_null_texts(struct csv_import *import, uint32_t column) {
              field->missing != NULL && strcmp(field->name, name) == 0 &&
              row < import->rows.count;
              row++) {
-            if (typed_append_is_named(imported_cell(import, column, row),
-                                      field->missing)) {
+            if (is_cell_named(imported_cell(import, column, row),
+                              field->missing)) {
                 import->rows.columns.of[column].marks.data[row] = 0;
             }
         }
