@@ -9,7 +9,7 @@
 get_filename_component(doors ${CMAKE_CURRENT_LIST_DIR}/../include ABSOLUTE)
 set(files_objects)
 set(files_rooms) # what make waits for: it knows no objects of others
-foreach(room ${host_closure_watch} dataset)
+foreach(room ${host_closure_watch} dataset merge)
   set_target_properties(qres_host_${room} PROPERTIES
     C_VISIBILITY_PRESET hidden POSITION_INDEPENDENT_CODE ON)
   list(APPEND files_objects $<TARGET_OBJECTS:qres_host_${room}>)
@@ -64,7 +64,7 @@ install(TARGETS ${files_libraries} EXPORT qres
         LIBRARY COMPONENT library NAMELINK_COMPONENT development)
 install(FILES ${doors}/qres-files.h ${doors}/qres-sensors.h
               ${doors}/qres-schema.h ${doors}/qres-scan.h
-              ${doors}/qres_uplink.h
+              ${doors}/qres-merge.h ${doors}/qres_uplink.h
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 configure_file(${CMAKE_CURRENT_LIST_DIR}/qres-files.pc.in qres-files.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/qres-files.pc

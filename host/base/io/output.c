@@ -402,7 +402,6 @@ int output_keep(struct output *output, struct input *pipe, struct input *whole,
     size_t got = sizeof piece;
     int result = output_scratch(output, fault);
 
-    QRES_ASSERT(!pipe->can_seek);
     while (result == QRES_OK && got == sizeof piece) {
         result = input_read(pipe, piece, sizeof piece, &got, fault);
         if (result == QRES_OK) {

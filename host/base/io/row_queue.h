@@ -1,7 +1,7 @@
 /*
  * row_queue.h: a priority queue of rows by time, in bounded memory.
  *
- * Module: base/io. Rows beyond the budget go to a temporary file as sorted runs,
+ * Module: base/io. Rows over the budget go to a temporary file as sorted runs,
  * each of which needs a read buffer of 16 KiB. Rows that are added in order
  * cost constant time.
  */

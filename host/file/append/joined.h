@@ -87,6 +87,13 @@ int joined_follow(struct joined *joined, const struct source_format *source,
 int joined_add(struct joined *joined, const char *path,
                const struct input *given, struct fault *fault);
 /*
+ * The same for UTF-8 text with a known header row, which is copied. If `fault`
+ * has an error already, only records that the file is left out.
+ */
+int joined_add_text(struct joined *joined, const char *path,
+                    const struct input *text,
+                    const struct qres_head_choice *choice, struct fault *fault);
+/*
  * All files were looked at. `source` names a column for the path of each row's
  * file, NULL: none; QRES_E_ARG if it cannot.
  */

@@ -31,6 +31,11 @@ static const char *find_twin(const struct joined *joined,
     return NULL;
 }
 
+static int refuse_twin(const char *twin, struct fault *fault) {
+    return fault_set(fault, QRES_E_EXISTS, "duplicate input: same file as %s",
+                     twin);
+}
+
 /* A pipe is read once only: its bytes go to a file without a name. */
 static int copy_pipe(struct joined *joined, struct joined_part *part,
                      struct fault *fault) {
@@ -49,7 +54,9 @@ static int copy_pipe(struct joined *joined, struct joined_part *part,
         }
     }
     (void)recoded_from(&joined->in, part->converted_from);
-    input_close(&joined->in);
+    if (part->given == NULL) {
+        input_close(&joined->in);
+    }
     if (result == QRES_OK) {
         part->size = joined->copies.size - part->copy_offset;
         result = output_reread(&joined->copies, &joined->in, fault);
@@ -67,7 +74,10 @@ static int open_part(struct joined *joined, struct joined_part *part,
     if (part->given != NULL) {
         joined->in = *part->given;
         part->size = joined->in.size;
-        return QRES_OK;
+        twin = find_twin(joined, part);
+        return twin != NULL      ? refuse_twin(twin, fault)
+               : part->is_copied ? copy_pipe(joined, part, fault)
+                                 : QRES_OK;
     }
     result = joined_open_file(joined, part->path, fault);
     if (result != QRES_OK) {
@@ -79,8 +89,7 @@ static int open_part(struct joined *joined, struct joined_part *part,
     }
     twin = find_twin(joined, part);
     if (twin != NULL) {
-        return fault_set(fault, QRES_E_EXISTS,
-                         "duplicate input: same file as %s", twin);
+        return refuse_twin(twin, fault);
     }
     part->size = UINT64_MAX; /* that of the converted text is not known yet */
     return joined->in.can_seek ? QRES_OK : copy_pipe(joined, part, fault);
@@ -176,9 +185,8 @@ static int check_kind(struct joined *joined, struct joined_part *part,
     if (result != QRES_OK) {
     } else if (size >= QRES_MAGIC_SIZE &&
                qres_magic_check(start) != QRES_E_DATA) {
-        result = fault_set(
-            fault, QRES_E_DATA,
-            "input is already a .qres file; decompress it before joining");
+        result = fault_set(fault, QRES_E_DATA,
+                           "input is already a .qres file; use `qres merge`");
     } else if (source_detect(start, size) == SOURCE_NPY) {
         result = fault_set(fault, QRES_E_DATA,
                            "input is a NumPy array, but --join accepts only "
@@ -230,6 +238,30 @@ int joined_add(struct joined *joined, const char *path,
     result = look(joined, part, fault);
     part->fault = *fault;
     return result;
+}
+
+int joined_add_text(struct joined *joined, const char *path,
+                    const struct input *text,
+                    const struct qres_head_choice *choice,
+                    struct fault *fault) {
+    const struct qres_head_choice common = joined->table.choice;
+    struct joined_part *part = &joined->parts[joined->count++];
+    struct stat status;
+
+    *part =
+        (struct joined_part){.path = path, .given = text, .is_copied = true};
+    if (stat(path, &status) == 0) {
+        part->device = status.st_dev;
+        part->number = status.st_ino;
+    }
+    if (fault->result == QRES_OK) {
+        joined->table.choice = *choice;
+        (void)look(joined, part, fault);
+        joined->table.choice = common;
+    }
+    part->given = NULL;
+    part->fault = *fault;
+    return fault->result;
 }
 
 /* ---- all of them -------------------------------------------------------- */

@@ -191,6 +191,13 @@ bool selection_has_recorded_times(const struct printer *printer);
 int selection_find_format(struct printer *printer, struct table_groups *groups,
                           uint32_t column, bool skips_nulls,
                           struct fault *fault);
+/* Parses the value of --from or --to, unless it is NULL. */
+int selection_parse_bound(const char *option, const char *text,
+                          const char *format, struct qres_moment *moment,
+                          struct fault *fault);
+/* Negative if a row's time is before such a bound, and 0 if it is equal. */
+int selection_compare_time(const struct qres_moment *row,
+                           const struct qres_moment *bound);
 int selection_times(struct printer *printer, struct fault *fault);
 int selection_rows_by_time(struct printer *printer);
 /*

@@ -46,8 +46,9 @@ static bool read_bound(const char *format, const char *text,
              qres_moment_read("%H:%M", cell, moment)));
 }
 
-static int parse_bound(const char *option, const char *text, const char *format,
-                       struct qres_moment *moment, struct fault *fault) {
+int selection_parse_bound(const char *option, const char *text,
+                          const char *format, struct qres_moment *moment,
+                          struct fault *fault) {
     return text == NULL || read_bound(format, text, moment)
                ? QRES_OK
                : fault_set(fault, QRES_E_ARG,
@@ -175,10 +176,10 @@ static int add_filter(struct printer *printer, const struct time_key *key,
     struct time_filter *filter = &printer->filters[printer->filter_count++];
 
     RETURN_IF_ERROR(open_key_reader(printer, &filter->rows, key));
-    RETURN_IF_ERROR(parse_bound("--from", printer->job->from, key->format,
-                                &filter->from, fault));
-    return parse_bound("--to", printer->job->to, key->format, &filter->to,
-                       fault);
+    RETURN_IF_ERROR(selection_parse_bound("--from", printer->job->from,
+                                          key->format, &filter->from, fault));
+    return selection_parse_bound("--to", printer->job->to, key->format,
+                                 &filter->to, fault);
 }
 
 static void note_times(struct printer *printer,
@@ -324,8 +325,8 @@ int64_t selection_time_ns(const struct printer *printer, uint32_t index,
  * Below 0: the row is before the bound. A bound with a zone is an instant; one
  * without is what the clock of the row shows.
  */
-static int compare(const struct qres_moment *row,
-                   const struct qres_moment *bound) {
+int selection_compare_time(const struct qres_moment *row,
+                           const struct qres_moment *bound) {
     int64_t here = bound->has_zone ? qres_moment_utc(row) : row->clock_ns;
     int64_t there = bound->has_zone ? qres_moment_utc(bound) : bound->clock_ns;
 
@@ -336,8 +337,9 @@ static bool is_in_span(const struct print_job *job,
                        const struct time_filter *filter,
                        const struct qres_moment *first,
                        const struct qres_moment *last) {
-    return (job->from == NULL || compare(last, &filter->from) >= 0) &&
-           (job->to == NULL || compare(first, &filter->to) < 0);
+    return (job->from == NULL ||
+            selection_compare_time(last, &filter->from) >= 0) &&
+           (job->to == NULL || selection_compare_time(first, &filter->to) < 0);
 }
 
 static int read_group_times(struct printer *printer) {

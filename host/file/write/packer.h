@@ -28,6 +28,14 @@ struct pack_copy {
 typedef int pack_convert(void *converter, struct pack_counts *counts, void *out,
                          size_t size, size_t *got, struct fault *fault);
 
+/* What a text table keeps from the files that it is rewritten from. */
+struct pack_kept {
+    struct time_key time;         /* instead of the job's `time`; or zeroed */
+    const char *types;            /* letters of column_types.h; or NULL */
+    struct qres_cell fields_note; /* payload of that META chunk; or empty */
+    const double *bounds; /* [columns] to record; nothing is rounded again */
+};
+
 struct pack_job {
     struct input *in;
     const struct input *spooled; /* the pipe that `in` is a copy of; or NULL */
@@ -62,6 +70,7 @@ struct pack_job {
     struct pack_copy *copy; /* or NULL */
     pack_convert *convert;  /* or NULL */
     void *converter;
+    const struct pack_kept *kept; /* or NULL */
 };
 
 #define PACK_NO_RECORD UINT64_MAX

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "bound_table.h"
+#include "chunks.h"
 #include "column_types.h"
 #include "native_only.h"
 #include "number_guard.h"
@@ -91,6 +92,9 @@ static int describe_column(struct table_packer *table, uint32_t index,
     struct qres_table_column noted = group->column[index];
     int result = QRES_OK;
 
+    if (NATIVE_ONLY(table->job->kept != NULL)) {
+        noted.shape.bound = table->job->kept->bounds[index];
+    }
     if (table->bound.is_chosen) {
         result = bound_table_column(&table->bound, index, &group->column[index],
                                     group->rows, &column->front, &noted.shape);
@@ -249,6 +253,10 @@ static int put_note(struct table_packer *table, const uint8_t *note,
                     size_t size) {
     int result = packer_flush(&table->packer, table->fault);
 
+    /* Without a row group, the SCHEMA chunk is not written until the end. */
+    if (result == QRES_OK && table->counts->rows == 0) {
+        return chunk_put_meta(&table->packer.trailer, note, size);
+    }
     if (result == QRES_OK) {
         result = qres_encoder_meta(table->packer.encoder, note, size);
     }
@@ -290,6 +298,31 @@ static int store_types(struct table_packer *table, bool has_rows) {
     }
     qres_buffer_free(&note);
     free(types);
+    return result;
+}
+
+static int store_kept_notes(struct table_packer *table) {
+    const struct pack_kept *kept = table->job->kept;
+    uint8_t time[TIME_NOTE_SIZE];
+    struct qres_buffer note = {0};
+    int result;
+
+    if (kept->time.count != 0 || kept->time.format[0] != '\0') {
+        RETURN_IF_ERROR(
+            put_note(table, time, time_note_pack(&kept->time, time)));
+    }
+    if (kept->fields_note.size != 0) {
+        RETURN_IF_ERROR(
+            put_note(table, kept->fields_note.text, kept->fields_note.size));
+    }
+    if (kept->types == NULL) {
+        return QRES_OK;
+    }
+    result = column_types_pack(kept->types, &note, table->fault);
+    if (result == QRES_OK) {
+        result = put_note(table, note.data, note.size);
+    }
+    qres_buffer_free(&note);
     return result;
 }
 
@@ -350,7 +383,9 @@ static void begin_record(struct table_packer *table,
                given->format[0] == '\0') {
         schema_builder_resume(&table->schema, table->dialect, job->tail->file);
     }
-    table->schema.record.has_types |= NATIVE_ONLY(job->column_types != NULL);
+    table->schema.record.has_types |=
+        NATIVE_ONLY(job->column_types != NULL ||
+                    (job->kept != NULL && job->kept->types != NULL));
     table->schema.meanings.is_json |=
         job->rewrite != NULL && job->rewrite->kind == QRES_REWRITE_JSON;
     if (first != NULL) {
@@ -564,6 +599,10 @@ static int put_first(struct table_packer *table,
     }
     if (result == QRES_OK && NATIVE_ONLY(table->job->column_types != NULL)) {
         result = store_types(table, group != NULL);
+    }
+    if (result == QRES_OK && NATIVE_ONLY(table->job->kept != NULL)) {
+        given = table->job->kept->time;
+        result = store_kept_notes(table);
     }
     if (result == QRES_OK) {
         begin_record(table, names, &given, group);

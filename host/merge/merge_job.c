@@ -1,0 +1,533 @@
+/*
+ * merge_job.c: the settings, inputs, locks and commit of a merge.
+ *
+ * Module: merge; public header: qres-merge.h.
+ */
+#include <fcntl.h>
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "append_job.h"
+#include "chunks.h"
+#include "compress_job.h"
+#include "fold.h"
+#include "merge_state.h"
+#include "recorded_names.h"
+#include "typed_append.h"
+
+#define MERGE_SORT_SIZE     ((size_t)32 << 20)
+#define MERGE_SORT_SIZE_MIN ((size_t)1 << 16)
+
+/* ---- settings ----------------------------------------------------------- */
+
+static const char *find_request_problem(const struct merge_request *request) {
+    const struct qres_merge_plan *plan = &request->plan;
+    const struct qres_options *options = &request->options;
+    bool has_range = plan->start != NULL || plan->stop != NULL;
+
+    for (size_t i = 0; i < sizeof plan->later / sizeof *plan->later; i++) {
+        if (plan->later[i] != 0) {
+            return "plan: the reserved field 'later' must be 0";
+        }
+    }
+    if ((plan->replaces | plan->sorts | plan->removes_duplicates) > 1 ||
+        plan->range_action > QRES_RANGE_REPLACE) {
+        return "plan: flags must be 0 or 1, and range_action a value of enum "
+               "qres_range_action";
+    }
+    if (options->bytes != NULL || options->read != NULL) {
+        return "options: bytes and read must be NULL when merging";
+    }
+    if (plan->range_action == QRES_RANGE_NONE && has_range) {
+        return "--from and --to do not select rows here; specify whether to "
+               "delete or to replace that time range";
+    }
+    if (plan->range_action == QRES_RANGE_DELETE && !has_range) {
+        return "deleting requires a time range; specify --from, --to or both";
+    }
+    if (plan->range_action == QRES_RANGE_REPLACE && request->path_count < 2) {
+        return "replacing requires new rows; add the file that contains them";
+    }
+    return NULL;
+}
+
+static int match_requested_fields(const struct merge *merge, uint32_t *places) {
+    struct column_union names = {0};
+    int result = typed_append_index(&names, merge->first->fields,
+                                    (uint32_t)merge->first->info.field_count);
+
+    if (result == QRES_OK) {
+        result = typed_append_match(&names, merge->fields.fields,
+                                    merge->fields.count, places);
+    }
+    column_union_free(&names);
+    return result;
+}
+
+static int keep_new_fields(struct merge *merge) {
+    const struct merge_request *request = &merge->request;
+    struct batch_schema *added = &merge->fields;
+    uint32_t places[QRES_COLUMNS_MAX] = {0};
+    uint32_t count = 0;
+
+    if (request->field_count == 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(batch_schema_copy(added, request->fields, request->types,
+                                      request->field_count, NULL,
+                                      &merge->fault));
+    RETURN_IF_ERROR(match_requested_fields(merge, places));
+    for (uint32_t i = 0; i < added->count; i++) {
+        struct qres_field field = added->fields[i];
+
+        if (request->types == NULL && batch_is_time(field.kind) &&
+            field.zone == NULL) {
+            field.zone = "UTC"; /* as in an appender */
+        }
+        if (places[i] == COLUMN_NONE) {
+            added->fields[count] = field;
+            added->types[count++] = added->types[i];
+        }
+    }
+    added->count = count;
+    return QRES_OK;
+}
+
+static int configure_writer(struct merge *merge) {
+    const struct merge_request *request = &merge->request;
+    uint64_t budget = request->options.memory_max / 4;
+    uint16_t format = 0;
+
+    merge->rows.budget =
+        request->options.memory_max == 0 || budget > MERGE_SORT_SIZE
+            ? MERGE_SORT_SIZE
+        : budget < MERGE_SORT_SIZE_MIN ? MERGE_SORT_SIZE_MIN
+                                       : (size_t)budget;
+    RETURN_IF_ERROR(magic_read(&merge->first->qres, 0, &format, &merge->fault));
+    merge->threads = files_threads(merge->first);
+    merge->pack = (struct pack_job){
+        .out = &merge->out,
+        .progress = {request->options.progress, request->options.context},
+        .level = format == QRES_FORMAT_QUICK && !merge->first->is_converted
+                     ? QRES_LEVEL_QUICK
+                     : QRES_LEVEL_ARCHIVE,
+        .group = request->group_rows,
+        .crew = qres_threads_crew(merge->threads),
+        .format = QRES_FORMAT_NEWEST};
+    return request->plan.level == NULL
+               ? QRES_OK
+               : level_choose(request->plan.level, &merge->pack.level,
+                              &merge->fault);
+}
+
+/* ---- inputs ------------------------------------------------------------- */
+
+bool merge_is_stored(const char *path) {
+    uint8_t magic[INPUT_PEEK_MAX];
+    struct fault ignored = {0};
+    struct stat status;
+    struct input in;
+    size_t got = 0;
+
+    if (stat(path, &status) != 0) {
+        return !recorded_is_absent(path);
+    }
+    if (strcmp(path, "-") == 0 || !S_ISREG(status.st_mode) ||
+        input_open(&in, path, &ignored) != QRES_OK) {
+        return false;
+    }
+    (void)input_peek(&in, magic, &got, &ignored);
+    input_close(&in);
+    return got >= QRES_MAGIC_SIZE && qres_magic_check(magic) != QRES_E_DATA;
+}
+
+static bool names_input(const struct merge_input *input, const char *path,
+                        const struct stat *status) {
+    return strcmp(input->path, path) == 0 ||
+           (status->st_ino != 0 && input->status.st_ino == status->st_ino &&
+            input->status.st_dev == status->st_dev);
+}
+
+static int examine_merge_input(struct merge *merge, size_t index) {
+    struct merge_input *input = &merge->inputs[index];
+    const char *path = merge->request.paths[index];
+    bool is_standard = strcmp(path, "-") == 0;
+
+    merge->blamed = path;
+    *input =
+        (struct merge_input){.path = path, .is_stored = merge_is_stored(path)};
+    if (!is_standard && stat(path, &input->status) != 0 && !input->is_stored) {
+        return fault_system(&merge->fault, "cannot open");
+    }
+    if (!input->is_stored && !S_ISREG(input->status.st_mode)) {
+        return fault_set(&merge->fault, QRES_E_ARG, "%s",
+                         S_ISDIR(input->status.st_mode)
+                             ? "is a directory; list its files"
+                             : "a pipe or device cannot be read repeatedly; "
+                               "save the rows to a file first");
+    }
+    for (size_t i = 0; i < index; i++) {
+        if (names_input(&merge->inputs[i], path, &input->status)) {
+            return fault_set(&merge->fault, QRES_E_ARG,
+                             "same file as the input %.120s; list it only once",
+                             merge->inputs[i].path);
+        }
+    }
+    return QRES_OK;
+}
+
+/* Inputs are read several times, and only the target is locked. */
+static bool has_input_changed(struct merge_input *input) {
+    struct stat now = {0};
+
+    (void)stat(input->path, &now);
+    if (!input->was_opened) {
+        input->status = now;
+    }
+    input->was_opened = true;
+    return now.st_ino != input->status.st_ino ||
+           now.st_size != input->status.st_size ||
+           now.st_mtime != input->status.st_mtime;
+}
+
+int merge_open_input(struct merge *merge, size_t index,
+                     struct qres_file **file) {
+    struct merge_input *input = &merge->inputs[index];
+    struct qres_options options = merge->request.options;
+    struct fault *fault = &merge->fault;
+    const struct printer *printer;
+
+    merge->blamed = input->path;
+    if (index == 0 && merge->first != NULL) {
+        *file = files_share(merge->first);
+        return QRES_OK;
+    }
+    options.hints = input->is_stored ? NULL : options.hints;
+    options.notice = input->was_opened ? NULL : options.notice;
+    options.failure = NULL;
+    options.memory_max = 0; /* it limits the sort, not a row group */
+    *file = files_open(input->path, &options, fault);
+    RETURN_IF_ERROR(fault->result);
+    RETURN_IF_ERROR(files_know(*file, fault));
+    printer = &(*file)->printer;
+    if (has_input_changed(input)) {
+        return fault_set(fault, QRES_E_IO,
+                         "the file changed during the merge; retry when it is "
+                         "no longer being written");
+    }
+    if (printer->source.kind < SOURCE_CSV) {
+        return fault_set(fault, QRES_E_DATA,
+                         "contains an array, not a table; use `qres append`, "
+                         "or decompress and recompress it");
+    }
+    return printer->index.is_complete
+               ? QRES_OK
+               : fault_at(fault, QRES_E_END, printer->index.end,
+                          "truncated file: no further complete chunk");
+}
+
+/* Each SCHEMA chunk has the bounds of its own row groups. */
+static int read_schema_bounds(const struct qres_file *file,
+                              const struct qres_schema *schema,
+                              const uint32_t *places, double *bounds) {
+    for (uint32_t i = 0; i < file->info.field_count && i < schema->column_count;
+         i++) {
+        const struct qres_column *column = &schema->columns[i];
+        struct typed_storage storage = {0};
+        struct qres_shape shape = {0};
+
+        if (places[i] == COLUMN_NONE || column->note_size == 0) {
+            continue;
+        }
+        RETURN_IF_ERROR(
+            file->printer.source.kind == SOURCE_TYPED
+                ? typed_field_unpack(column, &storage, NULL, 0)
+                : qres_shape_unpack(&shape, column->note, column->note_size));
+        bounds[places[i]] =
+            fmax(bounds[places[i]], fmax(storage.bound, shape.bound));
+    }
+    return QRES_OK;
+}
+
+int merge_raise_bounds(struct merge *merge, const struct qres_file *file,
+                       const uint32_t *places, double *bounds) {
+    const struct group_index *index = &file->printer.index;
+    struct input in = file->qres;
+    struct file_reader reader;
+    struct file_chunk chunk;
+    int result;
+
+    input_seek(&in, 0);
+    result = file_reader_open(&reader, &in, &file->prior.prior, &merge->fault);
+    for (size_t i = 0; result == QRES_OK && i < index->places.count; i++) {
+        file_reader_seek(&reader, index->places.items[i].group.schema_offset);
+        result = file_reader_next(&reader, &chunk, &merge->fault);
+        if (result == QRES_OK) {
+            result = read_schema_bounds(file, &reader.schema, places, bounds);
+        }
+    }
+    file_reader_close(&reader);
+    return result;
+}
+
+/* ---- the target --------------------------------------------------------- */
+
+static int lock_merge_target(struct merge *merge) {
+    const char *path = merge->target;
+    struct fault *fault = &merge->fault;
+
+    if (merge->is_in_place) {
+        return fold_lock(path, &merge->tail, &merge->lock, fault);
+    }
+    RETURN_IF_ERROR(row_tail_claim(&merge->tail, path,
+                                   merge->request.plan.replaces != 0, fault));
+    /* fold_replace takes this lock itself if the log has rows. */
+    return merge->tail.rows.size == 0 && access(path, W_OK) == 0
+               ? append_lock(&merge->lock, path, fault)
+               : QRES_OK;
+}
+
+static int open_merge_target(struct merge *merge) {
+    const struct merge_request *request = &merge->request;
+    struct stat status = {0};
+
+    merge->blamed = merge->target;
+    (void)stat(merge->target, &status);
+    if (strcmp(merge->target, "-") == 0 ||
+        (status.st_mode != 0 && !S_ISREG(status.st_mode))) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "the output must be a regular file; specify its name");
+    }
+    for (size_t i = 0; i < request->path_count; i++) {
+        if (!names_input(&merge->inputs[i], merge->target, &status)) {
+            continue;
+        }
+        if (!merge->inputs[i].is_stored) {
+            return fault_set(&merge->fault, QRES_E_ARG,
+                             "only a .qres file can be rewritten in place; "
+                             "specify another output file");
+        }
+        merge->is_in_place = true;
+    }
+    RETURN_IF_ERROR(lock_merge_target(merge));
+    RETURN_IF_ERROR(
+        (request->open_output != NULL ? request->open_output : output_open)(
+            &merge->out, merge->target,
+            request->plan.output == NULL || request->plan.replaces != 0,
+            &merge->fault));
+    for (size_t i = 0; i < request->path_count; i++) {
+        const struct stat *input = &merge->inputs[i].status;
+
+        merge->result.input_size += (uint64_t)input->st_size;
+        if (!merge->is_in_place && input->st_mode != 0) {
+            permissions_limit(&merge->out.permissions, input);
+        }
+    }
+    return QRES_OK;
+}
+
+/* ---- the steps ---------------------------------------------------------- */
+
+static int write_merged(struct merge *merge) {
+    const char *problem = find_request_problem(&merge->request);
+    struct input flushed;
+
+    if (problem != NULL) {
+        return fault_set(&merge->fault, QRES_E_ARG, "%s", problem);
+    }
+    merge->inputs = calloc(merge->request.path_count, sizeof *merge->inputs);
+    if (merge->inputs == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 0; i < merge->request.path_count; i++) {
+        RETURN_IF_ERROR(examine_merge_input(merge, i));
+    }
+    RETURN_IF_ERROR(open_merge_target(merge));
+    RETURN_IF_ERROR(merge_open_input(merge, 0, &merge->first));
+    RETURN_IF_ERROR(keep_new_fields(merge));
+    if (merge->request.adds_columns_only && merge->request.path_count == 1 &&
+        merge->fields.count == 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(configure_writer(merge));
+    RETURN_IF_ERROR(merge->first->printer.source.kind == SOURCE_TYPED
+                        ? merge_typed_tables(merge)
+                        : merge_text_tables(merge));
+    merge->result.size = merge->out.size;
+    return output_reread(&merge->out, &flushed, &merge->fault);
+}
+
+static int report_merge_fault(const struct merge *merge,
+                              struct qres_error *error) {
+    const struct qres_file reporter = {
+        .options = merge->request.options,
+        .blamed = merge->fault.is_output ? merge->target : merge->blamed};
+
+    return files_fail_at(&reporter, &merge->fault, error);
+}
+
+int merge_notice(struct merge *merge, const char *format, ...) {
+    char text[400];
+    va_list arguments;
+    char *copy;
+
+    va_start(arguments, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    copy = strdup(text);
+    if (copy == NULL || ARRAY_PUSH(&merge->notices, copy) != QRES_OK) {
+        free(copy);
+        return QRES_E_MEMORY;
+    }
+    return QRES_OK;
+}
+
+int merge_open(struct merge **merge, const struct merge_request *request,
+               struct qres_error *error) {
+    struct merge *made = calloc(1, sizeof *made);
+    struct files_locale locale;
+    int result;
+
+    QRES_ASSERT(request->path_count != 0);
+    if (made == NULL) {
+        (void)files_fail_early(&request->options, error);
+        return QRES_E_MEMORY;
+    }
+    made->request = *request;
+    made->target =
+        request->plan.output != NULL ? request->plan.output : request->paths[0];
+    made->blamed = made->target;
+    made->tail.fd = -1;
+    made->lock = -1;
+    made->out.fd = -1;
+    files_enter(&locale);
+    (void)fault_code(&made->fault, write_merged(made));
+    files_leave(&locale);
+    result = report_merge_fault(made, error);
+    if (result != QRES_OK) {
+        merge_close(made);
+        return result;
+    }
+    *merge = made;
+    return QRES_OK;
+}
+
+const char *merge_copy_path(const struct merge *merge) {
+    return merge_has_result(merge) ? merge->out.temporary : NULL;
+}
+
+const struct qres_merged *merge_result(const struct merge *merge) {
+    return &merge->result;
+}
+
+static int commit_merged(struct merge *merge) {
+    /* An append that changes a type replaces the copy by another file. */
+    if (merge->request.adds_columns_only) {
+        int copy = open(merge->out.temporary, O_RDWR | O_CLOEXEC);
+
+        if (copy < 0) {
+            return fault_system(&merge->fault, "cannot open the new file");
+        }
+        (void)close(merge->out.fd);
+        merge->out.fd = copy;
+    }
+    return merge->is_in_place
+               ? output_commit(&merge->out, &merge->fault)
+               : fold_replace(&merge->out, &merge->tail, &merge->fault);
+}
+
+int merge_commit(struct merge *merge, struct qres_error *error) {
+    const struct qres_file reporter = {.options = merge->request.options,
+                                       .name = strdup(merge->target)};
+    struct files_locale locale;
+    int result = reporter.name != NULL ? QRES_OK : fault_memory(&merge->fault);
+
+    merge->blamed = merge->target;
+    files_enter(&locale);
+    if (result == QRES_OK && merge_has_result(merge)) {
+        result = commit_merged(merge);
+        for (size_t i = 0; result == QRES_OK && i < merge->notices.count; i++) {
+            files_notice(&reporter, merge->notices.items[i]);
+        }
+    }
+    files_leave(&locale);
+    free(reporter.name);
+    return report_merge_fault(merge, error);
+}
+
+void merge_close(struct merge *merge) {
+    if (merge == NULL) {
+        return;
+    }
+    row_queue_free(&merge->rows);
+    qres_threads_close(merge->threads);
+    qres_file_close(merge->first);
+    output_close(&merge->out);
+    if (merge->lock >= 0) {
+        (void)close(merge->lock);
+    }
+    row_tail_close(&merge->tail);
+    string_array_free(&merge->notices);
+    batch_schema_free(&merge->fields);
+    free(merge->inputs);
+    free(merge);
+}
+
+/* ---- public functions --------------------------------------------------- */
+
+static int merge_and_commit(struct merge_request *request,
+                            const struct qres_options *options,
+                            struct qres_merged *merged,
+                            struct qres_error *error) {
+    struct merge *merge = NULL;
+    struct fault fault = {0};
+    int result;
+
+    if (request->path_count == 0) {
+        (void)fault_set(&fault, QRES_E_ARG, "no input; specify a path");
+        return files_fail("merge", &fault, error);
+    }
+    if (options != NULL) {
+        request->options = *options;
+    }
+    RETURN_IF_ERROR(merge_open(&merge, request, error));
+    result = merge_commit(merge, error);
+    if (result == QRES_OK && merged != NULL) {
+        *merged = merge->result;
+    }
+    merge_close(merge);
+    return result;
+}
+
+int qres_merge(const char *const *paths, const struct qres_merge_plan *plan,
+               const struct qres_options *options, struct qres_merged *merged,
+               struct qres_error *error) {
+    struct merge_request request = {.paths = paths};
+
+    while (paths != NULL && paths[request.path_count] != NULL) {
+        request.path_count++;
+    }
+    if (plan != NULL) {
+        request.plan = *plan;
+    }
+    return merge_and_commit(&request, options, merged, error);
+}
+
+int qres_add_columns(const char *path, const struct qres_field *fields,
+                     const struct qres_logical *types, uint64_t count,
+                     const struct qres_options *options,
+                     struct qres_error *error) {
+    struct merge_request request = {.paths = &path,
+                                    .path_count = path != NULL,
+                                    .adds_columns_only = true,
+                                    .fields = fields,
+                                    .types = types,
+                                    .field_count = count};
+
+    return merge_and_commit(&request, options, NULL, error);
+}

@@ -1,0 +1,283 @@
+/*
+ * merge_rows.c: deletes a time range, removes duplicates and sorts.
+ *
+ * Module: merge. Every step that needs all rows is an external sort. Sorting by
+ * time and checksum brings duplicates together, wherever they are in the input.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "merge_state.h"
+#include "name_table.h"
+#include "qres/hash.h"
+
+#define MERGE_PROGRESS_ROWS 65536
+
+struct row_selector {
+    struct merge *merge;
+    const struct qres_merge_plan *plan;
+    bool has_range;
+    struct qres_moment start;
+    struct qres_moment stop;
+    struct row_queue candidates;
+    struct row_queue duplicates; /* by their `number` */
+    int64_t number;              /* rows so far that were not deleted */
+    struct queued_row last;
+    uint64_t timeless_rows;
+    uint64_t outside_rows; /* new, but not in the range that they replace */
+};
+
+/* ---- time ranges -------------------------------------------------------- */
+
+int merge_check_times(const struct time_columns *times, struct fault *fault) {
+    if (times->key.count == 0) {
+        return fault_set(fault, QRES_E_ARG,
+                         "sorting and time ranges require a timestamp column, "
+                         "but none was found; specify --time and "
+                         "--time-format");
+    }
+    if (times->other.count != 0) {
+        return fault_set(fault, QRES_E_ARG,
+                         "the timestamps match both '%s' and '%s'; specify "
+                         "--time-format",
+                         times->key.format, times->other.format);
+    }
+    if (qres_moment_parts(times->key.format) == QRES_MOMENT_CLOCK &&
+        !times->is_given) {
+        return fault_set(fault, QRES_E_ARG,
+                         "the timestamps have no date, so different days would "
+                         "be mixed; to accept that, specify --time");
+    }
+    return QRES_OK;
+}
+
+static int parse_merge_range(struct row_selector *selector,
+                             const char *format) {
+    const struct qres_merge_plan *plan = selector->plan;
+    struct fault *fault = &selector->merge->fault;
+
+    selector->has_range = plan->start != NULL || plan->stop != NULL;
+    RETURN_IF_ERROR(selection_parse_bound("--from", plan->start, format,
+                                          &selector->start, fault));
+    RETURN_IF_ERROR(selection_parse_bound("--to", plan->stop, format,
+                                          &selector->stop, fault));
+    if (plan->start != NULL && plan->stop != NULL &&
+        selector->start.has_zone == selector->stop.has_zone &&
+        selection_compare_time(&selector->start, &selector->stop) >= 0) {
+        return fault_set(fault, QRES_E_ARG,
+                         "the time range is empty; --to is exclusive and must "
+                         "be later than --from");
+    }
+    return QRES_OK;
+}
+
+static bool has_sort_key(const struct merge_row *row) {
+    return row->has_time && row->key != QRES_MOMENT_FAR &&
+           row->key != -QRES_MOMENT_FAR;
+}
+
+static int extend_input_span(void *visitor, const struct merge_row *row) {
+    const struct row_selector *selector = visitor;
+    struct merge_input *input = &selector->merge->inputs[row->input];
+
+    if (!has_sort_key(row)) {
+        return QRES_OK;
+    }
+    if (!input->has_span || row->key < input->first_key) {
+        input->first_key = row->key;
+    }
+    if (!input->has_span || row->key > input->last_key) {
+        input->last_key = row->key;
+    }
+    input->has_span = true;
+    return QRES_OK;
+}
+
+static bool is_in_merge_range(const struct row_selector *selector,
+                              const struct merge_row *row) {
+    const struct merge *merge = selector->merge;
+
+    if (selector->has_range) {
+        return (selector->plan->start == NULL ||
+                selection_compare_time(&row->moment, &selector->start) >= 0) &&
+               (selector->plan->stop == NULL ||
+                selection_compare_time(&row->moment, &selector->stop) < 0);
+    }
+    for (size_t i = 1; i < merge->request.path_count; i++) {
+        const struct merge_input *input = &merge->inputs[i];
+
+        if (input->has_span && row->key >= input->first_key &&
+            row->key <= input->last_key) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_row_deleted(const struct row_selector *selector,
+                           const struct merge_row *row) {
+    uint64_t action = selector->plan->range_action;
+
+    return has_sort_key(row) &&
+           (action == QRES_RANGE_DELETE ||
+            (action == QRES_RANGE_REPLACE && row->input == 0)) &&
+           is_in_merge_range(selector, row);
+}
+
+/* ---- duplicates --------------------------------------------------------- */
+
+/* The queue numbers the rows as they arrive, so malformed ones go in too. */
+static int queue_candidate(void *visitor, const struct merge_row *row) {
+    struct row_selector *selector = visitor;
+    const struct queued_row queued = {
+        .time_ns = row->has_time ? row->key : 0,
+        .rank = qres_crc32c(0, row->bytes.text, row->bytes.size),
+        .origin = row->is_malformed,
+        .size = (uint32_t)row->bytes.size};
+
+    return is_row_deleted(selector, row)
+               ? QRES_OK
+               : row_queue_add(&selector->candidates, queued, row->bytes.text,
+                               &selector->merge->fault);
+}
+
+/* `seen` has the distinct rows with the same time and checksum. */
+static int note_if_duplicate(struct row_selector *selector,
+                             struct name_table *seen,
+                             const struct queued_row *row,
+                             const uint8_t *bytes) {
+    const struct queued_row number = {.time_ns = (int64_t)row->arrival};
+    uint32_t count = seen->count;
+
+    if (name_table_add(seen, (struct qres_cell){bytes, row->size}) ==
+        NAME_NONE) {
+        return QRES_E_MEMORY;
+    }
+    return seen->count != count ? QRES_OK
+                                : row_queue_add(&selector->duplicates, number,
+                                                bytes, &selector->merge->fault);
+}
+
+static int list_duplicates(struct row_selector *selector) {
+    struct row_queue *queue = &selector->candidates;
+    struct merge *merge = selector->merge;
+    struct queued_row previous = {0};
+    struct name_table seen = {0};
+    const struct queued_row *row;
+    const uint8_t *bytes = NULL;
+    uint64_t done = 0;
+    int result = QRES_OK;
+
+    while (result == QRES_OK && (row = row_queue_peek(queue, &bytes)) != NULL) {
+        if (row->time_ns != previous.time_ns || row->rank != previous.rank) {
+            name_table_free(&seen);
+        }
+        previous = *row;
+        if (row->origin == 0) {
+            result = note_if_duplicate(selector, &seen, row, bytes);
+        }
+        if (result == QRES_OK) {
+            result = row_queue_pop(queue, &merge->fault);
+        }
+        if (result == QRES_OK && ++done % MERGE_PROGRESS_ROWS == 0) {
+            result = progress_tell(&merge->pack.progress, done, queue->arrivals,
+                                   &merge->fault);
+        }
+    }
+    name_table_free(&seen);
+    row_queue_free(queue);
+    return result;
+}
+
+/* ---- the result --------------------------------------------------------- */
+
+static int queue_result_row(void *visitor, const struct merge_row *row) {
+    struct row_selector *selector = visitor;
+    struct merge *merge = selector->merge;
+    bool replaces = selector->plan->range_action == QRES_RANGE_REPLACE;
+    struct queued_row queued = {.size = (uint32_t)row->bytes.size};
+    const uint8_t *unused;
+    const struct queued_row *duplicate =
+        row_queue_peek(&selector->duplicates, &unused);
+    int64_t number = selector->number;
+
+    if (is_row_deleted(selector, row)) {
+        merge->result.deleted_rows++;
+        return QRES_OK;
+    }
+    selector->number++;
+    if (duplicate != NULL && duplicate->time_ns == number) {
+        merge->result.duplicate_rows++;
+        return row_queue_pop(&selector->duplicates, &merge->fault);
+    }
+    selector->timeless_rows += !has_sort_key(row);
+    selector->outside_rows += replaces && selector->has_range &&
+                              row->input != 0 && row->has_time &&
+                              !is_in_merge_range(selector, row);
+    if (replaces || selector->plan->sorts != 0) {
+        queued.time_ns = has_sort_key(row) ? row->key : INT64_MAX;
+        merge->is_reordered |= queued.time_ns < selector->last.time_ns;
+        selector->last = queued;
+    }
+    merge->result.row_count++;
+    return row_queue_add(&merge->rows, queued, row->bytes.text, &merge->fault);
+}
+
+static int report_selection(const struct row_selector *selector) {
+    struct merge *merge = selector->merge;
+    uint64_t timeless = selector->timeless_rows;
+    uint64_t outside = selector->outside_rows;
+
+    if (timeless != 0 && merge_needs_times(merge)) {
+        RETURN_IF_ERROR(merge_notice(
+            merge, "kept %" PRIu64 " row%s without a valid timestamp%s",
+            timeless, timeless == 1 ? "" : "s",
+            selector->last.time_ns != INT64_MIN ? " at the end" : ""));
+    }
+    return outside == 0 ? QRES_OK
+                        : merge_notice(merge,
+                                       "added %" PRIu64 " row%s outside the "
+                                       "replaced time range",
+                                       outside, outside == 1 ? "" : "s");
+}
+
+static int run_selection(struct row_selector *selector,
+                         const struct merge_source *source) {
+    struct merge *merge = selector->merge;
+    uint64_t row_count = 0;
+
+    for (size_t i = 0; i < merge->request.path_count; i++) {
+        row_count += merge->inputs[i].row_count;
+    }
+    if (merge_needs_times(merge) && row_count != 0) {
+        RETURN_IF_ERROR(merge_check_times(source->times, &merge->fault));
+        RETURN_IF_ERROR(parse_merge_range(selector, source->times->key.format));
+    }
+    if (selector->plan->range_action == QRES_RANGE_REPLACE &&
+        !selector->has_range) {
+        RETURN_IF_ERROR(
+            source->walk(source->context, 1, extend_input_span, selector));
+    }
+    if (selector->plan->removes_duplicates != 0) {
+        RETURN_IF_ERROR(
+            source->walk(source->context, 0, queue_candidate, selector));
+        RETURN_IF_ERROR(list_duplicates(selector));
+    }
+    RETURN_IF_ERROR(
+        source->walk(source->context, 0, queue_result_row, selector));
+    return report_selection(selector);
+}
+
+int merge_select_rows(struct merge *merge, const struct merge_source *source) {
+    struct row_selector selector = {
+        .merge = merge,
+        .plan = &merge->request.plan,
+        .candidates = {.budget = merge->rows.budget},
+        .duplicates = {.budget = merge->rows.budget / 4},
+        .last = {.time_ns = INT64_MIN}};
+    int result = run_selection(&selector, source);
+
+    row_queue_free(&selector.candidates);
+    row_queue_free(&selector.duplicates);
+    return result;
+}

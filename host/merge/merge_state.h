@@ -1,0 +1,149 @@
+/*
+ * merge_state.h: what the steps of a merge share.
+ *
+ * Module: merge. merge_text.c and merge_typed.c each present the rows of all
+ * inputs in common columns, and write the result. Between the two,
+ * merge_rows.c selects and orders the rows as opaque bytes.
+ */
+#ifndef QRES_MERGE_STATE_H
+#define QRES_MERGE_STATE_H
+
+#include "files_door.h"
+#include "merge_job.h"
+#include "row_queue.h"
+#include "row_tail.h"
+
+struct merge_input {
+    const char *path;
+    struct stat status; /* zeroed if it has only a write-ahead log */
+    bool is_stored;     /* a .qres file */
+    bool was_opened;
+    uint64_t row_count;
+    bool has_span; /* it replaces the rows from first_key to last_key */
+    int64_t first_key;
+    int64_t last_key;
+};
+
+struct merge {
+    struct merge_request request;
+    struct merge_input *inputs; /* [request.path_count] */
+    struct qres_file *first;
+    struct batch_schema fields; /* of the request, which `first` lacks */
+    const char *target;
+    const char *blamed; /* the file that an error is about */
+    struct fault fault;
+    struct string_array notices;
+    struct row_tail tail; /* of the target; excludes appenders and recorders */
+    int lock;             /* excludes `qres append` */
+    bool is_in_place;     /* the target is an input */
+    struct output out;
+    struct qres_threads *threads;
+    struct pack_job pack;  /* output, level, threads and progress */
+    struct row_queue rows; /* see merge_select_rows */
+    bool is_reordered;
+    struct qres_merged result;
+};
+
+/* ---- merge_job.c -------------------------------------------------------- */
+
+/* Opens an intact table, and blames it for errors. Close *file in any case. */
+int merge_open_input(struct merge *merge, size_t index,
+                     struct qres_file **file);
+/* Raises bounds[places[i]] to the error bound of each field i of the file. */
+int merge_raise_bounds(struct merge *merge, const struct qres_file *file,
+                       const uint32_t *places, double *bounds);
+/* Keeps a warning until the commit. Returns 0 or QRES_E_MEMORY. */
+int merge_notice(struct merge *merge, const char *format, ...)
+    PRINTF_LIKE(2, 3);
+
+static inline bool merge_has_result(const struct merge *merge) {
+    return !merge->request.adds_columns_only ||
+           merge->result.added_columns != 0;
+}
+
+static inline bool merge_needs_times(const struct merge *merge) {
+    return merge->request.plan.sorts != 0 ||
+           merge->request.plan.range_action != QRES_RANGE_NONE;
+}
+
+static inline bool merge_edits_rows(const struct merge *merge) {
+    return merge_needs_times(merge) ||
+           merge->request.plan.removes_duplicates != 0;
+}
+
+/* ---- merge_rows.c ------------------------------------------------------- */
+
+struct merge_row {
+    struct qres_cell bytes; /* equal for duplicates */
+    size_t input;
+    bool is_malformed;
+    bool has_time;
+    struct qres_moment moment;
+    int64_t key; /* orders instants; +-QRES_MOMENT_FAR if it cannot */
+};
+
+typedef int merge_visit(void *visitor, const struct merge_row *row);
+
+struct merge_source {
+    /* Visits the rows of the inputs from `first_input` on. */
+    int (*walk)(void *context, size_t first_input, merge_visit *visit,
+                void *visitor);
+    void *context;
+    const struct time_columns *times; /* if merge_needs_times */
+};
+
+/* Refuses doubtful timestamps, which would delete or shuffle rows for good. */
+int merge_check_times(const struct time_columns *times, struct fault *fault);
+/* Fills merge->rows with the rows of the result, and counts them. */
+int merge_select_rows(struct merge *merge, const struct merge_source *source);
+
+/* ---- merge_lines.c ------------------------------------------------------ */
+
+/* Receives the stored text of a row, with its line ending. */
+typedef int merge_take_line(void *context, uint32_t row, struct qres_cell line,
+                            bool is_malformed);
+/* Decodes the row group that was read last. */
+int merge_read_lines(const struct table_groups *groups, merge_take_line *take,
+                     void *context);
+
+/* Malformed rows that bypass a join, queued by the number of the next row. */
+struct merge_bypass {
+    struct row_queue rows;
+    uint64_t next_row; /* well-formed rows so far */
+    uint32_t input;
+};
+
+/* The lines above the rows of the text that a known file restores. */
+struct qres_head_choice merge_head_of(const struct qres_file *file);
+/* Writes that text to a scratch file, which is to be closed in any case. */
+int merge_restore_text(const struct qres_file *file, struct output *scratch,
+                       struct fault *fault);
+/* Adds that text to a join. `bypass` may be NULL. */
+int merge_join_file(struct joined *joined, const char *path,
+                    const struct qres_file *file, struct merge_bypass *bypass,
+                    struct fault *fault);
+
+/* ---- merge_stage.c ------------------------------------------------------ */
+
+/* The rows of all inputs as one text table. */
+struct merge_stage {
+    struct output scratch;
+    struct input table; /* the scratch file, or the only input */
+    struct merge_bypass bypass;
+    bool is_joined; /* otherwise it has the format of the first input */
+};
+
+/* Sets the row counts of the inputs. Close the stage in any case. */
+int merge_stage_open(struct merge_stage *stage, struct merge *merge);
+void merge_stage_close(struct merge_stage *stage);
+/* Text that is split into rows again must have as many as before. */
+int merge_check_row_count(struct merge *merge, uint64_t written,
+                          uint64_t expected);
+
+/* ---- merge_text.c and merge_typed.c ------------------------------------- */
+
+/* Both write merge->out, unless merge_has_result turns out to be false. */
+int merge_text_tables(struct merge *merge);
+int merge_typed_tables(struct merge *merge);
+
+#endif

@@ -1,0 +1,105 @@
+/*
+ * qres-merge.h: rewrites tables: merge, repack, sort, delete and add columns.
+ *
+ * Module: file (host/merge); link libqres-files. Spec: none; see
+ * docs/guides/append-and-join.md. The conventions and general error codes of
+ * qres-files.h apply.
+ */
+#ifndef QRES_MERGE_H
+#define QRES_MERGE_H
+
+#include "qres-schema.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+#ifdef __GNUC__
+#pragma GCC visibility push(default)
+#endif
+
+/* What a merge does with a time range. */
+enum qres_range_action {
+    QRES_RANGE_NONE,
+    QRES_RANGE_DELETE, /* delete its rows; requires `start` or `stop` */
+    /*
+     * Delete its rows from the first input only, and sort. Without `start` and
+     * `stop`, each further input replaces the range of its own timestamps.
+     */
+    QRES_RANGE_REPLACE
+};
+
+/* Settings for qres_merge. Zeroed: keep all rows in their order. */
+struct qres_merge_plan {
+    const char *output; /* NULL: rewrite the first input */
+    uint64_t replaces;  /* 1: `output` may exist */
+    /* As in qres_plan. NULL: "archive", or "quick" if the first input is. */
+    const char *level;
+    uint64_t sorts;              /* 1: stable sort by timestamp, nulls last */
+    uint64_t removes_duplicates; /* 1: keep the first of identical rows */
+    uint64_t range_action;       /* enum qres_range_action */
+    const char *start;           /* as in qres_selection */
+    const char *stop;
+    uint64_t later[8]; /* reserved */
+};
+
+/* The result of qres_merge. */
+struct qres_merged {
+    uint64_t row_count; /* written, including malformed rows */
+    uint64_t column_count;
+    uint64_t added_columns; /* that the first input lacks */
+    uint64_t deleted_rows;  /* by the time range */
+    uint64_t duplicate_rows;
+    uint64_t input_size; /* bytes of all inputs */
+    uint64_t size;       /* output bytes */
+    /* 1: the output restores the same text as the only input. */
+    uint64_t keeps_text;
+    uint64_t later[4]; /* reserved */
+};
+
+/*
+ * Writes the rows of several tables to one .qres file, like `qres merge`.
+ * Columns are matched by name. The first input determines the metadata, and
+ * whether the result is a text table or a typed table. No value is rounded.
+ *
+ *   paths    in   NULL-terminated: .qres files and text tables
+ *   plan     in   NULL: defaults
+ *   options  in   NULL: defaults; `bytes` and `read` must be NULL. `hints`
+ *                 apply to text inputs. Sorting uses temporary files beyond
+ *                 32 MiB or a quarter of `memory_max`.
+ *   merged   out  may be NULL
+ *
+ * After an error or a crash, the output has its old or its new content. A file
+ * that is rewritten is locked against appends, and keeps the rows of its
+ * write-ahead log.
+ *
+ * Returns 0, QRES_E_EXISTS if `output` exists and `replaces` is 0, QRES_E_IO if
+ * another writer has the file open, or QRES_E_DATA or QRES_E_RANGE if an input
+ * does not fit the table.
+ */
+int qres_merge(const char *const *paths, const struct qres_merge_plan *plan,
+               const struct qres_options *options, struct qres_merged *merged,
+               struct qres_error *error);
+
+/*
+ * Adds the fields that a .qres file lacks as its last columns, which are null
+ * in the stored rows. Rewrites the file as qres_merge does, unless it has all
+ * the fields. Call it before qres_appender_open, with the fields of the plan.
+ *
+ *   fields  in  [count]
+ *   types   in  [count] as for qres_appender_logical; or NULL
+ *
+ * Returns 0 or an error of qres_merge.
+ */
+int qres_add_columns(const char *path, const struct qres_field *fields,
+                     const struct qres_logical *types, uint64_t count,
+                     const struct qres_options *options,
+                     struct qres_error *error);
+
+#ifdef __GNUC__
+#pragma GCC visibility pop
+#endif
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,72 @@
+/*
+ * test_host_merge.c: merges and new columns through the C interface.
+ *
+ * Tests: qres-merge.h. tests/daemon/test_merge.py covers text tables.
+ */
+#include "made_table.h"
+
+#include "qres-merge.h"
+
+static const struct qres_field fields[] = {{.name = "t", .kind = QRES_TIME_US},
+                                           {.name = "s", .kind = QRES_TEXT}};
+static const char *const paths[] = {path, NULL};
+
+/* The row stays in the write-ahead log, unless it creates the file. */
+static void log_row(int64_t second, uint64_t field_count) {
+    const int64_t time_us = second * 1000000;
+    const int64_t offsets[] = {0, 2};
+    const struct qres_cells cells[] = {{.values = &time_us},
+                                       {.values = "on", .offsets = offsets}};
+    struct qres_appender *appender = open_as(QRES_APPEND, fields, field_count);
+
+    assert_int_equal(qres_appender_push(appender, cells, 1, NULL), QRES_OK);
+    assert_int_equal(qres_appender_sync(appender, NULL), QRES_OK);
+    assert_int_equal(qres_merge(paths, NULL, NULL, NULL, NULL), QRES_E_IO);
+    qres_appender_close(appender);
+}
+
+static void logged_rows_get_new_columns_and_are_sorted(void **state) {
+    const struct qres_merge_plan plan = {.sorts = 1, .removes_duplicates = 1};
+    struct qres_merged merged;
+
+    (void)make_path(state);
+    log_row(3, 1);
+    log_row(1, 1);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_true(is_there(tail));
+        assert_int_equal(qres_add_columns(path, fields, NULL, 2, NULL, NULL),
+                         QRES_OK);
+        log_row(2, 2);
+    }
+    assert_int_equal(qres_merge(paths, &plan, NULL, &merged, NULL), QRES_OK);
+    assert_int_equal(merged.duplicate_rows, 1);
+    assert_false(is_there(tail));
+    expect("t,s\n1970-01-01T00:00:01Z,\n1970-01-01T00:00:02Z,on\n"
+           "1970-01-01T00:00:03Z,\n");
+    (void)remove_path(state);
+}
+
+static void invalid_arguments_are_refused(void **state) {
+    static const struct qres_merge_plan plans[] = {
+        {.sorts = 2}, {.range_action = 3}, {.later = {1}}, {.level = "zip"}};
+    const struct qres_field unnamed = {0};
+
+    (void)make_path(state);
+    log_row(1, 1);
+    for (size_t i = 0; i < sizeof plans / sizeof *plans; i++) {
+        assert_int_equal(qres_merge(paths, &plans[i], NULL, NULL, NULL),
+                         QRES_E_ARG);
+    }
+    assert_int_equal(qres_merge(paths + 1, NULL, NULL, NULL, NULL), QRES_E_ARG);
+    assert_int_equal(qres_add_columns(path, &unnamed, NULL, 1, NULL, NULL),
+                     QRES_E_ARG);
+    (void)remove_path(state);
+}
+
+int main(void) {
+    static struct rows rows;
+
+    ROWS_TEST(&rows, logged_rows_get_new_columns_and_are_sorted);
+    ROWS_TEST(&rows, invalid_arguments_are_refused);
+    return rows_run("host_merge", &rows);
+}
