@@ -51,8 +51,28 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "table may be in a different order, and some may be missing.\n"
          "Only the end of FILE is modified, so existing rows survive a crash. "
          "If FILE is truncated, the data after its last intact row group is "
-         "discarded first.",
+         "discarded first. With --add-columns, a new column causes an atomic "
+         "rewrite of FILE.",
          2, 2, "qres append weather.qres day2.csv\n"},
+    [COMMAND_MERGE] =
+        {"merge", "FILE [IN...]", "merge, repack, sort or correct tables",
+         "Rewrites FILE with its own rows, followed by those of each IN. "
+         "Inputs are .qres files or text tables. Columns are matched by name, "
+         "and new ones are added. Without IN, repacks a file that has grown by "
+         "appends.\n"
+         "After an error or a crash, the file has either its old or its new "
+         "content. No value is rounded. A message reports if decompress will "
+         "no longer restore the original text. Rows that do not fit into "
+         "memory are kept in TMPDIR.",
+         1, SIZE_MAX,
+         "# Repack in place\n"
+         "qres merge weather.qres\n"
+         "# Combine overlapping files in a new one\n"
+         "qres merge weather.qres day2.csv --sort --unique -o all.qres\n"
+         "# Replace the period that a corrected file covers\n"
+         "qres merge weather.qres day2.csv --replace\n"
+         "qres merge weather.qres --delete --from 2016-02-01 --to "
+         "2016-02-02\n"},
     [COMMAND_INFO] =
         {"info", "FILE...", "show the schema and size of .qres files",
          "Shows the number of rows, the timestamp column and the position of "
@@ -448,17 +468,18 @@ const char manual_tail[] =
     ".BR qresd (8)\n";
 
 command_run *const command_runs[COMMAND_COUNT] = {
-    [COMMAND_COMPRESS] = run_compress,   [COMMAND_DECOMPRESS] = run_decompress,
-    [COMMAND_APPEND] = run_append,       [COMMAND_INFO] = run_info,
-    [COMMAND_VERIFY] = run_verify,       [COMMAND_CAT] = run_cat,
-    [COMMAND_BENCH] = run_bench,         [COMMAND_PACKETS] = run_packets,
-    [COMMAND_TRAIN] = run_train,         [COMMAND_NEURON] = run_neuron,
-    [COMMAND_GENE] = run_gene,           [COMMAND_STREAM] = run_stream,
-    [COMMAND_WATCH] = run_watch,         [COMMAND_QUERY] = run_query,
-    [COMMAND_FORECAST] = run_forecast,   [COMMAND_NODE] = run_node,
-    [COMMAND_BACKUP] = run_backup,       [COMMAND_RESTORE] = run_restore,
-    [COMMAND_SWARM] = run_swarm,         [COMMAND_CERT] = run_cert,
-    [COMMAND_PROOF] = run_proof,         [COMMAND_PRIVACY] = run_privacy,
-    [COMMAND_HELP] = run_help,           [COMMAND_UPLINK] = run_uplink,
-    [COMMAND_ANOMALIES] = run_anomalies, [COMMAND_CHECK] = run_check,
+    [COMMAND_COMPRESS] = run_compress, [COMMAND_DECOMPRESS] = run_decompress,
+    [COMMAND_APPEND] = run_append,     [COMMAND_MERGE] = run_merge,
+    [COMMAND_INFO] = run_info,         [COMMAND_VERIFY] = run_verify,
+    [COMMAND_CAT] = run_cat,           [COMMAND_BENCH] = run_bench,
+    [COMMAND_PACKETS] = run_packets,   [COMMAND_TRAIN] = run_train,
+    [COMMAND_NEURON] = run_neuron,     [COMMAND_GENE] = run_gene,
+    [COMMAND_STREAM] = run_stream,     [COMMAND_WATCH] = run_watch,
+    [COMMAND_QUERY] = run_query,       [COMMAND_FORECAST] = run_forecast,
+    [COMMAND_NODE] = run_node,         [COMMAND_BACKUP] = run_backup,
+    [COMMAND_RESTORE] = run_restore,   [COMMAND_SWARM] = run_swarm,
+    [COMMAND_CERT] = run_cert,         [COMMAND_PROOF] = run_proof,
+    [COMMAND_PRIVACY] = run_privacy,   [COMMAND_HELP] = run_help,
+    [COMMAND_UPLINK] = run_uplink,     [COMMAND_ANOMALIES] = run_anomalies,
+    [COMMAND_CHECK] = run_check,
 };

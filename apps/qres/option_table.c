@@ -16,20 +16,20 @@
     (KNOWN_BY(INFO) | KNOWN_BY(BENCH) | KNOWN_BY(NODE) | KNOWN_BY(FORECAST))
 #define PRIOR_READERS                                                          \
     (KNOWN_BY(DECOMPRESS) | KNOWN_BY(APPEND) | KNOWN_BY(VERIFY) |              \
-     KNOWN_BY(CAT) | KNOWN_BY(TRAIN))
+     KNOWN_BY(CAT) | KNOWN_BY(TRAIN) | KNOWN_BY(MERGE))
 #define SAMPLE_READERS                                                         \
     (CODERS | KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(NEURON) |         \
      KNOWN_BY(STREAM))
 #define DETECTORS (KNOWN_BY(ANOMALIES) | KNOWN_BY(WATCH))
 #define TABLE_READERS                                                          \
     (SAMPLE_READERS | KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(INFO) |    \
-     DETECTORS | KNOWN_BY(UPLINK))
+     DETECTORS | KNOWN_BY(UPLINK) | KNOWN_BY(MERGE))
 #define TYPE_READERS                                                           \
     (KNOWN_BY(CAT) | KNOWN_BY(INFO) | KNOWN_BY(FORECAST) | DETECTORS)
 #define WRITERS                                                                \
     (SELECTORS | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS) | KNOWN_BY(BENCH) | \
      KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(NEURON) | KNOWN_BY(GENE) | \
-     KNOWN_BY(STREAM) | DETECTORS | KNOWN_BY(PROOF))
+     KNOWN_BY(STREAM) | DETECTORS | KNOWN_BY(PROOF) | KNOWN_BY(MERGE))
 #define ALL ((1u << COMMAND_COUNT) - 1)
 
 #define LEVEL_CHOICES                                                          \
@@ -82,8 +82,30 @@ static const struct cli_option option_table[] = {
      "for make: write the proof to OUT (default: the input name followed by "
      ".proof)",
      FIELD(output), KNOWN_BY(PROOF), 'o', OPTION_TEXT},
+    {"output", "OUT", NULL, "write to OUT (default: rewrite FILE)",
+     FIELD(output), KNOWN_BY(MERGE), 'o', OPTION_TEXT},
+
+    /* Merging */
+    {"sort", NULL, NULL, "sort by timestamp; rows without one come last",
+     FIELD(sort), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"unique", NULL, NULL, "keep only the first of identical rows",
+     FIELD(unique), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"delete", NULL, NULL, "delete the rows in the time range",
+     FIELD(delete_range), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"replace", NULL, NULL,
+     "delete the rows of FILE in the time range, by default from the first to "
+     "the last timestamp of each IN; implies --sort",
+     FIELD(replace_range), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"from", "TIME", NULL,
+     "start of the time range, such as 2016-01-31 or 2016-01-31T12:00:00",
+     FIELD(from), KNOWN_BY(MERGE), 0, OPTION_TEXT},
+    {"to", "TIME", NULL, "end of the time range, which is not included",
+     FIELD(to), KNOWN_BY(MERGE), 0, OPTION_TEXT},
 
     /* Compression */
+    {"level", "LEVEL", LEVEL_CHOICES,
+     LEVEL_HELP "The default is archive, or quick if FILE uses it",
+     FIELD(level), KNOWN_BY(MERGE), 0, OPTION_CHOICE},
     {"level", "LEVEL", LEVEL_CHOICES,
      LEVEL_HELP
      "The default is archive, or edge with --prior or with --for below 1.1",
@@ -101,10 +123,11 @@ static const struct cli_option option_table[] = {
     {"group", "ROWS", "65536",
      "rows per row group, at most 65536 (default: 65536 at levels 2 to 4, "
      "otherwise 16384; 4096 for text at level 4; fewer for wide tables)",
-     FIELD(group), CODERS, 0, OPTION_COUNT},
+     FIELD(group), CODERS | KNOWN_BY(MERGE), 0, OPTION_COUNT},
     {"threads", "N", NULL,
      "number of threads, or 0 for one per processor (default: 1)",
-     FIELD(threads), KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS), 0,
+     FIELD(threads),
+     KNOWN_BY(MERGE) | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS), 0,
      OPTION_NUMBER},
     {"no-cross", NULL, NULL, "disable cross-column prediction", FIELD(no_cross),
      CODERS, 0, OPTION_FLAG},
@@ -175,6 +198,9 @@ static const struct cli_option option_table[] = {
      FIELD(join), KNOWN_BY(COMPRESS), 0, OPTION_FLAG},
     {"join", NULL, NULL, "match columns by name instead of position",
      FIELD(join), KNOWN_BY(APPEND), 0, OPTION_FLAG},
+    {"add-columns", NULL, NULL,
+     "like --join, and add the columns that FILE lacks", FIELD(add_columns),
+     KNOWN_BY(APPEND), 0, OPTION_FLAG},
     {"source", "NAME", NULL,
      "with --join, store each row's file name in the column NAME",
      FIELD(source), KNOWN_BY(COMPRESS) | KNOWN_BY(APPEND), 0, OPTION_TEXT},
@@ -445,7 +471,7 @@ static const struct cli_option last_option_table[] = {
      FIELD(json),
      CODERS | KNOWN_BY(FORECAST) | KNOWN_BY(INFO) | KNOWN_BY(CHECK) |
          KNOWN_BY(VERIFY) | KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | DETECTORS |
-         KNOWN_BY(PROOF) | KNOWN_BY(PRIVACY),
+         KNOWN_BY(PROOF) | KNOWN_BY(PRIVACY) | KNOWN_BY(MERGE),
      0, OPTION_FLAG},
     {"json", NULL, NULL,
      "print one line of JSON per row, or a JSON report with --summary",

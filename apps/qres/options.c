@@ -52,6 +52,7 @@ enum exit_code options_parse(struct options *options, enum command_id command,
     if (options->column_types[0] != '\0') {
         options->hints.column_types = options->column_types;
     }
+    options->join = options->join || options->add_columns;
     options->has_level = options->level != LEVEL_NOT_GIVEN;
     if (!options->has_level) {
         options->level = default_level(options, command);

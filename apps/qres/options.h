@@ -130,6 +130,11 @@ struct options {
     bool cold;
     bool no_cross;
     bool join;
+    bool add_columns;
+    bool sort;
+    bool unique;
+    bool delete_range;
+    bool replace_range;
     bool prior_by_digest;
     bool force;
     bool quiet;
@@ -148,6 +153,7 @@ enum command_id {
     COMMAND_COMPRESS,
     COMMAND_DECOMPRESS,
     COMMAND_APPEND,
+    COMMAND_MERGE,
     COMMAND_INFO,
     COMMAND_VERIFY,
     COMMAND_CAT,
@@ -189,6 +195,7 @@ enum exit_code options_parse(struct options *options, enum command_id command,
 enum exit_code run_compress(const struct options *options);
 enum exit_code run_decompress(const struct options *options);
 enum exit_code run_append(const struct options *options);
+enum exit_code run_merge(const struct options *options);
 enum exit_code run_info(const struct options *options);
 enum exit_code run_verify(const struct options *options);
 enum exit_code run_check(const struct options *options);

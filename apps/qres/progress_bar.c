@@ -43,7 +43,9 @@ static void print_visible(struct progress_bar *progress, uint64_t done) {
     progress->shown_ms = now;
     progress->shown = true;
     (void)fputc('\r', stderr);
-    if (progress->total != 0) {
+    if (progress->counts_steps) {
+        visible_print(stderr, "%s  %.0f s ", progress->name, seconds);
+    } else if (progress->total != 0) {
         double part = (double)done / (double)progress->total;
         int filled = (int)(part * BAR_WIDTH);
 

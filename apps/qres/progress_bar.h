@@ -13,6 +13,7 @@ struct progress_bar {
     uint64_t total; /* 0: unknown */
     uint64_t started_ms;
     uint64_t shown_ms;
+    bool counts_steps; /* not bytes, so only the time is shown */
     bool wanted;
     bool shown;
 };

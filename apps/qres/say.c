@@ -204,3 +204,12 @@ void print_visible(const char *format, ...) {
     visible_vprint(stdout, format, arguments);
     va_end(arguments);
 }
+
+bool say_report_is_lost(void) {
+    if (fflush(stdout) == 0 && ferror(stdout) == 0) {
+        return false;
+    }
+    /* What could not be written is not tried, or complained of, again. */
+    (void)!freopen("/dev/null", "w", stdout);
+    return true;
+}

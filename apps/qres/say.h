@@ -46,6 +46,8 @@ void say(const char *format, ...) PRINTF_LIKE(1, 2);
 enum exit_code say_usage(const char *command, const char *format, ...)
     PRINTF_LIKE(2, 3);
 
+/* Whether some of a report could not be written, as on a full disk. */
+bool say_report_is_lost(void);
 /* printf for a line of a report, or a part of one, that quotes the input. */
 void print_visible(const char *format, ...) PRINTF_LIKE(1, 2);
 /* Prints a text, followed by spaces up to `width` terminal columns. */

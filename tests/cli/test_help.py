@@ -25,7 +25,7 @@ RAW = bytes(0 if i % 4 else 20 + i * i // 64 % 13 + i // 200 % 60 for i in range
 # Shell commands that create what the examples of a command assume to exist.
 SETUP = {
     **{f"qres {command}": "qres compress weather.csv"
-       for command in ("decompress", "append", "info", "verify", "cat")},
+       for command in ("decompress", "append", "merge", "info", "verify", "cat")},
     "qres query": "if command -v qresd; then qresd --stdin oven <weather.csv; "
                   "echo 'plugs,device=plug1 power=61' | qresd --stdin lines; "
                   "else echo 'no qresd' >&2; exit 1; fi",

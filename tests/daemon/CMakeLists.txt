@@ -98,6 +98,8 @@ if(http_server)
   recorder_tests(peers influx http_clients)
   long_recorder_test(influx influx test_influx.py 1000
     kills_lose_and_duplicate_nothing)
+  recorder_test(merge GROUP extended)
+  long_recorder_test(merge durability test_merge.py 1)
   recorder_test(check GROUP extended COST 20)
   long_recorder_test(check durability test_check.py 1
     interrupted_repair_destroys_and_hides_nothing crashes_are_no_loss)

@@ -15,7 +15,7 @@
 #include "joining.h"
 #include "choices.h"
 #include "json_writer.h"
-#include "options.h"
+#include "merge_command.h"
 #include "packed_input.h"
 #include "prior_file.h"
 #include "progress_bar.h"
@@ -27,9 +27,11 @@ struct appending {
     struct input in;
     struct output out;
     struct append_job job;
-    struct prior_file prior; /* --prior */
+    const struct qres_prior *prior; /* --prior */
     struct progress_bar progress;
-    struct joined *joined; /* --join; or NULL */
+    struct joined *joined;   /* --join; or NULL */
+    struct merging *merging; /* has the copy to append to; or NULL */
+    const char *blamed;
     int lock;
     char retyped[APPEND_NAME_SIZE];
 };
@@ -45,7 +47,7 @@ static int open_file(struct appending *task, const char *path,
         result = input_open(&task->file, path, fault);
     }
     if (result == QRES_OK) {
-        result = append_job_open(&task->job, &task->file, &task->prior.prior,
+        result = append_job_open(&task->job, &task->file, task->prior,
                                  task->options->format, fault);
     }
     return result == QRES_OK
@@ -91,16 +93,6 @@ static int add_rows(struct appending *task, const char *path,
     return result;
 }
 
-/* Whether some of the report could not be written, as on a full disk. */
-static bool is_report_lost(void) {
-    if (fflush(stdout) == 0 && ferror(stdout) == 0) {
-        return false;
-    }
-    /* What could not be written is not tried, or complained of, again. */
-    (void)!freopen("/dev/null", "w", stdout);
-    return true;
-}
-
 static void report(const struct appending *task,
                    const struct pack_counts *counts) {
     struct json json = {0};
@@ -124,7 +116,7 @@ static void report(const struct appending *task,
         json_count(&json, "repeated_rows", counts->repeated);
         json_close(&json, '}');
         /* An exit code that is an error would have the rows appended again. */
-        if (is_report_lost()) {
+        if (say_report_is_lost()) {
             say("%s: all rows were appended, but the JSON report could not be "
                 "written; do not append them again",
                 task->file.name);
@@ -164,59 +156,61 @@ static void warn_of_rows(const struct appending *task, const char *path,
     }
 }
 
-enum exit_code run_append(const struct options *options) {
-    struct appending task;
-    struct pack_counts counts = {0};
-    struct fault fault = {0};
+static int append_and_report(struct appending *task, struct fault *fault) {
+    const struct options *options = task->options;
     const char *path = options->operands[0];
-    const char *about = path;
-    enum exit_code code;
-    int result;
+    struct merge *merge = task->merging != NULL ? task->merging->merge : NULL;
+    struct pack_counts counts = {0};
 
-    if (options->source != NULL && !options->join) {
-        return say_usage("append", "--source requires --join");
-    }
-    memset(&task, 0, sizeof task);
-    task.options = options;
-    task.file.fd = -1;
-    task.in.fd = -1;
-    task.out.fd = -1;
-    task.lock = -1;
-    code = choice_of_prior(&task.prior, options->prior);
-    if (code != EXIT_CODE_DONE) {
-        return code;
-    }
-    result = table_head_choose(&task.job.head, options->header, options->skip,
-                               &fault);
-    if (result == QRES_OK) {
-        result = open_file(&task, path, &fault);
-    }
-    if (result == QRES_OK && task.job.index.end != task.file.size &&
-        !options->quiet) {
+    RETURN_IF_ERROR(table_head_choose(&task->job.head, options->header,
+                                      options->skip, fault));
+    RETURN_IF_ERROR(
+        open_file(task, merge != NULL ? merge_copy_path(merge) : path, fault));
+    task->file.name = path;
+    if (task->job.index.end != task->file.size && !options->quiet) {
         say("%s: file was truncated; discarded %" PRIu64
             " bytes of an incomplete chunk at byte %" PRIu64,
-            path, task.file.size - task.job.index.end, task.job.index.end);
+            path, task->file.size - task->job.index.end, task->job.index.end);
     }
-    if (result == QRES_OK) {
-        about = options->operands[1];
-        result = add_rows(&task, about, &counts, &fault);
+    task->blamed = options->operands[1];
+    RETURN_IF_ERROR(add_rows(task, task->blamed, &counts, fault));
+    RETURN_IF_ERROR(output_commit(&task->out, fault));
+    if (merge != NULL && merge_commit(merge, NULL) != QRES_OK) {
+        return QRES_OK; /* task->merging has the exit code */
     }
-    if (result == QRES_OK) {
-        result = output_commit(&task.out, &fault);
+    if (merge != NULL && !options->quiet) {
+        uint64_t count = merge_result(merge)->added_columns;
+
+        say("%s: rewrote the file to add %" PRIu64 " column%s", path, count,
+            count == 1 ? "" : "s");
     }
-    if (result == QRES_OK) {
-        report(&task, &counts);
-        if (!options->quiet) {
-            warn_of_rows(&task, path, &counts);
-            say_unsplit(about, &counts);
-        }
-        say_mended(path, &counts);
-        if (!options->quiet) {
-            say_dates(path, &task.prior.prior, &counts);
-        }
+    report(task, &counts);
+    if (!options->quiet) {
+        warn_of_rows(task, path, &counts);
+        say_unsplit(task->blamed, &counts);
     }
-    if (result != QRES_OK) {
-        output_revert(&task.out, &fault);
+    say_mended(path, &counts);
+    if (!options->quiet) {
+        say_dates(path, task->prior, &counts);
+    }
+    return QRES_OK;
+}
+
+/* Returns the file that an error is about. */
+static const char *try_append(const struct options *options,
+                              const struct qres_prior *prior,
+                              struct merging *merging, struct fault *fault) {
+    struct appending task = {.options = options,
+                             .file = {.fd = -1},
+                             .in = {.fd = -1},
+                             .out = {.fd = -1},
+                             .prior = prior,
+                             .merging = merging,
+                             .blamed = options->operands[0],
+                             .lock = -1};
+
+    if (fault_code(fault, append_and_report(&task, fault)) != QRES_OK) {
+        output_revert(&task.out, fault);
     }
     output_close(&task.out);
     input_close(&task.in);
@@ -226,5 +220,37 @@ enum exit_code run_append(const struct options *options) {
     if (task.lock >= 0) {
         (void)close(task.lock);
     }
-    return result == QRES_OK ? EXIT_CODE_DONE : fault_say(&fault, about);
+    return task.blamed;
+}
+
+enum exit_code run_append(const struct options *options) {
+    struct merging merging = {0};
+    struct prior_file prior;
+    struct fault fault = {0};
+    const char *blamed;
+    enum exit_code code;
+
+    if (options->source != NULL && !options->join) {
+        return say_usage("append", "--source requires --join");
+    }
+    if (options->add_columns && options->format != 0) {
+        return say_usage("append",
+                         "--for cannot be combined with --add-columns, which "
+                         "may change the format");
+    }
+    code = choice_of_prior(&prior, options->prior);
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    blamed = try_append(options, &prior.prior, NULL, &fault);
+    if (fault.result == QRES_E_DATA && options->add_columns &&
+        merging_open(&merging, options) == EXIT_CODE_DONE &&
+        merge_copy_path(merging.merge) != NULL) {
+        fault = (struct fault){0};
+        blamed = try_append(options, &prior.prior, &merging, &fault);
+    }
+    merge_close(merging.merge);
+    return merging.code != EXIT_CODE_DONE || fault.result == QRES_OK
+               ? merging.code
+               : fault_say(&fault, blamed);
 }

@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "merge_job.h"
+#include "say_counts.h"
 #include "say_inputs.h"
 #include "table_head.h"
 
@@ -122,6 +124,17 @@ static enum exit_code check_options(const struct options *options) {
 
 /* ---- what became of them ------------------------------------------------ */
 
+static int add_joined(struct joined *joined, const char *path,
+                      const struct options *options, struct fault *fault) {
+    const struct qres_options reading = {
+        .notice = options->quiet ? NULL : say_unconverted,
+        .prior = options->prior};
+
+    return merge_is_stored(path)
+               ? merge_join_stored(joined, path, &reading, fault)
+               : joined_add(joined, path, NULL, fault);
+}
+
 static enum exit_code look_at_all(struct joined *joined,
                                   const struct options *options) {
     enum exit_code worst = EXIT_CODE_DONE;
@@ -132,7 +145,7 @@ static enum exit_code look_at_all(struct joined *joined,
         struct fault told;
         enum exit_code code;
 
-        if (joined_add(joined, path, NULL, &fault) != QRES_OK) {
+        if (add_joined(joined, path, options, &fault) != QRES_OK) {
             if (fault.result == QRES_E_MEMORY) {
                 return fault_say(&fault, path); /* and nothing is written */
             }

@@ -1,0 +1,24 @@
+/*
+ * merge_command.h: a merge of the operands, for merge and append --add-columns.
+ *
+ * Program: qres.
+ */
+#ifndef QRES_APP_MERGE_COMMAND_H
+#define QRES_APP_MERGE_COMMAND_H
+
+#include "merge_job.h"
+#include "options.h"
+#include "progress_bar.h"
+
+struct merging {
+    struct merge *merge; /* to be closed; NULL after an error */
+    struct progress_bar progress;
+    char level[2];       /* its number */
+    enum exit_code code; /* of the error that was printed */
+};
+
+/* Calls merge_open. Its errors, and those of merge_commit, are printed. */
+enum exit_code merging_open(struct merging *task,
+                            const struct options *options);
+
+#endif

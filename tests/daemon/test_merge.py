@@ -1,0 +1,271 @@
+#!/usr/bin/env python3
+"""test_merge.py: qres merge and append --add-columns, on text tables.
+
+Usage: test_merge.py BUILD [STRIDE] [CASE...]. Prints TAP.
+"""
+
+import fcntl
+import json
+import os
+import random
+import sys
+import time
+
+from command_faults import sweep
+from harness import COUNT, NAMES, ROOT, run_program, tap
+
+STRIDE = COUNT or 3
+HEAD = "time,v\n"
+
+
+def qres(root, line, status=0, **options):
+    done = run_program("qres", *line.split(), cwd=root, text=False, **options)
+    assert done.returncode == status, done
+    return done
+
+
+def merge(root, line):
+    done = qres(root, f"merge --json {line}")
+    return json.loads(done.stdout) | {"said": done.stderr.decode()}
+
+
+def text(root, name="a", encoding="utf-8"):
+    return qres(root, f"decompress {name}.qres -o -").stdout.decode(encoding)
+
+
+def records(root, name="a"):
+    done = run_program("qres", "cat", "--jsonl", f"{name}.qres", cwd=root)
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def store(root, name, content, options="", encoding="utf-8"):
+    (root / f"{name}.csv").write_bytes(content.encode(encoding))
+    qres(root, f"compress -f {name}.csv {options}")
+
+
+def stamp(hour):
+    return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(1748736000 + 3600 * hour))
+
+
+def rows(hours, form="{t},{h}.50\n"):
+    return "".join(form.format(t=stamp(hour), h=hour) for hour in hours)
+
+
+def refused(root, line, status, words, **options):
+    def files():
+        return {path.name: path.read_bytes() for path in root.iterdir()}
+    before = files()
+    said = qres(root, line, status, **options).stderr.decode()
+    assert words in said, said
+    assert files() == before, line
+
+
+def repacking_gives_the_size_of_one_write(root):
+    head, *lines = (ROOT / "samples/jena.csv").read_text().splitlines(True)
+    store(root, "once", head + "".join(lines))
+    store(root, "a", head + "".join(lines[:400]))
+    for first in range(400, len(lines), 400):
+        qres(root, "append a.qres -", input="".join(lines[first:first + 400]).encode())
+    (root / "a.qres").chmod(0o640)
+    (root / "link.qres").symlink_to("a.qres")
+    report = merge(root, "link.qres --sort --unique")
+    assert report["keeps_text"] and not report["said"], report
+    assert (root / "a.qres").read_bytes() == (root / "once.qres").read_bytes()
+    assert (root / "a.qres").stat().st_mode & 0o777 == 0o640
+
+
+FORMATS = (
+    ("Station Köln\r\ntime;v\r\n;°C\r\n", "{t};{h},5\r\n", "cp1252"),
+    ("\ufefftime\tv\n", "{t}\t{h}.5\n", "utf-16-le"),
+    ("time,v\r", "{t},{h}.5\r", "utf-8"),
+    ("time,v,note\n", '{t},{h}.5,"a,\n""b"""\n', "utf-8"),
+    ("               time       v\n", "{t} {h:5}.5\n", "utf-8"),
+    ("", '{{"time": "{t}", "v": {h}.5, "id": "007"}}\n', "utf-8"),
+)
+
+
+def rows_keep_their_syntax_and_encoding(root):
+    for head, form, encoding in FORMATS:
+        store(root, "a", head + rows(range(30, 60), form), "--group 7", encoding)
+        store(root, "b", head + rows(range(40), form), "", encoding)
+        report = merge(root, "a.qres b.qres b.csv --sort --unique")
+        assert text(root, "a", encoding) == head + rows(range(60), form), form
+        assert report["duplicate_rows"] == 50 and not report["keeps_text"], report
+        assert "no longer restores" in report["said"], report
+        before = records(root)
+        store(root, "c", "time,w\n" + rows(range(60, 64), "{t},{h}\n"))
+        assert merge(root, "a.qres c.qres")["added_columns"] == 1, form
+        assert records(root)[:60] == [row | {"w": None} for row in before], form
+
+
+def rows_that_depend_on_earlier_ones_are_normalised(root):
+    for content in (
+            HEAD + rows(range(30, 60)) + "v,time\n" + rows(range(30), "{h}.50,{t}\n"),
+            json.dumps([{"time": stamp(-i), "v": i} for i in range(60)], indent=1)):
+        store(root, "a", content)
+        before = records(root)
+        assert merge(root, "a.qres")["keeps_text"] and text(root) == content
+        merge(root, "a.qres --sort")
+        assert len(before) == 60
+        assert records(root) == sorted(before, key=lambda row: row["time"])
+
+
+def random_edits_match_a_model(root):
+    for seed in range(12 if STRIDE > 1 else 200):
+        rng = random.Random(seed)
+        parts = [[(rng.randrange(low, low + size), rng.randrange(2))
+                  for _ in range(2 * size)]
+                 for low, size in ((0, 200), (rng.randrange(90), 20), (150, 9))]
+        is_swapped = rng.random() < 0.5
+        for name, part in zip("abc", parts):
+            form = "{1},{0}\n" if is_swapped and name == "b" else "{0},{1}\n"
+            store(root, name, form.format("time", "v") + "".join(
+                form.format(stamp(hour), v) for hour, v in part), "--group 64")
+        span = f"--from {stamp(40)} --to {stamp(155)}"
+        words = ("", f"--delete {span}", f"--replace {span}", "--replace")[seed % 4]
+        spans = [(40, 154)] if span in words else [
+            (min(part)[0], max(part)[0]) for part in parts[1:] if words]
+        expected = [row for i, part in enumerate(parts) for row in part
+                    if i and "delete" not in words
+                    or not any(low <= row[0] <= high for low, high in spans)]
+        words += rng.choice(("", " --sort")) + rng.choice(("", " --unique"))
+        if "unique" in words:
+            expected = list(dict.fromkeys(expected))
+        if "sort" in words or "replace" in words:
+            expected.sort(key=lambda row: row[0])
+        merge(root, f"a.qres b.qres c.csv --group 50 {words}")
+        assert text(root) == HEAD + "".join(
+            f"{stamp(hour)},{v}\n" for hour, v in expected), (seed, words)
+
+
+def malformed_rows_survive(root):
+    wide = f"{stamp(99)},1,2"
+    odd = f"logger restarted\n{wide}\n,7\n"
+    content = HEAD + rows(range(40, 80)) + odd + rows(range(40))[:-1]
+    store(root, "a", content)
+    assert merge(root, "a.qres")["keeps_text"] and text(root) == content
+    report = merge(root, f"a.qres --sort --delete --to {stamp(5)} -o s.qres")
+    assert text(root, "s") == HEAD + rows(range(5, 80)) + odd
+    assert "kept 3 rows without a valid timestamp" in report["said"], report
+    store(root, "b", "time,w,v\n" + rows([80], "{t},1,2\n"))
+    merge(root, "a.qres b.csv --unique -o m.qres")
+    qres(root, "append a.qres b.csv --add-columns")
+    form = "{t},{h}.50,\n"
+    assert text(root) == text(root, "m") == (
+        "time,v,w\n" + rows(range(40, 80), form) + f'logger restarted\n"{wide}"\n,7,\n'
+        + rows(range(40), form) + f"{stamp(80)},2,1\n"), text(root)
+
+
+def settings_survive(root):
+    lines = [f"01/02/2025 00:{i:02},{i * 7919 % 1000 / 37:.3f},{i}" for i in range(60)]
+    store(root, "a", "at,v,n\n" + "\n".join(lines).replace(" ", "_") + "\n",
+          "--max-error v=0.1 --column-types n=text --time-format %m/%d/%Y_%H:%M")
+    store(root, "b", "w,at,v\n1,01/02/2025_01:00,0.123\n")
+    before = records(root)
+    merge(root, "a.qres b.csv")
+    merge(root, "a.qres --delete --to 2025-01-02T00:10")
+    *kept, last = records(root)
+    assert kept == [row | {"w": None} for row in before[10:]] and kept[0]["n"] == "10"
+    assert last["v"] == 0.123
+    assert b'"bound": 0.1000' in qres(root, "info --json a.qres").stdout
+    qres(root, "verify a.qres")
+
+
+def an_empty_table_stays_usable(root):
+    store(root, "a", HEAD + rows(range(9)), "--column-types v=text")
+    assert merge(root, "a.qres --delete --from 2000-01-01")["rows"] == 0
+    merge(root, "a.qres --sort")
+    assert text(root) == HEAD
+    merge(root, "a.qres a.csv --replace")
+    assert text(root) == HEAD + rows(range(9)) and records(root)[0]["v"] == "0.50"
+
+
+def join_accepts_qres_files(root):
+    store(root, "a", HEAD + rows(range(9)))
+    store(root, "b", HEAD + rows(range(9, 20)))
+    qres(root, "compress a.qres b.csv --join --source f -o c.qres")
+    assert text(root, "c") == ("time,v,f\n" + rows(range(9), "{t},{h}.50,a.qres\n")
+                               + rows(range(9, 20), "{t},{h}.50,b.csv\n"))
+
+
+def errors_change_nothing(root):
+    store(root, "a", HEAD + rows(range(500)), "--group 100")
+    store(root, "b", "x,y\n1,2\n3,4\n")
+    store(root, "comma", "time;v;w\n" + rows(range(9), "{t};1,5;2\n"))
+    store(root, "dates", "day,v\n01/02/2025,1\n01/02/2025,2\n")
+    store(root, "dmy", "day,v\n13/02/2025,1\n14/02/2025,2\n")
+    store(root, "mdy", "day,v\n02/15/2025,1\n02/16/2025,2\n")
+    data = bytearray((root / "a.qres").read_bytes())
+    (root / "cut.qres").write_bytes(data[:len(data) // 2])
+    data[len(data) // 2] ^= 1
+    (root / "bad.qres").write_bytes(data)
+    for line, status, words in (
+            ("a.qres --delete", 2, "requires a time range"),
+            ("a.qres --from 2025-06-02", 2, "whether to delete"),
+            ("a.qres --delete --from 2025-06-02 --to 2025-06-02", 2, "is empty"),
+            ("a.qres --delete --to soon", 2, "invalid --to"),
+            ("a.qres --replace", 2, "requires new rows"),
+            ("a.qres ./a.qres", 2, "only once"),
+            ("a.qres -", 2, "pipe"),
+            ("a.csv", 2, "in place"),
+            ("a.qres a.csv -fo a.csv", 2, "in place"),
+            ("a.qres -o b.qres", 3, "exists"),
+            ("a.qres none.csv", 3, "none.csv"),
+            ("a.qres b.csv", 4, "no columns in common"),
+            ("a.qres comma.csv", 4, "decimal comma"),
+            ("b.qres --sort", 2, "timestamp column"),
+            ("dates.qres --sort", 2, "--time-format"),
+            ("dmy.qres mdy.qres", 4, "order mdy"),
+            ("cut.qres", 4, "truncated"),
+            ("a.qres cut.qres", 4, "cut.qres"),
+            ("bad.qres", 4, "bad.qres"),
+            ("a.qres bad.qres", 4, "bad.qres")):
+        refused(root, f"merge {line}", status, words)
+    refused(root, "append a.qres comma.csv --add-columns", 4, "decimal comma")
+    refused(root, "merge a.qres a.csv", 3, "temporary",
+            env=os.environ | {"TMPDIR": str(root / "none")})
+
+
+def other_writers_are_excluded(root):
+    store(root, "a", HEAD + rows(range(9)))
+    for name, lock in (("a.qres", fcntl.lockf), ("a.qres-tail", fcntl.flock)):
+        with (root / name).open("ab") as held:
+            lock(held, fcntl.LOCK_EX)
+            for line in ("merge a.qres", "merge a.csv -fo a.qres"):
+                assert b"locked" in qres(root, line, 3).stderr
+
+
+def faults_leave_the_old_or_the_new_table(root):
+    store(root, "a", HEAD + rows(range(20)))
+    (root / "b.csv").write_text("time,v,w\n" + rows(range(18, 22), "{t},0,1\n"))
+    (root / "a.qres-tail").write_text(
+        f"qres tail 1 r 0 {0:020} {0:016} {0:08}".ljust(63) + "\n"
+        + rows(range(20, 25)))
+    old = text(root)
+    assert old == HEAD + rows(range(25))
+    for line, count in (("merge a.qres b.csv --replace", 25),
+                        ("append a.qres b.csv --add-columns", 29)):
+        runs = sweep(root, *line.split(), stride=STRIDE)
+        new = text(next(runs).root)
+        assert new.startswith("time,v,w\n") and new.count("\n") == 1 + count, new
+        for run in runs:
+            allowed = {0: [new], -9: [old, new]}.get(run.status, [old])
+            assert text(run.root) in allowed, run
+
+
+CASES = (
+    repacking_gives_the_size_of_one_write,
+    rows_keep_their_syntax_and_encoding,
+    rows_that_depend_on_earlier_ones_are_normalised,
+    random_edits_match_a_model,
+    malformed_rows_survive,
+    settings_survive,
+    an_empty_table_stays_usable,
+    join_accepts_qres_files,
+    errors_change_nothing,
+    other_writers_are_excluded,
+    faults_leave_the_old_or_the_new_table,
+)
+
+if __name__ == "__main__":
+    sys.exit(tap.run(CASES, NAMES, fixture=tap.temporary_directory))
