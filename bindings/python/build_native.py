@@ -17,8 +17,9 @@ from cffi import FFI
 
 HERE = Path(__file__).resolve().parent
 TREE = HERE / "tree" if (HERE / "tree").is_dir() else HERE.parent.parent
-DOORS = ("qres-files.h", "qres-schema.h", "qres-scan.h", "qres-sensors.h")
-HOST_MODULES = ("anomalies", "dataset", "store")  # and the modules that they use
+DOORS = ("qres-files.h", "qres-schema.h", "qres-scan.h", "qres-sensors.h",
+         "qres-merge.h")
+HOST_MODULES = ("anomalies", "merge", "store")  # and the modules that they use
 CORE_ROOMS = ("anomaly", "file", "watch")  # and what lies below them
 
 # What is not in the door: the Arrow C stream interface, calls into Python, and the
@@ -103,6 +104,21 @@ const struct qres_field *dataset_time_field(const struct qres_file *);
 _Bool dataset_zone_is_named(const char *zone);
 _Bool dataset_zone_warning(const char *column, const char *zone, const char *start,
                            const char *stop, char *out);
+struct merge;
+struct merge_request {
+    const char *const *paths;
+    size_t path_count;
+    struct qres_options options;
+    _Bool adds_columns_only;
+    const struct qres_field *fields;
+    const struct qres_logical *types;
+    uint64_t field_count;
+    ...;
+};
+int merge_open(struct merge **, const struct merge_request *, struct qres_error *);
+const char *merge_copy_path(const struct merge *);
+int merge_commit(struct merge *, struct qres_error *);
+void merge_close(struct merge *);
 struct files_retype;
 int files_retype_open(struct files_retype **, const char *path,
                       const struct qres_plan *, const struct qres_logical *,
@@ -195,6 +211,7 @@ CODE = """
 #include "files_dates.h"
 #include "files_door.h"
 #include "files_retype.h"
+#include "merge_job.h"
 #include "qres-scan.h"
 #include "qres-sensors.h"
 #include "recorded_names.h"

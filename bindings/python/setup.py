@@ -22,7 +22,7 @@ DUCKDB_EXTENSIONS = ("qres.duckdb_extension", "qres_stable.duckdb_extension")
 # The wheel contains the library twice, so each source is optimised only as far as
 # speed requires. These run once per file, column or row group, or wait for I/O.
 COLD_SOURCES = (
-    r"base/cli/\w+", r"base/io/\w+", r"dataset/\w+", r"file/wal/\w+",
+    r"base/cli/\w+", r"base/io/\w+", r"dataset/\w+", r"file/wal/\w+", r"merge/\w+",
     r"arrow/arrow_(origin|plan|type)", r"batch/batch_schema",
     r"file/append/(append_job|joined\w*|typed_(append|stored))",
     r"file/container/(chunks|describe|file_\w+|group_\w+|page_\w+|prior_file"

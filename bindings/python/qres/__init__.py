@@ -30,6 +30,7 @@ from .errors import (
                      UsageError,
 )
 from .fields import Field
+from .merging import Merged, merge
 from .polars_scan import scan_polars
 from .swarm_client import Swarm, SwarmModel
 from .tables import Rows, Table
@@ -45,9 +46,9 @@ decompress_adaptive = decompress
 
 __all__ = [
     "Anomaly", "ColumnError", "Converted", "DataError", "Event", "Field", "FileError",
-    "FileTakenError", "MissingFileError", "Notice", "QresError", "Rows", "SpaceError",
-    "Swarm", "SwarmAccessError", "SwarmConnectionError", "SwarmModel",
+    "FileTakenError", "Merged", "MissingFileError", "Notice", "QresError", "Rows",
+    "SpaceError", "Swarm", "SwarmAccessError", "SwarmConnectionError", "SwarmModel",
     "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies", "append",
     "compress", "compress_adaptive", "connect_duckdb", "convert", "decompress",
-    "decompress_adaptive", "duckdb_extension", "open", "read_dask", "scan_polars",
-    "sink_polars", "to_qres", "watch", "write"]
+    "decompress_adaptive", "duckdb_extension", "merge", "open", "read_dask",
+    "scan_polars", "sink_polars", "to_qres", "watch", "write"]

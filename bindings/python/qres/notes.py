@@ -68,10 +68,11 @@ def spec_flavor(spec: str) -> str:
 
 def parse_note(found: Any, column_count: int) -> Note:
     runs = found["types" if found["python"] == 1 else "flavors"]
-    if sum(count for _, count in runs) != column_count or not all(
+    if sum(count for _, count in runs) > column_count or not all(
             count > 0 for _, count in runs):
         raise ValueError("the note describes other columns")
     each = [str(name) for name, count in runs for _ in range(count)]
+    each += [""] * (column_count - len(each))  # columns that were added later
     note = Note(each, dict(found.get("names", ())), dict(found.get("labels", ())),
                 min(int(found.get("index", 0)), column_count),
                 found.get("multi", False), dict(found.get("traits", ())),

@@ -20,7 +20,7 @@ from .lazy_frames import as_stream
 from .listing import PathLike, is_absent
 from .names import listed_names
 from .notes import Note
-from .retyping import NewTypes, describe_types, retyped_copy
+from .retyping import NewTypes, describe_types, extended_copy, retyped_copy
 from .table_files import File
 from .tables import Rows, Table
 from .targets import StorageOptions, Target, local_output
@@ -41,7 +41,7 @@ def plan_write(columns: list[Column], note: Note, max_error: Bound) -> Optional[
 
 
 def plan_append(path: PathLike, columns: list[Column], note: Note,
-                max_error: Bound) -> tuple[Optional[str], NewTypes]:
+                max_error: Bound, add_columns: bool) -> tuple[Optional[str], NewTypes]:
     """Converts the columns to those of the file. Returns the bounds and new types."""
     try:
         file = File(path, None, None, {"only_qres": True}).look("kept")
@@ -56,8 +56,13 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
                 and np.array_equal(first.values - file.row_count,
                                    np.arange(len(first.values)))):
             del columns[0]  # row numbers that continue those of the file
-        return bound_text(max_error, columns, file.stored, file.places, dtypes,
-                          file.is_typed), describe_types(file, retyped)
+        added = {column.name: column.dtype for column in columns
+                 if add_columns and column.name not in file.stored}
+        places = {name: i for i, name in enumerate(added, len(file.stored))}
+        types = describe_types(file, retyped)
+        types.adds_columns = bool(added)
+        return bound_text(max_error, columns, [*file.stored, *added],
+                          file.places | places, dtypes | added, file.is_typed), types
     finally:
         ffi.release(file.file)
 
@@ -79,7 +84,7 @@ class Plan:
 
 def put_arrow(path: PathLike, source: Source, mode: int, level: Optional[str],
               max_error: Bound, threads: Optional[int],
-              progress: Optional[Progress]) -> None:
+              progress: Optional[Progress], add_columns: bool) -> None:
     """Rows that appending.py must convert or check pass through a temporary file."""
     if mode != lib.QRES_APPEND:
         source.write(path, mode, level, source.bounds(max_error), threads, progress)
@@ -95,14 +100,15 @@ def put_arrow(path: PathLike, source: Source, mode: int, level: Optional[str],
             raise
         rows = Table([File(staged, None, None, {"threads": threads})]).read()
         put(path, rows.to_pandas() if source.index else rows, mode, level, max_error,
-            threads, progress)
+            threads, progress, add_columns)
 
 
 def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
         max_error: Bound, threads: Optional[int],
-        progress: Optional[Progress]) -> None:
+        progress: Optional[Progress], add_columns: bool = False) -> None:
     if is_arrow(frame):
-        put_arrow(path, Source(frame), mode, level, max_error, threads, progress)
+        put_arrow(path, Source(frame), mode, level, max_error, threads, progress,
+                  add_columns)
         return
     if isinstance(frame, Table):
         frame = frame.read()
@@ -117,7 +123,7 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
                          + " rows")
     for column in columns[:note.index]:
         column.is_exact = True
-    bounds, types = (plan_append(path, columns, note, max_error)
+    bounds, types = (plan_append(path, columns, note, max_error, add_columns)
                      if mode == lib.QRES_APPEND and max(rows) else
                      (plan_write(columns, note, max_error), NewTypes()))
     calls = Calls(os.path.basename(os.fspath(path)), progress)
@@ -128,8 +134,9 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     if mode != lib.QRES_APPEND:
         plan.plan.note = calls.text(note.pack())
     options, changes = calls.options(threads=threads), Plan(calls, types.columns)
-    with (retyped_copy(path, calls, changes.plan, types) if types.columns
-          else contextlib.nullcontext(path)) as target:
+    with (extended_copy(path, calls, plan.plan, columns, options) if types.adds_columns
+          else contextlib.nullcontext(path)) as extended, retyped_copy(
+              extended, calls, changes.plan, types) as target:
         push(target, calls, plan, columns, rows.pop(), options)
 
 
@@ -257,9 +264,9 @@ def is_placeholder(path: PathLike, frame: Any) -> bool:
         ffi.release(file.file)
 
 
-def append(path: PathLike, frame: Any, *, max_error: Bound = None,
-           level: Optional[str] = None, threads: Optional[int] = None,
-           progress: Optional[Progress] = None,
+def append(path: PathLike, frame: Any, *, add_columns: bool = False,
+           max_error: Bound = None, level: Optional[str] = None,
+           threads: Optional[int] = None, progress: Optional[Progress] = None,
            storage_options: StorageOptions = None) -> None:
     """Appends rows to a .qres file, creating the file if it does not exist.
 
@@ -273,6 +280,8 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
     Args:
         path: The file to append to. A URL is downloaded and uploaded whole.
         frame: The new rows, in any form that `write` accepts.
+        add_columns: Whether to add the columns that the file lacks, instead of failing.
+            They are null in the stored rows; the file is rewritten atomically.
         max_error: Absolute error bound for the new rows, as for `write`.
         level: Compression level of the new rows, as for `write`. A file written from a
             frame keeps `"archive"` or `"quick"` by default. `"quick"` requires a new
@@ -297,5 +306,6 @@ def append(path: PathLike, frame: Any, *, max_error: Bound = None,
             write(local, rows, max_error=max_error, level=level, threads=threads,
                   progress=progress, replace=not is_new)
         else:
-            put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress)
+            put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress,
+                add_columns)
             check_appended(local, stored)

@@ -1,0 +1,186 @@
+#!/usr/bin/env python3
+"""test_merging.py: qres.merge and add_columns, compared with pandas and Arrow.
+
+Usage: test_merging.py TREE QRES [SEEDS].
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+import warnings
+from pathlib import Path
+
+import numpy as np
+import pandas as pd
+import polars as pl
+import pyarrow as pa
+import qres
+from arrow_samples import random_table
+from frame_checks import identical, noticed, read, rejected, run_module, same
+from random_frames import make_frame
+
+SEEDS = range(int(sys.argv[3]) if sys.argv[3:] and sys.argv[3].isdigit() else 12)
+FROZEN = Path(__file__).resolve().parent / "frozen/two-row-groups-0.3.qres"
+
+
+def day(number, zone=None, **more):
+    times = pd.date_range(f"2025-06-{number:02}", periods=24, freq="h", tz=zone)
+    return pd.DataFrame({"time": times, "v": np.arange(24) + number / 4, **more})
+
+
+def stack(*frames):
+    return pd.concat(frames, ignore_index=True)
+
+
+def test_every_type_survives(directory):
+    os.chdir(directory)
+    for seed in SEEDS:
+        frame = make_frame(np.random.default_rng(seed), 40, 5)
+        qres.write("a.qres", frame)
+        qres.merge("a.qres", output="b.qres", replace=True)
+        identical(read("b.qres"), read("a.qres"))
+        before = read("a.qres")
+        with warnings.catch_warnings():
+            warnings.filterwarnings("ignore", ".*(no timestamp|lack the index)")
+            qres.append("a.qres", {"added": [1.5]}, add_columns=True)
+        after = read("a.qres")
+        assert after.shape == (41, 6) and after.iloc[-1, -1] == 1.5, seed
+        assert after.index.names == before.index.names, seed
+        table = random_table(seed)[0].slice(0, 300)
+        qres.write("a.qres", table.append_column("number", [np.arange(len(table))]))
+        shutil.copy("a.qres", "b.qres")
+        qres.merge("a.qres")
+        qres.merge("b.qres", "a.qres", unique=True)
+        assert Path("a.qres").read_bytes() == Path("b.qres").read_bytes(), seed
+
+
+def test_sorting_spills_to_disk(directory):
+    os.chdir(directory)
+    draw = np.random.default_rng(1)
+    frame = pd.DataFrame({
+        "time": draw.integers(-9000, 9000, 90000).astype("M8[M]").astype("M8[s]"),
+        "v": draw.choice([0.5, 2.0, np.nan], 90000),
+        "site": draw.choice(["", "north", None], 90000)})
+    frame.loc[::1000, "time"] = pd.NaT
+    qres.write("a.qres", frame[:70000], level="quick")
+    qres.write("b.qres", frame[70000:].reset_index(drop=True), level="quick")
+    with noticed("without a valid timestamp"):
+        merged = qres.merge("a.qres", "b.qres", sort=True, unique=True,
+                            delete_range=("2000-01-01", "2010-01-01"), memory_max=1)
+    kept = frame[~frame.time.dt.year.between(2000, 2009)]
+    expected = stack(kept.drop_duplicates().sort_values("time", kind="stable"))
+    same(read("a.qres"), expected)
+    assert (merged.deleted_rows, merged.duplicate_rows, merged.row_count) == (
+        len(frame) - len(kept), len(kept) - len(expected), len(expected))
+
+
+def test_replacing_keeps_the_index_and_zone(directory):
+    os.chdir(directory)
+    days = [day(i, "America/Denver").set_index("time") for i in (1, 2, 3)]
+    qres.write("a.qres", pd.concat(days).asfreq("h"))
+    qres.write("b.qres", -days[1].iloc[[0, 5, 23]])
+    with rejected(directory, "has no zone"):
+        qres.merge("a.qres", delete_range=("2025-06-02", None))
+    assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 24
+    same(read("a.qres"), pd.concat([days[0], read("b.qres"), days[2]]))
+    qres.merge("a.qres", delete_range=(days[1].index[0], None))
+    same(read("a.qres"), days[0])
+
+
+def test_types_widen_and_text_is_converted(directory):
+    os.chdir(directory)
+    qres.write("a.qres", day(1, n=np.int8(1), f=np.float32(0.1), id="x", note=np.nan))
+    day(2, n=2.5, f=0.1, id="1.50", note="ok", w=1.5).to_csv("b.csv", index=False)
+    with noticed("not their text"):
+        assert qres.merge("a.qres", "b.csv").added_columns == 1
+    found = read("a.qres")
+    assert found.f.dtype == "f4" and found.n.tolist() == [1] * 24 + [2.5] * 24
+    assert found.iloc[-1].tolist()[4:] == ["1.50", "ok", 1.5]
+
+
+def test_no_value_is_lost(directory):
+    os.chdir(directory)
+    qres.write("a.qres", day(1, n=2**53 + 1))
+    lines = "time,v\n" + "2025-06-02 00:00:00,1.5\n" * 600
+    for last, words in (("2025-06-03 00:00:00,ERR\n", 'hold "ERR"'),
+                        ("a,b,c,d\n", "1 malformed row")):
+        Path("b.csv").write_text(lines + last)
+        with rejected(directory, words):
+            qres.merge("a.qres", "b.csv")
+    for frame, words in ((day(2, n=0.5), "9007199254740993"),
+                         (day(2, "UTC"), "without a time zone")):
+        qres.write("b.qres", frame)
+        with rejected(directory, words):
+            qres.merge("a.qres", "b.qres")
+
+
+def test_categories_are_united(directory):
+    os.chdir(directory)
+    qres.write("a.qres", pl.DataFrame({"s": ["b"]}, {"s": pl.Enum(["b", "a"])}))
+    qres.append("a.qres", {"s": ["c"]})
+    qres.write("b.qres", pd.DataFrame({"s": pd.Categorical(["d"], ["e", "d"])}))
+    qres.merge("a.qres", "b.qres")
+    assert read("a.qres").s.cat.categories.tolist() == list("baced")
+    assert qres.scan_polars("a.qres").collect()["s"].to_list() == list("bcd")
+
+
+def test_rounded_values_are_not_rounded_again(directory):
+    os.chdir(directory)
+    qres.write("a.qres", day(1, w=np.sin(np.arange(24))))
+    qres.write("b.qres", day(2, w=np.cos(np.arange(24))), max_error={"w": 0.125})
+    expected = stack(read("a.qres"), read("b.qres"))
+    qres.merge("a.qres", "b.qres")
+    same(read("a.qres"), expected)
+    assert b"0.125" in subprocess.check_output([sys.argv[2], "info", "a.qres"])
+
+
+def test_a_frame_of_release_0_3_is_repacked(directory):
+    qres.merge(FROZEN, output=directory / "a.qres")
+    identical(read(directory / "a.qres"), read(FROZEN))
+
+
+def test_an_append_adds_columns(directory):
+    os.chdir(directory)
+    first = day(1, note=np.nan).set_index("time")
+    second = day(2, note="ok", w=1.5).set_index("time")
+    second.to_csv("b.csv")
+    for append in (
+            lambda: qres.append("a.qres", second, add_columns=True,
+                                max_error={"w": 1e-30}),
+            lambda: qres.append("a.qres", pa.table(second), add_columns=True),
+            lambda: subprocess.check_call(
+                [sys.argv[2], "append", "-q", "--add-columns", "a.qres", "b.csv"])):
+        qres.write("a.qres", first)
+        os.chmod("a.qres", 0o640)
+        append()
+        found = read("a.qres")
+        same(found[["v", "w"]], pd.concat([first[["v"]], second[["v", "w"]]]))
+        assert found.note.dropna().tolist() == ["ok"] * 24
+        assert os.stat("a.qres").st_mode & 0o777 == 0o640
+        assert sorted(os.listdir()) == ["a.qres", "b.csv"]
+    with rejected(directory, "add_columns"):
+        qres.append("a.qres", day(3, x=1))
+    with rejected(directory, "cannot hold"):
+        qres.append("a.qres", day(3, x=1, w=2**53 + 1), add_columns=True)
+
+
+def test_an_append_adds_columns_to_a_text_table(directory):
+    os.chdir(directory)
+    day(1).to_csv("a.csv", index=False)
+    qres.merge("a.csv", output="a.qres")
+    with noticed("no longer restores"):
+        qres.append("a.qres", day(2, **{"w, new": 1.5}), add_columns=True)
+    expected = stack(day(1), day(2, **{"w, new": 1.5}))
+    same(read("a.qres"), expected.astype({"time": "M8[ns]"}))
+
+
+def test_a_merge_excludes_appends_and_can_be_cancelled(directory):
+    os.chdir(directory)
+    qres.write("a.qres", day(1))
+    with rejected(directory, "locked"):
+        qres.merge("a.qres", progress=lambda *_: qres.append("a.qres", day(2)))
+
+
+if __name__ == "__main__":
+    sys.exit(run_module(globals()))
