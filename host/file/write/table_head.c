@@ -306,9 +306,10 @@ static int refuse_columns(const struct table_head *head, struct fault *fault) {
     (void)quote(text, size, own);
     (void)quote(follow->name.text, follow->name.size, name);
     if (other >= head->dialect.columns) {
-        return fault_at(
-            fault, QRES_E_DATA, 0,
-            "column %s is not in the existing file; rename or remove it", name);
+        return fault_at(fault, QRES_E_DATA, 0,
+                        "column %s is not in the existing file; rename or "
+                        "remove it, or use --add-columns",
+                        name);
     }
     return other >= follow->columns
                ? fault_at(fault, QRES_E_DATA, 0,

@@ -315,10 +315,10 @@ static int match_own_names(struct qres_union *table,
             own->headings
                 .items[column_list_find(&own->columns, COLUMN_NONE, 0)];
 
-        return fault_set(
-            fault, QRES_E_DATA,
-            "column \"%.*s\" is not in the existing file; rename or remove it",
-            CLIPPED(name, 80));
+        return fault_set(fault, QRES_E_DATA,
+                         "column \"%.*s\" is not in the existing file; rename "
+                         "or remove it, or use --add-columns",
+                         CLIPPED(name, 80));
     }
     return added < count
                ? QRES_OK
