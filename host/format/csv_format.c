@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cell_quotes.h"
+#include "cell_text.h"
 #include "meaning.h"
 #include "native_only.h"
 #include "row_reader.h"
@@ -47,23 +48,13 @@ int csv_put_string(struct qres_buffer *out, const uint8_t *text, size_t size) {
     bool is_plain = size != 0 && text[0] != ' ' && text[size - 1] != ' ' &&
                     (size < 3 || memcmp(text, "\xef\xbb\xbf", 3) != 0) &&
                     !is_null_text((struct qres_cell){text, size});
-    int result;
 
     for (size_t i = 0; i < size && is_plain; i++) {
         is_plain = text[i] != ',' && text[i] != '"' && text[i] != '\n' &&
                    text[i] != '\r';
     }
-    if (is_plain) {
-        return qres_buffer_put(out, text, size);
-    }
-    result = qres_buffer_put(out, "\"", 1);
-    for (size_t i = 0; i < size && result == QRES_OK; i++) {
-        result = qres_buffer_put(out, "\"\"", text[i] == '"');
-        if (result == QRES_OK) {
-            result = qres_buffer_put(out, &text[i], 1);
-        }
-    }
-    return result == QRES_OK ? qres_buffer_put(out, "\"", 1) : result;
+    return is_plain ? qres_buffer_put(out, text, size)
+                    : qres_cell_put_quoted(out, (struct qres_cell){text, size});
 }
 
 static int put_header_row(const struct format_writer *writer, bool is_units,

@@ -71,7 +71,7 @@ int files_rows_statistics(struct qres_rows *rows, uint32_t index,
 bool files_rows_are_well_formed(const struct qres_rows *rows,
                                 const struct qres_row_group *part);
 
-/* files_numbers.c. Whether the values of a column are not its stored numbers. */
+/* files_numbers.c. Whether the stored numbers of a column are unusable. */
 bool files_rows_needs_texts(const struct qres_rows *rows, uint32_t index);
 /* Describes a chosen column of a text table for column_numbers.h. */
 struct column_numbers files_rows_numbers(struct qres_rows *rows,

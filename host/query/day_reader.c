@@ -569,9 +569,9 @@ static int read_columns(struct day_reader *reader, struct day_file *file) {
 
         column->format = format_of(&reader->printer, i);
         (void)qres_row_next_cell(&header, ',', &column->heading);
-        name = query_cell_trim(column->heading);
+        name = qres_cell_trim(column->heading, " ", " ");
         RETURN_IF_ERROR(cell_unquote_into(&name, &reader->converted));
-        name = query_cell_trim(name);
+        name = qres_cell_trim(name, " ", " ");
         RETURN_IF_ERROR(qres_buffer_put(&column->name, name.text, name.size));
     }
     return QRES_OK;

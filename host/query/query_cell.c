@@ -33,16 +33,6 @@ size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
     return value_format(value, out);
 }
 
-struct qres_cell query_cell_trim(struct qres_cell text) {
-    while (text.size != 0 && text.text[0] == ' ') {
-        text = (struct qres_cell){text.text + 1, text.size - 1};
-    }
-    while (text.size != 0 && text.text[text.size - 1] == ' ') {
-        text.size--;
-    }
-    return text;
-}
-
 /* Tools such as nvidia-smi write [N/A] and [Not Supported]. */
 static bool is_bracketed_null(const struct qres_meaning *meaning,
                               struct qres_cell text) {
@@ -89,7 +79,7 @@ int query_cell_value(const struct stored_format *format, struct qres_cell cell,
                      struct qres_buffer *room, struct series_value *value) {
     char literal[QRES_SHAPE_CELL_MAX];
     enum stored_kind kind = query_cell_classify(format, cell, literal);
-    struct qres_cell text = query_cell_trim(cell);
+    struct qres_cell text = qres_cell_trim(cell, " ", " ");
 
     *value = (struct series_value){.type = SERIES_NULL};
     if (kind == STORED_NULL) {

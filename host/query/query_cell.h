@@ -8,6 +8,7 @@
 
 #include "batch_text.h"
 #include "cell_quotes.h"
+#include "cell_text.h"
 #include "meaning.h"
 #include "series_run.h"
 
@@ -28,8 +29,6 @@ struct query_cell {
 /* Formats a number, Boolean or time as in CSV. Returns the size. */
 size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
                         char out[BATCH_TEXT_SIZE]);
-/* Without the spaces around it. */
-struct qres_cell query_cell_trim(struct qres_cell text);
 
 enum stored_kind { STORED_NULL, STORED_LITERAL, STORED_STRING };
 

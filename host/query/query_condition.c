@@ -124,7 +124,7 @@ static int match_one(struct archive_query *query,
         cell++;
     }
     if (left != 0 && cell->format != NULL) {
-        text = query_cell_trim(cell->value.text);
+        text = qres_cell_trim(cell->value.text, " ", " ");
         result = cell_unquote_into(&text, &query->room);
     } else if (left != 0 && cell->value.type == SERIES_STRING) {
         text = cell->value.text;

@@ -129,15 +129,9 @@ static int check_rows(struct check *check, struct file_group *group,
                     group->view.row_count, &columns[i]);
         }
     }
-    if (result != QRES_OK) {
-        return result;
-    }
-    result = qres_table_decoder_group(check->text, &check->table.group);
-    return result == QRES_OK
-               ? result
-               : fault_at(fault, result, check->chunk.offset,
-                          "cannot restore the text of a row group: %s",
-                          qres_result_text(result));
+    return result != QRES_OK ? result
+                             : table_restorer_write(&check->table, check->text,
+                                                    &check->chunk, fault);
 }
 
 /* Nulls and dictionaries must agree with the pages. */

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_text.h"
 #include "unique_names.h"
 #include "utf8.h"
 #include "row_reader.h"
