@@ -24,8 +24,9 @@ struct qres_cell arrow_value_at(const struct qres_cells *cells, unsigned width,
 
 int arrow_value_put(struct batch_column *column, struct qres_cell value) {
     struct qres_cells number = {value.text, NULL, NULL};
-    struct batch_value other = {
-        .form = value.text != NULL ? BATCH_TEXT : BATCH_NULL, .text = value};
+    struct series_value other = {.type = value.text != NULL ? SERIES_STRING
+                                                            : SERIES_NULL,
+                                 .text = value};
 
     return value.text != NULL && column->width != 0
                ? batch_column_append(column, &number, 0, 1)

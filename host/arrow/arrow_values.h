@@ -2,7 +2,7 @@
  * arrow_values.h: values as their bytes, and an ordered set of distinct ones.
  *
  * Module: arrow. A value is a qres_cell with the bytes of a number or a
- * string; its text is NULL for null. Unlike a batch_value, it keeps every bit
+ * string; its text is NULL for null. Unlike a series_value, it keeps every bit
  * of a NaN. Functions return 0 or QRES_E_MEMORY.
  */
 #ifndef QRES_ARROW_VALUES_H

@@ -30,16 +30,14 @@ static bool rescale(int64_t *value, unsigned from, unsigned to) {
 }
 
 static double nearest_real(const struct batch_type *type,
-                           const struct batch_value *value) {
-    return value->form == BATCH_REAL ? value->real
-           : value->form == BATCH_LARGE
-               ? (double)(uint64_t)value->integer
-               : (double)value->integer /
-                     (double)qres_number_power(type->scale);
+                           const struct series_value *value) {
+    return value->type == SERIES_INTEGER
+               ? (double)value->integer / (double)qres_number_power(type->scale)
+               : value_to_real(value);
 }
 
 /* Makes a float an integer count of 10^-scale. */
-static bool make_integer(struct batch_value *value, unsigned scale) {
+static bool make_integer(struct series_value *value, unsigned scale) {
     double factor = (double)qres_number_power(scale);
     double whole = nearbyint(value->real * factor);
 
@@ -47,7 +45,7 @@ static bool make_integer(struct batch_value *value, unsigned scale) {
         whole >= 2 * TWO_TO_63) {
         return false;
     }
-    value->form = whole >= TWO_TO_63 ? BATCH_LARGE : BATCH_INTEGER;
+    value->type = whole >= TWO_TO_63 ? SERIES_UNSIGNED : SERIES_INTEGER;
     value->integer =
         whole >= TWO_TO_63 ? qres_int64((uint64_t)whole) : (int64_t)whole;
     return true;
@@ -64,14 +62,14 @@ static bool is_float16(double value) {
 }
 
 static bool cast_to_real(const struct batch_type *from,
-                         struct batch_value *value,
+                         struct series_value *value,
                          const struct batch_type *to) {
-    struct batch_value real = {.form = BATCH_REAL,
-                               .real = nearest_real(from, value)};
-    struct batch_value back = real;
+    struct series_value real = {.type = SERIES_FLOAT,
+                                .real = nearest_real(from, value)};
+    struct series_value back = real;
 
-    if (value->form != BATCH_REAL &&
-        (!make_integer(&back, from->scale) || back.form != value->form ||
+    if (value->type != SERIES_FLOAT &&
+        (!make_integer(&back, from->scale) || back.type != value->type ||
          back.integer != value->integer)) {
         return false;
     }
@@ -86,20 +84,20 @@ static bool cast_to_real(const struct batch_type *from,
 }
 
 static bool cast_to_integer(const struct batch_type *from,
-                            struct batch_value *value,
+                            struct series_value *value,
                             const struct batch_type *to) {
     unsigned bits = 8 * batch_width(to->kind);
     bool is_signed = to->kind <= QRES_I64;
 
-    if (value->form == BATCH_REAL) {
+    if (value->type == SERIES_FLOAT) {
         if (!make_integer(value, to->scale)) {
             return false;
         }
-    } else if (value->form == BATCH_INTEGER &&
+    } else if (value->type == SERIES_INTEGER &&
                !rescale(&value->integer, from->scale, to->scale)) {
         return false;
     }
-    if (value->form == BATCH_LARGE) {
+    if (value->type == SERIES_UNSIGNED) {
         return to->kind == QRES_U64;
     }
     if (to->logical == QRES_LOGICAL_BOOLEAN) {
@@ -118,7 +116,7 @@ static bool cast_to_integer(const struct batch_type *from,
 /* ---- times -------------------------------------------------------------- */
 
 static bool cast_timestamp(const struct batch_type *from,
-                           struct batch_value *value,
+                           struct series_value *value,
                            const struct batch_type *to) {
     unsigned digits = batch_time_digits(to);
     int64_t step = 1;
@@ -139,14 +137,14 @@ static bool counts_time(const struct batch_type *type) {
 
 /* ---- columns ------------------------------------------------------------ */
 
-static bool cast_value(struct batch_type from, struct batch_value *value,
+static bool cast_value(struct batch_type from, struct series_value *value,
                        const struct batch_type *to) {
-    if (value->form == BATCH_TEXT &&
+    if (value->type == SERIES_STRING &&
         !batch_text_read(value->text, from.has_comma, to, &from, value)) {
         return false;
     }
-    if (value->form == BATCH_REAL && isnan(value->real) && !to->has_nan) {
-        value->form = BATCH_NULL;
+    if (value->type == SERIES_FLOAT && isnan(value->real) && !to->has_nan) {
+        value->type = SERIES_NULL;
         return true;
     }
     if (batch_is_time(from.kind) || batch_is_time(to->kind)) {
@@ -176,15 +174,15 @@ int batch_cast(const struct batch_view *from, const struct batch_type *to,
         return batch_column_append(out, from->cells, 0, from->count);
     }
     for (size_t i = 0; i < from->count && result == QRES_OK; i++) {
-        struct batch_value value = batch_value_at(type, from->cells, i);
+        struct series_value value = batch_value_at(type, from->cells, i);
         char text[BATCH_TEXT_SIZE];
 
-        if (value.form != BATCH_NULL && to->kind != QRES_TEXT &&
+        if (value.type != SERIES_NULL && to->kind != QRES_TEXT &&
             !cast_value(*type, &value, to)) {
             *row = i;
             return QRES_E_RANGE;
         }
-        if (value.form != BATCH_NULL && value.form != BATCH_TEXT &&
+        if (value.type != SERIES_NULL && value.type != SERIES_STRING &&
             to->kind == QRES_TEXT) {
             value.text.size = batch_text_write(type, &value, decimals, text);
             value.text.text = (const uint8_t *)text;
@@ -216,11 +214,11 @@ int batch_cast_real(const struct batch_view *from, struct batch_column *out) {
     }
     for (size_t i = 0; i < from->count && result == QRES_OK; i++) {
         struct batch_type type = from->type;
-        struct batch_value value = batch_value_at(&type, from->cells, i);
+        struct series_value value = batch_value_at(&type, from->cells, i);
 
-        if (value.form == BATCH_TEXT &&
+        if (value.type == SERIES_STRING &&
             !batch_text_read(value.text, false, &real, &type, &value)) {
-            value.form = BATCH_NULL;
+            value.type = SERIES_NULL;
         }
         value.real = nearest_real(&type, &value) / unit;
         result = batch_column_put(out, &value);

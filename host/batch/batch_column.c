@@ -50,8 +50,8 @@ static int add_string(struct batch_column *column, struct qres_cell text) {
 }
 
 static int add_number(struct batch_column *column,
-                      const struct batch_value *value) {
-    bool is_null = value->form == BATCH_NULL;
+                      const struct series_value *value) {
+    bool is_null = value->type == SERIES_NULL;
     double wide = is_null ? (double)NAN : value->real;
     int64_t integer = value->integer;
     uint8_t bytes[sizeof integer];
@@ -72,8 +72,8 @@ static int add_number(struct batch_column *column,
 }
 
 int batch_column_put(struct batch_column *column,
-                     const struct batch_value *value) {
-    uint8_t mark = value->form != BATCH_NULL;
+                     const struct series_value *value) {
+    uint8_t mark = value->type != SERIES_NULL;
     struct qres_cell text = {value->text.text, mark ? value->text.size : 0};
     int result = column->width == 0 ? add_string(column, text)
                                     : add_number(column, value);
@@ -119,7 +119,7 @@ int batch_column_append(struct batch_column *column,
 
     if (column->width == 0 || count == 0) {
         for (size_t i = 0; i < count && result == QRES_OK; i++) {
-            struct batch_value value =
+            struct series_value value =
                 batch_value_at(&strings, cells, first + i);
 
             result = batch_column_put(column, &value);

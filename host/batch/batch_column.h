@@ -37,7 +37,7 @@ static inline void batch_column_swap(struct batch_column *a,
 
 /* The value must be null or fit the column's kind. */
 int batch_column_put(struct batch_column *column,
-                     const struct batch_value *value);
+                     const struct series_value *value);
 /* Appends `count` copies of the last row. */
 int batch_column_repeat(struct batch_column *column, size_t count);
 /* Appends rows of the same kind. */

@@ -166,9 +166,9 @@ unsigned batch_text_decimals(const struct batch_type *type,
     unsigned decimals = 0;
 
     for (uint64_t row = 0; row < count && decimals < digits; row++) {
-        struct batch_value value = batch_value_at(type, cells, row);
+        struct series_value value = batch_value_at(type, cells, row);
 
-        if (value.form != BATCH_NULL) {
+        if (value.type != SERIES_NULL) {
             decimals = decimals_of(value.integer, digits, decimals);
         }
     }
@@ -237,21 +237,22 @@ static size_t write_timestamp(const struct batch_type *type, int64_t value,
 }
 
 size_t batch_text_write(const struct batch_type *type,
-                        const struct batch_value *value, unsigned decimals,
+                        const struct series_value *value, unsigned decimals,
                         char out[BATCH_TEXT_SIZE]) {
-    QRES_ASSERT(value->form != BATCH_NULL && value->form != BATCH_TEXT);
-    if (value->form == BATCH_REAL) {
+    QRES_ASSERT(value->type != SERIES_NULL && value->type != SERIES_STRING);
+    if (value->type == SERIES_FLOAT) {
         return type->is_general
                    ? write_general(value->real, type->kind == QRES_F32, out)
                    : write_real(value->real, type->kind == QRES_F32, out);
     }
-    if (value->form == BATCH_LARGE) {
-        return write_digits((uint64_t)value->integer, 1, out);
+    if (value->type == SERIES_UNSIGNED) {
+        return write_digits(value->natural, 1, out);
     }
     if (batch_is_time(type->kind)) {
         return write_timestamp(type, value->integer, decimals, out);
     }
-    if (type->logical == QRES_LOGICAL_BOOLEAN) {
+    if (type->logical == QRES_LOGICAL_BOOLEAN ||
+        value->type == SERIES_BOOLEAN) {
         return (size_t)snprintf(out, BATCH_TEXT_SIZE, "%s",
                                 value->integer != 0 ? "true" : "false");
     }
@@ -283,7 +284,7 @@ static bool read_any_moment(struct qres_cell text, struct qres_moment *moment) {
 static bool read_timestamp(struct qres_cell text,
                            const struct batch_type *wanted,
                            struct batch_type *found,
-                           struct batch_value *value) {
+                           struct series_value *value) {
     struct qres_moment moment;
 
     /* Between local time and a zone, the text would be shifted silently. */
@@ -292,7 +293,7 @@ static bool read_timestamp(struct qres_cell text,
                          : wanted->is_local)) {
         return false;
     }
-    value->form = BATCH_INTEGER;
+    value->type = SERIES_INTEGER;
     if (moment.clock_ns != QRES_MOMENT_FAR &&
         moment.clock_ns != -QRES_MOMENT_FAR) {
         found->kind = QRES_TIME;
@@ -305,7 +306,7 @@ static bool read_timestamp(struct qres_cell text,
 }
 
 static bool read_clock(struct qres_cell text, struct batch_type *found,
-                       struct batch_value *value) {
+                       struct series_value *value) {
     struct qres_moment moment;
 
     if ((!qres_moment_read("%H:%M:%S", text, &moment) &&
@@ -316,22 +317,22 @@ static bool read_clock(struct qres_cell text, struct batch_type *found,
     *found = (struct batch_type){.kind = QRES_I64,
                                  .logical = QRES_LOGICAL_CLOCK,
                                  .time_unit = QRES_TIME_UNIT_NS};
-    value->form = BATCH_INTEGER;
+    value->type = SERIES_INTEGER;
     value->integer = moment.clock_ns;
     return true;
 }
 
 static bool read_integer(const char *digits, struct batch_type *found,
-                         struct batch_value *value) {
+                         struct series_value *value) {
     bool is_negative = digits[0] == '-';
     char *end;
 
     errno = 0;
     value->integer = is_negative ? strtoll(digits, &end, 10)
                                  : qres_int64(strtoull(digits, &end, 10));
-    value->form =
-        value->integer < 0 && !is_negative ? BATCH_LARGE : BATCH_INTEGER;
-    found->kind = value->form == BATCH_LARGE ? QRES_U64 : QRES_I64;
+    value->type =
+        value->integer < 0 && !is_negative ? SERIES_UNSIGNED : SERIES_INTEGER;
+    found->kind = value->type == SERIES_UNSIGNED ? QRES_U64 : QRES_I64;
     /* -0 is a float. */
     return end != digits && *end == '\0' && errno == 0 &&
            (value->integer != 0 || !is_negative);
@@ -339,7 +340,7 @@ static bool read_integer(const char *digits, struct batch_type *found,
 
 /* Digit by digit, because a float64 cannot hold 18 of them. */
 static bool read_fixed_point(const char *digits, struct batch_type *found,
-                             struct batch_value *value) {
+                             struct series_value *value) {
     struct qres_number number;
 
     if (!qres_number_scan(&number, (const uint8_t *)digits, strlen(digits),
@@ -350,20 +351,20 @@ static bool read_fixed_point(const char *digits, struct batch_type *found,
     *found = (struct batch_type){.kind = QRES_I64,
                                  .logical = QRES_LOGICAL_DECIMAL,
                                  .scale = (uint8_t)-number.power};
-    value->form = BATCH_INTEGER;
+    value->type = SERIES_INTEGER;
     value->integer = (int64_t)number.mantissa * (number.sign == '-' ? -1 : 1);
     return true;
 }
 
 /* Text counts as a float32 if that is how the float32 would be written. */
 static bool read_real(const char *digits, uint64_t wanted,
-                      struct batch_type *found, struct batch_value *value) {
+                      struct batch_type *found, struct series_value *value) {
     char again[BATCH_TEXT_SIZE];
     char *end;
     double narrow;
 
     errno = 0;
-    value->form = BATCH_REAL;
+    value->type = SERIES_FLOAT;
     value->real = strtod(digits, &end);
     found->kind = QRES_F64;
     found->has_nan = true;
@@ -381,7 +382,7 @@ static bool read_real(const char *digits, uint64_t wanted,
 
 bool batch_text_read(struct qres_cell text, bool has_comma,
                      const struct batch_type *wanted, struct batch_type *found,
-                     struct batch_value *value) {
+                     struct series_value *value) {
     char digits[BATCH_TEXT_SIZE];
     char *comma;
 

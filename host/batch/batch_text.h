@@ -16,7 +16,7 @@
  * `decimals` digits of the second. Returns the size; `out` is not terminated.
  */
 size_t batch_text_write(const struct batch_type *type,
-                        const struct batch_value *value, unsigned decimals,
+                        const struct series_value *value, unsigned decimals,
                         char out[BATCH_TEXT_SIZE]);
 /* Digits of the second that these rows need: 0, 3, 6 or 9. */
 unsigned batch_text_decimals(const struct batch_type *type,
@@ -29,6 +29,6 @@ unsigned batch_text_decimals(const struct batch_type *type,
  */
 bool batch_text_read(struct qres_cell text, bool has_comma,
                      const struct batch_type *wanted, struct batch_type *found,
-                     struct batch_value *value);
+                     struct series_value *value);
 
 #endif

@@ -191,17 +191,17 @@ void batch_store(uint64_t kind, const int64_t *cells, size_t count,
     }
 }
 
-struct batch_value batch_value_at(const struct batch_type *type,
-                                  const struct qres_cells *cells,
-                                  uint64_t row) {
+struct series_value batch_value_at(const struct batch_type *type,
+                                   const struct qres_cells *cells,
+                                   uint64_t row) {
     const uint8_t *bytes = cells->values;
-    struct batch_value value = {.form = BATCH_NULL};
+    struct series_value value = {.type = SERIES_NULL};
 
     if (!batch_is_present(cells, row)) {
         return value;
     }
     if (type->kind == QRES_TEXT) {
-        value.form = BATCH_TEXT;
+        value.type = SERIES_STRING;
         value.text.text = bytes + cells->offsets[row];
         value.text.size =
             (size_t)(cells->offsets[row + 1] - cells->offsets[row]);
@@ -219,12 +219,16 @@ struct batch_value batch_value_at(const struct batch_type *type,
         batch_load(type->kind, bytes, 1, &value.integer);
     }
     if (batch_is_real(type->kind)) {
-        value.form =
-            isnan(value.real) && !type->has_nan ? BATCH_NULL : BATCH_REAL;
+        if (isnan(value.real) && !type->has_nan) {
+            return NULL_VALUE;
+        }
+        value.type = SERIES_FLOAT;
     } else if (type->kind == QRES_U64 && value.integer < 0) {
-        value.form = BATCH_LARGE;
-    } else if (!batch_is_time(type->kind) || value.integer != INT64_MIN) {
-        value.form = BATCH_INTEGER;
+        value.type = SERIES_UNSIGNED;
+    } else if (batch_is_time(type->kind) && value.integer == INT64_MIN) {
+        return NULL_VALUE;
+    } else {
+        value.type = SERIES_INTEGER;
     }
     return value;
 }

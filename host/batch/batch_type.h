@@ -11,6 +11,7 @@
 #include "buffer.h"
 #include "qres-schema.h"
 #include "qres/front.h"
+#include "series_value.h"
 
 /* What conversions need to know of a field and its logical type. */
 struct batch_type {
@@ -25,21 +26,6 @@ struct batch_type {
     bool has_comma;   /* numbers in its strings use a decimal comma */
     bool is_general;  /* floats are printed as by %g, as samples are */
     int32_t offset_s; /* of a zone such as +02:00; 0 for a named zone */
-};
-
-enum batch_form {
-    BATCH_NULL,
-    BATCH_INTEGER,
-    BATCH_LARGE, /* `integer` has the bits of a uint64_t above INT64_MAX */
-    BATCH_REAL,
-    BATCH_TEXT
-};
-
-struct batch_value {
-    enum batch_form form;
-    int64_t integer;
-    double real;
-    struct qres_cell text;
 };
 
 /* `logical` may be NULL for a plain column. */
@@ -76,8 +62,10 @@ static inline bool batch_is_present(const struct qres_cells *cells,
            (cells->present[row / 8] >> (row % 8) & 1) != 0;
 }
 
-struct batch_value batch_value_at(const struct batch_type *type,
-                                  const struct qres_cells *cells, uint64_t row);
+/* An integer is SERIES_UNSIGNED only above INT64_MAX, and never a Boolean. */
+struct series_value batch_value_at(const struct batch_type *type,
+                                   const struct qres_cells *cells,
+                                   uint64_t row);
 
 /*
  * Convert between values in host byte order and the cells of pages

@@ -182,13 +182,13 @@ locate_dataset_column(const void *context, uint64_t index, uint32_t field) {
 
 static struct qres_statistics summarize_constant(const struct batch_type *type,
                                                  const struct qres_cells *row) {
-    struct batch_value value = batch_value_at(type, row, 0);
+    struct series_value value = batch_value_at(type, row, 0);
     struct qres_scalar scalar = {.kind = type->kind};
 
-    if (value.form == BATCH_REAL) {
+    if (value.type == SERIES_FLOAT) {
         return statistics_unknown(); /* it may be NaN */
     }
-    if (value.form == BATCH_TEXT) {
+    if (value.type == SERIES_STRING) {
         scalar.text = (const char *)value.text.text;
         scalar.size = value.text.size;
     } else {

@@ -110,8 +110,8 @@ static void set_key_type(struct dataset_schema *schema, uint32_t field,
 }
 
 static int put_path_text(struct batch_column *texts, const char *text) {
-    const struct batch_value value = {
-        .form = text != NULL ? BATCH_TEXT : BATCH_NULL,
+    const struct series_value value = {
+        .type = text != NULL ? SERIES_STRING : SERIES_NULL,
         .text = qres_cell_of(text != NULL ? text : "")};
 
     return batch_column_put(texts, &value);

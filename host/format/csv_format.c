@@ -90,11 +90,11 @@ int csv_put_header(const struct format_writer *writer, struct qres_buffer *out,
 
 int csv_put_cell(const struct format_writer *writer, uint32_t column,
                  const struct printed_column *printed,
-                 const struct batch_value *value, bool is_alone,
+                 const struct series_value *value, bool is_alone,
                  struct qres_buffer *out) {
     const char *missing = writer->fields[column].missing;
 
-    if (value->form == BATCH_NULL) {
+    if (value->type == SERIES_NULL) {
         /* Readers skip an empty line. */
         missing = missing != NULL ? missing : is_alone ? "NA" : "";
         return qres_buffer_put(out, missing, strlen(missing));
@@ -105,7 +105,7 @@ int csv_put_cell(const struct format_writer *writer, uint32_t column,
 }
 
 static int put_csv_value(struct format_writer *writer, uint32_t column,
-                         const struct batch_value *value) {
+                         const struct series_value *value) {
     const struct printed_column *columns = writer->state;
 
     return csv_put_cell(writer, column, &columns[column], value,
@@ -133,11 +133,11 @@ struct csv_input {
 
 static int add_csv_cell(struct csv_input *in, struct qres_span span,
                         struct batch_column *column) {
-    struct batch_value value = {.form = BATCH_TEXT,
-                                .text = {in->text.text + span.from, span.size}};
+    struct series_value value = {
+        .type = SERIES_STRING, .text = {in->text.text + span.from, span.size}};
 
     if (!cell_has_quotes(value.text) && is_null_text(value.text)) {
-        value.form = BATCH_NULL;
+        value.type = SERIES_NULL;
     }
     RETURN_IF_ERROR(cell_unquote_into(&value.text, &in->unquoted));
     return batch_column_put(column, &value);

@@ -21,7 +21,7 @@ int csv_put_header(const struct format_writer *writer, struct qres_buffer *out,
 /* Appends one cell. `is_alone`: it is the only one in its row. */
 int csv_put_cell(const struct format_writer *writer, uint32_t column,
                  const struct printed_column *printed,
-                 const struct batch_value *value, bool is_alone,
+                 const struct series_value *value, bool is_alone,
                  struct qres_buffer *out);
 
 #endif

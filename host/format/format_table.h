@@ -56,7 +56,7 @@ struct format_entry {
     format_take *write;
     /* Appends a value to writer->text, for value_printer_write. */
     int (*put_value)(struct format_writer *writer, uint32_t column,
-                     const struct batch_value *value);
+                     const struct series_value *value);
     /* Frees what writer->state points to; or NULL. */
     void (*close)(struct format_writer *writer);
 };

@@ -10,18 +10,18 @@
 #include "value_printer.h"
 
 static int put_json_value(struct format_writer *writer, uint32_t index,
-                          const struct batch_value *value) {
+                          const struct series_value *value) {
     const struct printed_column *column =
         (struct printed_column *)writer->state + index;
     struct qres_buffer *out = &writer->text;
     /* JSON has no times, bytes, infinities or NaNs. */
     size_t quotes = batch_is_time(column->type.kind) ||
                     column->type.logical == QRES_LOGICAL_CLOCK ||
-                    value->form == BATCH_TEXT ||
-                    (value->form == BATCH_REAL && !isfinite(value->real));
+                    value->type == SERIES_STRING ||
+                    (value->type == SERIES_FLOAT && !isfinite(value->real));
     int result;
 
-    if (value->form == BATCH_NULL) {
+    if (value->type == SERIES_NULL) {
         return qres_buffer_put(out, "null", 4);
     }
     if (value_printer_is_string(column)) {

@@ -81,11 +81,11 @@ static int npy_survey(struct format_writer *writer,
 
         for (uint64_t row = 0; is_npy_integer(column) && row < batch->row_count;
              row++) {
-            struct batch_value value =
+            struct series_value value =
                 batch_value_at(&column->type, &batch->cells[i], row);
 
-            column->has_nulls |= value.form == BATCH_NULL;
-            column->is_wide |= value.form == BATCH_LARGE ||
+            column->has_nulls |= value.type == SERIES_NULL;
+            column->is_wide |= value.type == SERIES_UNSIGNED ||
                                qres_abs64(value.integer) > NPY_EXACT_MAX;
         }
     }

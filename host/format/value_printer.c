@@ -38,11 +38,11 @@ static int put_hexadecimal(struct qres_cell bytes, struct qres_buffer *out) {
 }
 
 int value_printer_put(const struct printed_column *column,
-                      const struct batch_value *value,
+                      const struct series_value *value,
                       struct qres_buffer *out) {
     char text[BATCH_TEXT_SIZE];
 
-    return value->form == BATCH_TEXT
+    return value->type == SERIES_STRING
                ? put_hexadecimal(value->text, out)
                : qres_buffer_put(out, text,
                                  batch_text_write(&column->type, value,
@@ -67,7 +67,7 @@ int value_printer_write(struct format_writer *writer,
     value_printer_prepare(writer, batch, columns);
     for (uint64_t row = 0; row < batch->row_count; row++) {
         for (uint32_t i = 0; i < writer->count; i++) {
-            struct batch_value value =
+            struct series_value value =
                 batch_value_at(&columns[i].type, &batch->cells[i], row);
 
             RETURN_IF_ERROR(format_put_prefix(writer, i));

@@ -20,7 +20,8 @@ void value_printer_prepare(const struct format_writer *writer,
                            struct printed_column *columns);
 /* Appends a value that is neither null nor a string; bytes in hexadecimal. */
 int value_printer_put(const struct printed_column *column,
-                      const struct batch_value *value, struct qres_buffer *out);
+                      const struct series_value *value,
+                      struct qres_buffer *out);
 
 /* Steps of both text formats. Their state is a printed_column per column. */
 int value_printer_begin(struct format_writer *writer);

@@ -226,12 +226,12 @@ void appender_layout_free(struct text_layout *layout) {
 
 /* What a text table cannot hold, or 0. */
 static int check_text_value(const struct batch_type *type,
-                            const struct batch_value *value) {
-    if (value->form == BATCH_TEXT && value->text.size != 0 &&
+                            const struct series_value *value) {
+    if (value->type == SERIES_STRING && value->text.size != 0 &&
         memchr(value->text.text, '\0', value->text.size) != NULL) {
         return QRES_E_DATA;
     }
-    if (value->form != BATCH_NULL && type->kind == QRES_TIME_US &&
+    if (value->type != SERIES_NULL && type->kind == QRES_TIME_US &&
         (value->integer < (CSV_SECONDS_MIN - type->offset_s) * 1000000 ||
          value->integer >= (CSV_SECONDS_END - type->offset_s) * 1000000)) {
         return QRES_E_RANGE;
@@ -277,7 +277,7 @@ static int put_text_row(struct qres_appender *appender,
 
         if (source != LAYOUT_ABSENT) {
             const struct printed_column *printed = &layout->printed[source];
-            struct batch_value value =
+            struct series_value value =
                 batch_value_at(&printed->type, &cells[source], row);
 
             field = source;

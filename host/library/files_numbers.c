@@ -64,13 +64,13 @@ bool files_rows_needs_texts(const struct qres_rows *rows, uint32_t index) {
 /* Returns false if the value is null although the cell has content. */
 static bool parse_stored_cell(const struct qres_rows *rows, uint32_t index,
                               struct qres_cell cell,
-                              struct batch_value *value) {
+                              struct series_value *value) {
     const struct printer *printer = &rows->printer;
     const struct qres_meaning *meaning = rows->meanings[index];
     uint64_t kind = rows->columns.of[index].kind;
     char number[QRES_SHAPE_CELL_MAX];
 
-    *value = (struct batch_value){.form = BATCH_NULL};
+    *value = NULL_VALUE;
     if (is_time_field(rows, index)) {
         bool is_far =
             rows->file->fields[printer->chosen[index]].kind == QRES_TIME_US;
@@ -83,12 +83,11 @@ static bool parse_stored_cell(const struct qres_rows *rows, uint32_t index,
         if (time == INT64_MIN) {
             return !unconverted_is_notable(printer, index, cell);
         }
-        *value =
-            kind == QRES_F64
-                ? (struct batch_value){.form = BATCH_REAL,
-                                       .real =
-                                           (double)time / (is_far ? 1e6 : 1e9)}
-                : (struct batch_value){.form = BATCH_INTEGER, .integer = time};
+        *value = kind == QRES_F64
+                     ? (struct series_value){.type = SERIES_FLOAT,
+                                             .real = (double)time /
+                                                     (is_far ? 1e6 : 1e9)}
+                     : value_of_integer(time);
         return true;
     }
     if (cell.size == 0 || !(meaning->kind == QRES_MEANING_TEXT
@@ -97,10 +96,9 @@ static bool parse_stored_cell(const struct qres_rows *rows, uint32_t index,
         return !is_lost_number(rows, index, cell);
     }
     *value = kind == QRES_I64
-                 ? (struct batch_value){.form = BATCH_INTEGER,
-                                        .integer = strtoll(number, NULL, 10)}
-                 : (struct batch_value){.form = BATCH_REAL,
-                                        .real = strtod(number, NULL)};
+                 ? value_of_integer(strtoll(number, NULL, 10))
+                 : (struct series_value){.type = SERIES_FLOAT,
+                                         .real = strtod(number, NULL)};
     return true;
 }
 
@@ -108,7 +106,7 @@ static int take_stored_cell(struct qres_rows *rows, uint32_t index) {
     struct printer *printer = &rows->printer;
     struct batch_column *column = &rows->columns.of[index];
     struct qres_cell cell = printer_cell(printer, index);
-    struct batch_value value;
+    struct series_value value;
 
     if (column->kind == QRES_TEXT) {
         uint8_t mark = !qres_meaning_is_null(rows->meanings[index], cell);
@@ -151,15 +149,14 @@ static int read_text(void *context, uint32_t index, struct qres_cell cell,
                      int64_t *bits, uint8_t *mark) {
     const struct qres_rows *rows = context;
     uint64_t kind = rows->columns.of[index].kind;
-    struct batch_value value;
+    struct series_value value;
     bool is_kept = parse_stored_cell(rows, index, cell, &value);
 
-    *mark = value.form != BATCH_NULL;
-    *bits = *mark == 0 && batch_is_time(kind) ? INT64_MIN : value.integer;
-    if (kind == QRES_F64) {
-        value.real = *mark != 0 ? value.real : (double)NAN;
-        memcpy(bits, &value.real, sizeof *bits);
+    *mark = value.type != SERIES_NULL;
+    if (*mark == 0 && kind == QRES_F64) {
+        value.real = (double)NAN;
     }
+    *bits = *mark == 0 && batch_is_time(kind) ? INT64_MIN : value.integer;
     return is_kept ? QRES_OK : QRES_E_RANGE;
 }
 

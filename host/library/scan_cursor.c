@@ -235,7 +235,7 @@ static void exchange_columns(const struct scan_plan *plan,
 /* Fills a column that the file does not store. */
 static int fill_absent_column(const struct scan_cursor *cursor, uint32_t column,
                               size_t count, struct batch_column *out) {
-    const struct batch_value null = {.form = BATCH_NULL};
+    const struct series_value null = {.type = SERIES_NULL};
     const struct scan_table *table = &cursor->plan->table;
     const struct scan_column *own = &cursor->plan->columns[column];
     const struct batch_view view = {

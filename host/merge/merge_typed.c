@@ -252,7 +252,7 @@ static int survey_batch(struct typed_merge *typed) {
 }
 
 static int conform_batch(struct typed_merge *typed) {
-    const struct batch_value null = {.form = BATCH_NULL};
+    const struct series_value null = {.type = SERIES_NULL};
     const struct batch_schema *schema = &typed->schema;
     size_t count = (size_t)typed->values->batch.row_count;
     struct batch_columns *out = &typed->columns;
@@ -498,7 +498,7 @@ static int pack_merged_row(struct typed_merge *typed, size_t row) {
 
 static int unpack_merged_row(struct typed_merge *typed, const uint8_t *bytes,
                              size_t size) {
-    const struct batch_value null = {.form = BATCH_NULL};
+    const struct series_value null = {.type = SERIES_NULL};
     struct qres_reader in;
 
     qres_reader_init(&in, bytes, size);

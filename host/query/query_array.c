@@ -245,12 +245,11 @@ static int fill_batch(struct query_array *array, size_t row_count) {
     RETURN_IF_ERROR(batch_columns_reset(&array->batch, array->fields, count));
     for (size_t i = 0; i < row_count * count; i++) {
         const uint8_t *saved = array->cells.data + i * SAVED_CELL_SIZE;
-        struct batch_value value = {
-            .form = saved[sizeof(int64_t)] != 0 ? BATCH_INTEGER : BATCH_NULL};
+        struct series_value value = {
+            .type = saved[sizeof(int64_t)] != 0 ? SERIES_INTEGER : SERIES_NULL};
 
-        /* The kind of the column decides which of the two it takes. */
+        /* The kind of the column decides whether the bits are a float. */
         memcpy(&value.integer, saved, sizeof value.integer);
-        memcpy(&value.real, saved, sizeof value.real);
         RETURN_IF_ERROR(batch_column_put(&array->batch.of[i % count], &value));
     }
     return batch_columns_lend(&array->batch, row_count);

@@ -20,10 +20,8 @@ size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
     QRES_ASSERT(value->type != SERIES_NULL && value->type != SERIES_STRING);
     if (cell->is_time) {
         const struct batch_type type = {.kind = QRES_TIME, .has_zone = true};
-        const struct batch_value time = {.form = BATCH_INTEGER,
-                                         .integer = value->integer};
 
-        return batch_text_write(&type, &time, time_digits, out);
+        return batch_text_write(&type, value, time_digits, out);
     }
     /* Counters and Unix times that arrive as floats get no exponent. */
     if (value->type == SERIES_FLOAT && fabs(value->real) >= 1e15 &&

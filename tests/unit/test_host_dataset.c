@@ -58,8 +58,11 @@ static bool holds(uint64_t comparison, int order) {
 
 static void check_one_row(struct qres_scalar row, struct qres_scalar constant,
                           int order) {
-    const struct batch_value values[2] = {
-        {BATCH_INTEGER, row.integer, row.real, {0}}};
+    const struct series_value values[2] = {
+        batch_is_real(row.kind)
+            ? (struct series_value){SERIES_FLOAT, {.real = row.real}}
+            : value_of_integer(row.integer),
+        NULL_VALUE};
     struct qres_statistics statistics = {0};
     struct batch_column column = {0};
 

@@ -115,14 +115,14 @@ static void print_rows_of(const struct qres_dataset *dataset,
     while (must(qres_scan_next(scan, &batch, &error)), batch->row_count != 0) {
         for (uint64_t i = 0; i < batch->row_count * count; i++) {
             struct batch_type type = scan->groups.plan.columns[i % count].type;
-            struct batch_value value =
+            struct series_value value =
                 batch_value_at(&type, &batch->cells[i % count], i / count);
             char text[BATCH_TEXT_SIZE];
 
             add_text(out, i % count == 0 ? "|" : ",", 1);
-            if (value.form == BATCH_NULL) {
+            if (value.type == SERIES_NULL) {
                 add_text(out, "-", 1);
-            } else if (value.form != BATCH_TEXT) {
+            } else if (value.type != SERIES_STRING) {
                 add_text(out, text, batch_text_write(&type, &value, 0, text));
             } else if (value.text.size != 0) {
                 add_text(out, (const char *)value.text.text, value.text.size);

@@ -70,22 +70,28 @@ static void draw_column(struct batch_column *column, size_t rows,
     int64_t level = (int64_t)(random_u64(seed) % 1000);
 
     for (size_t row = 0; row < rows; row++) {
-        struct batch_value value = {.form = BATCH_INTEGER};
+        struct series_value value = {.type = SERIES_INTEGER};
         uint64_t bits = random_u64(seed);
+        bool is_edge = edge_odds != 0 && (bits >> 32) % edge_odds == 0;
         char text[8] = {(char)(bits % 3), (char)(bits >> 8 & 0xc1), '"', ','};
 
         level += (int64_t)(bits % 3) * 60;
-        value.integer = level;
-        value.real = (double)level / 100;
-        value.text = (struct qres_cell){(const uint8_t *)text, bits >> 20 & 3};
-        if (edge_odds != 0 && (bits >> 32) % edge_odds == 0) {
-            value.integer = edges[bits % (batch_is_time(column->kind) ? 6 : 7)];
-            value.real = bits % 3 == 0   ? (double)NAN
+        if (column->kind == QRES_TEXT) {
+            value = value_of_text(
+                (struct qres_cell){(const uint8_t *)text, bits >> 20 & 3});
+        } else if (batch_is_real(column->kind)) {
+            value.type = SERIES_FLOAT;
+            value.real = !is_edge        ? (double)level / 100
+                         : bits % 3 == 0 ? (double)NAN
                          : bits % 3 == 1 ? -0.0
                                          : 1e30;
+        } else {
+            value.integer =
+                is_edge ? edges[bits % (batch_is_time(column->kind) ? 6 : 7)]
+                        : level;
         }
         if (null_odds != 0 && (bits >> 40) % null_odds == 0) {
-            value.form = BATCH_NULL;
+            value.type = SERIES_NULL;
         }
         must(batch_column_put(column, &value));
     }

@@ -92,26 +92,27 @@ static const struct sample wide[] = {
     {.field = {.name = "real", .kind = QRES_F64}},
     {.field = {.name = "single", .kind = QRES_F64}}};
 
-static struct batch_value sample_value(const struct sample *sample,
-                                       uint32_t row) {
+static struct series_value sample_value(const struct sample *sample,
+                                        uint32_t row) {
     static const char *const words[] = {
         "S\303\274d", "", "a \"b\"", "\"x\"", "NA", " 1,\n2", "low", "high"};
     static const double reals[] = {-0.0, INFINITY, NAN, 1e-30, -INFINITY};
     const char *word =
         words[sample->logical.categories != NULL ? 6 + row % 2 : row % 6];
-    struct batch_value value = {
-        .form = row % 7 == 6 ? BATCH_NULL : BATCH_INTEGER,
-        .integer =
-            qres_int64((uint64_t)sample->first + (uint64_t)sample->step * row),
-        .real = row < COUNT(reals) ? reals[row]
-                : row % 2 == 0     ? row / 10.0
-                                   : row / 7.0,
-        .text = {(const uint8_t *)word, strlen(word)}};
+    struct series_value value = value_of_integer(
+        qres_int64((uint64_t)sample->first + (uint64_t)sample->step * row));
 
-    if (sample->logical.type == QRES_LOGICAL_BOOLEAN) {
+    if (sample->field.kind == QRES_TEXT) {
+        value = value_of_text(qres_cell_of(word));
+    } else if (batch_is_real(sample->field.kind)) {
+        value.type = SERIES_FLOAT;
+        value.real = row < COUNT(reals) ? reals[row]
+                     : row % 2 == 0     ? row / 10.0
+                                        : row / 7.0;
+    } else if (sample->logical.type == QRES_LOGICAL_BOOLEAN) {
         value.integer = row % 3 == 0;
     }
-    return value;
+    return row % 7 == 6 ? NULL_VALUE : value;
 }
 
 struct rows {
@@ -140,7 +141,7 @@ static void append(const char *path, const char *level, struct rows rows) {
     require(batch_columns_reset(&columns, fields, rows.count));
     for (uint32_t i = 0; i < rows.count; i++) {
         for (uint32_t row = rows.first; row < rows.end; row++) {
-            struct batch_value value = sample_value(&rows.samples[i], row);
+            struct series_value value = sample_value(&rows.samples[i], row);
 
             require(batch_column_put(&columns.of[i], &value));
         }

@@ -97,16 +97,16 @@ int decoder_typed_group(struct decoder_typed *typed, struct file_reader *reader,
 
 /* ---- values ------------------------------------------------------------- */
 
-static struct batch_value stored_value(const struct decoder_typed *typed,
-                                       uint32_t column, uint32_t row) {
+static struct series_value stored_value(const struct decoder_typed *typed,
+                                        uint32_t column, uint32_t row) {
     return batch_value_at(&typed->printed[column].type,
                           &typed->columns.cells[column], row);
 }
 
-static double number_of(const struct batch_value *value, unsigned scale) {
-    return value->form == BATCH_NULL   ? __builtin_nan("")
-           : value->form == BATCH_REAL ? value->real
-           : value->form == BATCH_LARGE
+static double number_of(const struct series_value *value, unsigned scale) {
+    return value->type == SERIES_NULL    ? __builtin_nan("")
+           : value->type == SERIES_FLOAT ? value->real
+           : value->type == SERIES_UNSIGNED
                ? (double)(uint64_t)value->integer
                : (double)value->integer / (double)qres_number_power(scale);
 }
@@ -114,7 +114,7 @@ static double number_of(const struct batch_value *value, unsigned scale) {
 double decoder_typed_number(const struct decoder_typed *typed, uint32_t column,
                             uint32_t row) {
     const struct batch_type *type = &typed->printed[column].type;
-    struct batch_value value = stored_value(typed, column, row);
+    struct series_value value = stored_value(typed, column, row);
     uint8_t kind = typed->kinds[column];
 
     if (!batch_is_time(kind)) {
@@ -132,14 +132,14 @@ struct qres_cell decoder_typed_text(const struct decoder_typed *typed,
                                     uint32_t column, uint32_t row,
                                     char room[BATCH_TEXT_SIZE]) {
     struct batch_type type = typed->printed[column].type;
-    struct batch_value value = stored_value(typed, column, row);
+    struct series_value value = stored_value(typed, column, row);
 
-    if (value.form == BATCH_NULL || value.form == BATCH_TEXT) {
+    if (value.type == SERIES_NULL || value.type == SERIES_STRING) {
         return value.text;
     }
     if (batch_is_real(typed->kinds[column])) {
         value.real = number_of(&value, 0);
-        value.form = BATCH_REAL;
+        value.type = SERIES_FLOAT;
         type.kind = typed->kinds[column];
     }
     return (struct qres_cell){
@@ -167,7 +167,7 @@ int decoder_typed_rows(const struct decoder_typed *typed,
 
     for (uint32_t row = 0; row < typed->table.rows; row++) {
         for (uint32_t i = 0; i < writer.count && result == QRES_OK; i++) {
-            struct batch_value value = stored_value(typed, i, row);
+            struct series_value value = stored_value(typed, i, row);
 
             result = csv_put_cell(&writer, i, &typed->printed[i], &value,
                                   writer.count == 1, out);

@@ -172,11 +172,11 @@ static bool is_mostly_numbers(const struct batch_view *view) {
 
     for (size_t i = 0; i < view->count; i++) {
         struct batch_type type = view->type;
-        struct batch_value value = batch_value_at(&type, view->cells, i);
+        struct series_value value = batch_value_at(&type, view->cells, i);
 
-        value_count += value.form != BATCH_NULL;
+        value_count += value.type != SERIES_NULL;
         number_count +=
-            value.form == BATCH_TEXT &&
+            value.type == SERIES_STRING &&
             batch_text_read(value.text, false, &real, &type, &value);
     }
     return 2 * number_count > value_count;
@@ -232,11 +232,11 @@ int typed_append_reject(const struct batch_schema *schema, uint32_t column,
                         const struct batch_view *view, size_t row,
                         uint64_t first_row, struct fault *fault) {
     struct batch_type type = batch_schema_type(schema, column);
-    struct batch_value value = batch_value_at(&view->type, view->cells, row);
+    struct series_value value = batch_value_at(&view->type, view->cells, row);
     char name[BATCH_TYPE_NAME_SIZE];
     char text[BATCH_TEXT_SIZE];
 
-    if (value.form != BATCH_TEXT) {
+    if (value.type != SERIES_STRING) {
         value.text.size = batch_text_write(&view->type, &value, 0, text);
         value.text.text = (const uint8_t *)text;
     }
@@ -254,7 +254,7 @@ int typed_append_reject(const struct batch_schema *schema, uint32_t column,
 }
 
 static int put_nulls(struct batch_column *column, size_t count) {
-    const struct batch_value null = {.form = BATCH_NULL};
+    const struct series_value null = {.type = SERIES_NULL};
     int result = QRES_OK;
 
     for (size_t i = 0; i < count && result == QRES_OK; i++) {

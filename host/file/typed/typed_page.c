@@ -60,12 +60,12 @@ static int fill_strings(struct typed_page_work *work,
 
     RETURN_IF_ERROR(qres_words_reset(words, slice->count));
     for (uint32_t i = 0; i < slice->count; i++) {
-        struct batch_value value =
+        struct series_value value =
             batch_value_at(type, slice->cells, slice->first + i);
         uint32_t index;
 
         cells[i] = INT64_MIN;
-        if (value.form != BATCH_NULL) {
+        if (value.type != SERIES_NULL) {
             RETURN_IF_ERROR(
                 qres_words_find(words, value.text, UINT32_MAX, &index));
             cells[i] = index;
@@ -201,11 +201,11 @@ int64_t typed_page_phase(const struct batch_type *type,
     uint64_t divisor = 0;
 
     for (uint32_t i = 0; i < slice->count && divisor != 1; i++) {
-        struct batch_value value =
+        struct series_value value =
             batch_value_at(type, slice->cells, slice->first + i);
         uint64_t distance;
 
-        if (value.form == BATCH_NULL) {
+        if (value.type == SERIES_NULL) {
             continue;
         }
         last = last != INT64_MIN ? last : value.integer;

@@ -285,10 +285,10 @@ static int expand_strings(struct typed_table *table, struct qres_cell page,
     int result = read_dictionary(table, page, &strings);
 
     for (uint32_t row = 0; row < table->rows && result == QRES_OK; row++) {
-        struct batch_value value = {
-            .form = cells[row] != INT64_MIN ? BATCH_TEXT : BATCH_NULL};
+        struct series_value value = {
+            .type = cells[row] != INT64_MIN ? SERIES_STRING : SERIES_NULL};
 
-        if (value.form == BATCH_TEXT &&
+        if (value.type == SERIES_STRING &&
             !find_string(table, &strings, cells[row], &value.text)) {
             return QRES_E_DATA;
         }

@@ -82,16 +82,16 @@ enum time_state typed_cells_time(const char *format,
     uint32_t i = 0;
 
     do {
-        struct batch_value value = batch_value_at(&types[i], &cells[i], row);
+        struct series_value value = batch_value_at(&types[i], &cells[i], row);
 
-        if (value.form == BATCH_NULL) {
+        if (value.type == SERIES_NULL) {
             return TIME_MISSING;
         }
         if (count == 1 && batch_is_time(types->kind)) {
             *moment = moment_of(types, value.integer);
             return TIME_KNOWN;
         }
-        texts[i] = value.form == BATCH_TEXT
+        texts[i] = value.type == SERIES_STRING
                        ? time_cell_trim(value.text)
                        : (struct qres_cell){(const uint8_t *)printed[i],
                                             batch_text_write(&types[i], &value,

@@ -77,9 +77,9 @@ int typed_packer_open(struct typed_packer *packer, const struct pack_job *job,
 }
 
 /* Whether a value counts seconds, or thousandths of them, from 1990 to 2100. */
-static bool is_unix_time(const struct batch_value *value) {
+static bool is_unix_time(const struct series_value *value) {
     double count =
-        value->form == BATCH_REAL ? value->real : (double)value->integer;
+        value->type == SERIES_FLOAT ? value->real : (double)value->integer;
 
     for (unsigned i = 0; i < 4; i++) {
         if (count >= UNIX_TIME_MIN && count < UNIX_TIME_END) {
@@ -107,13 +107,13 @@ static bool is_measurement(const struct batch_schema *schema, uint32_t column,
         return false;
     }
     for (uint32_t i = 0; i < slice->count; i++) {
-        struct batch_value value =
+        struct series_value value =
             batch_value_at(&type, slice->cells, slice->first + i);
 
-        if (value.form != BATCH_NULL && !is_unix_time(&value)) {
+        if (value.type != SERIES_NULL && !is_unix_time(&value)) {
             return true;
         }
-        has_value = has_value || value.form != BATCH_NULL;
+        has_value = has_value || value.type != SERIES_NULL;
     }
     return !has_value;
 }
@@ -125,11 +125,11 @@ static bool is_spared(const struct typed_packer *packer, uint32_t column,
     struct bound_survey survey = {.has_fraction = batch_is_real(type.kind)};
 
     for (uint32_t i = 0; i < slice->count; i++) {
-        struct batch_value value =
+        struct series_value value =
             batch_value_at(&type, slice->cells, slice->first + i);
 
-        if (value.form != BATCH_NULL) {
-            bound_survey_add(&survey, value.form == BATCH_REAL
+        if (value.type != SERIES_NULL) {
+            bound_survey_add(&survey, value.type == SERIES_FLOAT
                                           ? value.real
                                           : (double)value.integer);
         }

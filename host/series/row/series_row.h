@@ -11,6 +11,7 @@
 
 #include "buffer.h"
 #include "fault.h"
+#include "series_value.h"
 
 #define SERIES_NAME_MAX        255   /* bytes of a tag or field name */
 #define SERIES_KEY_MAX         4096  /* bytes */
@@ -20,30 +21,9 @@
 
 #define SERIES_SECOND_NS INT64_C(1000000000)
 
-/* The values are part of the format. */
-enum series_type {
-    SERIES_NULL, /* the device reported the field without a value */
-    SERIES_FLOAT,
-    SERIES_INTEGER,
-    SERIES_UNSIGNED,
-    SERIES_BOOLEAN,
-    SERIES_STRING,
-    SERIES_TYPE_COUNT
-};
-
-struct series_value {
-    enum series_type type;
-    union {
-        double real;      /* never NaN */
-        int64_t integer;  /* also a Boolean, as 0 or 1 */
-        uint64_t natural; /* SERIES_UNSIGNED */
-        struct qres_cell text;
-    };
-};
-
 struct series_field {
     struct qres_cell name;
-    struct series_value value;
+    struct series_value value; /* never NaN; null: reported without a value */
 };
 
 /* A view: whoever passes it keeps the memory. */

@@ -194,7 +194,7 @@ static int pad_column(struct batch_column *column, size_t row_count) {
     }
     if (column->kind == QRES_TEXT) {
         RETURN_IF_ERROR(batch_column_put(
-            column, &(struct batch_value){.form = BATCH_NULL}));
+            column, &(struct series_value){.type = SERIES_NULL}));
         return count == 1 ? QRES_OK : batch_column_repeat(column, count - 1);
     }
     RETURN_IF_ERROR(qres_buffer_put(&column->marks, NULL, count));
@@ -265,7 +265,7 @@ static int put_string(struct segment_writer *writer, uint32_t index,
     writer->text_size += text.size;
     RETURN_IF_ERROR(pad_column(column, writer->row_count - 1));
     return batch_column_put(
-        column, &(struct batch_value){.form = BATCH_TEXT, .text = text});
+        column, &(struct series_value){.type = SERIES_STRING, .text = text});
 }
 
 /* Sets a column of the last `count` table rows. Strings come one at a time. */

@@ -162,16 +162,7 @@ void run_builder_free(struct run_builder *builder) {
 }
 
 size_t value_format(const struct series_value *value, char *out) {
-    const struct batch_type type = {.kind = run_kind_of(value->type),
-                                    .logical = value->type == SERIES_BOOLEAN
-                                                   ? QRES_LOGICAL_BOOLEAN
-                                                   : QRES_LOGICAL_PLAIN};
-    const struct batch_value cell = {
-        .form = value->type == SERIES_FLOAT      ? BATCH_REAL
-                : value->type == SERIES_UNSIGNED ? BATCH_LARGE
-                                                 : BATCH_INTEGER,
-        .integer = value->integer,
-        .real = value->real};
+    static const struct batch_type plain = {.kind = QRES_F64};
 
-    return batch_text_write(&type, &cell, 0, out);
+    return batch_text_write(&plain, value, 0, out);
 }

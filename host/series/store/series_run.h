@@ -14,32 +14,6 @@
 /* The revisions of an untagged point count down from here. */
 #define RUN_UNTAGGED_POINT (-2)
 
-#define NUMERIC_TYPES                                                          \
-    (1u << SERIES_FLOAT | 1u << SERIES_INTEGER | 1u << SERIES_UNSIGNED)
-#define NULL_VALUE ((struct series_value){.type = SERIES_NULL})
-
-static inline bool value_is_number(const struct series_value *value) {
-    return (NUMERIC_TYPES >> value->type & 1) != 0;
-}
-
-static inline double value_to_real(const struct series_value *value) {
-    return value->type == SERIES_FLOAT      ? value->real
-           : value->type == SERIES_UNSIGNED ? (double)value->natural
-                                            : (double)value->integer;
-}
-
-static inline struct series_value value_of_integer(int64_t integer) {
-    return (struct series_value){SERIES_INTEGER, {.integer = integer}};
-}
-
-static inline struct series_value value_of_boolean(bool is_true) {
-    return (struct series_value){SERIES_BOOLEAN, {.integer = is_true}};
-}
-
-static inline struct series_value value_of_text(struct qres_cell text) {
-    return (struct series_value){SERIES_STRING, {.text = text}};
-}
-
 /* Formats a number or Boolean in BATCH_TEXT_SIZE bytes. Returns the size. */
 size_t value_format(const struct series_value *value, char *out);
 

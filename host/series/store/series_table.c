@@ -121,20 +121,16 @@ struct named_columns {
 static int put_series_value(struct batch_column *column,
                             const struct series_value *value) {
     bool is_string = value->type == SERIES_STRING;
-    struct batch_value cell = {.form = BATCH_TEXT};
+    struct series_value cell = *value;
     char text[BATCH_TEXT_SIZE];
 
-    if (column->kind == QRES_TEXT) {
-        cell.text = is_string ? value->text
-                              : (struct qres_cell){(const uint8_t *)text,
-                                                   value_format(value, text)};
+    if (column->kind == QRES_TEXT && !is_string) {
+        cell = value_of_text((struct qres_cell){(const uint8_t *)text,
+                                                value_format(value, text)});
     } else if (column->kind == QRES_F64 && !is_string) {
-        cell = (struct batch_value){.form = BATCH_REAL,
-                                    .real = value_to_real(value)};
-    } else if (column->kind == run_kind_of(value->type)) {
-        cell = (struct batch_value){.form = BATCH_INTEGER,
-                                    .integer = value->integer};
-    } else {
+        cell =
+            (struct series_value){SERIES_FLOAT, {.real = value_to_real(value)}};
+    } else if (column->kind != run_kind_of(value->type)) {
         return QRES_E_DATA;
     }
     return batch_column_put(column, &cell);
@@ -182,8 +178,8 @@ static int put_series_row(struct series_table *table,
     }
     for (uint32_t i = 0; i < table->values.count && result == QRES_OK; i++) {
         struct batch_column *column = &table->values.of[i];
-        const struct batch_value rest = {
-            .form = column->kind == QRES_TIME ? BATCH_INTEGER : BATCH_NULL,
+        const struct series_value rest = {
+            .type = column->kind == QRES_TIME ? SERIES_INTEGER : SERIES_NULL,
             .integer = row->time_ns};
 
         if (batch_column_rows(column) == table->batch.row_count) {
