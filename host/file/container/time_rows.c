@@ -35,7 +35,11 @@ bool time_key_has(const struct time_key *key, uint32_t column) {
 }
 
 struct qres_cell time_cell_trim(struct qres_cell cell) {
-    return qres_cell_trim(cell, " \"", " \"");
+    /* Nearly every timestamp begins and ends with a digit or a letter. */
+    return cell.size != 0 && cell.text[0] > '"' &&
+                   cell.text[cell.size - 1] > '"'
+               ? cell
+               : qres_cell_trim(cell, " \"", " \"");
 }
 
 enum time_state time_cells_read(const char *format,
