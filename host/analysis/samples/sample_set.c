@@ -87,9 +87,9 @@ void sample_set_values(const struct sample_set *set, uint32_t index,
 /* ---- loading ------------------------------------------------------------ */
 
 static int allocate_samples(struct sample_set *set) {
-    set->series = calloc(set->series_count, sizeof *set->series);
-    set->samples = calloc((size_t)set->rows + 1,
-                          set->series_count * qres_type_width(set->type));
+    set->series = calloc((size_t)set->series_count + 1, sizeof *set->series);
+    set->samples = malloc(
+        (size_t)set->rows * set->series_count * qres_type_width(set->type) + 1);
     return set->series != NULL && set->samples != NULL ? QRES_OK
                                                        : QRES_E_MEMORY;
 }
@@ -247,7 +247,9 @@ static int take_samples(struct sample_set *set, const uint8_t *bytes,
     }
     set->rows = size / row_size;
     RETURN_IF_ERROR(allocate_samples(set));
-    memcpy(set->samples, bytes, size);
+    if (bytes != NULL) {
+        memcpy(set->samples, bytes, size);
+    }
     return describe_channels(set);
 }
 

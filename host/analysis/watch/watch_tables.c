@@ -142,10 +142,11 @@ static int find_zones(struct watch_tables *all) {
         for (size_t k = 0; k < order->count; k++) {
             const struct row_stamp *stamp = &order->stamps[order->rows[k]];
 
-            if (all->zones.count == 0 || stamp->offset_s != zone.offset_s) {
-                zone = (struct zone_change){stamp->time_s, stamp->offset_s};
-                RETURN_IF_ERROR(ARRAY_PUSH(&all->zones, zone));
+            if (all->zones.count != 0 && stamp->offset_s == zone.offset_s) {
+                continue;
             }
+            zone = (struct zone_change){stamp->time_s, stamp->offset_s};
+            RETURN_IF_ERROR(ARRAY_PUSH(&all->zones, zone));
         }
     }
     return QRES_OK;
@@ -362,9 +363,11 @@ int watch_tables_open(struct watch_tables *all, const char *const *paths,
 
     all->tables = count != 0 ? calloc(count, sizeof *all->tables) : NULL;
     if (all->tables == NULL) {
-        (void)fault_set(&fault, count != 0 ? QRES_E_MEMORY : QRES_E_ARG,
-                        "no input; specify at least one file");
-        return files_fail("watch", &fault, error);
+        int result = count != 0 ? QRES_E_MEMORY : QRES_E_ARG;
+
+        (void)fault_set(&fault, result, "no input; specify at least one file");
+        (void)files_fail("watch", &fault, error);
+        return result;
     }
     all->options = options != NULL ? *options : (struct qres_options){0};
     all->sensor = sensor;
