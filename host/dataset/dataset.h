@@ -113,7 +113,8 @@ struct qres_scan {
     uint64_t end_group;
     struct qres_counts counts; /* omissions that have not been reported */
     struct unconverted unconverted;
-    bool keeps_omissions; /* the caller reports both */
+    const char *unconverted_path; /* the first file with such cells; or NULL */
+    bool keeps_omissions;         /* the caller reports both */
     struct fault fault;
     const char *path; /* of the latest row group */
     struct qres_batch batch;

@@ -3,6 +3,7 @@
  *
  * Module: dataset; public header: qres-scan.h.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -152,10 +153,20 @@ void qres_scan_seek(struct qres_scan *scan, uint64_t first, uint64_t end) {
 
 static void report_omissions(struct qres_scan *scan) {
     const struct qres_file *reporter = &scan->dataset->reporter;
+    const char *path = scan->unconverted_path;
+    char fate[128] = "read as null";
 
     files_say_malformed(reporter, scan->counts.odd_rows);
     files_say_times(reporter, &scan->counts);
-    files_say_cells(reporter, &scan->unconverted, "read as null");
+    if (path != NULL && scan->dataset->files.count > 1) {
+        size_t size = strlen(path);
+
+        (void)snprintf(fate, sizeof fate,
+                       "read as null (first affected file: %s)",
+                       path + (size > 80 ? size - 80 : 0));
+    }
+    files_say_cells(reporter, &scan->unconverted, fate);
+    scan->unconverted_path = NULL;
     memset(&scan->counts, 0, sizeof scan->counts);
 }
 
@@ -175,6 +186,9 @@ static int advance_scan(struct qres_scan *scan) {
     }
     if (result != QRES_OK) {
         return result;
+    }
+    if (found->counts.text_cells != 0 && scan->unconverted_path == NULL) {
+        scan->unconverted_path = scan->path;
     }
     files_warn_of_encoding(&dataset->reporter, found->encoding_warning);
     scan->columns = &found->columns;

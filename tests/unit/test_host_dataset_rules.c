@@ -392,6 +392,7 @@ static void words_count_as_in_a_joined_file(void **state) {
             .as = QRES_AS_TEXT};
         struct qres_dataset *dataset = open_path("joined.qres", 0);
         char rows[TEXT_SIZE] = "";
+        char words[60];
         char parts[TEXT_SIZE] = "";
 
         assert_int_equal(dataset->info.fields[1].kind, own->kind);
@@ -401,7 +402,9 @@ static void words_count_as_in_a_joined_file(void **state) {
         dataset = open_path("d", round % 2 * UINT64_C(100000));
         assert_int_equal(dataset->info.fields[1].kind, own->kind);
         expect_rows(dataset, &query, rows);
-        expect_notice(own->kind == QRES_TEXT ? "read as text" : "read as null");
+        (void)snprintf(words, sizeof words, "null (first affected file: d/%02u",
+                       own->day);
+        expect_notice(own->kind == QRES_TEXT ? "read as text" : words);
         print_with_presets(dataset, (struct qres_dataset_plan){0}, &query,
                            parts);
         assert_string_equal(parts, rows);
