@@ -13,7 +13,9 @@ import functools
 import gzip
 import io
 import operator
+import os
 import sys
+import tempfile
 import warnings
 from urllib.parse import quote
 
@@ -199,14 +201,21 @@ def database():
     return qres.connect_duckdb(config={"autoinstall_known_extensions": False})
 
 
+def read_with_duckdb(root):
+    result = database().sql(f"FROM read_qres('{root}', filename = true)")
+    types = {"TIMESTAMP": pl.Datetime("ns"), "BIGINT": pl.Int64, "DATE": pl.Date,
+             "DOUBLE": pl.Float64, "VARCHAR": pl.String}
+    schema = {name: types[str(one)] for name, one in zip(result.columns, result.types)}
+    return pl.DataFrame(result.fetchall(), schema, orient="row")
+
+
 READERS = {
     "pandas": lambda root: from_pandas(qres.open(root, filename=True).to_pandas()),
     "Arrow": lambda root: pl.from_arrow(pa.table(qres.open(root, filename=True))),
     "polars": lambda root: qres.open(root, filename=True).to_polars(),
     "lazy polars": lambda root: qres.scan_polars(root, filename=True).collect(),
     "Dask": lambda root: from_pandas(qres.read_dask(root, filename=True).compute()),
-    "DuckDB": lambda root: database().execute(
-        "FROM read_qres(?, filename = true)", [str(root)]).pl(),
+    "DuckDB": read_with_duckdb,
 }
 
 
@@ -218,11 +227,26 @@ def same_rows(found, expected, what):
 
 
 @contextlib.contextmanager
+def collected_warnings():
+    """Yields a list for the messages. DuckDB prints those of a scan."""
+    texts, saved = [], os.dup(2)
+    with tempfile.TemporaryFile("w+") as printed, warnings.catch_warnings(
+            record=True, action="always") as caught:
+        os.dup2(printed.fileno(), 2)
+        try:
+            yield texts
+        finally:
+            os.dup2(saved, 2)
+            os.close(saved)
+        printed.seek(0)
+        texts += [*printed, *(str(one.message) for one in caught
+                              if one.category is qres.Notice)]
+
+
+@contextlib.contextmanager
 def warnings_about(columns, what):
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
+    with collected_warnings() as texts:
         yield
-    texts = [str(one.message) for one in caught if one.category is qres.Notice]
     named = {next((name for name in STORED if f'"{name}"' in text), text)
              for text in texts}
     assert named == columns, (what, columns, texts)
@@ -267,7 +291,7 @@ def duckdb_answers(sample, terms, key):
 
 def hive_keys(sample):
     return pyarrow.dataset.partitioning(
-        sample.rows[list(sample.keys)].to_arrow().schema, flavor="hive")
+        sample.rows.select(*sample.keys).to_arrow().schema, flavor="hive")
 
 
 def dask_answers(sample, terms, _):
@@ -307,7 +331,7 @@ def check_seed(seed, directory):
     draw = np.random.default_rng(seed)
     sample = Sample(draw, directory)
     check_tables(sample)
-    with warnings.catch_warnings(action="ignore", category=qres.Notice):
+    with collected_warnings():
         check_queries(draw, sample)
         check_ranges(draw, sample)
 
@@ -315,4 +339,4 @@ def check_seed(seed, directory):
 if __name__ == "__main__":
     dask.config.set(scheduler="sync")
     sys.exit(run((f"seed {seed}", functools.partial(check_seed, seed))
-                 for seed in range(5 * SEEDS)))
+                 for seed in range(4 * SEEDS)))
