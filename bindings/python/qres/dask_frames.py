@@ -64,6 +64,9 @@ def stored_index(dataset: Dataset) -> dict[str, Optional[str]]:
 
 
 def open_dataset(source: Any, options: dict[str, Any]) -> Dataset:
+    if isinstance(source, (str, os.PathLike)) and os.path.isfile(source):
+        # The option makes it a dataset at once, so that text is converted only once.
+        options = {"hive_partitioning": False, **options}
     table = source if isinstance(source, Table) else open_table(
         source, **{"threads": 1, **options})
     dataset = as_dataset([table._reader])

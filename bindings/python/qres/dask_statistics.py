@@ -4,6 +4,7 @@ This extends Dask's query optimizer, whose classes are not a public interface. I
 cannot be imported, `read_dask` returns a frame that reads all partitions instead.
 """
 
+import contextlib
 import importlib
 from typing import Any, Optional
 
@@ -13,6 +14,7 @@ from ._native import lib
 from .casting import null_mask
 from .dask_parts import FilePart, open_part
 from .datasets import Dataset
+from .errors import QresError
 from .pushdown import Condition
 from .table_files import Choice
 
@@ -79,8 +81,11 @@ class ReadTable(FromMap):  # type: ignore[misc]
 
     def _simplify_up(self, parent: Any, dependents: Any) -> Any:
         table: Optional[FilePart] = self.operand("table")
-        found = None if table is None or self._filtered else self.shorten(
-            parent, dependents, table)
+        found = None
+        if table is not None and not self._filtered:
+            # A scheduler may lack access to the files. Workers report real faults.
+            with contextlib.suppress(QresError, OSError):
+                found = self.shorten(parent, dependents, table)
         return super()._simplify_up(parent, dependents) if found is None else found
 
     def shorten(self, parent: Any, dependents: Any, table: FilePart) -> Any:

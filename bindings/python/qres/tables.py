@@ -510,7 +510,7 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
                          "True, False or None")
     inputs = list_inputs(path, storage_options)
     name, data, listed_in = inputs[0]
-    if len(inputs) == 1 and not (filename or hive_partitioning or listed_in):
+    if len(inputs) == 1 and hive_partitioning is None and not (filename or listed_in):
         if data is not None:
             return Table([File(name, data, progress, options)])
         if is_single(name):
