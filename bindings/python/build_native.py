@@ -132,6 +132,7 @@ struct files_numbers {
     _Bool is_null;
 };
 struct files_numbers files_numbers_of(const struct qres_file *, uint32_t field);
+void files_read_as_text(struct qres_file *file, uint32_t field);
 void files_dates_apply(struct qres_file *, uint8_t order);
 struct anomaly_request {
     const char *const *paths;
@@ -242,6 +243,16 @@ static struct files_numbers files_numbers_of(const struct qres_file *file,
                ? (struct files_numbers){meaning->is_unit_rare ? 0 : meaning->unit,
                                         meaning->kind == QRES_MEANING_EMPTY}
                : (struct files_numbers){0};
+}
+
+/* Changes the type of a column of a text table, before any rows are read. */
+static void files_read_as_text(struct qres_file *file, uint32_t field) {
+    if (field < qres_file_info(file)->field_count &&
+        file->printer.source.kind == SOURCE_CSV) {
+        file->fields[field].kind = QRES_TEXT;
+        file->fields[field].unit = NULL;
+        file_meanings_confirm_text(&file->printer.meanings, field);
+    }
 }
 
 static struct ArrowArrayStream *arrow_stream_new(void) {

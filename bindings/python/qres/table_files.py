@@ -241,6 +241,13 @@ class File(Reader):
         lib.files_dates_apply(handle, date_order)
         return handle
 
+    def read_as_text(self, place: int) -> None:
+        """Makes strings of a column of a text table."""
+        name = self.fields[place].name
+        self.fields[place] = Field(name, np.dtype(object))
+        self.kinds[name], self.note.specs[place] = lib.QRES_TEXT, ""
+        lib.files_read_as_text(self.file, place)
+
     def __setstate__(self, state: Any) -> None:
         """Ignores what pickles of release 0.4 record about the other files."""
 
