@@ -60,6 +60,8 @@ int scan_reader_open(const struct scan_source *, const struct qres_selection *,
                      struct scan_reader **, struct qres_error *);
 int scan_reader_next(struct scan_reader *, struct qres_error *);
 void scan_reader_close(struct scan_reader *);
+int64_t scan_number_strings(const struct qres_cells *, size_t count, int64_t *codes,
+                            int64_t *firsts);
 int files_arrow(const struct scan_source *, const struct qres_selection *,
                 const struct arrow_request *, const char *note,
                 struct ArrowArrayStream *, struct qres_error *);

@@ -6,7 +6,9 @@
 #include "scan_reader.h"
 
 #include <stdlib.h>
+#include <string.h>
 
+#include "arrow_values.h"
 #include "files_rows.h"
 
 #define SMALL_BATCH_ROWS  8192 /* larger batches are not worth copying */
@@ -169,4 +171,31 @@ void scan_reader_close(struct scan_reader *reader) {
     free(reader->fields);
     free(reader->types);
     free(reader);
+}
+
+int64_t scan_number_strings(const struct qres_cells *cells, size_t count,
+                            int64_t *codes, int64_t *firsts) {
+    const struct qres_cells all = {cells->values, NULL, cells->offsets};
+    struct arrow_dictionary known = {0};
+    struct qres_cell previous = {0};
+    int result = batch_column_reset(&known.values, QRES_TEXT);
+    int64_t distinct = 0;
+    uint32_t code = 0;
+
+    for (size_t row = 0; row < count && result == QRES_OK; row++) {
+        struct qres_cell value = arrow_value_at(&all, 0, row);
+
+        if (row == 0 || value.size != previous.size ||
+            (value.size != 0 &&
+             memcmp(value.text, previous.text, value.size) != 0)) {
+            result = arrow_dictionary_add(&known, value, &code);
+        }
+        if (code == distinct) {
+            firsts[distinct++] = (int64_t)row;
+        }
+        codes[row] = code;
+        previous = value;
+    }
+    arrow_dictionary_free(&known);
+    return result == QRES_OK ? distinct : result;
 }

@@ -56,4 +56,16 @@ int scan_reader_next(struct scan_reader *reader, struct qres_error *error);
 /* Accepts NULL. */
 void scan_reader_close(struct scan_reader *reader);
 
+/*
+ * Numbers the distinct strings of a column in order of appearance, so that a
+ * binding makes one object for each. Nulls count by their text.
+ *
+ *   codes   out  [count] the number of each row's string
+ *   firsts  out  [count] the first row that has each number
+ *
+ * Returns the number of distinct strings, or a negative QRES_E_* code.
+ */
+int64_t scan_number_strings(const struct qres_cells *cells, size_t count,
+                            int64_t *codes, int64_t *firsts);
+
 #endif

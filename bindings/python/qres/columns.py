@@ -6,13 +6,13 @@ Both ways: what it decodes becomes NumPy arrays, and arrays become what it write
 import contextlib
 import re
 from dataclasses import dataclass, field, replace
-from typing import Any, Callable, Optional
+from typing import Any, Optional
 
 import numpy as np
 
 from ._native import ffi, lib
 from .casting import null_array, null_mask
-from .errors import UsageError
+from .errors import SpaceError, UsageError
 from .logical import Logical, fill_logical, logical_dtype
 from .names import decode
 
@@ -60,8 +60,7 @@ class Gathered:
         if end > len(self.values):
             self.resize(max(end, 2 * len(self.values)))
         if self.dtype.kind == "O":
-            self.values[begin:end] = read_texts(
-                cells, rows, None if self.is_binary else self.decode)
+            self.values[begin:end] = self.read_texts(cells, rows)
         else:
             size = rows * self.dtype.itemsize
             self.values[begin:end] = np.frombuffer(
@@ -75,12 +74,33 @@ class Gathered:
                 bits, count=rows, bitorder="little") == 0
         self.count = end
 
-    def decode(self, data: bytes) -> str:
+    def read_texts(self, cells: Any, rows: int) -> np.ndarray:
+        """Strings, or else bytes. Equal cells of a batch share one object."""
+        codes, firsts = np.empty((2, rows), "i8")
+        count = lib.scan_number_strings(
+            ffi.addressof(cells), rows, ffi.from_buffer("int64_t[]", codes),
+            ffi.from_buffer("int64_t[]", firsts))
+        if count < 0:
+            raise SpaceError("out of memory while reading strings")
+        ends = np.frombuffer(ffi.buffer(cells.offsets, 8 * (rows + 1)), "i8")
+        data = ffi.buffer(cells.values, int(ends[-1]))[:] if ends[-1] else b""
+        spans = zip(ends[firsts[:count]].tolist(), ends[firsts[:count] + 1].tolist())
+        texts = np.empty(count, object)
+        if self.is_binary or data.isascii():
+            whole = data if self.is_binary else data.decode("ascii")
+            texts[:] = [whole[a:b] for a, b in spans]
+        else:
+            texts[:] = [self.decode(data[a:b], uses)
+                        for (a, b), uses in zip(spans, np.bincount(codes).tolist())]
+        found: np.ndarray = texts[codes]
+        return found
+
+    def decode(self, data: bytes, rows: int) -> str:
         try:
             return data.decode("utf-8", "surrogateescape" if self.is_escaped
                                else "strict")
         except UnicodeDecodeError:
-            self.guessed += 1
+            self.guessed += rows
             return decode(data)
 
     def resize(self, rows: int) -> None:
@@ -98,25 +118,6 @@ class Gathered:
         if self.missing is None:
             return values
         return np.ma.MaskedArray(values, self.missing[:self.count])
-
-
-def read_texts(cells: Any, rows: int,
-               decode_cell: Optional[Callable[[bytes], str]]) -> np.ndarray:
-    """Strings, or else bytes; words that come often are one object each."""
-    ends = np.frombuffer(ffi.buffer(cells.offsets, 8 * (rows + 1)),
-                         "i8").tolist()
-    data = ffi.buffer(cells.values, ends[-1])[:] if ends[-1] else b""
-    known: dict[Any, str] = {}
-    texts = np.empty(rows, object)
-    if decode_cell is None:
-        texts[:] = [data[a:b] for a, b in zip(ends, ends[1:])]
-    elif data.isascii():
-        whole = data.decode("ascii")
-        found = [whole[a:b] for a, b in zip(ends, ends[1:])]
-        texts[:] = [known.setdefault(text, text) for text in found]
-    else:
-        texts[:] = [decode_cell(data[a:b]) for a, b in zip(ends, ends[1:])]
-    return texts
 
 
 # ---- to the library ---------------------------------------------------------

@@ -126,6 +126,13 @@ def test_similar_small_files_cost_no_python_work(directory):
     assert found.equals(pa.concat_tables([pa.table(qres.open(directory))] * 70))
 
 
+def test_repeated_and_empty_strings(directory):
+    for cells in (["", ""], ["", None, "é", "", "é\0", "é"], [b"", b"\xff", None, b""],
+                  [str(i % 999) for i in range(9000)]):
+        write_all(directory, pa.table({"s": cells}), pa.table({"s": cells}))
+        assert qres.open(directory)["s"].tolist() == cells * 2
+
+
 def test_damage_follows_the_rows_before_it(directory):
     values = np.random.default_rng(0).random(1000)
     write_all(directory, {"a": values}, {"a": values})
