@@ -58,7 +58,8 @@ static size_t integer_digits(struct qres_cell number) {
 static void profile_cell(struct qres_column_profile *column,
                          struct qres_cell cell, struct qres_cell above) {
     enum qres_cell_form form = qres_cell_form_of(cell);
-    enum qres_cell_role role = qres_cell_role_of(cell);
+    enum qres_cell_role role =
+        form == QRES_CELL_NUMBER ? QRES_ROLE_NUMBER : qres_cell_role_of(cell);
 
     if (role == QRES_ROLE_NULL) {
         return;

@@ -135,11 +135,14 @@ static uint32_t find_voted_names(const struct head_lines *lines) {
     uint32_t commented = NO_LINE;
 
     for (uint32_t i = 0; i < lines->all.count; i++) {
-        struct line_votes votes = head_votes(lines, i);
+        struct line_votes votes;
         bool is_first = names == NO_LINE && commented == NO_LINE;
 
-        if (!has_all_columns(lines, i) || !has_line_ending(lines, i) ||
-            votes.is_void ||
+        if (!has_all_columns(lines, i) || !has_line_ending(lines, i)) {
+            continue;
+        }
+        votes = head_votes(lines, i);
+        if (votes.is_void ||
             (names == NO_LINE && votes.filled * 2 < lines->columns)) {
             continue;
         }
@@ -184,12 +187,13 @@ static uint32_t find_near_names(const struct head_lines *lines) {
 
 /* Units below the names, or a title above rows without names. */
 static bool precedes_rows(const struct head_lines *lines, uint32_t index) {
-    struct line_votes votes = head_votes(lines, index);
+    struct line_votes votes;
 
     if (!has_all_columns(lines, index)) {
         return lines->names == NO_LINE && has_line_ending(lines, index) &&
                !qres_cell_is_value(head_cell(lines, index, 0));
     }
+    votes = head_votes(lines, index);
     return lines->names != NO_LINE
                ? votes.is_units
                : votes.is_void ||
