@@ -333,10 +333,10 @@ int selection_compare_time(const struct qres_moment *row,
     return (here > there) - (here < there);
 }
 
-static bool is_in_span(const struct print_job *job,
-                       const struct time_filter *filter,
-                       const struct qres_moment *first,
-                       const struct qres_moment *last) {
+static inline bool is_in_span(const struct print_job *job,
+                              const struct time_filter *filter,
+                              const struct qres_moment *first,
+                              const struct qres_moment *last) {
     return (job->from == NULL ||
             selection_compare_time(last, &filter->from) >= 0) &&
            (job->to == NULL || selection_compare_time(first, &filter->to) < 0);
@@ -355,8 +355,9 @@ static int read_group_times(struct printer *printer) {
 }
 
 /* Returns an enum time_state. Reading 1 is the other order of day and month. */
-static uint8_t get_row_time(const struct printer *printer, unsigned reading,
-                            uint32_t row, struct qres_moment *moment) {
+static inline uint8_t get_row_time(const struct printer *printer,
+                                   unsigned reading, uint32_t row,
+                                   struct qres_moment *moment) {
     const struct time_rows *rows = &printer->filters[reading].rows;
 
     if (printer->source.kind == SOURCE_TYPED) {
@@ -381,9 +382,11 @@ int selection_rows_by_time(struct printer *printer) {
             continue;
         }
         state = get_row_time(printer, 0, row, &time);
-        counts->timeless_rows += state == TIME_MISSING;
-        counts->unread_rows += state == TIME_OTHER;
-        counts->odd_rows += state == TIME_ODD;
+        if (state != TIME_KNOWN) {
+            counts->timeless_rows += state == TIME_MISSING;
+            counts->unread_rows += state == TIME_OTHER;
+            counts->odd_rows += state == TIME_ODD;
+        }
         printer->mask[row] =
             state == TIME_KNOWN &&
             is_in_span(printer->job, &printer->filters[0], &time, &time);
