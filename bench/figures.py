@@ -7,6 +7,7 @@ import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
+DATA = HERE.parent.parent / "shared" / "data"
 SETS = ("smoothsine_proxy", "published_proxies", "jena_2016h1", "italypower",
         "wafer", "ecg5000", "motestrain", "etth1", "nab_known", "nab_aws",
         "household", "beijing_pm25", "beijing_nan", "airquality_uci",
@@ -19,12 +20,21 @@ def arguments(usage):
     if not words:
         print(usage, file=sys.stderr)
         sys.exit(2)
-    data = pathlib.Path(words[1]) if len(words) > 1 \
-        else HERE.parent.parent / "shared" / "data"
+    data = pathlib.Path(words[1]) if len(words) > 1 else DATA
     if not data.is_dir():
         print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
         sys.exit(77)
     return words[0], data
+
+
+def processor() -> str:
+    try:
+        text = pathlib.Path("/proc/cpuinfo").read_text()
+    except OSError:
+        return "unknown processor"
+    names = [line.split(":")[1].strip() for line in text.splitlines()
+             if line.startswith("model name")]
+    return names[0] if names else "unknown processor"
 
 
 def files_of(data, name):

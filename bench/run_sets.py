@@ -20,6 +20,8 @@ import pathlib
 import subprocess
 import sys
 
+from figures import processor
+
 HERE = pathlib.Path(__file__).resolve().parent
 GROUPS = (256, 4096, 16384, 65536)
 DEFAULT = 16384
@@ -73,16 +75,6 @@ def published():
         return {(row["peer"], row["set"]): float(row["ratio"])
                 for row in csv.DictReader(file)
                 if row["table"] == "whole_f32"}
-
-
-def processor():
-    try:
-        text = pathlib.Path("/proc/cpuinfo").read_text()
-    except OSError:
-        return "unknown processor"
-    names = [line.split(":")[1].strip() for line in text.splitlines()
-             if line.startswith("model name")]
-    return names[0] if names else "unknown processor"
 
 
 def wins(results, pco):
