@@ -12,6 +12,9 @@
 #define PROBES      16
 #define DIGIT_LOOKS 16 /* lattices that say the digits */
 
+/* Rows of rejected lattices, after which a page tries each lattice once. */
+#define RETRIED_ROWS_MAX ((size_t)2 * QRES_ROWS_MAX)
+
 /* ---- what a segment costs -------------------------------------------- */
 
 uint64_t qres_finder_cost(const struct finder *finder,
@@ -409,18 +412,26 @@ static int try_lattice(struct finder *finder, size_t at,
            make_affine(finder, segment, reach->start);
 }
 
-/* Segments from the first row to the last; their number. */
+/*
+ * Segments from the first row to the last; their number. A rejected lattice may
+ * fit from a later window, but retrying it without a limit takes quadratic time.
+ */
 static size_t cut_rows(struct finder *finder, struct qres_segment *segments) {
     size_t count = finder->track.count;
     struct reach reach = {0, 0, 0};
     struct qres_segment found = {0};
     size_t at = 0;
     size_t used = 0;
+    size_t rejected = 0; /* rows */
 
     while (at + LATTICE_WINDOW <= count &&
-           used + 3 <= QRES_SEGMENTS_MAX(count)) {
+           used + 3 <= QRES_SEGMENTS_MAX(count) &&
+           rejected < 3 * RETRIED_ROWS_MAX) {
+        reach.start = reach.end = at;
         if (!try_lattice(finder, at, &found, &reach)) {
-            at += 4;
+            rejected += reach.end - reach.start;
+            at = rejected > RETRIED_ROWS_MAX && reach.end > at + 4 ? reach.end
+                                                                   : at + 4;
             continue;
         }
         if (reach.start > reach.from) {
