@@ -25,9 +25,10 @@ struct stream_column {
     uint8_t fresh;        /* in the group that is coded now */
     uint8_t is_source;    /* another column refers to it */
     /* From the row group that made the plans; zeroed: search afresh. */
-    uint16_t steps;    /* of its transformed page, as bits */
-    uint16_t share_q8; /* size of that page / size of the ordinary page */
-    uint32_t size_min; /* of a page that is worth a search */
+    uint16_t steps;      /* of its transformed page, as bits */
+    uint16_t share_q8;   /* size of that page / size of the ordinary page */
+    uint32_t size_min;   /* of a page that is worth a search */
+    uint16_t slow_steps; /* that saved too little, and are not tried again */
 };
 
 /* A column in one group of the ring. */
@@ -42,6 +43,7 @@ struct slot {
     struct qres_front front; /* of the page */
     struct qres_index_column measured;
     uint32_t escapes;
+    uint16_t slow_steps; /* that the page gave up */
     int error;
     uint8_t coded;   /* with the front end in force */
     uint8_t changed; /* a front end was found here */
@@ -129,6 +131,14 @@ int qres_encoder_code(struct qres_encoder *encoder);
 /* Finds what columns refer to, by a group whose front ends are known. */
 int qres_encoder_link(struct qres_encoder *encoder,
                       const struct gathered *group);
+/* Drops the linear predictors that save too little for the pages that they make
+ * a reader decode. Returns 1 if the column's page must be encoded again. */
+int qres_encoder_unlink(const struct qres_encoder *encoder,
+                        const struct gathered *group, uint32_t index,
+                        struct qres_page_input *input,
+                        const struct workbench *bench);
+/* Whether a late, varying stretch occurs earlier too, which no sample shows. */
+int qres_encoder_repeats(const int64_t *cells, size_t count);
 /* Adds keys and formulas to the references in encoder->schema. */
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group);
@@ -138,6 +148,10 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
                            const struct workbench *bench);
+/* The bytes that each further page which a reader must decode has to save in a
+ * page of `size` bytes; 0 if columns are not expected to be read singly. */
+size_t qres_encoder_reference_price(const struct qres_encoder *encoder,
+                                    const struct gathered *group, size_t size);
 /* After the row group that made the plans, drops those that saved little. */
 void qres_encoder_prune(struct qres_encoder *encoder,
                         const struct gathered *group);

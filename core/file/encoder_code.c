@@ -310,7 +310,10 @@ static void transform_slot(const struct coding *coding, uint32_t index,
         column->reference_count =
             encoder->schema.columns[index].reference_count;
     }
-    plan->is_promising |= is_first && skips_screening(encoder, column);
+    plan->is_promising |=
+        is_first && (skips_screening(encoder, column) ||
+                     (encoder->blob_max != 0 &&
+                      qres_encoder_repeats(slot->cells, group->row_count)));
     if (qres_encoder_transform(encoder, group, index, input,
                                dictionary.position, bench) &&
         slot->changed) {
@@ -370,6 +373,10 @@ static void settle(void *context, uint32_t index, uint32_t worker) {
     }
     if (fresh && slot->error == QRES_OK) {
         drop_references(encoder, stream, slot, &input, bench);
+    }
+    if (encoder->is_relinked && slot->error == QRES_OK &&
+        qres_encoder_unlink(encoder, group, index, &input, bench)) {
+        code_slot(encoder, slot, &input, bench);
     }
     if (!fresh && !stream->given && slot->error == QRES_OK &&
         escape_share(slot, group->row_count) >

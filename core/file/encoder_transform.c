@@ -9,7 +9,13 @@
 
 #define THOROUGH_CELLS (1 << 20)
 #define FORGONE_SHARE  16 /* later row groups may grow by 1/16 for speed */
+#define REPEATED_ROWS  64 /* equal rows that are no coincidence */
 #define SAVING_MIN     12 /* bytes: less is not worth a newer format */
+
+/* The shares of a page that slower reading must save in a table. */
+#define REFERENCE_SHARE       24
+#define SMALL_REFERENCE_SHARE 128
+#define SLOW_STEP_SHARE       12
 
 /* Kept in the workbench, because stack frames are small. */
 struct page_trial {
@@ -36,6 +42,21 @@ static uint8_t is_thorough(const struct qres_encoder *encoder,
            (encoder->transforms == QRES_TRANSFORMS_THOROUGH &&
             groups * group->row_count * encoder->schema.column_count <=
                 THOROUGH_CELLS);
+}
+
+/* Tables at the default level are queried, a few columns at a time. */
+static int is_queried(const struct qres_encoder *encoder) {
+    return encoder->level == QRES_LEVEL_ARCHIVE &&
+           encoder->transforms == QRES_TRANSFORMS_THOROUGH;
+}
+
+size_t qres_encoder_reference_price(const struct qres_encoder *encoder,
+                                    const struct gathered *group, size_t size) {
+    if (!is_queried(encoder)) {
+        return 0;
+    }
+    return 1 + size / (is_thorough(encoder, group) ? SMALL_REFERENCE_SHARE
+                                                   : REFERENCE_SHARE);
 }
 
 static int may_transform(const struct qres_encoder *encoder,
@@ -65,6 +86,22 @@ static uint32_t estimate_page_size(const struct qres_encoder *encoder,
     return (uint32_t)(bits * group->row_count / PROBES / 8 / count);
 }
 
+int qres_encoder_repeats(const int64_t *cells, size_t count) {
+    size_t probe = count - count / 8;
+
+    while (probe + REPEATED_ROWS <= count && cells[probe] == cells[probe + 1]) {
+        probe++;
+    }
+    for (size_t i = 0; probe + REPEATED_ROWS <= count && i < probe; i++) {
+        if (cells[i] == cells[probe] && cells[i + 1] == cells[probe + 1] &&
+            memcmp(cells + i, cells + probe, REPEATED_ROWS * sizeof *cells) ==
+                0) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group) {
     uint32_t count = encoder->schema.column_count;
@@ -85,6 +122,8 @@ void qres_encoder_relate(struct qres_encoder *encoder,
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;
         encoder->streams[i].steps = 0;
+        encoder->streams[i].slow_steps = 0;
+        group->slots[i].slow_steps = 0;
         encoder->streams[i].size_min = encoder->streams[i].given ? 0 : size_min;
         encoder->plans[i] = (struct qres_transform_plan){
             .signal_count = table.columns[i].reference_count};
@@ -190,10 +229,35 @@ static int improve_as_before(const struct stream_column *stream,
     trial->input.skipped_steps = (uint16_t)~stream->steps;
     is_improved = improve_slot(trial, bench);
     if (trial->best_size > expected + expected / 8 + stream->size_min) {
-        trial->input.skipped_steps = 0;
+        trial->input.skipped_steps = stream->slow_steps;
         is_improved |= improve_slot(trial, bench);
     }
     return is_improved;
+}
+
+/*
+ * Searches again without the steps that decode slowest, and keeps the result if
+ * it is only a little larger.
+ */
+static void avoid_slow_steps(struct page_trial *trial,
+                             const struct workbench *bench) {
+    enum {
+        SLOWEST = 1 << QRES_TRANSFORM_SYMBOLS,
+        SLOW = SLOWEST | 1 << QRES_TRANSFORM_GRID | 1 << QRES_TRANSFORM_KEY
+    };
+    struct slot *slot = trial->slot;
+    unsigned used = qres_transform_steps(slot->memory, slot->size) & SLOW;
+
+    trial->best_size += trial->best_size / SLOW_STEP_SHARE + SAVING_MIN;
+    trial->input.skipped_steps = SLOW;
+    if (used != 0 && improve_slot(trial, bench)) {
+        slot->slow_steps = SLOW;
+        return;
+    }
+    trial->input.skipped_steps = SLOWEST;
+    if ((used & SLOWEST) != 0 && improve_slot(trial, bench)) {
+        slot->slow_steps = SLOWEST;
+    }
 }
 
 int qres_encoder_transform(const struct qres_encoder *encoder,
@@ -220,6 +284,7 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
     input->is_thorough = is_thorough(encoder, group);
     input->plan = encoder->plans[index];
     input->rival_size = slot->size;
+    input->skipped_steps = stream->slow_steps;
     input->context.page_work = bench->work;
     input->context.work = bench->transform_work;
     for (unsigned i = 0; i < column->reference_count; i++) {
@@ -231,6 +296,10 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
                                      : improve_slot(trial, bench);
     if (encoder->level == QRES_LEVEL_BEST) {
         is_improved |= improve_as_archive(encoder, trial, bench);
+    }
+    if (is_improved && encoder->is_relinked && is_queried(encoder) &&
+        !input->is_thorough) {
+        avoid_slow_steps(trial, bench);
     }
     return is_improved;
 }
@@ -282,6 +351,7 @@ void qres_encoder_prune(struct qres_encoder *encoder,
         struct stream_column *stream = &encoder->streams[i];
         const struct slot *slot = &group->slots[i];
 
+        stream->slow_steps = slot->slow_steps;
         stream->size_min =
             (uint32_t)(allowance / 8 / encoder->schema.column_count);
         if (saving_of(encoder, group, i) > most) {

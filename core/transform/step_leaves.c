@@ -13,6 +13,9 @@
 #define PRECISION       8    /* SYMBOL_PRECISION where differences recur */
 #define NOISE_PRECISION 3
 
+/* At the default level, a decision per row must also save this share of a leaf. */
+#define DECISION_SHARE 192
+
 /* Limits of a brief search. */
 #define LANES_OVERHEAD 64   /* bytes of tables and states, roughly */
 #define SHORT_SIZE     1024 /* bytes: above, that overhead is accepted */
@@ -124,13 +127,20 @@ static size_t lanes_size_max(size_t size) {
     return size + size / 8 + LANES_OVERHEAD;
 }
 
-/* The bytes that so many slow binary decisions must save. */
-static size_t price_of(const struct leaf *leaf, size_t decisions) {
+/* The bytes that so many slow binary decisions in a leaf of `size` must save. */
+static size_t price_of(const struct leaf *leaf, size_t decisions, size_t size) {
     const struct qres_transform_input *input = leaf->search->input;
 
-    return input->page.level == QRES_LEVEL_BEST
-               ? 0
-               : decisions / (input->is_thorough ? 512 : 32);
+    if (input->page.level == QRES_LEVEL_BEST) {
+        return 0;
+    }
+    if (!input->is_thorough) {
+        return decisions / 32;
+    }
+    return decisions / 512 +
+           (size_t)((uint64_t)decisions *
+                    (input->page.level == QRES_LEVEL_ARCHIVE ? size : 0) /
+                    DECISION_SHARE / input->page.count);
 }
 
 /* The share of a part in the size of a sequence, in arbitrary units. */
@@ -170,14 +180,15 @@ static size_t try_symbols(struct leaf *leaf, unsigned learning) {
         projected = (uint64_t)(out.position - before) * rest / weight;
         projected += out.position - projected * (parts / 2) * learning / 256;
         if (start != 0 && out.position - before >= PART_SIZE_MIN &&
-            projected + price_of(leaf, decisions * parts) > leaf->best->cost) {
+            projected + price_of(leaf, decisions * parts, (size_t)projected) >
+                leaf->best->cost) {
             return (size_t)projected;
         }
         start = end;
     }
     decisions = qres_symbols_code(work, start, sequence->count);
     if (qres_range_encoder_finish(&out) == QRES_OK) {
-        offer_leaf(leaf, out.position, price_of(leaf, decisions));
+        offer_leaf(leaf, out.position, price_of(leaf, decisions, out.position));
     }
     return out.position;
 }
@@ -284,7 +295,7 @@ static void consider_symbols(struct leaf *leaf) {
     share = share < 256 ? share : 256;
     size =
         (size_t)(qres_estimate_step_bits(scratch, sequence) / 8) * share / 256;
-    price = price_of(leaf, sequence->count + decisions * share / 256);
+    price = price_of(leaf, sequence->count + decisions * share / 256, size);
     if (is_hasty(leaf->search)) {
         price += (size + price) / 8; /* the estimate must win clearly */
     }
@@ -302,7 +313,7 @@ static void offer_symbols(struct leaf *leaf) {
 
     if (count >= SYMBOL_COUNT_MIN &&
         !is_skipped(leaf->search, QRES_TRANSFORM_SYMBOLS) &&
-        price_of(leaf, count) < leaf->best->cost) {
+        price_of(leaf, count, 0) < leaf->best->cost) {
         consider_symbols(leaf);
     }
 }
