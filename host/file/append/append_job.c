@@ -219,7 +219,8 @@ static int check_kind(const struct append_job *job, struct pack_job *next,
     if (type == 0 && next->before_size >= QRES_MAGIC_SIZE &&
         qres_magic_check(next->before) != QRES_E_DATA) {
         return fault_set(fault, QRES_E_DATA,
-                         "cannot append a .qres file; use `qres merge`");
+                         "cannot append a .qres file; decompress it first, or "
+                         "use `qres merge` for tables");
     }
     if (type != 0 ||
         (job->tail.source.kind == SOURCE_RAW && next->kind != SOURCE_NPY)) {
