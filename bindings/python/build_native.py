@@ -106,7 +106,7 @@ const struct qres_field *dataset_time_field(const struct qres_file *);
 _Bool dataset_zone_is_named(const char *zone);
 _Bool dataset_zone_warning(const char *column, const char *zone, const char *start,
                            const char *stop, char *out);
-struct merge;
+struct merge_job;
 struct merge_request {
     const char *const *paths;
     size_t path_count;
@@ -117,10 +117,10 @@ struct merge_request {
     uint64_t field_count;
     ...;
 };
-int merge_open(struct merge **, const struct merge_request *, struct qres_error *);
-const char *merge_copy_path(const struct merge *);
-int merge_commit(struct merge *, struct qres_error *);
-void merge_close(struct merge *);
+int merge_open(struct merge_job **, const struct merge_request *, struct qres_error *);
+const char *merge_copy_path(const struct merge_job *);
+int merge_commit(struct merge_job *, struct qres_error *);
+void merge_close(struct merge_job *);
 struct files_retype;
 int files_retype_open(struct files_retype **, const char *path,
                       const struct qres_plan *, const struct qres_logical *,

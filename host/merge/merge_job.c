@@ -55,7 +55,8 @@ static const char *find_request_problem(const struct merge_request *request) {
     return NULL;
 }
 
-static int match_requested_fields(const struct merge *merge, uint32_t *places) {
+static int match_requested_fields(const struct merge_job *merge,
+                                  uint32_t *places) {
     struct column_union names = {0};
     int result = typed_append_index(&names, merge->first->fields,
                                     (uint32_t)merge->first->info.field_count);
@@ -68,7 +69,7 @@ static int match_requested_fields(const struct merge *merge, uint32_t *places) {
     return result;
 }
 
-static int keep_new_fields(struct merge *merge) {
+static int keep_new_fields(struct merge_job *merge) {
     const struct merge_request *request = &merge->request;
     struct batch_schema *added = &merge->fields;
     uint32_t places[QRES_COLUMNS_MAX] = {0};
@@ -97,7 +98,7 @@ static int keep_new_fields(struct merge *merge) {
     return QRES_OK;
 }
 
-static int configure_writer(struct merge *merge) {
+static int configure_writer(struct merge_job *merge) {
     const struct merge_request *request = &merge->request;
     uint64_t budget = request->options.memory_max / 4;
     uint16_t format = 0;
@@ -152,7 +153,7 @@ static bool names_input(const struct merge_input *input, const char *path,
             input->status.st_dev == status->st_dev);
 }
 
-static int examine_merge_input(struct merge *merge, size_t index) {
+static int examine_merge_input(struct merge_job *merge, size_t index) {
     struct merge_input *input = &merge->inputs[index];
     const char *path = merge->request.paths[index];
     bool is_standard = strcmp(path, "-") == 0;
@@ -194,7 +195,7 @@ static bool has_input_changed(struct merge_input *input) {
            now.st_mtime != input->status.st_mtime;
 }
 
-int merge_open_input(struct merge *merge, size_t index,
+int merge_open_input(struct merge_job *merge, size_t index,
                      struct qres_file **file) {
     struct merge_input *input = &merge->inputs[index];
     struct qres_options options = merge->request.options;
@@ -253,7 +254,7 @@ static int read_schema_bounds(const struct qres_file *file,
     return QRES_OK;
 }
 
-int merge_raise_bounds(struct merge *merge, const struct qres_file *file,
+int merge_raise_bounds(struct merge_job *merge, const struct qres_file *file,
                        const uint32_t *places, double *bounds) {
     const struct group_index *index = &file->printer.index;
     struct input in = file->qres;
@@ -276,7 +277,7 @@ int merge_raise_bounds(struct merge *merge, const struct qres_file *file,
 
 /* ---- the target --------------------------------------------------------- */
 
-static int lock_merge_target(struct merge *merge) {
+static int lock_merge_target(struct merge_job *merge) {
     const char *path = merge->target;
     struct fault *fault = &merge->fault;
 
@@ -291,7 +292,7 @@ static int lock_merge_target(struct merge *merge) {
                : QRES_OK;
 }
 
-static int open_merge_target(struct merge *merge) {
+static int open_merge_target(struct merge_job *merge) {
     const struct merge_request *request = &merge->request;
     struct stat status = {0};
 
@@ -332,7 +333,7 @@ static int open_merge_target(struct merge *merge) {
 
 /* ---- the steps ---------------------------------------------------------- */
 
-static int write_merged(struct merge *merge) {
+static int write_merge_result(struct merge_job *merge) {
     const char *problem = find_request_problem(&merge->request);
     struct input flushed;
 
@@ -361,7 +362,7 @@ static int write_merged(struct merge *merge) {
     return output_reread(&merge->out, &flushed, &merge->fault);
 }
 
-static int report_merge_fault(const struct merge *merge,
+static int report_merge_fault(const struct merge_job *merge,
                               struct qres_error *error) {
     const struct qres_file reporter = {
         .options = merge->request.options,
@@ -370,7 +371,7 @@ static int report_merge_fault(const struct merge *merge,
     return files_fail_at(&reporter, &merge->fault, error);
 }
 
-int merge_notice(struct merge *merge, const char *format, ...) {
+int merge_notice(struct merge_job *merge, const char *format, ...) {
     char text[400];
     va_list arguments;
     char *copy;
@@ -387,9 +388,9 @@ int merge_notice(struct merge *merge, const char *format, ...) {
     return QRES_OK;
 }
 
-int merge_open(struct merge **merge, const struct merge_request *request,
+int merge_open(struct merge_job **merge, const struct merge_request *request,
                struct qres_error *error) {
-    struct merge *made = calloc(1, sizeof *made);
+    struct merge_job *made = calloc(1, sizeof *made);
     struct files_locale locale;
     int result;
 
@@ -406,7 +407,7 @@ int merge_open(struct merge **merge, const struct merge_request *request,
     made->lock = -1;
     made->out.fd = -1;
     files_enter(&locale);
-    (void)fault_code(&made->fault, write_merged(made));
+    (void)fault_code(&made->fault, write_merge_result(made));
     files_leave(&locale);
     result = report_merge_fault(made, error);
     if (result != QRES_OK) {
@@ -417,15 +418,15 @@ int merge_open(struct merge **merge, const struct merge_request *request,
     return QRES_OK;
 }
 
-const char *merge_copy_path(const struct merge *merge) {
+const char *merge_copy_path(const struct merge_job *merge) {
     return merge_has_result(merge) ? merge->out.temporary : NULL;
 }
 
-const struct qres_merged *merge_result(const struct merge *merge) {
+const struct qres_merged *merge_result(const struct merge_job *merge) {
     return &merge->result;
 }
 
-static int commit_merged(struct merge *merge) {
+static int commit_merged(struct merge_job *merge) {
     /* An append that changes a type replaces the copy by another file. */
     if (merge->request.adds_columns_only) {
         int copy = open(merge->out.temporary, O_RDWR | O_CLOEXEC);
@@ -441,7 +442,7 @@ static int commit_merged(struct merge *merge) {
                : fold_replace(&merge->out, &merge->tail, &merge->fault);
 }
 
-int merge_commit(struct merge *merge, struct qres_error *error) {
+int merge_commit(struct merge_job *merge, struct qres_error *error) {
     const struct qres_file reporter = {.options = merge->request.options,
                                        .name = strdup(merge->target)};
     struct files_locale locale;
@@ -460,7 +461,7 @@ int merge_commit(struct merge *merge, struct qres_error *error) {
     return report_merge_fault(merge, error);
 }
 
-void merge_close(struct merge *merge) {
+void merge_close(struct merge_job *merge) {
     if (merge == NULL) {
         return;
     }
@@ -484,7 +485,7 @@ static int merge_and_commit(struct merge_request *request,
                             const struct qres_options *options,
                             struct qres_merged *merged,
                             struct qres_error *error) {
-    struct merge *merge = NULL;
+    struct merge_job *merge = NULL;
     struct fault fault = {0};
     int result;
 

@@ -10,7 +10,7 @@
 #include "joined.h"
 #include "qres-merge.h"
 
-struct merge;
+struct merge_job;
 
 /* What it points to must stay valid until merge_close. */
 struct merge_request {
@@ -34,15 +34,15 @@ struct merge_request {
  * Locks the output until merge_close, and writes the result to a temporary
  * file. Errors also go to the `failure` callback of the options.
  */
-int merge_open(struct merge **merge, const struct merge_request *request,
+int merge_open(struct merge_job **merge, const struct merge_request *request,
                struct qres_error *error);
 /* The temporary file; NULL if adds_columns_only found no new column. */
-const char *merge_copy_path(const struct merge *merge);
-const struct qres_merged *merge_result(const struct merge *merge);
+const char *merge_copy_path(const struct merge_job *merge);
+const struct qres_merged *merge_result(const struct merge_job *merge);
 /* Gives the temporary file its name, and then reports the notices. */
-int merge_commit(struct merge *merge, struct qres_error *error);
+int merge_commit(struct merge_job *merge, struct qres_error *error);
 /* Discards a result that was not committed. Accepts NULL. */
-void merge_close(struct merge *merge);
+void merge_close(struct merge_job *merge);
 
 /* Whether the path is a .qres file, or has only a write-ahead log so far. */
 bool merge_is_stored(const char *path);

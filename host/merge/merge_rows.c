@@ -14,7 +14,7 @@
 #define MERGE_PROGRESS_ROWS 65536
 
 struct row_selector {
-    struct merge *merge;
+    struct merge_job *merge;
     const struct qres_merge_plan *plan;
     bool has_range;
     struct qres_moment start;
@@ -95,7 +95,7 @@ static int extend_input_span(void *visitor, const struct merge_row *row) {
 
 static bool is_in_merge_range(const struct row_selector *selector,
                               const struct merge_row *row) {
-    const struct merge *merge = selector->merge;
+    const struct merge_job *merge = selector->merge;
 
     if (selector->has_range) {
         return (selector->plan->start == NULL ||
@@ -160,7 +160,7 @@ static int note_if_duplicate(struct row_selector *selector,
 
 static int list_duplicates(struct row_selector *selector) {
     struct row_queue *queue = &selector->candidates;
-    struct merge *merge = selector->merge;
+    struct merge_job *merge = selector->merge;
     struct queued_row previous = {0};
     struct name_table seen = {0};
     const struct queued_row *row;
@@ -193,7 +193,7 @@ static int list_duplicates(struct row_selector *selector) {
 
 static int queue_result_row(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
-    struct merge *merge = selector->merge;
+    struct merge_job *merge = selector->merge;
     bool replaces = selector->plan->range_action == QRES_RANGE_REPLACE;
     struct queued_row queued = {.size = (uint32_t)row->bytes.size};
     const uint8_t *unused;
@@ -224,7 +224,7 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
 }
 
 static int report_selection(const struct row_selector *selector) {
-    struct merge *merge = selector->merge;
+    struct merge_job *merge = selector->merge;
     uint64_t timeless = selector->timeless_rows;
     uint64_t outside = selector->outside_rows;
 
@@ -243,7 +243,7 @@ static int report_selection(const struct row_selector *selector) {
 
 static int run_selection(struct row_selector *selector,
                          const struct merge_source *source) {
-    struct merge *merge = selector->merge;
+    struct merge_job *merge = selector->merge;
     uint64_t row_count = 0;
 
     for (size_t i = 0; i < merge->request.path_count; i++) {
@@ -268,7 +268,8 @@ static int run_selection(struct row_selector *selector,
     return report_selection(selector);
 }
 
-int merge_select_rows(struct merge *merge, const struct merge_source *source) {
+int merge_select_rows(struct merge_job *merge,
+                      const struct merge_source *source) {
     struct row_selector selector = {
         .merge = merge,
         .plan = &merge->request.plan,

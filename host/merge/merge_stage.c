@@ -14,7 +14,7 @@
 #include "packed_input.h"
 
 /* Applies --header, --skip and --encoding, which describe text inputs. */
-static int choose_text_hints(struct merge *merge, struct table_head *head,
+static int choose_text_hints(struct merge_job *merge, struct table_head *head,
                              struct text_encoding *encoding) {
     const struct qres_text_hints *hints = merge->request.options.hints;
 
@@ -54,8 +54,8 @@ static bool has_same_syntax(const struct printer *first,
            (own->header || !other->header);
 }
 
-static int open_appended_text(struct staged_append *step, struct merge *merge,
-                              size_t index) {
+static int open_appended_text(struct staged_append *step,
+                              struct merge_job *merge, size_t index) {
     struct fault *fault = &merge->fault;
 
     RETURN_IF_ERROR(merge_open_input(merge, index, &step->file));
@@ -78,7 +78,7 @@ static int open_appended_text(struct staged_append *step, struct merge *merge,
 }
 
 /* QRES_E_DATA or QRES_E_ARG if the input has other columns. */
-static int append_to_stage(struct merge_stage *stage, struct merge *merge,
+static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
                            struct staged_append *step, size_t index) {
     struct pack_job next = {.in = &step->text,
                             .out = &stage->scratch,
@@ -112,7 +112,8 @@ static int append_to_stage(struct merge_stage *stage, struct merge *merge,
     return output_reread(&stage->scratch, &stage->table, fault);
 }
 
-static int append_all_inputs(struct merge_stage *stage, struct merge *merge) {
+static int append_all_inputs(struct merge_stage *stage,
+                             struct merge_job *merge) {
     struct input first = stage->table;
     int result =
         output_keep(&stage->scratch, &first, &stage->table, &merge->fault);
@@ -135,7 +136,7 @@ static int append_all_inputs(struct merge_stage *stage, struct merge *merge) {
 
 /* ---- joining ------------------------------------------------------------ */
 
-static int join_input(struct merge_stage *stage, struct merge *merge,
+static int join_input(struct merge_stage *stage, struct merge_job *merge,
                       struct joined *joined, size_t index) {
     struct merge_input *input = &merge->inputs[index];
     const struct joined_part *part = &joined->parts[index];
@@ -188,7 +189,8 @@ static int put_field_cells(const struct batch_schema *added, bool is_units,
 }
 
 /* A header row, which begins with a known name because a join requires one. */
-static int join_requested_fields(struct merge *merge, struct joined *joined) {
+static int join_requested_fields(struct merge_job *merge,
+                                 struct joined *joined) {
     const struct qres_head_choice choice = {1, 2, ','};
     struct qres_buffer text = {0};
     struct qres_cell known;
@@ -209,7 +211,7 @@ static int join_requested_fields(struct merge *merge, struct joined *joined) {
     return result;
 }
 
-static int pack_joined(struct merge_stage *stage, struct merge *merge,
+static int pack_joined(struct merge_stage *stage, struct merge_job *merge,
                        struct joined *joined) {
     const struct printer *first = &merge->first->printer;
     struct fault *fault = &merge->fault;
@@ -239,7 +241,7 @@ static int pack_joined(struct merge_stage *stage, struct merge *merge,
     return output_reread(&stage->scratch, &stage->table, fault);
 }
 
-static int join_all_inputs(struct merge_stage *stage, struct merge *merge,
+static int join_all_inputs(struct merge_stage *stage, struct merge_job *merge,
                            struct joined *joined) {
     struct table_head head = {0};
     size_t first_count = 0;
@@ -271,7 +273,7 @@ static bool has_movable_rows(const struct source_format *source) {
     return !source_has_layouts(source) && !source_is_json_array(source);
 }
 
-int merge_stage_open(struct merge_stage *stage, struct merge *merge) {
+int merge_stage_open(struct merge_stage *stage, struct merge_job *merge) {
     const struct qres_file *first = merge->first;
     struct joined *joined;
     int result;
@@ -306,7 +308,7 @@ void merge_stage_close(struct merge_stage *stage) {
     output_close(&stage->scratch);
 }
 
-int merge_check_row_count(struct merge *merge, uint64_t written,
+int merge_check_row_count(struct merge_job *merge, uint64_t written,
                           uint64_t expected) {
     return written == expected
                ? QRES_OK

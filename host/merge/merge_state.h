@@ -24,7 +24,7 @@ struct merge_input {
     int64_t last_key;
 };
 
-struct merge {
+struct merge_job {
     struct merge_request request;
     struct merge_input *inputs; /* [request.path_count] */
     struct qres_file *first;
@@ -47,26 +47,26 @@ struct merge {
 /* ---- merge_job.c -------------------------------------------------------- */
 
 /* Opens an intact table, and blames it for errors. Close *file in any case. */
-int merge_open_input(struct merge *merge, size_t index,
+int merge_open_input(struct merge_job *merge, size_t index,
                      struct qres_file **file);
 /* Raises bounds[places[i]] to the error bound of each field i of the file. */
-int merge_raise_bounds(struct merge *merge, const struct qres_file *file,
+int merge_raise_bounds(struct merge_job *merge, const struct qres_file *file,
                        const uint32_t *places, double *bounds);
 /* Keeps a warning until the commit. Returns 0 or QRES_E_MEMORY. */
-int merge_notice(struct merge *merge, const char *format, ...)
+int merge_notice(struct merge_job *merge, const char *format, ...)
     PRINTF_LIKE(2, 3);
 
-static inline bool merge_has_result(const struct merge *merge) {
+static inline bool merge_has_result(const struct merge_job *merge) {
     return !merge->request.adds_columns_only ||
            merge->result.added_columns != 0;
 }
 
-static inline bool merge_needs_times(const struct merge *merge) {
+static inline bool merge_needs_times(const struct merge_job *merge) {
     return merge->request.plan.sorts != 0 ||
            merge->request.plan.range_action != QRES_RANGE_NONE;
 }
 
-static inline bool merge_edits_rows(const struct merge *merge) {
+static inline bool merge_edits_rows(const struct merge_job *merge) {
     return merge_needs_times(merge) ||
            merge->request.plan.removes_duplicates != 0;
 }
@@ -95,7 +95,8 @@ struct merge_source {
 /* Refuses doubtful timestamps, which would delete or shuffle rows for good. */
 int merge_check_times(const struct time_columns *times, struct fault *fault);
 /* Fills merge->rows with the rows of the result, and counts them. */
-int merge_select_rows(struct merge *merge, const struct merge_source *source);
+int merge_select_rows(struct merge_job *merge,
+                      const struct merge_source *source);
 
 /* ---- merge_lines.c ------------------------------------------------------ */
 
@@ -134,16 +135,16 @@ struct merge_stage {
 };
 
 /* Sets the row counts of the inputs. Close the stage in any case. */
-int merge_stage_open(struct merge_stage *stage, struct merge *merge);
+int merge_stage_open(struct merge_stage *stage, struct merge_job *merge);
 void merge_stage_close(struct merge_stage *stage);
 /* Text that is split into rows again must have as many as before. */
-int merge_check_row_count(struct merge *merge, uint64_t written,
+int merge_check_row_count(struct merge_job *merge, uint64_t written,
                           uint64_t expected);
 
 /* ---- merge_text.c and merge_typed.c ------------------------------------- */
 
 /* Both write merge->out, unless merge_has_result turns out to be false. */
-int merge_text_tables(struct merge *merge);
-int merge_typed_tables(struct merge *merge);
+int merge_text_tables(struct merge_job *merge);
+int merge_typed_tables(struct merge_job *merge);
 
 #endif

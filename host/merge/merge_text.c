@@ -15,7 +15,7 @@
 #include "merge_state.h"
 
 struct text_merge {
-    struct merge *merge;
+    struct merge_job *merge;
     struct merge_stage stage;
     struct table_groups groups; /* of the stage */
     struct rewritten syntax;
@@ -106,7 +106,7 @@ static void locate_in_stage(struct text_merge *text,
 /* A table that release 0.3 wrote from a frame declares every column. */
 static int keep_fields_note(struct text_merge *text, const char *kinds,
                             const char *note) {
-    const struct merge *merge = text->merge;
+    const struct merge_job *merge = text->merge;
     struct qres_buffer *out = &text->fields_note;
 
     if (merge->result.added_columns != 0) {
@@ -204,7 +204,7 @@ static int keep_file_settings(struct text_merge *text,
 }
 
 static int keep_input_settings(struct text_merge *text) {
-    struct merge *merge = text->merge;
+    struct merge_job *merge = text->merge;
     int result = index_stage_names(text);
 
     for (size_t i = 0; result == QRES_OK && i < merge->request.path_count;
@@ -273,7 +273,7 @@ static int visit_bypassed(struct text_merge *text, int64_t next_row) {
 static int visit_stage_line(void *context, uint32_t index,
                             struct qres_cell line, bool is_malformed) {
     struct text_merge *text = context;
-    const struct merge *merge = text->merge;
+    const struct merge_job *merge = text->merge;
     uint64_t number = text->group_row + index;
     struct merge_row row = {.bytes = line, .is_malformed = is_malformed};
 
@@ -299,7 +299,7 @@ static int visit_stage_line(void *context, uint32_t index,
 static int walk_stage(void *context, size_t first_input, merge_visit *visit,
                       void *visitor) {
     struct text_merge *text = context;
-    struct merge *merge = text->merge;
+    struct merge_job *merge = text->merge;
     struct table_groups *groups = &text->groups;
 
     text->visit = visit;
@@ -405,7 +405,7 @@ static bool has_open_head(const struct qres_dialect *dialect) {
 }
 
 static int write_text_result(struct text_merge *text, bool is_verbatim) {
-    struct merge *merge = text->merge;
+    struct merge_job *merge = text->merge;
     const struct qres_dialect *dialect = &text->groups.table.dialect;
     const struct qres_table_start start = {.dialect = dialect,
                                            .joins = has_open_head(dialect)};
@@ -437,7 +437,7 @@ static int write_text_result(struct text_merge *text, bool is_verbatim) {
 }
 
 static int report_text_change(struct text_merge *text, bool is_changed) {
-    struct merge *merge = text->merge;
+    struct merge_job *merge = text->merge;
 
     if (text->stage.is_joined) {
         return merge_notice(
@@ -460,7 +460,7 @@ static int report_text_change(struct text_merge *text, bool is_changed) {
 }
 
 static int rewrite_stage(struct text_merge *text) {
-    struct merge *merge = text->merge;
+    struct merge_job *merge = text->merge;
     const struct qres_schema *schema = &text->groups.reader.schema;
     struct fault *fault = &merge->fault;
     struct source_format source;
@@ -489,7 +489,7 @@ static int rewrite_stage(struct text_merge *text) {
     return report_text_change(text, is_changed);
 }
 
-int merge_text_tables(struct merge *merge) {
+int merge_text_tables(struct merge_job *merge) {
     struct text_merge text = {.merge = merge};
     int result = merge_stage_open(&text.stage, merge);
 

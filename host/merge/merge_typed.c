@@ -21,7 +21,7 @@
 #define MERGE_BATCH_SIZE ((size_t)1 << 20)
 
 struct typed_merge {
-    struct merge *merge;
+    struct merge_job *merge;
     struct batch_schema schema; /* with room for BATCH_COLUMNS_MAX */
     struct column_union names;
     double bounds[BATCH_COLUMNS_MAX];
@@ -425,7 +425,7 @@ static int read_input_batches(struct typed_merge *typed,
 }
 
 static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
-    struct merge *merge = typed->merge;
+    struct merge_job *merge = typed->merge;
     const struct qres_file *file = typed->file;
 
     RETURN_IF_ERROR(place_input_fields(typed));
@@ -460,7 +460,7 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
 
 static int read_typed_inputs(struct typed_merge *typed, size_t first_input,
                              typed_merge_step *step) {
-    struct merge *merge = typed->merge;
+    struct merge_job *merge = typed->merge;
 
     for (size_t i = first_input; i < merge->request.path_count; i++) {
         int result = merge_open_input(merge, i, &typed->file);
@@ -553,7 +553,7 @@ static int walk_typed_inputs(void *context, size_t first_input,
 
 /* The columns of the first input keep their positions, and so does its key. */
 static int find_merged_times(struct typed_merge *typed) {
-    struct merge *merge = typed->merge;
+    struct merge_job *merge = typed->merge;
     const struct qres_merge_plan *plan = &merge->request.plan;
     const struct printer *first = &merge->first->printer;
     const struct qres_field *field;
@@ -600,7 +600,7 @@ static int write_input_batch(struct typed_merge *typed) {
 static int write_selected_rows(struct typed_merge *typed) {
     const struct merge_source source = {walk_typed_inputs, typed,
                                         &typed->times};
-    struct merge *merge = typed->merge;
+    struct merge_job *merge = typed->merge;
     const uint8_t *bytes = NULL;
     const struct queued_row *row;
 
@@ -666,7 +666,7 @@ static int unite_categories(struct typed_merge *typed) {
 }
 
 static int open_merged_packer(struct typed_merge *typed) {
-    struct merge *merge = typed->merge;
+    struct merge_job *merge = typed->merge;
     const struct typed_times *times = &merge->first->printer.typed_times;
     bool is_displaced = false;
 
@@ -685,7 +685,7 @@ static int open_merged_packer(struct typed_merge *typed) {
 }
 
 static int write_typed_result(struct typed_merge *typed) {
-    struct merge *merge = typed->merge;
+    struct merge_job *merge = typed->merge;
     struct pack_counts counts = {0};
 
     RETURN_IF_ERROR(unite_categories(typed));
@@ -703,7 +703,7 @@ static int write_typed_result(struct typed_merge *typed) {
 }
 
 static int survey_typed_inputs(struct typed_merge *typed) {
-    struct merge *merge = typed->merge;
+    struct merge_job *merge = typed->merge;
 
     RETURN_IF_ERROR(batch_schema_open(&typed->schema, BATCH_COLUMNS_MAX));
     typed->schema.count = 0;
@@ -719,7 +719,7 @@ static int survey_typed_inputs(struct typed_merge *typed) {
     return QRES_OK;
 }
 
-int merge_typed_tables(struct merge *merge) {
+int merge_typed_tables(struct merge_job *merge) {
     struct typed_merge *typed = calloc(1, sizeof *typed);
     int result;
 

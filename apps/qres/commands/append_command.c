@@ -159,7 +159,8 @@ static void warn_of_rows(const struct appending *task, const char *path,
 static int append_and_report(struct appending *task, struct fault *fault) {
     const struct options *options = task->options;
     const char *path = options->operands[0];
-    struct merge *merge = task->merging != NULL ? task->merging->merge : NULL;
+    struct merge_job *merge =
+        task->merging != NULL ? task->merging->merge : NULL;
     struct pack_counts counts = {0};
 
     RETURN_IF_ERROR(table_head_choose(&task->job.head, options->header,

@@ -11,7 +11,7 @@
 #include "progress_bar.h"
 
 struct merging {
-    struct merge *merge; /* to be closed; NULL after an error */
+    struct merge_job *merge; /* to be closed; NULL after an error */
     struct progress_bar progress;
     char level[2];       /* its number */
     enum exit_code code; /* of the error that was printed */

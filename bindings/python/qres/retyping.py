@@ -71,7 +71,7 @@ def retyped_copy(path: PathLike, calls: Calls, plan: Any,
 def extended_copy(path: PathLike, calls: Calls, plan: Any, columns: list[Column],
                   options: Any) -> contextlib.AbstractContextManager[PathLike]:
     """The file to append to, which has a column for every field of `plan`."""
-    lent, place = Lent(), ffi.new("struct merge **")
+    lent, place = Lent(), ffi.new("struct merge_job **")
     paths = ffi.new("char *[]", [calls.text(path)])
     calls.keep += [paths, lent]
     request = ffi.new("struct merge_request *", {
