@@ -53,6 +53,7 @@ CHOICE_LINES = {
     "qres compress": "qres compress -f {input}",
     "qres append": "qres compress -f {input} {type} {for} -o a.qres; "
                    "qres append a.qres {input}",
+    "qres merge": "qres merge -f day1.csv -o merged.qres",
     "qres bench": "qres bench {input}",
     "qres packets": "qres packets encode -f {input} -o out",
     "qres train": "qres train -f {input} -o out",
