@@ -8,6 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_role.h"
+#include "native_only.h"
+
 /* ---- the verdict -------------------------------------------------------- */
 
 void time_columns_conclude(struct time_columns *times) {
@@ -118,6 +121,34 @@ int time_columns_guess(struct time_columns *times, struct table_groups *groups,
     return time_columns_search(times, groups, given, 0, fault);
 }
 
+/*
+ * The search takes any number for the seconds of a given %s before it tries
+ * milliseconds. If it chose a measurement although the table has Unix times,
+ * this names their column in `key` and repeats it. Stored choices never get
+ * here, because `qres verify` must reproduce their result.
+ */
+static int prefer_unix_times(struct time_columns *times, struct time_key *key,
+                             struct table_groups *groups, struct fault *fault) {
+    uint32_t chosen = times->key.columns[0];
+    struct time_columns found;
+
+    if (key->count != 0 || strcmp(key->format, "%s") != 0 ||
+        times->key.count != 1 ||
+        groups->table.group.column[chosen].shape.kind == QRES_SHAPE_EPOCH ||
+        qres_column_role_in(&groups->table.dialect, chosen, false) ==
+            QRES_ROLE_TIME) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(
+        time_columns_guess(&found, groups, &(struct time_key){0}, fault));
+    if (found.key.count != 1 || found.key.columns[0] == chosen ||
+        qres_moment_parts(found.key.format) != QRES_MOMENT_EPOCH) {
+        return QRES_OK;
+    }
+    *key = found.key;
+    return time_columns_guess(times, groups, key, fault);
+}
+
 int time_columns_find(struct time_columns *times, struct table_groups *groups,
                       const struct time_choice *choice, struct fault *fault) {
     struct time_key key = {{0}, 0, ""};
@@ -126,6 +157,9 @@ int time_columns_find(struct time_columns *times, struct table_groups *groups,
     memset(times, 0, sizeof *times);
     if (result == QRES_OK) {
         result = time_columns_guess(times, groups, &key, fault);
+    }
+    if (result == QRES_OK && NATIVE_ONLY(choice->format != NULL)) {
+        result = prefer_unix_times(times, &key, groups, fault);
     }
     if (result == QRES_OK) {
         result = time_columns_settle(times, groups, fault);
@@ -151,6 +185,7 @@ int time_choice_check(const struct time_choice *choice, struct time_key *key,
     }
     table_groups_borrow(&groups, dialect, schema, group);
     RETURN_IF_ERROR(time_columns_guess(&times, &groups, key, fault));
+    RETURN_IF_ERROR(prefer_unix_times(&times, key, &groups, fault));
     if (times.key.count == 0) {
         time_key_name(key, schema, name, sizeof name);
         return fault_set(
