@@ -27,6 +27,7 @@ struct directory_walk {
     struct string_array found;
     struct string_array links; /* entered last, so that real names are used */
     struct name_table visited; /* device and inode numbers */
+    bool has_warned;
 };
 
 static bool names_directory(const char *path) {
@@ -180,6 +181,28 @@ static int exclude_ancestors(struct directory_walk *walk, const char *root) {
     return result < 0 ? result : QRES_OK;
 }
 
+/* Only a stream that was not asked for by name reports its series. */
+static bool skips_subdirectory(const struct path_lister *lister,
+                               struct directory_walk *walk, const char *parent,
+                               const char *path) {
+    bool is_internal = dataset_skips_directory(path, lister->origin, NULL);
+
+    if (lister->origin == DATASET_PATTERN ||
+        (is_internal && parent == walk->found.items[0]) ||
+        !dataset_is_in_stream(path)) {
+        return is_internal;
+    }
+    if (!walk->has_warned) {
+        dataset_warn(
+            lister->dataset, path,
+            "skipped, like all directories within a recorder's streams; %s",
+            is_internal ? "read rows with tags with `qres query`"
+                        : "name it to read it");
+    }
+    walk->has_warned = true;
+    return true;
+}
+
 static int list_subdirectories(const struct path_lister *lister,
                                struct directory_walk *walk, const char *path) {
     glob_t found;
@@ -193,8 +216,7 @@ static int list_subdirectories(const struct path_lister *lister,
         struct stat status;
         bool is_link;
 
-        if (*slash != '/' ||
-            dataset_skips_directory(below, lister->origin, NULL)) {
+        if (*slash != '/' || skips_subdirectory(lister, walk, path, below)) {
             continue;
         }
         *slash = '\0';

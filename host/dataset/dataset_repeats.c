@@ -5,9 +5,15 @@
  * `qres compress --join`, `-o` or `qres append`, only the rows can tell. They
  * are compared by 64-bit hashes, so memory does not grow with their number.
  */
+#include <string.h>
+
+#include "bound.h"
 #include "dataset.h"
 
 #define REPEAT_HEAD_ROWS 32 /* two sensors may well agree in fewer */
+
+/* Partition keys count as labels, like timestamps. */
+enum row_part { ROW_LABELS = 1, ROW_READINGS, ROW_WHOLE };
 
 /* A hash of consecutive rows. */
 struct row_run {
@@ -16,12 +22,20 @@ struct row_run {
 };
 
 struct text_rows {
-    uint64_t first_hash; /* the sort key; must be the first member */
-    struct row_run head;
     struct row_run whole;
-    struct row_run seen; /* in a .qres file, since a row with `first_hash` */
+    struct row_run seen; /* in a .qres file, since the first row of the text */
+    uint64_t readings;   /* the hash of the first row without its times */
+    bool varies;         /* a later row has other readings */
+    uint32_t unseen;     /* a bit for each head row that no .qres file had */
     struct dataset_file *file;
-    const char *holder; /* the .qres file that has at least `head` */
+    const char *holder; /* the .qres file that has at least a head row */
+};
+
+/* Each is looked up alone, because a merge may have sorted the rows. */
+struct head_row {
+    uint64_t hash; /* the sort key; must be the first member */
+    size_t text;
+    unsigned row;
 };
 
 struct repeat_search {
@@ -30,7 +44,9 @@ struct repeat_search {
     uint32_t time_field;
     struct qres_filter range[2]; /* of the timestamps of all texts */
     ARRAY(struct text_rows) texts;
+    ARRAY(struct head_row) heads;
     ARRAY(struct text_rows *) active; /* those with a run in `seen` */
+    ARRAY(struct text_rows *) found;  /* whole, in the current .qres file */
     struct qres_scan *rows;
     struct qres_scan *in_range;
 };
@@ -45,16 +61,24 @@ static void extend_row_run(struct row_run *run, uint64_t hash) {
 }
 
 static uint64_t hash_batch_row(const struct repeat_search *search,
-                               const struct qres_batch *batch, uint64_t row) {
-    uint64_t hash = 0;
+                               const struct qres_batch *batch, uint64_t row,
+                               enum row_part part) {
+    const struct qres_dataset_info *info = &search->dataset->info;
+    uint64_t hash = part;
 
     for (uint32_t i = 0; i < search->field_count; i++) {
         const struct qres_cells *cells = &batch->cells[i];
-        unsigned width = batch_width(search->dataset->info.fields[i].kind);
+        unsigned width = batch_width(info->fields[i].kind);
         uint64_t at = width != 0 ? row * width : (uint64_t)cells->offsets[row];
         uint64_t end =
             width != 0 ? at + width : (uint64_t)cells->offsets[row + 1];
+        bool is_label = i >= search->dataset->stored_count ||
+                        batch_is_time(info->fields[i].kind) ||
+                        info->types[i].type == QRES_LOGICAL_CLOCK;
 
+        if (part == (is_label ? ROW_READINGS : ROW_LABELS)) {
+            continue;
+        }
         for (; at < end && batch_is_present(cells, row); at++) {
             hash = mix_row_hash(hash, ((const uint8_t *)cells->values)[at]);
         }
@@ -69,11 +93,33 @@ static bool next_repeat_batch(struct qres_scan *scan,
            (*batch)->row_count != 0;
 }
 
+static int add_text_row(struct repeat_search *search, struct text_rows *text,
+                        const struct qres_batch *batch, uint64_t row) {
+    struct head_row head = {hash_batch_row(search, batch, row, ROW_WHOLE),
+                            search->texts.count, (unsigned)text->whole.count};
+
+    if (text->whole.count == 0) {
+        text->readings = hash_batch_row(search, batch, row, ROW_READINGS);
+    }
+    text->varies =
+        text->varies ||
+        text->readings != hash_batch_row(search, batch, row, ROW_READINGS);
+    extend_row_run(&text->whole, head.hash);
+    if (text->whole.count > REPEAT_HEAD_ROWS) {
+        return QRES_OK;
+    }
+    text->unseen |= UINT32_C(1) << head.row;
+    RETURN_IF_ERROR(ARRAY_PUSH(&search->heads, head));
+    head.hash = hash_batch_row(search, batch, row, ROW_LABELS);
+    return ARRAY_PUSH(&search->heads, head);
+}
+
 static int hash_text_file(struct repeat_search *search,
                           struct dataset_file *file) {
     int64_t *first = &search->range[0].value.integer;
     int64_t *last = &search->range[1].value.integer;
     struct text_rows text = {.file = file};
+    size_t head_count = search->heads.count;
     const struct qres_batch *batch;
 
     qres_scan_seek(search->rows, file->first_group, file->end_group);
@@ -81,68 +127,136 @@ static int hash_text_file(struct repeat_search *search,
         const int64_t *times = batch->cells[search->time_field].values;
 
         for (uint64_t row = 0; row < batch->row_count; row++) {
-            uint64_t hash = hash_batch_row(search, batch, row);
-
-            text.first_hash = text.whole.count == 0 ? hash : text.first_hash;
-            extend_row_run(&text.whole, hash);
-            if (text.whole.count <= REPEAT_HEAD_ROWS) {
-                text.head = text.whole;
-            }
+            RETURN_IF_ERROR(add_text_row(search, &text, batch, row));
             if (times[row] != INT64_MIN) {
                 *first = times[row] < *first ? times[row] : *first;
                 *last = times[row] > *last ? times[row] : *last;
             }
         }
     }
-    return search->rows->fault.result == QRES_OK && text.whole.count != 0
-               ? ARRAY_PUSH(&search->texts, text)
-               : QRES_OK;
+    if (search->rows->fault.result != QRES_OK || text.whole.count == 0) {
+        search->heads.count = head_count;
+        return QRES_OK;
+    }
+    return ARRAY_PUSH(&search->texts, text);
+}
+
+/* Directories side by side, such as north/ and south/, hold other sensors. */
+static bool are_in_one_branch(const char *a, const char *b) {
+    for (; *a != '\0' && *a == *b; a++) {
+        b++;
+    }
+    return strchr(a, '/') == NULL || strchr(b, '/') == NULL;
 }
 
 /* `active` has room for all texts. */
-static void match_stored_row(struct repeat_search *search, uint64_t hash,
-                             const char *path) {
-    struct text_rows *begin = search->texts.items;
-    struct text_rows *text =
-        bsearch(&hash, begin, search->texts.count, sizeof *text, compare_u64s);
+static void match_head_rows(struct repeat_search *search, uint64_t hash,
+                            const char *path) {
+    const struct head_row *begin = search->heads.items;
+    const struct head_row *head =
+        bsearch(&hash, begin, search->heads.count, sizeof *head, compare_u64s);
 
-    while (text != NULL && text != begin && text[-1].first_hash == hash) {
-        text--;
+    while (head != NULL && head != begin && head[-1].hash == hash) {
+        head--;
     }
-    for (; text != NULL && text != begin + search->texts.count &&
-           text->first_hash == hash;
-         text++) {
-        if (text->seen.count == 0 && !text->file->is_dropped) {
+    for (; head != NULL && head != begin + search->heads.count &&
+           head->hash == hash;
+         head++) {
+        struct text_rows *text = &search->texts.items[head->text];
+
+        text->holder = text->unseen != 0 ? path : text->holder;
+        text->unseen &= ~(UINT32_C(1) << head->row);
+        if (head->row == 0 && text->seen.count == 0 &&
+            !text->file->is_dropped &&
+            are_in_one_branch(text->file->path, path)) {
             search->active.items[search->active.count++] = text;
         }
     }
+}
+
+/* Stored rows replace only one of several equal texts. */
+static void match_stored_row(struct repeat_search *search, uint64_t hash,
+                             const char *path) {
+    struct text_rows *equal = NULL;
+
+    match_head_rows(search, hash, path);
     for (size_t i = search->active.count; i-- > 0;) {
-        text = search->active.items[i];
+        struct text_rows *text = search->active.items[i];
+
         extend_row_run(&text->seen, hash);
-        text->holder = text->seen.hash == text->head.hash ? path : text->holder;
         if (text->seen.count == text->whole.count) {
-            text->file->is_dropped = text->seen.hash == text->whole.hash;
+            if (text->seen.hash == text->whole.hash &&
+                (equal == NULL || text < equal)) {
+                equal = text;
+            }
             text->seen = (struct row_run){0};
             ARRAY_REMOVE(&search->active, i, 1);
         }
     }
+    if (equal != NULL) {
+        equal->file->is_dropped = true;
+        equal->holder = path;
+        search->found.items[search->found.count++] = equal;
+    }
+}
+
+/* Constant readings prove no copy: all rain gauges agree on a dry day. */
+static void keep_constant_texts(struct repeat_search *search) {
+    struct text_rows **found = search->found.items;
+    bool varies = false;
+
+    for (size_t i = 0; i < search->found.count; i++) {
+        varies |= found[i]->varies || found[i]->readings != found[0]->readings;
+    }
+    while (search->found.count != 0) {
+        found[--search->found.count]->file->is_dropped = varies;
+    }
+}
+
+static bool is_lossy_member(const struct qres_dataset *dataset,
+                            const struct dataset_file *member) {
+    struct qres_file *file;
+    bool is_lossy = false;
+
+    if (qres_dataset_file(dataset, (uint64_t)(member - dataset->files.items),
+                          &file, NULL) != QRES_OK) {
+        return false;
+    }
+    for (uint32_t i = 0; i < file->printer.reader.schema.column_count; i++) {
+        const struct qres_column *column =
+            &file->printer.reader.schema.columns[i];
+        struct qres_shape shape;
+
+        is_lossy |= file->printer.source.kind != SOURCE_CSV
+                        ? bound_note_read(column) > 0
+                        : column->note_size != 0 &&
+                              qres_shape_unpack(&shape, column->note,
+                                                column->note_size) == QRES_OK &&
+                              shape.bound > 0;
+    }
+    qres_file_close(file);
+    return is_lossy;
 }
 
 static void match_stored_file(struct repeat_search *search,
                               const struct dataset_file *file) {
     const struct qres_batch *batch;
+    enum row_part part;
 
     qres_scan_seek(search->in_range, file->first_group, file->end_group);
     if (!next_repeat_batch(search->in_range, &batch)) {
         return;
     }
+    /* Equal timestamps justify a warning, but never match a whole text. */
+    part = is_lossy_member(search->dataset, file) ? ROW_LABELS : ROW_WHOLE;
     qres_scan_seek(search->rows, file->first_group, file->end_group);
     while (next_repeat_batch(search->rows, &batch)) {
         for (uint64_t row = 0; row < batch->row_count; row++) {
-            match_stored_row(search, hash_batch_row(search, batch, row),
+            match_stored_row(search, hash_batch_row(search, batch, row, part),
                              file->path);
         }
     }
+    keep_constant_texts(search);
     while (search->active.count != 0) {
         search->active.items[--search->active.count]->seen =
             (struct row_run){0};
@@ -177,7 +291,8 @@ static int search_repeats(struct repeat_search *search,
             RETURN_IF_ERROR(hash_text_file(search, &files[i]));
         }
     }
-    ARRAY_SORT(&search->texts, compare_u64s);
+    ARRAY_SORT(&search->heads, compare_u64s);
+    RETURN_IF_ERROR(ARRAY_RESERVE(&search->found, search->texts.count));
     RETURN_IF_ERROR(ARRAY_RESERVE(&search->active, search->texts.count));
     RETURN_IF_ERROR(qres_scan_open(dataset, &query, &search->in_range, NULL));
     for (size_t i = 0; i < count && search->texts.count != 0; i++) {
@@ -197,8 +312,8 @@ static void report_repeats(const struct repeat_search *search,
     for (size_t i = 0; i < search->texts.count; i++) {
         const struct text_rows *text = &search->texts.items[i];
 
-        if (text->holder != NULL && text->file->is_dropped == are_dropped) {
-            first = first == NULL || text->file < first->file ? text : first;
+        if (text->unseen == 0 && text->file->is_dropped == are_dropped) {
+            first = first == NULL ? text : first;
             count++;
         }
     }
@@ -247,6 +362,8 @@ int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count) {
     report_repeats(&search, true);
     report_repeats(&search, false);
     ARRAY_FREE(&search.texts);
+    ARRAY_FREE(&search.heads);
     ARRAY_FREE(&search.active);
+    ARRAY_FREE(&search.found);
     return result;
 }

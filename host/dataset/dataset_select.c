@@ -141,16 +141,37 @@ static bool names_segment(const char *name) {
                    name, 0) == 0;
 }
 
-static bool contains_segment(const char *path) {
+static bool names_daily_file(const char *name) {
+    return strspn(name, "0123456789-") == 10 && name[4] == '-' &&
+           fnmatch("*.qres*", name, 0) == 0 && name[10] == '.';
+}
+
+static bool contains_name(const char *path, bool (*matches)(const char *)) {
     struct dir_list list;
     const char *name;
     bool is_found = false;
 
     (void)dir_list_open(&list, path);
     while (!is_found && (name = dir_list_next(&list)) != NULL) {
-        is_found = names_segment(name);
+        is_found = matches(name);
     }
     dir_list_close(&list);
+    return is_found;
+}
+
+static bool is_two_below_archive(const char *path) {
+    struct stat archive;
+    struct stat above;
+    char *paths[2];
+    bool is_found;
+
+    paths[0] = path_join(path, "../..");
+    paths[1] = path_join(path, "../../../archive");
+    is_found = paths[0] != NULL && paths[1] != NULL &&
+               stat(paths[0], &above) == 0 && stat(paths[1], &archive) == 0 &&
+               above.st_dev == archive.st_dev && above.st_ino == archive.st_ino;
+    free(paths[0]);
+    free(paths[1]);
     return is_found;
 }
 
@@ -160,10 +181,6 @@ static bool contains_segment(const char *path) {
  */
 static bool belongs_to_recorder(const char *path, const char *remote_file) {
     const char *name = last_component(path);
-    struct stat archive;
-    struct stat above;
-    char *paths[2];
-    bool is_found;
 
     if (strcmp(name, "series/") != 0) {
         return strcmp(name, "hours-cache/") == 0;
@@ -173,14 +190,26 @@ static bool belongs_to_recorder(const char *path, const char *remote_file) {
                (fnmatch("*/archive/*/series/", path, 0) == 0 &&
                 fnmatch("*/archive/*/*/series/", path, 0) != 0);
     }
-    paths[0] = path_join(path, "../..");
-    paths[1] = path_join(path, "../../../archive");
-    is_found = paths[0] != NULL && paths[1] != NULL &&
-               stat(paths[0], &above) == 0 && stat(paths[1], &archive) == 0 &&
-               above.st_dev == archive.st_dev && above.st_ino == archive.st_ino;
-    free(paths[0]);
-    free(paths[1]);
-    return is_found || contains_segment(path);
+    return is_two_below_archive(path) || contains_name(path, names_segment);
+}
+
+bool dataset_is_in_stream(const char *path) {
+    const char *name = last_component(path);
+    char *stream;
+    bool is_found;
+
+    if (strcmp(name, "series/") == 0) {
+        return belongs_to_recorder(path, NULL);
+    }
+    if (strchr(name, '=') != NULL ||
+        dataset_skips_directory(path, DATASET_DIRECTORY, NULL) ||
+        !is_two_below_archive(path)) {
+        return false;
+    }
+    stream = path_join(path, "..");
+    is_found = stream != NULL && contains_name(stream, names_daily_file);
+    free(stream);
+    return is_found;
 }
 
 bool dataset_skips_directory(const char *path, enum dataset_origin origin,

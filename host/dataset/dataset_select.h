@@ -46,5 +46,7 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
  */
 bool dataset_skips_directory(const char *path, enum dataset_origin origin,
                              const char *remote_file);
+/* Whether a local directory is within a stream's, and may contain tables. */
+bool dataset_is_in_stream(const char *path);
 
 #endif

@@ -20,6 +20,10 @@
 #define THREE     "v\n3\n"
 #define JUNE_1    "2025-06-01 00:00:00"
 #define JUNE_2    "2025-06-02 00:00:00"
+#define TWO_DAYS  "t,v\n" JUNE_1 ",1\n" JUNE_2 ",2\n"
+#define DRY_DAYS  "t,v\n" JUNE_1 ",0\n" JUNE_2 ",0\n"
+#define TWO_ROWS  "|2025-06-01T00:00:00,1|2025-06-02T00:00:00,2"
+#define DRY_ROWS  "|2025-06-01T00:00:00,0|2025-06-02T00:00:00,0"
 #define SEGMENT   "20261201-20261220_1500-88200_20261221.qres"
 
 static struct qres_error error;
@@ -182,6 +186,17 @@ static const struct rule_case {
       "s/copy/series/" SEGMENT, THREE, "s/own/series/1.qres", TWO},
      {"**/*.qres"},
      .table = "v:int64|1|2"},
+    {"a copy within a stream",
+     {"archive/a/2025-06-01.qres", ONE, "archive/a/old/2025-06-01.qres", ONE,
+      "archive/2025/06/2025-06-02.qres", TWO},
+     {"archive"},
+     .table = "v:int64|2|1",
+     "archive/a/old/: skipped"},
+    {"series below a root",
+     {"archive/a/1.qres", ONE, "archive/b/series/" SEGMENT, TWO},
+     {"archive"},
+     .table = "v:int64|1",
+     "archive/b/series/: skipped"},
     {"two recursive wildcards",
      {"a/raw/raw/1.qres", ONE, "raw/2.qres", TWO, "b/3.qres", THREE},
      {"**/raw/**/*.qres"},
@@ -267,6 +282,27 @@ static const struct rule_case {
               "v:int64|2025-06-02T00:00:00,3|2025-06-01T00:00:00,1|2025-06-"
               "02T00:00:00,2",
      "1.csv: every row is also in june.qres, so it is skipped (2 such"},
+    {"equal rows at two sites",
+     {"s1/a.csv", TWO_DAYS, "s2/a.qres", TWO_DAYS},
+     {"."},
+     .table = "t:timestamp[ns] v:int64" TWO_ROWS TWO_ROWS,
+     "may be returned twice"},
+    {"two sensors with constant readings",
+     {"a.csv", DRY_DAYS, "b.qres", DRY_DAYS},
+     {"."},
+     .table = "t:timestamp[ns] v:int64" DRY_ROWS DRY_ROWS,
+     "may be returned twice"},
+    {"two equal texts and one copy",
+     {"raw/a.csv", TWO_DAYS, "raw/b.csv", TWO_DAYS, "c.qres", TWO_DAYS},
+     {"."},
+     .table = "t:timestamp[ns] v:int64" TWO_ROWS TWO_ROWS,
+     "a.csv: every row is also in"},
+    {"text that was sorted",
+     {"a.qres", TWO_DAYS, "b.csv", "t,v\n" JUNE_2 ",2\n" JUNE_1 ",1\n"},
+     {"."},
+     .table = "t:timestamp[ns] v:int64" TWO_ROWS
+              "|2025-06-02T00:00:00,2|2025-06-01T00:00:00,1",
+     "may be returned twice"},
     {"equal rows in two partitions",
      {"k=1/a.csv", "t,v\n" JUNE_1 ",1\n", "k=2/a.qres", "t,v\n" JUNE_1 ",1\n"},
      {"."},
