@@ -76,23 +76,21 @@ static int exempt_texts(struct qres_appender *appender) {
 static int match_names(struct text_layout *layout,
                        const struct qres_dialect *dialect) {
     uint32_t *sources = malloc(dialect->columns * sizeof *sources);
-    struct qres_buffer names = {0};
+    struct unique_names names = {0};
     uint32_t matched = 0;
-    size_t at = 0;
     int result =
         sources != NULL ? field_names_verbatim(dialect, &names) : QRES_E_MEMORY;
 
     for (uint32_t i = 0; i < dialect->columns && result == QRES_OK; i++) {
-        const char *name = (const char *)names.data + at;
+        struct qres_cell name = qres_buffer_view(&names.items[i]);
         uint32_t field = 0;
 
         while (field < layout->writer.count &&
-               strcmp(layout->writer.fields[field].name, name) != 0) {
+               !qres_cell_is(name, layout->writer.fields[field].name)) {
             field++;
         }
         sources[i] = field < layout->writer.count ? field : LAYOUT_ABSENT;
         matched += field < layout->writer.count;
-        at += strlen(name) + 1;
     }
     if (result == QRES_OK && matched == layout->writer.count) {
         layout->sources = sources;
@@ -100,7 +98,7 @@ static int match_names(struct text_layout *layout,
     } else {
         free(sources);
     }
-    qres_buffer_free(&names);
+    unique_names_free(&names);
     return result == QRES_E_MEMORY ? result : QRES_OK;
 }
 

@@ -56,7 +56,7 @@ struct qres_file {
     struct files_preamble preamble;
     struct qres_field *fields;  /* [info.field_count] */
     struct qres_logical *types; /* likewise */
-    struct qres_buffer texts;   /* of the fields */
+    struct string_array texts;  /* of the fields */
     atomic_bool claims_warning; /* a thread writes encoding_warning */
     atomic_bool has_warning;    /* and has finished */
     char encoding_warning[ENCODING_WARNING_SIZE];

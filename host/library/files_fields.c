@@ -15,58 +15,17 @@
 #include "native_only.h"
 #include "time_span.h"
 
-#define NO_TEXT SIZE_MAX
-
-/* Where the texts of a field are in file->texts, which still grows. */
-struct places {
-    size_t name;
-    size_t unit;
-    size_t zone;
-    size_t missing;
-    size_t spelled;
-};
-
 uint64_t files_kind(const struct qres_field *field, uint64_t as) {
     return as == QRES_AS_F64    ? QRES_F64
            : as == QRES_AS_TEXT ? QRES_TEXT
                                 : field->kind;
 }
 
-/* ---- texts -------------------------------------------------------------- */
-
-static int keep(struct qres_file *file, const void *text, size_t size,
-                size_t *place) {
-    size_t before = file->texts.size;
-    int result = qres_buffer_put(&file->texts, text, size);
-
-    if (result == QRES_OK) {
-        result = qres_buffer_put(&file->texts, "", 1);
-    }
-    *place = before;
-    return result;
-}
-
-static const char *text_at(const struct qres_file *file, size_t place) {
-    return place != NO_TEXT ? (const char *)file->texts.data + place : NULL;
-}
-
-/* ---- names -------------------------------------------------------------- */
-
-static int keep_names(struct qres_file *file, struct places *places,
-                      bool is_noted) {
-    struct qres_buffer names = {0};
-    size_t at = 0;
-    int result = field_names_unique(&file->printer, is_noted, &names);
-
-    for (uint32_t i = 0; i < file->printer.column_count && result == QRES_OK;
-         i++) {
-        size_t size = strlen((const char *)names.data + at);
-
-        result = keep(file, names.data + at, size, &places[i].name);
-        at += size + 1;
-    }
-    qres_buffer_free(&names);
-    return result;
+/* The file owns the copy. */
+static int keep(struct qres_file *file, const char *text, const char **copy) {
+    RETURN_IF_ERROR(string_array_add(&file->texts, text));
+    *copy = file->texts.items[file->texts.count - 1];
+    return QRES_OK;
 }
 
 /* ---- kinds -------------------------------------------------------------- */
@@ -217,7 +176,7 @@ static void find_kinds(struct qres_file *file, const char *letters) {
 
 /* The zone is "+02:00", or "UTC"; see time_span_zone for `minutes`. */
 static int keep_time_type(struct qres_file *file, uint32_t index, bool is_far,
-                          int32_t minutes, struct places *places) {
+                          int32_t minutes) {
     char zone[16] = "UTC";
 
     file->fields[index].kind = is_far ? QRES_TIME_US : QRES_TIME;
@@ -229,7 +188,7 @@ static int keep_time_type(struct qres_file *file, uint32_t index, bool is_far,
                        minutes < 0 ? '-' : '+', abs(minutes) / 60 % 100,
                        abs(minutes) % 60);
     }
-    return keep(file, zone, strlen(zone), &places[index].zone);
+    return keep(file, zone, &file->fields[index].zone);
 }
 
 static bool lacks_formats(const struct printer *printer) {
@@ -256,7 +215,7 @@ static int find_lacking_formats(struct printer *printer,
 
 /* Which times are too far for nanoseconds, and in which zone they are. */
 static int look_at_times(struct qres_file *file, struct table_groups *groups,
-                         struct places *places, struct fault *fault) {
+                         struct fault *fault) {
     const struct printer *printer = &file->printer;
     int result = QRES_OK;
 
@@ -276,7 +235,7 @@ static int look_at_times(struct qres_file *file, struct table_groups *groups,
             files_types_find_clock(file, i, &span);
         } else if (result == QRES_OK) {
             result = keep_time_type(file, i, span.far != 0 && key.count == 1,
-                                    time_span_zone(&span), places);
+                                    time_span_zone(&span));
         }
     }
     return result;
@@ -284,8 +243,7 @@ static int look_at_times(struct qres_file *file, struct table_groups *groups,
 
 /* ---- all of them -------------------------------------------------------- */
 
-static int keep_texts(struct qres_file *file, struct places *place,
-                      uint32_t index) {
+static int keep_texts(struct qres_file *file, uint32_t index) {
     struct printer *printer = &file->printer;
     const struct qres_column *column = &printer->reader.schema.columns[index];
     bool is_table = printer->source.kind == SOURCE_CSV;
@@ -299,9 +257,9 @@ static int keep_texts(struct qres_file *file, struct places *place,
     }
     describe_spelling(column, is_table, spelled);
     table_encoding_string(&printer->encoding, spelled, sizeof spelled);
-    result = keep(file, spelled, strlen(spelled), &place->spelled);
+    result = keep(file, spelled, &file->fields[index].spelled);
     if (result == QRES_OK && unit[0] != '\0') {
-        result = keep(file, unit, strlen(unit), &place->unit);
+        result = keep(file, unit, &file->fields[index].unit);
     }
     if (result == QRES_OK && is_table &&
         printer->table.group.column[index].shape.absent) {
@@ -311,7 +269,7 @@ static int keep_texts(struct qres_file *file, struct places *place,
         (void)snprintf(spelled, sizeof spelled, "%.*s", (int)missing->size,
                        (const char *)missing->text);
         table_encoding_string(&printer->encoding, spelled, sizeof spelled);
-        result = keep(file, spelled, strlen(spelled), &place->missing);
+        result = keep(file, spelled, &file->fields[index].missing);
     }
     return result;
 }
@@ -320,8 +278,7 @@ static int keep_texts(struct qres_file *file, struct places *place,
  * The printer's index lists only the row groups. The note is found by a full
  * index, which also walks the chunks between and after them.
  */
-static int look_at_table(struct qres_file *file, struct places *places,
-                         size_t *note_place, struct fault *fault) {
+static int look_at_table(struct qres_file *file, struct fault *fault) {
     struct fields_note note = {0};
     struct table_groups groups;
     bool is_noted;
@@ -340,13 +297,13 @@ static int look_at_table(struct qres_file *file, struct places *places,
     }
     if (result == QRES_OK) {
         find_kinds(file, is_noted ? note.kinds : NULL);
-        result = keep_names(file, places, is_noted);
+        result = field_names_unique(&file->printer, is_noted, file->fields);
     }
     if (result == QRES_OK && note.text != NULL && note.own[0] != '\0') {
-        result = keep(file, note.own, strlen(note.own), note_place);
+        result = keep(file, note.own, &file->info.note);
     }
     if (result == QRES_OK) {
-        result = look_at_times(file, &groups, places, fault);
+        result = look_at_times(file, &groups, fault);
     }
     free(note.text);
     table_groups_close(&groups);
@@ -354,12 +311,12 @@ static int look_at_table(struct qres_file *file, struct places *places,
 }
 
 /* A file with a schema record has no fields note. */
-static int look_at_record(struct qres_file *file, struct places *places) {
+static int look_at_record(struct qres_file *file) {
     const struct schema_record *record = &file->printer.record;
     int result;
 
     find_kinds(file, NULL);
-    result = keep_names(file, places, false);
+    result = field_names_unique(&file->printer, false, file->fields);
     for (uint32_t i = 0; i < record->column_count && result == QRES_OK; i++) {
         const struct recorded_column *column = &record->columns[i];
 
@@ -368,8 +325,7 @@ static int look_at_record(struct qres_file *file, struct places *places) {
             files_types_find_clock(file, i, &column->span);
         } else if (file->fields[i].kind == QRES_TIME &&
                    column->time_format[0] != '\0') {
-            result =
-                keep_time_type(file, i, column->is_far, column->zone, places);
+            result = keep_time_type(file, i, column->is_far, column->zone);
         }
     }
     return result;
@@ -392,40 +348,25 @@ static bool lacks_spans(const struct printer *printer) {
 static int infer_fields(struct qres_file *file, struct fault *fault) {
     struct printer *printer = &file->printer;
     uint32_t count = printer->column_count;
-    struct places *places = malloc((count + 1) * sizeof *places);
-    size_t note = NO_TEXT;
-    int result = QRES_E_MEMORY;
-
-    if (places != NULL) {
-        memset(places, 0xff, (count + 1) * sizeof *places); /* NO_TEXT */
-        result = files_preamble_read(&file->preamble, &file->qres,
+    int result = files_preamble_read(&file->preamble, &file->qres,
                                      &printer->source, &printer->encoding);
-    }
+
     if (result == QRES_OK && selection_has_recorded_times(printer) &&
         !lacks_formats(printer) && !NATIVE_ONLY(lacks_spans(printer))) {
-        result = look_at_record(file, places);
+        result = look_at_record(file);
     } else if (result == QRES_OK && printer->source.kind == SOURCE_CSV) {
-        result = look_at_table(file, places, &note, fault);
+        result = look_at_table(file, fault);
     } else if (result == QRES_OK) {
         find_kinds(file, NULL);
-        result = keep_names(file, places, false);
+        result = field_names_unique(&file->printer, false, file->fields);
     }
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
         if (NATIVE_ONLY(printer->source.kind == SOURCE_CSV &&
                         files_types_lacks_date(file, i))) {
             files_types_find_clock(file, i, NULL); /* 36:30:00 has no format */
         }
-        result = keep_texts(file, &places[i], i);
+        result = keep_texts(file, i);
     }
-    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
-        file->fields[i].name = text_at(file, places[i].name);
-        file->fields[i].unit = text_at(file, places[i].unit);
-        file->fields[i].zone = text_at(file, places[i].zone);
-        file->fields[i].missing = text_at(file, places[i].missing);
-        file->fields[i].spelled = text_at(file, places[i].spelled);
-    }
-    free(places);
-    file->info.note = text_at(file, note);
     return result;
 }
 

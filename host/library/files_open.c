@@ -661,7 +661,7 @@ void qres_file_close(struct qres_file *file) {
     output_close(&file->kept);
     recorded_close(&file->in);
     free(file->loaded);
-    qres_buffer_free(&file->texts);
+    string_array_free(&file->texts);
     files_preamble_free(&file->preamble);
     free(file->fields);
     free(file->types);

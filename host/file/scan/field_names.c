@@ -13,41 +13,27 @@
 #include "utf8.h"
 #include "row_reader.h"
 
-/* ---- keys of JSON objects and fields of arrays -------------------------- */
+/*
+ * Appends a name up to its first zero byte, with doubled quotes made single.
+ * With `is_utf8`, an invalid byte becomes the replacement character.
+ */
+static int put_unescaped(struct qres_buffer *out, struct qres_cell name,
+                         bool is_utf8) {
+    for (size_t at = 0; at < name.size && name.text[at] != '\0';) {
+        size_t size =
+            is_utf8 ? utf8_sequence_size(name.text + at, name.size - at) : 1;
 
-/* Two quotes become one, a byte that is no UTF-8 the replacement character. */
-static int put_clean(struct qres_buffer *out, const char *name) {
-    size_t left = strlen(name);
-    int result = QRES_OK;
-
-    while (left != 0 && result == QRES_OK) {
-        size_t size = utf8_sequence_size((const uint8_t *)name, left);
-        size_t taken = size == 0 ? 1 : size;
-
-        result = size == 0 ? qres_buffer_put(out, "\xef\xbf\xbd", 3)
-                           : qres_buffer_put(out, name, size);
-        taken += name[0] == '"' && left > 1 && name[1] == '"';
-        name += taken;
-        left -= taken;
+        RETURN_IF_ERROR(size == 0 ? qres_buffer_put(out, "\xef\xbf\xbd", 3)
+                                  : qres_buffer_put(out, name.text + at, size));
+        at += name.text[at] == '"' && qres_cell_byte(name, at + 1) == '"';
+        at += size != 0 ? size : 1;
     }
-    return result;
+    return QRES_OK;
 }
 
-int field_names_make(struct printer *printer, struct qres_field *fields) {
-    struct unique_names *names = &printer->names;
-    char name[COLUMN_NAME_SIZE];
-
-    if (printer->source.kind == SOURCE_TYPED) {
-        return QRES_OK;
-    }
-    RETURN_IF_ERROR(ARRAY_PAD(names, printer->chosen_count));
-    for (size_t i = 0; i < names->count; i++) {
-        RETURN_IF_ERROR(
-            put_clean(&names->items[i], column_name(&printer->reader.schema,
-                                                    printer->chosen[i], name)));
-    }
-    RETURN_IF_ERROR(
-        unique_names_number(names->items, names->count, UNIQUE_ALL_BY_INDEX));
+static int assign_field_names(struct unique_names *names, enum unique_rule rule,
+                              struct qres_field *fields) {
+    RETURN_IF_ERROR(unique_names_number(names->items, names->count, rule));
     for (size_t i = 0; i < names->count; i++) {
         RETURN_IF_ERROR(qres_buffer_put(&names->items[i], "", 1));
         fields[i].name = (const char *)names->items[i].data;
@@ -55,30 +41,32 @@ int field_names_make(struct printer *printer, struct qres_field *fields) {
     return QRES_OK;
 }
 
-/* ---- fields of the library ---------------------------------------------- */
+int field_names_make(struct printer *printer, struct qres_field *fields) {
+    struct unique_names *names = &printer->names;
+    char room[COLUMN_NAME_SIZE];
 
-/* With doubled quotes made single, and a zero byte at the end. */
-static int put_unescaped(struct qres_buffer *out, struct qres_cell name) {
-    int result = QRES_OK;
-
-    for (size_t i = 0; i < name.size && result == QRES_OK; i++) {
-        if (name.text[i] == '\0') {
-            break;
-        }
-        result = qres_buffer_put(out, &name.text[i], 1);
-        i +=
-            name.text[i] == '"' && i + 1 < name.size && name.text[i + 1] == '"';
+    if (printer->source.kind == SOURCE_TYPED) {
+        return QRES_OK;
     }
-    return result == QRES_OK ? qres_buffer_put(out, "", 1) : result;
+    RETURN_IF_ERROR(ARRAY_PAD(names, printer->chosen_count));
+    for (size_t i = 0; i < names->count; i++) {
+        const char *name =
+            column_name(&printer->reader.schema, printer->chosen[i], room);
+
+        RETURN_IF_ERROR(
+            put_unescaped(&names->items[i], qres_cell_of(name), true));
+    }
+    return assign_field_names(names, UNIQUE_ALL_BY_INDEX, fields);
 }
 
 int field_names_verbatim(const struct qres_dialect *dialect,
-                         struct qres_buffer *names) {
+                         struct unique_names *names) {
     const struct qres_cut cut = {dialect->separator, false, true};
     struct qres_span *spans =
         calloc((size_t)dialect->columns + 1, sizeof *spans);
     struct qres_row row;
-    int result = spans != NULL ? QRES_OK : QRES_E_MEMORY;
+    int result =
+        spans != NULL ? ARRAY_PAD(names, dialect->columns) : QRES_E_MEMORY;
 
     if (result == QRES_OK &&
         (!dialect->header || dialect->head.size == 0 ||
@@ -94,72 +82,38 @@ int field_names_verbatim(const struct qres_dialect *dialect,
         if (name.size >= 2 && name.text[0] == '"') {
             name = (struct qres_cell){name.text + 1, name.size - 2};
         }
-        result = name.size != 0 ? put_unescaped(names, name) : QRES_E_DATA;
+        result = name.size != 0 ? put_unescaped(&names->items[i], name, false)
+                                : QRES_E_DATA;
     }
     free(spans);
     return result;
 }
 
-/* The names of the schema; empty for a column without one. */
-static int list_schema_names(const struct printer *printer,
-                             struct qres_buffer *names) {
-    int result = QRES_OK;
+int field_names_unique(struct printer *printer, bool is_verbatim,
+                       struct qres_field *fields) {
+    struct unique_names *names = &printer->names;
+    int verbatim = is_verbatim
+                       ? field_names_verbatim(&printer->table.dialect, names)
+                       : QRES_E_DATA;
 
-    for (uint32_t i = 0; i < printer->column_count && result == QRES_OK; i++) {
+    RETURN_IF_ERROR(verbatim == QRES_E_DATA
+                        ? ARRAY_PAD(names, printer->column_count)
+                        : verbatim);
+    for (size_t i = 0; i < names->count; i++) {
         const struct qres_column *column = &printer->reader.schema.columns[i];
-
-        result = put_unescaped(
-            names, (struct qres_cell){column->name, column->name_size});
-    }
-    return result;
-}
-
-/* `given` has a name for each column, each followed by a zero byte. */
-static int put_unique(const struct qres_buffer *given, uint32_t count,
-                      struct qres_buffer *out) {
-    struct unique_names list = {0};
-    size_t at = 0;
-    int result = ARRAY_PAD(&list, count);
-
-    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
-        const char *name =
-            at < given->size ? (const char *)given->data + at : "";
+        struct qres_buffer *name = &names->items[i];
         char unnamed[16];
 
-        at += strlen(name) + 1;
-        if (name[0] == '\0') {
+        if (verbatim != QRES_OK) {
+            name->size = 0;
+            RETURN_IF_ERROR(put_unescaped(
+                name, (struct qres_cell){column->name, column->name_size},
+                false));
+        }
+        if (name->size == 0) {
             (void)snprintf(unnamed, sizeof unnamed, "c%u", (unsigned)i);
-            name = unnamed;
-        }
-        result = qres_buffer_put(&list.items[i], name, strlen(name));
-    }
-    if (result == QRES_OK) {
-        result = unique_names_number(list.items, count, UNIQUE_BY_OCCURRENCE);
-    }
-    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
-        result = qres_buffer_put(out, list.items[i].data, list.items[i].size);
-        if (result == QRES_OK) {
-            result = qres_buffer_put(out, "", 1);
+            RETURN_IF_ERROR(qres_buffer_put(name, unnamed, strlen(unnamed)));
         }
     }
-    unique_names_free(&list);
-    return result;
-}
-
-int field_names_unique(const struct printer *printer, bool is_verbatim,
-                       struct qres_buffer *names) {
-    struct qres_buffer given = {0};
-    int result = is_verbatim
-                     ? field_names_verbatim(&printer->table.dialect, &given)
-                     : QRES_E_DATA;
-
-    if (result == QRES_E_DATA) {
-        given.size = 0;
-        result = list_schema_names(printer, &given);
-    }
-    if (result == QRES_OK) {
-        result = put_unique(&given, printer->column_count, names);
-    }
-    qres_buffer_free(&given);
-    return result;
+    return assign_field_names(names, UNIQUE_BY_OCCURRENCE, fields);
 }

@@ -16,19 +16,17 @@
 int field_names_make(struct printer *printer, struct qres_field *fields);
 
 /*
- * Appends the names in the first line of a table that pushed rows made,
- * unquoted but otherwise verbatim, each followed by a zero byte. The schema
- * trims and truncates names. QRES_E_DATA if the line does not name every
- * column.
+ * Lists the names in the first line of a table that pushed rows made, unquoted
+ * but otherwise verbatim. The schema trims and truncates names. QRES_E_DATA if
+ * the line does not name every column.
  */
 int field_names_verbatim(const struct qres_dialect *dialect,
-                         struct qres_buffer *names);
+                         struct unique_names *names);
 /*
- * Appends a unique name for every column of the file, each followed by a zero
- * byte. The second "a" becomes "a_2".
- * `is_verbatim`: the table was made from pushed rows.
+ * Instead of field_names_make: names every column of the file. The second "a"
+ * becomes "a_2". `is_verbatim`: the table was made from pushed rows.
  */
-int field_names_unique(const struct printer *printer, bool is_verbatim,
-                       struct qres_buffer *names);
+int field_names_unique(struct printer *printer, bool is_verbatim,
+                       struct qres_field *fields);
 
 #endif
