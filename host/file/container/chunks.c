@@ -52,6 +52,20 @@ uint8_t *chunk_read(const struct input *in, uint64_t offset, size_t size,
     return NULL;
 }
 
+uint8_t *chunk_read_meta(const struct input *in, uint64_t offset,
+                         struct qres_chunk_view *view, struct fault *fault) {
+    struct chunk_head head;
+    uint8_t *bytes =
+        chunk_head_read(in, offset, &head, fault)
+            ? chunk_read(in, offset, (size_t)head.size, view, fault)
+            : NULL;
+
+    if (bytes == NULL) {
+        (void)fault_at(fault, QRES_E_CHECKSUM, offset, "corrupt META chunk");
+    }
+    return bytes;
+}
+
 bool chunk_find_end(const struct input *in, uint64_t *index_offset,
                     struct fault *fault) {
     uint8_t bytes[QRES_END_SIZE];

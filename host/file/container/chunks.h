@@ -22,6 +22,9 @@ bool chunk_head_read(const struct input *in, uint64_t offset,
 /* A whole chunk, which the caller frees; NULL if it is not good. */
 uint8_t *chunk_read(const struct input *in, uint64_t offset, size_t size,
                     struct qres_chunk_view *view, struct fault *fault);
+/* The same for a META chunk of unknown size; NULL comes with a fault. */
+uint8_t *chunk_read_meta(const struct input *in, uint64_t offset,
+                         struct qres_chunk_view *view, struct fault *fault);
 /* Whether the file ends with a valid END; the offset is 0 without an INDEX. */
 bool chunk_find_end(const struct input *in, uint64_t *index_offset,
                     struct fault *fault);

@@ -227,7 +227,6 @@ int column_types_read(char **types, uint32_t count, const struct input *in,
                       struct fault *fault) {
     struct qres_chunk_view view;
     struct group_index index;
-    struct chunk_head head;
     uint8_t *bytes;
     int result = group_index_read(&index, in, GROUP_INDEX_NO_COLUMN, fault);
     uint64_t offset = index.types_offset;
@@ -236,11 +235,9 @@ int column_types_read(char **types, uint32_t count, const struct input *in,
     if (result != QRES_OK || offset == 0) {
         return result;
     }
-    bytes = chunk_head_read(in, offset, &head, fault)
-                ? chunk_read(in, offset, (size_t)head.size, &view, fault)
-                : NULL;
+    bytes = chunk_read_meta(in, offset, &view, fault);
     if (bytes == NULL) {
-        return fault_at(fault, QRES_E_CHECKSUM, offset, "corrupt META chunk");
+        return fault->result;
     }
     result = column_types_take(types, count, &view, fault);
     free(bytes);

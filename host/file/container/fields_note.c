@@ -21,7 +21,6 @@ bool fields_note_is_own(const struct input *in, uint64_t offset) {
 int fields_note_read(struct fields_note *note, const struct input *in,
                      uint64_t offset, struct fault *fault) {
     struct qres_chunk_view view;
-    struct chunk_head head;
     uint8_t *bytes;
     char *line;
 
@@ -29,11 +28,9 @@ int fields_note_read(struct fields_note *note, const struct input *in,
     if (offset == 0) {
         return QRES_OK;
     }
-    bytes = chunk_head_read(in, offset, &head, fault)
-                ? chunk_read(in, offset, (size_t)head.size, &view, fault)
-                : NULL;
+    bytes = chunk_read_meta(in, offset, &view, fault);
     if (bytes == NULL) {
-        return fault_at(fault, QRES_E_CHECKSUM, offset, "corrupt META chunk");
+        return fault->result;
     }
     note->text = malloc(view.payload_size + 1);
     if (note->text == NULL) {

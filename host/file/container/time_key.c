@@ -75,21 +75,7 @@ void time_key_name(const struct time_key *key, const struct qres_schema *schema,
 #define TAG "qres\n"
 
 bool time_note_is_own(const struct input *in, uint64_t offset) {
-    struct fault ignored = {0};
-    struct chunk_head head;
-    uint8_t bytes[32];
-    size_t got = 0;
-    size_t payload;
-
-    if (!chunk_head_read(in, offset, &head, &ignored) ||
-        input_read_at(in, offset, bytes, sizeof bytes, &got, &ignored) !=
-            QRES_OK) {
-        return false;
-    }
-    /* Type and length, which of ours takes a byte or two. */
-    payload = (bytes[1] & 0x80) != 0 ? 3 : 2;
-    return got >= payload + strlen(TAG) &&
-           memcmp(bytes + payload, TAG, strlen(TAG)) == 0;
+    return chunk_has_tag(in, offset, TAG);
 }
 
 size_t time_note_pack(const struct time_key *key, uint8_t out[TIME_NOTE_SIZE]) {
@@ -138,7 +124,6 @@ static void read_line(struct time_key *key, const char *line) {
 int time_note_read(struct time_key *key, const struct input *in,
                    uint64_t offset, struct fault *fault) {
     struct qres_chunk_view view;
-    struct chunk_head head;
     uint8_t *bytes;
     char text[TIME_NOTE_SIZE + 1] = "";
 
@@ -146,11 +131,9 @@ int time_note_read(struct time_key *key, const struct input *in,
     if (offset == 0) {
         return QRES_OK;
     }
-    bytes = chunk_head_read(in, offset, &head, fault)
-                ? chunk_read(in, offset, (size_t)head.size, &view, fault)
-                : NULL;
+    bytes = chunk_read_meta(in, offset, &view, fault);
     if (bytes == NULL) {
-        return fault_at(fault, QRES_E_CHECKSUM, offset, "corrupt META chunk");
+        return fault->result;
     }
     if (view.payload_size <= TIME_NOTE_SIZE) {
         memcpy(text, view.payload, view.payload_size);

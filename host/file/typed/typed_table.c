@@ -107,11 +107,7 @@ int typed_table_schema(struct typed_table *table,
 static int read_extras(struct batch_schema *schema, const struct input *in,
                        uint64_t offset, struct fault *fault) {
     struct qres_chunk_view view;
-    struct chunk_head head;
-    uint8_t *bytes =
-        chunk_head_read(in, offset, &head, fault)
-            ? chunk_read(in, offset, (size_t)head.size, &view, fault)
-            : NULL;
+    uint8_t *bytes = chunk_read_meta(in, offset, &view, fault);
     int result =
         bytes != NULL
             ? typed_extras_unpack(

@@ -262,18 +262,11 @@ int table_head_last(struct table_head *head, struct file_reader *reader,
                                          &head->last);
     }
     if (result == QRES_OK) {
-        result = qres_table_decoder_group(decoder, &table.group);
-    }
-    if (result == QRES_OK) {
-        result = qres_table_decoder_finish(decoder);
+        result = table_restorer_write(&table, decoder, &chunk, fault);
     }
     qres_table_decoder_close(decoder);
     table_restorer_close(&table);
-    return result == QRES_OK || fault->result != QRES_OK
-               ? result
-               : fault_at(fault, result, last->group.offset,
-                          "cannot restore the text of a row group: %s",
-                          qres_result_text(result));
+    return fault_code(fault, result);
 }
 
 /* ---- the next rows ------------------------------------------------------ */
