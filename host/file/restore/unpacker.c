@@ -220,28 +220,13 @@ static int begin(struct restorer *restorer, struct fault *fault) {
 
 /* ---- samples ------------------------------------------------------------ */
 
-static int make_room(struct restorer *restorer, size_t rows, size_t row_size,
-                     struct fault *fault) {
-    if (rows * sizeof *restorer->cells > restorer->cell_room) {
-        free(restorer->cells);
-        restorer->cell_room = rows * sizeof *restorer->cells;
-        restorer->cells = malloc(rows * sizeof *restorer->cells);
-    }
+static int make_room(struct restorer *restorer, size_t rows, size_t row_size) {
     restorer->rows = output_room(restorer->job->out, rows * row_size);
-    if (restorer->rows == NULL && rows * row_size > restorer->row_room) {
-        free(restorer->own_rows);
-        restorer->row_room = rows * row_size;
-        restorer->own_rows = malloc(restorer->row_room);
-    }
     if (restorer->rows == NULL) {
-        restorer->rows = restorer->own_rows;
+        RETURN_IF_ERROR(ARRAY_RESIZE(&restorer->own_rows, rows * row_size));
+        restorer->rows = restorer->own_rows.items;
     }
-    if (restorer->cells == NULL || restorer->rows == NULL) {
-        restorer->cell_room = 0;
-        restorer->row_room = 0;
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
-    }
-    return QRES_OK;
+    return ARRAY_RESIZE(&restorer->cells, rows);
 }
 
 /* The width of all samples; 0 if the columns differ. */
@@ -259,7 +244,7 @@ static int decode_sample_rows(struct restorer *restorer,
                               const struct file_group *group, size_t row_size,
                               struct fault *fault) {
     struct file_reader *reader = &restorer->reader;
-    struct file_samples samples = {.cells = restorer->cells};
+    struct file_samples samples = {.cells = restorer->cells.items};
     struct sample_columns columns = {.width = common_width(&reader->schema),
                                      .count = reader->schema.column_count,
                                      .row_count = group->view.row_count};
@@ -301,7 +286,8 @@ static int restore_samples(struct restorer *restorer, struct fault *fault) {
                         "corrupt GROUP chunk: no numeric columns");
     }
     if (result == QRES_OK) {
-        result = make_room(restorer, group.view.row_count, row_size, fault);
+        result = fault_code(
+            fault, make_room(restorer, group.view.row_count, row_size));
     }
     if (result == QRES_OK) {
         result = decode_sample_rows(restorer, &group, row_size, fault);
@@ -397,8 +383,8 @@ int unpack(const struct unpack_job *job, struct unpack_counts *counts,
     typed_table_close(&restorer.typed);
     rewritten_close(&restorer.spelled);
     file_reader_close(&restorer.reader);
-    free(restorer.cells);
-    free(restorer.own_rows);
+    ARRAY_FREE(&restorer.cells);
+    ARRAY_FREE(&restorer.own_rows);
     qres_buffer_free(&restorer.columns);
     return result;
 }

@@ -52,11 +52,9 @@ struct restorer {
     struct file_chunk chunk; /* the current one */
     struct source_format source;
     struct npy_output npy;
-    uint64_t cell_room; /* bytes */
-    int64_t *cells;
+    ARRAY(int64_t) cells;
     uint8_t *rows; /* in the output if that is memory, else own_rows */
-    uint8_t *own_rows;
-    size_t row_room;
+    ARRAY(uint8_t) own_rows;
     struct qres_buffer columns; /* samples that wait to be interleaved */
     struct table_restorer table;
     struct typed_table typed; /* is restored as CSV */

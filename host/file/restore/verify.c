@@ -22,25 +22,6 @@ void check_note(struct check *check, const struct fault *fault) {
 
 /* ---- groups ------------------------------------------------------------- */
 
-static int make_room(struct check *check, uint32_t rows, uint32_t columns,
-                     struct fault *fault) {
-    struct seen_group *seen = &check->groups[check->group_count % SEEN_MAX];
-
-    if (rows > check->cell_room) {
-        free(check->cells);
-        check->cells = malloc(rows * sizeof *check->cells);
-        check->cell_room = check->cells != NULL ? rows : 0;
-    }
-    if (columns > seen->room) {
-        free(seen->columns);
-        seen->columns = malloc(columns * sizeof *seen->columns);
-        seen->room = seen->columns != NULL ? columns : 0;
-    }
-    return check->cell_room >= rows && seen->room >= columns
-               ? QRES_OK
-               : fault_set(fault, QRES_E_MEMORY, "out of memory");
-}
-
 static void measure(const struct qres_column *of, const int64_t *cells,
                     size_t count, struct qres_index_column *column) {
     enum qres_type type = (enum qres_type)of->type;
@@ -62,47 +43,47 @@ static void measure(const struct qres_column *of, const int64_t *cells,
 }
 
 /* Notes the group, with a record for each column to be filled in. */
-static struct qres_index_column *note_group(struct check *check,
-                                            const struct file_group *group) {
-    struct seen_group *seen = &check->groups[check->group_count % SEEN_MAX];
+static int note_group(struct check *check, const struct file_group *group,
+                      struct seen_group *seen) {
     uint32_t count = check->reader.schema.column_count;
 
+    seen->columns.count = 0;
+    RETURN_IF_ERROR(ARRAY_PAD(&seen->columns, count));
     seen->place.offset = check->chunk.offset;
     seen->place.schema_offset = check->reader.schema_offset;
     seen->place.size = check->chunk.view.size;
     seen->place.row_count = group->view.row_count;
-    seen->column_count = count;
-    memset(seen->columns, 0, count * sizeof *seen->columns);
     check->group_count++;
     check->group_total++;
     check->page_total += count;
     check->rows += group->view.row_count;
-    return seen->columns;
+    return ARRAY_RESIZE(&check->cells, group->view.row_count);
 }
 
-static int check_samples(struct check *check, struct file_group *group,
-                         struct qres_index_column *columns,
-                         struct fault *fault) {
+/* The pages of a text table have been decoded already. */
+static int measure_group_pages(struct check *check, struct file_group *group,
+                               struct qres_index_column *columns,
+                               struct fault *fault) {
     const struct qres_schema *schema = &check->reader.schema;
-    int result = QRES_OK;
 
     for (uint32_t i = 0; i < schema->column_count; i++) {
-        enum qres_type type = (enum qres_type)schema->columns[i].type;
+        int64_t *cells = check->cells.items;
         struct file_page page;
 
         file_group_page(group, &page);
         columns[i].page_size = page.size;
-        if (type == QRES_TYPE_BYTES || result != QRES_OK) {
+        if (schema->columns[i].type == QRES_TYPE_BYTES) {
             continue;
         }
-        result = file_reader_decode(&check->reader, group, i, &page,
-                                    check->cells, fault);
-        if (result == QRES_OK) {
-            measure(&schema->columns[i], check->cells, group->view.row_count,
-                    &columns[i]);
+        if (check->text != NULL) {
+            cells = check->table.group.column[i].cells;
+        } else {
+            RETURN_IF_ERROR(file_reader_decode(&check->reader, group, i, &page,
+                                               cells, fault));
         }
+        measure(&schema->columns[i], cells, group->view.row_count, &columns[i]);
     }
-    return result;
+    return QRES_OK;
 }
 
 static int ignore_text(void *context, const uint8_t *text, size_t size) {
@@ -110,28 +91,6 @@ static int ignore_text(void *context, const uint8_t *text, size_t size) {
     (void)text;
     (void)size;
     return QRES_OK;
-}
-
-/* The text too must come out, though nobody reads it. */
-static int check_rows(struct check *check, struct file_group *group,
-                      struct qres_index_column *columns, struct fault *fault) {
-    const struct qres_schema *schema = &check->reader.schema;
-    int result = table_restorer_group(&check->table, &check->reader,
-                                      &check->chunk, NULL, fault);
-
-    for (uint32_t i = 0; i < schema->column_count; i++) {
-        struct file_page page;
-
-        file_group_page(group, &page);
-        columns[i].page_size = page.size;
-        if (result == QRES_OK && schema->columns[i].type != QRES_TYPE_BYTES) {
-            measure(&schema->columns[i], check->table.group.column[i].cells,
-                    group->view.row_count, &columns[i]);
-        }
-    }
-    return result != QRES_OK ? result
-                             : table_restorer_write(&check->table, check->text,
-                                                    &check->chunk, fault);
 }
 
 /* Nulls and dictionaries must agree with the pages. */
@@ -156,24 +115,25 @@ static int check_typed(struct check *check, struct fault *fault) {
 }
 
 static int check_group(struct check *check, struct fault *fault) {
+    struct seen_group *seen = &check->groups[check->group_count % SEEN_MAX];
     struct file_group group;
-    struct qres_index_column *columns;
-    int result =
-        file_reader_group(&check->reader, &check->chunk, &group, fault);
 
-    if (result == QRES_OK) {
-        result = make_room(check, group.view.row_count,
-                           check->reader.schema.column_count, fault);
+    RETURN_IF_ERROR(
+        file_reader_group(&check->reader, &check->chunk, &group, fault));
+    RETURN_IF_ERROR(fault_code(fault, note_group(check, &group, seen)));
+    if (check->text != NULL) {
+        RETURN_IF_ERROR(table_restorer_group(&check->table, &check->reader,
+                                             &check->chunk, NULL, fault));
     }
-    if (result != QRES_OK) {
-        return result;
+    RETURN_IF_ERROR(
+        measure_group_pages(check, &group, seen->columns.items, fault));
+    /* The text too must come out, though nobody reads it. */
+    if (check->text != NULL) {
+        return table_restorer_write(&check->table, check->text, &check->chunk,
+                                    fault);
     }
-    columns = note_group(check, &group);
-    result = check->text != NULL ? check_rows(check, &group, columns, fault)
-                                 : check_samples(check, &group, columns, fault);
-    return result == QRES_OK && check->source.kind == SOURCE_TYPED
-               ? check_typed(check, fault)
-               : result;
+    return check->source.kind == SOURCE_TYPED ? check_typed(check, fault)
+                                              : QRES_OK;
 }
 
 static int check_page_checksums(const struct check *check,
@@ -232,17 +192,18 @@ static int check_entry(struct check *check, struct qres_index_reader *reader,
     int result = qres_index_next(reader, &place);
 
     if (result == QRES_OK && (!same_group(&place, &seen->place) ||
-                              reader->column_count != seen->column_count)) {
+                              reader->column_count != seen->columns.count)) {
         return fault_at(fault, QRES_E_DATA, check->chunk.offset,
                         "corrupt INDEX chunk: it does not match the row group "
                         "at byte %" PRIu64,
                         seen->place.offset);
     }
-    for (uint32_t i = 0; result == QRES_OK && i < seen->column_count; i++) {
+    for (uint32_t i = 0; result == QRES_OK && i < seen->columns.count; i++) {
         struct qres_index_column column;
 
         result = qres_index_next_column(reader, &column);
-        if (result == QRES_OK && !same_column(&column, &seen->columns[i])) {
+        if (result == QRES_OK &&
+            !same_column(&column, &seen->columns.items[i])) {
             return fault_at(fault, QRES_E_DATA, check->chunk.offset,
                             "corrupt INDEX chunk: it does not match column %u "
                             "of the row group at byte %" PRIu64,
@@ -437,9 +398,9 @@ void check_close(struct check *check) {
     typed_table_close(&check->typed);
     file_reader_close(&check->reader);
     for (size_t i = 0; i < SEEN_MAX; i++) {
-        free(check->groups[i].columns);
+        ARRAY_FREE(&check->groups[i].columns);
     }
-    free(check->cells);
+    ARRAY_FREE(&check->cells);
     if (NATIVE_ONLY(check->directory.groups.count != 0)) {
         page_directory_free(&check->directory);
     }

@@ -19,9 +19,7 @@
 /* What an INDEX must say of a group. */
 struct seen_group {
     struct qres_index_group place;
-    struct qres_index_column *columns; /* [column_count] */
-    uint32_t column_count;
-    uint32_t room;
+    ARRAY(struct qres_index_column) columns;
 };
 
 struct check {
@@ -33,8 +31,7 @@ struct check {
     struct seen_group groups[SEEN_MAX]; /* the last ones, in turn */
     size_t group_count;                 /* since the last INDEX */
     uint64_t index_offset;              /* of the last INDEX */
-    int64_t *cells;
-    size_t cell_room;
+    ARRAY(int64_t) cells;
     struct source_format source;
     struct table_restorer table; /* SOURCE_CSV */
     struct typed_table typed;    /* SOURCE_TYPED */
