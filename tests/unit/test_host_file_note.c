@@ -7,6 +7,9 @@
 
 #include <math.h>
 
+#include "chunks.h"
+#include "time_key.h"
+
 static const struct qres_field fields[] = {{.name = "zip", .kind = QRES_TEXT},
                                            {.name = "whole"},
                                            {.name = "count", .kind = QRES_I64},
@@ -125,6 +128,22 @@ static void test_note_refused(void **state) {
     }
 }
 
+static void test_repeated_time_lines(void **state) {
+    static const uint8_t note[] = "qres\ntime=0,1,2,3,4,5\ntime=9\n";
+    struct qres_buffer bytes = {0};
+    struct fault fault = {0};
+    struct time_key key;
+    struct input in;
+
+    (void)state;
+    assert_int_equal(qres_buffer_put(&bytes, "", 1), QRES_OK);
+    assert_int_equal(chunk_put_meta(&bytes, note, sizeof note - 1), QRES_OK);
+    input_memory(&in, bytes.data, bytes.size);
+    assert_int_equal(time_note_read(&key, &in, 1, &fault), QRES_OK);
+    assert_int_equal(key.count, TIME_COLUMNS_MAX);
+    qres_buffer_free(&bytes);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -132,6 +151,7 @@ int main(void) {
     ROWS_TEST(&rows, test_no_rows);
     ROWS_TEST(&rows, test_tabs);
     ROWS_TEST(&rows, test_note_refused);
+    ROWS_TEST(&rows, test_repeated_time_lines);
     for (size_t i = 0; i < rows.count; i++) {
         rows.list[i].setup_func = make_path;
         rows.list[i].teardown_func = remove_path;

@@ -98,12 +98,16 @@ size_t time_note_pack(const struct time_key *key, uint8_t out[TIME_NOTE_SIZE]) {
 }
 
 static void read_columns(struct time_key *key, const char *text) {
-    char *end = NULL;
+    /* An earlier line may have filled the key. */
+    while (key->count < TIME_COLUMNS_MAX) {
+        char *end;
 
-    do {
         key->columns[key->count++] = (uint32_t)strtoul(text, &end, 10);
+        if (*end != ',') {
+            break;
+        }
         text = end + 1;
-    } while (*end == ',' && key->count < TIME_COLUMNS_MAX);
+    }
 }
 
 static void read_line(struct time_key *key, const char *line) {
