@@ -13,7 +13,7 @@
 #include "arrow_array.h"
 #include "arrow_origin.h"
 #include "arrow_schema.h"
-#include "files_door.h"
+#include "group_scan.h"
 #include "windows_1252.h"
 
 struct arrow_export {
@@ -46,17 +46,9 @@ static int fail_arrow_export(const struct qres_file *file, int result,
 
 /* ---- the columns -------------------------------------------------------- */
 
-static bool has_field(const struct qres_file *file, const char *name) {
-    for (uint64_t i = 0; i < file->info.field_count; i++) {
-        if (strcmp(file->fields[i].name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Arrow requires UTF-8. A decoded name may equal that of another column. */
 static char *decode_field_name(const struct qres_file *file, const char *raw) {
+    uint32_t count = (uint32_t)file->info.field_count;
     size_t size = strlen(raw);
     char *name = malloc(WINDOWS_1252_BOUND(size) + 16);
     unsigned number = 1;
@@ -66,7 +58,8 @@ static char *decode_field_name(const struct qres_file *file, const char *raw) {
     }
     size = windows_1252_to_utf8((const uint8_t *)raw, size, (uint8_t *)name);
     name[size] = '\0';
-    while (strcmp(name, raw) != 0 && has_field(file, name)) {
+    while (strcmp(name, raw) != 0 &&
+           scan_find_field(file->fields, count, name, 0) != count) {
         (void)snprintf(name + size, 16, "_%u", ++number);
     }
     return name;
