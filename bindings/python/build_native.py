@@ -135,6 +135,8 @@ struct files_numbers {
 };
 struct files_numbers files_numbers_of(const struct qres_file *, uint32_t field);
 void files_read_as_text(struct qres_file *file, uint32_t field);
+struct qres_cell { const uint8_t *text; size_t size; };
+_Bool qres_meaning_is_null_marker(struct qres_cell);
 void files_dates_apply(struct qres_file *, uint8_t order);
 struct anomaly_request {
     const char *const *paths;

@@ -41,8 +41,8 @@ def export(reader: Reader, choice: Choice, requests: list[Request]) -> Any:
         if name in reader.declared:
             struct.type = lent.types([reader.declared[name]])
     capsule = make_capsule(lambda stream: reader.calls.run(
-        lib.files_arrow, reader.lend_source(), reader.lend(choice, keep), structs, note,
-        stream))
+        lib.files_arrow, reader.lend_source(choice), reader.lend(choice, keep), structs,
+        note, stream))
     lib.arrow_stream_hold(stream_in(capsule), id(keep))
     return capsule
 

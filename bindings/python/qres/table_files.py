@@ -57,6 +57,12 @@ class Choice:
         return keep[-1]
 
 
+def is_null_marker(text: str) -> bool:
+    """Whether a cell is empty or a word such as NA, which causes no warning."""
+    data = ffi.from_buffer("uint8_t[]", text.encode("utf-8", "surrogateescape"))
+    return not text or bool(lib.qres_meaning_is_null_marker((data, len(data))))
+
+
 class RowGroup(NamedTuple):
     file: int
     first: int  # row of the table
@@ -139,9 +145,9 @@ class Reader(abc.ABC):
             lend_filters(self, choice.clauses, selection, keep)
         return selection
 
-    def lend_source(self) -> Any:
+    def lend_source(self, choice: Choice) -> Any:
         source = ffi.new("struct scan_source *", self.scan_source())
-        source.joins_batches = True
+        source.joins_batches = not choice.as_text  # it would drop the text of nulls
         return source
 
     def gather(self, choice: Choice, columns: list[Gathered]) -> int:
@@ -149,7 +155,7 @@ class Reader(abc.ABC):
         keep: list[Any] = []
         place, total = ffi.new("struct scan_reader **"), 0
         with self.calls.create(place, lib.scan_reader_close, lib.scan_reader_open,
-                               self.lend_source(), self.lend(choice, keep),
+                               self.lend_source(choice), self.lend(choice, keep),
                                place) as rows:
             while True:
                 self.calls.run(lib.scan_reader_next, rows)
@@ -186,7 +192,12 @@ class Reader(abc.ABC):
         column = Gathered(lib.QRES_TEXT, self.row_count, self.note.is_python, Logical())
         if self.row_count:
             self.gather(Choice([name], end=self.row_count, as_text=True), [column])
-        return column.array()
+        texts = column.array()
+        if isinstance(texts, np.ma.MaskedArray):  # a null such as ERR keeps its text
+            cells = texts.data[texts.mask].tolist()
+            markers = set(filter(is_null_marker, set(cells)))
+            texts.mask[np.flatnonzero(texts.mask)] = [one in markers for one in cells]
+        return texts
 
     def may_have(self, name: str, test: str) -> bool:
         """Whether a row may be "null" or "not null". Small files lack statistics."""

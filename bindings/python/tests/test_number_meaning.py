@@ -87,6 +87,12 @@ def test_unconverted_cells_are_reported(tmp_path):
     assert table.text("v")[:80].tolist() == cells[:80]
 
 
+def test_text_has_the_words_that_are_read_as_null(tmp_path):
+    path = write_csv(tmp_path / "a.csv", [*range(900), "ERR", "NA", "", 1])
+    for source in path, [path, path]:
+        assert qres.open(source).text("v")[-4:].tolist() == ["ERR", None, None, "1"]
+
+
 def test_null_markers_are_not_reported(tmp_path):
     cells = ["NA", "", "null", "-", *range(600)]
     table = qres.open(write_csv(tmp_path / "a.csv", cells))
