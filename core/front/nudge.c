@@ -139,6 +139,47 @@ static size_t skip_exact(struct qres_nudge_coder *coder,
     model->slow = (uint16_t)(65535u - slow);
     return i;
 }
+
+/*
+ * Restores binary64 cells as long as their nudges are the remembered ones, and
+ * returns how many. No branch depends on a nudge.
+ */
+static size_t restore_remembered(struct qres_nudge_coder *coder,
+                                 struct qres_range_decoder *in,
+                                 const int64_t *numbers, int64_t *cells,
+                                 size_t count) {
+    const struct qres_nudge_coder table = {.memory = coder->memory,
+                                           .memory_bits = coder->memory_bits};
+    uint32_t code = (uint32_t)(in->code >> 32);
+    uint32_t least = code >> 24 != 0 ? code : ((uint32_t)1 << 24) - 1;
+    uint32_t range = in->range;
+    size_t is_off = coder->is_off;
+    size_t i = 0;
+
+    for (; i < count; i++) {
+        struct qres_nudge_memory *memory = recall(&table, (uint64_t)numbers[i]);
+        size_t trust = memory->trust;
+        int64_t nudge = (int64_t)memory->nudge;
+        struct qres_bit_model *model = &coder->same[trust][is_off];
+        uint32_t fast = model->fast;
+        uint32_t slow = model->slow;
+        uint32_t bound = (range >> 12) * ((fast + slow) >> 5);
+
+        if (fast < QRES_BIT_WARM_UP || bound <= least) {
+            break;
+        }
+        range = bound;
+        model->fast = qres_bit_model_move(fast, 1, QRES_BIT_FAST_SHIFT);
+        model->slow = qres_bit_model_move(slow, 1, QRES_BIT_SLOW_SHIFT);
+        memory->trust = (uint8_t)(trust + (trust < QRES_NUDGE_TRUST_MAX));
+        is_off = nudge != 0;
+        cells[i] = qres_int64(qres_float64_unorder(
+            qres_add64_wrap(qres_float64_order((uint64_t)cells[i]), nudge)));
+    }
+    in->range = range;
+    coder->is_off = (uint8_t)is_off;
+    return i;
+}
 #endif
 
 void qres_nudge_restore(struct qres_nudge_coder *coder,
@@ -148,6 +189,10 @@ void qres_nudge_restore(struct qres_nudge_coder *coder,
     for (size_t i = 0; i < count; i++) {
 #ifndef QRES_SMALL
         i += skip_exact(coder, in, numbers + i, count - i - 1);
+        if (map->wide) {
+            i += restore_remembered(coder, in, numbers + i, cells + i,
+                                    count - i - 1);
+        }
 #endif
         cells[i] = qres_nudge_apply(
             map, cells[i], qres_nudge_get(coder, in, (uint64_t)numbers[i]));
