@@ -149,8 +149,7 @@ static size_t put_quickly32(const int32_t *values, size_t count, unsigned shift,
 
 #endif
 
-/* Steps of a run of the model's integers; the first is that from `last`. */
-static void put_steps(const int64_t *values, size_t count, int64_t last,
+void qres_signal_make(const int64_t *values, size_t count, int64_t last,
                       unsigned shift, int16_t *steps) {
     for (size_t i = 0; i < count; i++) {
         size_t done = i % STEPS_TRY == 1
@@ -205,8 +204,8 @@ void qres_page_signal_put(const struct page *page) {
             put_narrow_steps(page->narrow + j, end - i, j == 0, shift,
                              signal + i);
         } else if (end != i) {
-            put_steps(values + j, end - i, values[j != 0 ? j - 1 : 0], shift,
-                      signal + i);
+            qres_signal_make(values + j, end - i, values[j != 0 ? j - 1 : 0],
+                             shift, signal + i);
         }
         j += end - i;
         if (end < page->count) {
@@ -333,7 +332,7 @@ static void gather(struct page *page) {
             j++;
         }
     }
-    put_steps(page->values, j, page->values[0], shift, side->own);
+    qres_signal_make(page->values, j, page->values[0], shift, side->own);
 }
 
 int qres_page_forward_fit(struct page *page) {

@@ -5,6 +5,19 @@
  */
 #include "sequence.h"
 
+#include "qres/simd.h"
+
+#include <string.h>
+
+#define FORMULA_TILE 128 /* rows */
+#define UNDECIDED    INT64_MIN
+#define INTEGRAL_MAX ((uint64_t)1 << 38)
+#define MEMO_BITS    12
+
+#if defined(QRES_SIMD) && !defined(QRES_SMALL)
+#include "formula_simd.h"
+#endif
+
 int qres_term_is_valid(int64_t term, const struct sequence *sequence) {
     if ((uint64_t)term >> 2 * FACTOR_BITS != 0) {
         return 0;
@@ -80,4 +93,108 @@ int64_t qres_formula_predict(const struct formula *formula,
         sum = soft_add(sum, product);
     }
     return qres_number_nearest(sequence->format, sum);
+}
+
+/* ---- whole sequences ----------------------------------------------------- */
+
+/* The following two return the number of values that they restored. */
+#if defined(QRES_SIMD) && !defined(QRES_SMALL)
+static size_t restore_by_tiles(const struct formula *formula,
+                               const struct sequence *sequence, void *work) {
+    int64_t *sums = work;
+    struct formula_tile *tile = (void *)(sums + FORMULA_TILE);
+    int64_t *values = sequence->values;
+    int is_integral = formula->is_integral;
+    int64_t before = 0;
+    size_t i = 0;
+
+    if (sequence->format != NUMBER_INTEGER || !simd_is_available() ||
+        !simd_rounds_to_nearest()) {
+        return 0;
+    }
+    while (i + FORMULA_TILE <= sequence->count &&
+           tile_evaluate(tile, formula, sequence, i, sums)) {
+        for (size_t j = 0; j < FORMULA_TILE; j++, i++) {
+            values[i] = qres_add64_wrap(
+                values[i],
+                sums[j] != UNDECIDED && qres_abs64(before) < INTEGRAL_MAX
+                    ? before + sums[j]
+                    : qres_formula_predict(formula, sequence, i));
+            before = is_integral ? values[i] : 0;
+        }
+    }
+    return i;
+}
+#else
+#define restore_by_tiles(formula, sequence, work) 0
+#endif
+
+#ifndef QRES_SMALL
+/* The operand whose current cell alone determines a prediction, or 0. */
+static unsigned find_sole_operand(const struct formula *formula) {
+    unsigned number = 0;
+
+    for (unsigned i = 0; i < formula->term_count; i++) {
+        for (unsigned term = formula->terms[i]; term != 0;
+             term >>= FACTOR_BITS) {
+            if ((term >> 3 & 3) >= FACTOR_DIFFERENCE ||
+                (number != 0 && number != (term & 7))) {
+                return 0;
+            }
+            number = term & 7;
+        }
+    }
+    return formula->is_integral ? 0 : number;
+}
+
+/* A sensor repeats its readings, so most predictions of a grid recur. */
+static size_t restore_by_memo(const struct formula *formula,
+                              const struct sequence *sequence, void *work) {
+    const int64_t *cells = operand_cells(sequence, find_sole_operand(formula));
+    unsigned bits = qres_bit_length64(sequence->count);
+    struct memo {
+        int64_t cell;
+        int64_t prediction;
+    } *memos = work;
+
+    _Static_assert(sizeof *memos << MEMO_BITS <= QRES_DIRECT_WORK_SIZE,
+                   "work size");
+    if (cells == NULL) {
+        return 0;
+    }
+    bits = bits < MEMO_BITS ? bits : MEMO_BITS;
+    memos[0].cell = cells[sequence->rows[0]];
+    memos[0].prediction = qres_formula_predict(formula, sequence, 0);
+    for (size_t i = 1; i >> bits == 0; i++) {
+        memos[i] = memos[0];
+    }
+    for (size_t i = 0; i < sequence->count; i++) {
+        int64_t cell = cells[sequence->rows[i]];
+        struct memo *memo =
+            &memos[(uint64_t)hash_value((uint64_t)cell) >> (32 - bits)];
+
+        if (memo->cell != cell) {
+            memo->cell = cell;
+            memo->prediction = qres_formula_predict(formula, sequence, i);
+        }
+        sequence->values[i] =
+            qres_add64_wrap(sequence->values[i], memo->prediction);
+    }
+    return sequence->count;
+}
+#else
+#define restore_by_memo(formula, sequence, work) ((void)(work), 0)
+#endif
+
+void qres_formula_restore(const struct formula *formula,
+                          const struct sequence *sequence, void *work) {
+    size_t i = restore_by_tiles(formula, sequence, work);
+
+    if (i == 0) {
+        i = restore_by_memo(formula, sequence, work);
+    }
+    for (; i < sequence->count; i++) {
+        sequence->values[i] = qres_add64_wrap(
+            sequence->values[i], qres_formula_predict(formula, sequence, i));
+    }
 }

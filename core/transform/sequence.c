@@ -9,14 +9,23 @@
 
 #include <string.h>
 
+#define SORTED_RUN_MIN                                                         \
+    16 /* mean length from which runs are sorted as a whole */
+
+static void put_indexes(uint16_t *out, size_t first, size_t count) {
+    uint16_t index = (uint16_t)first;
+
+    for (size_t i = 0; i < count; i++) {
+        out[i] = index++;
+    }
+}
+
 int qres_frame_init(struct page_frame *frame,
                     const struct qres_transform_context *context,
                     unsigned operands, size_t count) {
     uint16_t *rows = SCRATCH_ARRAY(&frame->scratch, uint16_t, count);
 
-    for (uint32_t i = 0; i < (uint32_t)count; i++) {
-        rows[i] = (uint16_t)i;
-    }
+    put_indexes(rows, 0, count);
     frame->page_work = context->page_work;
     frame->root.rows = rows;
     frame->root.operands = &frame->operands;
@@ -95,17 +104,14 @@ static unsigned key_byte(int64_t key, unsigned shift) {
 }
 
 /* Radix sort, least significant byte first, over the bytes that vary. */
-uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
-                             size_t count) {
-    uint16_t *order = SCRATCH_ARRAY(scratch, uint16_t, count);
-    struct scratch temporary = *scratch;
-    uint16_t *before = SCRATCH_ARRAY(&temporary, uint16_t, count);
-    uint32_t *starts = SCRATCH_ARRAY(&temporary, uint32_t, 257);
+static void sort_indexes(struct scratch scratch, const int64_t *keys,
+                         uint16_t *order, size_t count) {
+    uint16_t *before = SCRATCH_ARRAY(&scratch, uint16_t, count);
+    uint32_t *starts = SCRATCH_ARRAY(&scratch, uint32_t, 257);
     uint64_t varying = 0;
 
     for (size_t i = 0; i < count; i++) {
-        order[i] = (uint16_t)i;
-        varying |= (uint64_t)keys[i] ^ (uint64_t)keys[0];
+        varying |= (uint64_t)keys[order[i]] ^ (uint64_t)keys[0];
     }
     for (unsigned shift = 0; shift < 64; shift += 8) {
         if ((varying >> shift & 255) == 0) {
@@ -114,7 +120,7 @@ uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
         memcpy(before, order, count * sizeof *order);
         memset(starts, 0, 257 * sizeof *starts);
         for (size_t i = 0; i < count; i++) {
-            starts[key_byte(keys[i], shift) + 1]++;
+            starts[key_byte(keys[before[i]], shift) + 1]++;
         }
         for (unsigned i = 0; i < 256; i++) {
             starts[i + 1] += starts[i];
@@ -122,6 +128,104 @@ uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
         for (size_t i = 0; i < count; i++) {
             order[starts[key_byte(keys[before[i]], shift)]++] = before[i];
         }
+    }
+}
+
+static size_t find_run_end(const int64_t *keys, size_t at, size_t count) {
+    int64_t key = keys[at];
+
+    while (at + 4 <= count &&
+           ((keys[at] ^ key) | (keys[at + 1] ^ key) | (keys[at + 2] ^ key) |
+            (keys[at + 3] ^ key)) == 0) {
+        at += 4;
+    }
+    while (at < count && keys[at] == key) {
+        at++;
+    }
+    return at;
+}
+
+#ifndef QRES_SMALL
+#define KEY_SLOT_BITS 14
+#define KEY_SLOTS     (1u << KEY_SLOT_BITS)
+
+/* A hash table of the distinct keys. */
+struct key_table {
+    uint32_t places[KEY_SLOTS]; /* counts, then places in the order */
+    uint16_t firsts[KEY_SLOTS]; /* the first index of each key */
+    uint16_t slots[];           /* of each index */
+};
+
+/*
+ * Sorts only the distinct keys, which saves floats seven passes of eight.
+ * Returns 0 if there are too many keys or collisions, or too little memory.
+ */
+static int sort_by_counting(struct scratch scratch, const int64_t *keys,
+                            uint16_t *order, size_t count) {
+    struct key_table *table;
+    size_t collisions = 0;
+    size_t distinct = 0;
+
+    if (count < KEY_SLOTS / 4 ||
+        (size_t)(scratch.end - scratch.next) < sizeof *table + 5 * count) {
+        return 0;
+    }
+    table =
+        scratch_take(&scratch, sizeof *table + count * sizeof *table->slots);
+    memset(table->places, 0, sizeof table->places);
+    for (size_t i = 0; i < count; i++) {
+        uint32_t slot = hash_value((uint64_t)keys[i]) >> (32 - KEY_SLOT_BITS);
+
+        while (table->places[slot] != 0 &&
+               keys[table->firsts[slot]] != keys[i]) {
+            if (++collisions > count) {
+                return 0;
+            }
+            slot = (slot + 1) % KEY_SLOTS;
+        }
+        if (table->places[slot]++ == 0) {
+            table->firsts[slot] = order[distinct++] = (uint16_t)i;
+        }
+        table->slots[i] = (uint16_t)slot;
+    }
+    sort_indexes(scratch, keys, order, distinct);
+    for (uint32_t end = (uint32_t)count; distinct-- != 0;) {
+        uint32_t *place = &table->places[table->slots[order[distinct]]];
+
+        end -= *place;
+        *place = end;
+    }
+    for (size_t i = 0; i < count; i++) {
+        order[table->places[table->slots[i]]++] = (uint16_t)i;
+    }
+    return 1;
+}
+#else
+#define sort_by_counting(scratch, keys, order, count) 0
+#endif
+
+/* Nulls and outliers leave long runs, of which only the starts are sorted. */
+uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
+                             size_t count) {
+    uint16_t *order = SCRATCH_ARRAY(scratch, uint16_t, count);
+    size_t runs = 0;
+
+    for (size_t i = 0; i < count; i = find_run_end(keys, i, count)) {
+        if (runs == count / SORTED_RUN_MIN) {
+            if (!sort_by_counting(*scratch, keys, order, count)) {
+                put_indexes(order, 0, count);
+                sort_indexes(*scratch, keys, order, count);
+            }
+            return order;
+        }
+        order[runs++] = (uint16_t)i;
+    }
+    sort_indexes(*scratch, keys, order, runs);
+    for (size_t end = count; runs-- != 0;) {
+        size_t length = find_run_end(keys, order[runs], count) - order[runs];
+
+        end -= length;
+        put_indexes(order + end, order[runs], length);
     }
     return order;
 }
@@ -131,10 +235,10 @@ void qres_sequence_keys(const struct sequence *sequence,
     const int64_t *cells = operand_cells(sequence, step->parameters[1]);
     const int64_t *second = operand_cells(sequence, step->parameters[2]);
 
-    for (uint32_t i = 0; i < sequence->count; i++) {
-        keys[i] = step->kind == QRES_TRANSFORM_KEY
-                      ? cells[sequence->rows[i]]
-                      : i % (uint32_t)step->parameters[1];
+    for (uint32_t i = 0, phase = 0; i < sequence->count; i++) {
+        keys[i] =
+            step->kind == QRES_TRANSFORM_KEY ? cells[sequence->rows[i]] : phase;
+        phase = phase + 1 != (uint32_t)step->parameters[1] ? phase + 1 : 0;
         if (second != NULL) {
             keys[i] = combine_keys(keys[i], second[sequence->rows[i]]);
         }

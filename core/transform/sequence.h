@@ -171,6 +171,11 @@ void qres_formula_scale(soft_float *product, unsigned term,
 int64_t qres_formula_predict(const struct formula *formula,
                              const struct sequence *sequence, size_t index);
 
+/* Adds its prediction to each value, in order. `work` has QRES_DIRECT_WORK_SIZE
+ * bytes. */
+void qres_formula_restore(const struct formula *formula,
+                          const struct sequence *sequence, void *work);
+
 /* ---- symbol_coder.c ------------------------------------------------------ */
 
 enum symbol_parameter {

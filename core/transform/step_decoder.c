@@ -30,15 +30,13 @@ static void write_signal(const struct page_frame *frame,
     unsigned scale = qres_model_scale(values, sequence->count);
     unsigned shift = scale > SIGNAL_BITS ? scale - SIGNAL_BITS : 0;
     int16_t *signal = frame->links->signal;
+    int16_t *steps =
+        sequence->rows == frame->root.rows ? signal : frame->page_work;
 
     memset(signal, 0, frame->root.count * sizeof *signal);
-    for (size_t i = 1; i < sequence->count; i++) {
-        int64_t change =
-            qres_asr64(qres_sub64_wrap(values[i], values[i - 1]), shift);
-
-        signal[sequence->rows[i]] = (int16_t)(change > INT16_MAX   ? INT16_MAX
-                                              : change < INT16_MIN ? INT16_MIN
-                                                                   : change);
+    qres_signal_make(values, sequence->count, values[0], shift, steps);
+    for (size_t i = 1; steps != signal && i < sequence->count; i++) {
+        signal[sequence->rows[i]] = steps[i];
     }
 }
 
@@ -123,7 +121,9 @@ int qres_transform_decode(const struct qres_page_output *output,
     return QRES_OK;
 }
 
-unsigned qres_transform_steps(const uint8_t *page, size_t size) {
+/* Returns the steps as bits, and raises *signals to the most that a leaf uses. */
+static unsigned list_steps(const uint8_t *page, size_t size,
+                           uint64_t *signals) {
     struct qres_reader in;
     unsigned steps = 0;
 
@@ -137,7 +137,11 @@ unsigned qres_transform_steps(const uint8_t *page, size_t size) {
         uint64_t first = head > 15 ? qres_reader_varint(&in) / 2 : 0;
 
         for (size_t i = 1; i < head >> 4; i++) {
-            (void)qres_reader_varint(&in);
+            uint64_t value = qres_reader_varint(&in) / 2;
+
+            if (kind == QRES_TRANSFORM_PAGE && i == 1 && value > *signals) {
+                *signals = value;
+            }
         }
         if (kind == QRES_TRANSFORM_PAGE || kind == QRES_TRANSFORM_SYMBOLS) {
             (void)qres_reader_bytes(&in, first < size ? (size_t)first : size);
@@ -145,4 +149,23 @@ unsigned qres_transform_steps(const uint8_t *page, size_t size) {
         steps |= in.error == QRES_OK ? 1u << kind : 0;
     }
     return steps & ((1u << QRES_TRANSFORM_COUNT) - 1);
+}
+
+unsigned qres_transform_steps(const uint8_t *page, size_t size) {
+    uint64_t signals = 0;
+
+    return list_steps(page, size, &signals);
+}
+
+unsigned qres_transform_signals(const uint8_t *page, size_t size) {
+    uint64_t signals = 0;
+
+    if (size != 0 && page[0] <= QRES_METHOD_CONSTANT) {
+        return 0;
+    }
+    if (list_steps(page, size, &signals) == 0 ||
+        signals > QRES_REFERENCES_MAX) {
+        signals = QRES_REFERENCES_MAX;
+    }
+    return (1u << signals) - 1;
 }

@@ -45,22 +45,13 @@ static int64_t *decode_list(struct step_decoder *decoder,
     return qres_step_decode(decoder, &child) ? child.values : NULL;
 }
 
-/*
- * Decodes coarse values, whose cells it returns, and then corrections in place
- * of `sequence`, whose operand the coarse values become.
- */
-static int64_t *decode_pair(struct step_decoder *decoder,
-                            struct sequence *sequence, unsigned format) {
-    struct sequence coarse = *sequence;
-
-    coarse.values = take_values(decoder, coarse.count);
-    coarse.format = (uint8_t)format;
-    if (!qres_step_decode(decoder, &coarse)) {
-        return NULL;
-    }
-    qres_sequence_to_cells(&coarse);
-    qres_frame_sibling(&decoder->frame, sequence, &coarse);
-    return decode_integers(decoder, sequence) ? coarse.values : NULL;
+/* Decodes the second child of a pair, whose operand is the first. */
+static int decode_corrections(struct step_decoder *decoder,
+                              struct sequence *corrections,
+                              const struct sequence *coarse) {
+    qres_sequence_to_cells(coarse);
+    qres_frame_sibling(&decoder->frame, corrections, coarse);
+    return decode_integers(decoder, corrections);
 }
 
 /* ---- leaves -------------------------------------------------------------- */
@@ -146,6 +137,17 @@ static int find_keys(struct step_decoder *decoder, const struct tree_step *step,
     return 1;
 }
 
+/* The first place after `start` with another key, by binary search. */
+static uint32_t find_series_end(const int64_t *keys, const uint16_t *order,
+                                uint32_t start, uint32_t end) {
+    while (end - start > 1) {
+        uint32_t middle = (start + end) / 2;
+
+        *(keys[order[middle]] == keys[order[start]] ? &start : &end) = middle;
+    }
+    return end;
+}
+
 static int restore_series(struct step_decoder *decoder,
                           const struct tree_step *step,
                           struct sequence *sequence) {
@@ -161,12 +163,15 @@ static int restore_series(struct step_decoder *decoder,
         return 0;
     }
     order = qres_sequence_sort(&decoder->frame.scratch, values, count);
+    if (own_rows == decoder->frame.root.rows) {
+        memcpy(rows, order, count * sizeof *rows);
+    } else {
+        for (size_t i = 0; i < count; i++) {
+            rows[i] = own_rows[order[i]];
+        }
+    }
     for (uint32_t start = 0, end = 0; start < count; start = end) {
-        do {
-            rows[end] = own_rows[order[end]];
-            end++;
-        } while (end < count &&
-                 (is_joined || values[order[end]] == values[order[start]]));
+        end = is_joined ? count : find_series_end(values, order, start, count);
         sequence->values = sorted + start;
         sequence->rows = rows + start;
         sequence->count = end - start;
@@ -182,39 +187,63 @@ static int restore_series(struct step_decoder *decoder,
 
 /* ---- arithmetic ---------------------------------------------------------- */
 
-static void add_multiples(const struct sequence *sequence,
-                          const int64_t *others, uint64_t factor) {
-    for (size_t i = 0; i < sequence->count; i++) {
-        sequence->values[i] = qres_int64((uint64_t)sequence->values[i] +
-                                         (uint64_t)others[i] * factor);
-    }
-}
+/* Consumes the next child if it is the constant 0, as most corrections are. */
+static int skip_zeros(struct step_decoder *decoder) {
+    struct qres_reader *in = &decoder->in;
 
-static int restore_decimal(struct step_decoder *decoder,
-                           const struct tree_step *step,
-                           struct sequence *sequence) {
-    struct sequence floats = *sequence;
-
-    floats.values = decode_pair(decoder, sequence, NUMBER_INTEGER);
-    if (floats.values == NULL || floats.format <= NUMBER_DIGITS_MAX ||
-        !is_within(step->parameters[0], 0, QRES_PLACES_MAX)) {
+    if (in->position == in->size || decoder->step_count == STEP_COUNT_MAX ||
+        in->data[in->position] != QRES_TRANSFORM_CONSTANT) {
         return 0;
     }
-    qres_sequence_from_decimals(&floats, (unsigned)step->parameters[0]);
-    add_multiples(sequence, floats.values, 1);
+    in->position++;
+    decoder->step_count++;
     return 1;
 }
 
-static int restore_divide(struct step_decoder *decoder,
+/* Decimal and divide steps scale their coarse values in place. */
+static int restore_scaled(struct step_decoder *decoder,
                           const struct tree_step *step,
                           struct sequence *sequence) {
-    const int64_t *quotients = decode_pair(decoder, sequence, NUMBER_INTEGER);
+    struct sequence corrections = *sequence;
+    int64_t *values = sequence->values;
+    int64_t scale = step->parameters[0];
 
-    if (quotients == NULL) {
+    sequence->format = NUMBER_INTEGER;
+    if (!qres_step_decode(decoder, sequence)) {
         return 0;
     }
-    add_multiples(sequence, quotients, (uint64_t)step->parameters[0]);
+    corrections.values = take_values(decoder, corrections.count);
+    if (skip_zeros(decoder)) {
+        corrections.count = 0;
+    } else if (!decode_corrections(decoder, &corrections, sequence)) {
+        return 0;
+    }
+    sequence->format = corrections.format;
+    if (step->kind == QRES_TRANSFORM_DIVIDE) {
+        for (size_t i = 0; i < sequence->count; i++) {
+            values[i] = qres_int64((uint64_t)values[i] * (uint64_t)scale);
+        }
+    } else if (sequence->format > NUMBER_DIGITS_MAX &&
+               is_within(scale, 0, QRES_PLACES_MAX)) {
+        qres_sequence_from_decimals(sequence, (unsigned)scale);
+    } else {
+        return 0;
+    }
+    for (size_t i = 0; i < corrections.count; i++) {
+        values[i] = qres_add64_wrap(values[i], corrections.values[i]);
+    }
     return 1;
+}
+
+static int decode_grid(struct step_decoder *decoder, struct sequence *sequence,
+                       int64_t format) {
+    struct sequence coarse = *sequence;
+
+    coarse.values = take_values(decoder, coarse.count);
+    coarse.format = (uint8_t)format;
+    return is_within(format, 0, NUMBER_FLOAT64) &&
+           qres_step_decode(decoder, &coarse) &&
+           decode_corrections(decoder, sequence, &coarse);
 }
 
 /* A grid is a formula whose operand is stored in the page. */
@@ -223,21 +252,16 @@ static int restore_formula(struct step_decoder *decoder,
                            struct sequence *sequence) {
     struct formula *formula =
         SCRATCH_ARRAY(&decoder->frame.scratch, struct formula, 1);
-    int64_t format = step->parameters[0];
     int has_children =
         step->kind == QRES_TRANSFORM_FORMULA
             ? decode_integers(decoder, sequence)
-            : is_within(format, 0, NUMBER_FLOAT64) &&
-                  decode_pair(decoder, sequence, (unsigned)format) != NULL;
+            : decode_grid(decoder, sequence, step->parameters[0]);
 
     if (!has_children ||
         qres_formula_parse(formula, step, sequence) != QRES_OK) {
         return 0;
     }
-    for (size_t i = 0; i < sequence->count; i++) {
-        sequence->values[i] = qres_add64_wrap(
-            sequence->values[i], qres_formula_predict(formula, sequence, i));
-    }
+    qres_formula_restore(formula, sequence, decoder->frame.page_work);
     return 1;
 }
 
@@ -260,16 +284,23 @@ static int restore_wrap(struct step_decoder *decoder,
                         const struct tree_step *step,
                         struct sequence *sequence) {
     int64_t range = step->parameters[0];
+    int64_t origin = step->parameters[1];
+    int64_t base = 0; /* a multiple of the range, which saves most divisions */
 
     sequence->format = NUMBER_INTEGER;
     if (range < 1 || !qres_step_decode(decoder, sequence)) {
         return 0;
     }
     for (size_t i = 0; i < sequence->count; i++) {
-        int64_t rest = sequence->values[i] % range;
+        int64_t value = sequence->values[i];
+        int64_t rest = qres_sub64_wrap(value, base);
 
-        sequence->values[i] = qres_add64_wrap(step->parameters[1],
-                                              rest < 0 ? rest + range : rest);
+        if (value < base || (uint64_t)rest >= (uint64_t)range) {
+            rest = value % range;
+            rest += rest < 0 ? range : 0;
+            base = value >= INT64_MIN + rest ? value - rest : 0;
+        }
+        sequence->values[i] = qres_add64_wrap(origin, rest);
     }
     return 1;
 }
@@ -330,72 +361,88 @@ static int restore_runs(struct step_decoder *decoder,
     return 1;
 }
 
-/* Sets the distance of each copied value, and 0 for each literal. */
-static int decode_distances(struct step_decoder *decoder,
-                            const struct sequence *sequence, int64_t count,
-                            uint16_t *distances) {
-    enum { LITERALS, LENGTH, DISTANCE, LIST_COUNT };
-    const int64_t *lists[LIST_COUNT];
+struct matches {
+    const int64_t *gaps;
+    const int64_t *lengths;
+    const int64_t *distances;
+    size_t count;
+};
+
+/* Validates the matches, and reduces a sequence to the values outside them. */
+static int select_literals(const struct matches *matches,
+                           struct sequence *sequence, uint16_t *rows) {
+    uint32_t total = sequence->count;
+    uint32_t copied = 0;
     uint32_t at = 0;
 
-    if (count > sequence->count / MATCH_SHARE) {
-        return 0;
-    }
-    for (unsigned i = 0; i < LIST_COUNT; i++) {
-        lists[i] = decode_list(decoder, sequence, count, NUMBER_INTEGER);
-        if (lists[i] == NULL) {
+    for (size_t i = 0; i < matches->count; i++) {
+        if (!is_within(matches->gaps[i], i == 0, total - at)) {
             return 0;
         }
-    }
-    memset(distances, 0, sequence->count * sizeof *distances);
-    for (size_t i = 0; i < (size_t)count; i++) {
-        if (!is_within(lists[LITERALS][i], i == 0, sequence->count - at)) {
+        memcpy(rows + at - copied, sequence->rows + at,
+               (size_t)matches->gaps[i] * sizeof *rows);
+        at += (uint32_t)matches->gaps[i];
+        if (!is_within(matches->lengths[i], 1, total - at) ||
+            !is_within(matches->distances[i], 1, at - 1)) {
             return 0;
         }
-        at += (uint32_t)lists[LITERALS][i];
-        if (!is_within(lists[LENGTH][i], 1, sequence->count - at) ||
-            !is_within(lists[DISTANCE][i], 1, at - 1)) {
-            return 0;
-        }
-        for (int64_t left = lists[LENGTH][i]; left != 0; left--) {
-            distances[at++] = (uint16_t)lists[DISTANCE][i];
-        }
+        at += (uint32_t)matches->lengths[i];
+        copied += (uint32_t)matches->lengths[i];
     }
+    memcpy(rows + at - copied, sequence->rows + at,
+           (total - at) * sizeof *rows);
+    /* The literals wait at the end, where the output never overtakes them. */
+    sequence->values += copied;
+    sequence->count -= copied;
+    sequence->rows = rows;
+    sequence->is_main = 0;
     return 1;
+}
+
+/* Equal differences keep a match at a constant offset from its source. */
+static void expand_matches(const struct matches *matches,
+                           const int64_t *literals, int64_t *out) {
+    for (size_t i = 0; i < matches->count; i++) {
+        size_t gap = (size_t)matches->gaps[i];
+        size_t length = (size_t)matches->lengths[i];
+        const int64_t *source = out + gap - (size_t)matches->distances[i];
+        int64_t offset;
+
+        memmove(out, literals, gap * sizeof *out);
+        literals += gap;
+        out += gap;
+        offset = qres_sub64_wrap(out[-1], source[-1]);
+        for (size_t j = 0; j < length; j++) {
+            out[j] = qres_add64_wrap(source[j], offset);
+        }
+        out += length;
+    }
 }
 
 static int restore_matches(struct step_decoder *decoder,
                            const struct tree_step *step,
                            struct sequence *sequence) {
     int64_t *values = sequence->values;
-    uint32_t total = sequence->count;
-    uint16_t *distances = take_rows(decoder, total);
-    uint16_t *rows = take_rows(decoder, total);
+    int64_t count = step->parameters[0];
+    const int64_t *lists[3];
+    struct matches matches;
 
-    if (!decode_distances(decoder, sequence, step->parameters[0], distances)) {
+    if (count > sequence->count / MATCH_SHARE) {
         return 0;
     }
-    sequence->count = 0;
-    for (size_t i = 0; i < total; i++) {
-        rows[sequence->count] = sequence->rows[i];
-        sequence->count += distances[i] == 0;
+    for (unsigned i = 0; i < 3; i++) {
+        lists[i] = decode_list(decoder, sequence, count, NUMBER_INTEGER);
+        if (lists[i] == NULL) {
+            return 0;
+        }
     }
-    /* The literals wait at the end, where the output never overtakes them. */
-    sequence->values += total - sequence->count;
-    sequence->rows = rows;
-    sequence->is_main = 0;
-    if (!qres_step_decode(decoder, sequence)) {
+    matches = (struct matches){lists[0], lists[1], lists[2], (size_t)count};
+    if (!select_literals(&matches, sequence,
+                         take_rows(decoder, sequence->count)) ||
+        !qres_step_decode(decoder, sequence)) {
         return 0;
     }
-    for (size_t i = 0; i < total; i++) {
-        const int64_t *source = values + i - distances[i];
-
-        values[i] =
-            distances[i] == 0
-                ? *sequence->values++
-                : qres_add64_wrap(values[i - 1],
-                                  qres_sub64_wrap(source[0], source[-1]));
-    }
+    expand_matches(&matches, sequence->values, values);
     return 1;
 }
 
@@ -406,10 +453,10 @@ step_inverse *const qres_step_inverses[QRES_TRANSFORM_COUNT] = {
     [QRES_TRANSFORM_PARTITION] = restore_series,
     [QRES_TRANSFORM_KEY] = restore_series,
     [QRES_TRANSFORM_PERIOD] = restore_series,
-    [QRES_TRANSFORM_DECIMAL] = restore_decimal,
+    [QRES_TRANSFORM_DECIMAL] = restore_scaled,
     [QRES_TRANSFORM_GRID] = restore_formula,
     [QRES_TRANSFORM_FORMULA] = restore_formula,
-    [QRES_TRANSFORM_DIVIDE] = restore_divide,
+    [QRES_TRANSFORM_DIVIDE] = restore_scaled,
     [QRES_TRANSFORM_DICTIONARY] = restore_dictionary,
     [QRES_TRANSFORM_RUNS] = restore_runs,
     [QRES_TRANSFORM_MATCHES] = restore_matches,

@@ -180,6 +180,11 @@ QRES_MUST_CHECK QRES_API int
 qres_page_signal(const struct qres_page_input *input, void *work,
                  int16_t *signal);
 
+/* Writes the signal of `count` integers that follow `last`: their differences,
+ * shifted right by 0 to 63 bits and saturated (spec/format.md 5.9). */
+QRES_API void qres_signal_make(const int64_t *values, size_t count,
+                               int64_t last, unsigned shift, int16_t *steps);
+
 /*
  * Chooses for each of a run of columns what it refers to, such that no chain
  * is longer than QRES_DEPTH_MAX: by the correlations of their signals.

@@ -74,6 +74,10 @@ static inline unsigned qres_transform_level(const uint8_t *page, size_t size) {
  * it, or 0 for a page of another method. Stops at a malformed step. */
 QRES_API unsigned qres_transform_steps(const uint8_t *page, size_t size);
 
+/* Returns the references whose signals a page of any method may read, as bits.
+ * The other signals must not be NULL, but need not be decoded. */
+QRES_API unsigned qres_transform_signals(const uint8_t *page, size_t size);
+
 /* Decodes a page of any method. Fails like qres_page_decode_linked.
  * QRES_E_ARG: also if the cells of an operand are missing. */
 QRES_MUST_CHECK QRES_API int
