@@ -10,7 +10,7 @@
 
 #include "native_only.h"
 
-#define MARK_REFERRED 1 /* another column refers to it */
+#define MARK_REFERRED 1 /* another page reads its signal */
 #define MARK_KNOWN    2 /* its signal of this group is there */
 #define MARK_OPERAND  4 /* its cells are kept for a transformed page */
 
@@ -91,6 +91,41 @@ void file_reader_drop_early(struct file_reader *reader) {
     reader->early = NULL;
 }
 
+/* Marks what a page reads of its references, and returns those as bits. */
+static unsigned mark_references(struct file_reader *reader, uint32_t column,
+                                const struct file_page *page) {
+    const struct qres_column *chosen = &reader->schema.columns[column];
+    unsigned signals = qres_transform_signals(page->bytes, page->size);
+    unsigned operands = qres_transform_operands(page->bytes, page->size);
+
+    for (unsigned i = 0; i < chosen->reference_count; i++) {
+        reader->marks[chosen->references[i]] |=
+            (uint8_t)((signals >> i & 1) * MARK_REFERRED |
+                      (operands >> i & 1) * MARK_OPERAND);
+    }
+    return signals | operands;
+}
+
+/* Foresees what the wanted pages read, so that no page is decoded twice. */
+static void mark_wanted(struct file_reader *reader,
+                        const struct file_group *group) {
+    for (unsigned depth = 0; depth < QRES_DEPTH_MAX; depth++) {
+        struct file_page page = {group->view.pages, 0, 0};
+        struct qres_reader sizes;
+
+        qres_reader_init(&sizes, group->view.sizes, group->view.sizes_size);
+        for (uint32_t i = 0; i < reader->schema.column_count; i++) {
+            page.bytes += page.size;
+            page.size = (size_t)qres_reader_varint(&sizes);
+            if (reader->schema.columns[i].reference_count != 0 &&
+                (reader->wanted == NULL || reader->wanted[i] ||
+                 reader->marks[i] != 0)) {
+                (void)mark_references(reader, i, &page);
+            }
+        }
+    }
+}
+
 /*
  * Forgets the signals of the group before, also where nothing refers in this
  * one: marks that stay would have pages write signals where there is no room.
@@ -125,13 +160,7 @@ static int begin_signals(struct file_reader *reader,
         reader->signals_start = 0;
         return QRES_E_MEMORY;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        const struct qres_column *column = &reader->schema.columns[i];
-
-        for (unsigned j = 0; j < column->reference_count; j++) {
-            reader->marks[column->references[j]] |= MARK_REFERRED;
-        }
-    }
+    mark_wanted(reader, group);
     return QRES_OK;
 }
 
@@ -204,29 +233,30 @@ static int decode_references(struct file_reader *reader,
                              const struct file_group *group, uint32_t column,
                              const struct file_page *page) {
     const struct qres_column *chosen = &reader->schema.columns[column];
-    unsigned operands = qres_transform_operands(page->bytes, page->size);
+    unsigned used = mark_references(reader, column, page);
     int result = QRES_OK;
 
     for (unsigned i = 0; result == QRES_OK && i < chosen->reference_count;
          i++) {
-        if ((operands >> i & 1) != 0) {
-            reader->marks[chosen->references[i]] |= MARK_OPERAND;
+        if ((used >> i & 1) != 0) {
+            result = decode_early(reader, group, chosen->references[i]);
         }
-        result = decode_early(reader, group, chosen->references[i]);
     }
     return result;
 }
 
-/* Provides a page's signal, and its cells if they will be needed. */
+/* Provides a page's signal and its cells, as far as they are needed. */
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by QRES_DEPTH_MAX */
 static int decode_early(struct file_reader *reader,
                         const struct file_group *group, uint32_t column) {
-    unsigned marks = reader->marks[column] & (MARK_KNOWN | MARK_OPERAND);
+    unsigned marks = reader->marks[column];
+    bool is_operand = (marks & MARK_OPERAND) != 0;
     struct file_target target = {0};
     struct file_page page;
     int result;
 
-    if (marks == MARK_KNOWN || reader->early[column] != NULL) {
+    if ((marks & (MARK_REFERRED | MARK_KNOWN)) != MARK_REFERRED &&
+        (!is_operand || reader->early[column] != NULL)) {
         return QRES_OK;
     }
     page.bytes = qres_group_page(&group->view, column, &page.size);
@@ -234,9 +264,8 @@ static int decode_early(struct file_reader *reader,
     if (result != QRES_OK) {
         return result;
     }
-    target.is_scratch =
-        NATIVE_ONLY(marks == 0 && !is_transformed(&page) &&
-                    reader->wanted != NULL && !reader->wanted[column]);
+    target.is_scratch = NATIVE_ONLY(!is_operand && reader->wanted != NULL &&
+                                    !reader->wanted[column]);
     target.cells =
         malloc(((size_t)group->view.row_count + 1) * sizeof *target.cells);
     if (target.cells == NULL) {
@@ -244,6 +273,7 @@ static int decode_early(struct file_reader *reader,
     }
     result = decode(reader, group, column, &page, &target);
     if (result == QRES_OK && !NATIVE_ONLY(target.is_scratch)) {
+        free(reader->early[column]);
         reader->early[column] = target.cells;
     } else {
         free(target.cells);
@@ -260,10 +290,8 @@ static int decode_now(struct file_reader *reader,
     if (result == QRES_OK) {
         result = begin_signals(reader, group);
     }
-    /* A later page may need the cells, and these are slow to decode again. */
     if (result == QRES_OK && reader->early != NULL &&
-        reader->marks[column] != 0 && is_transformed(page)) {
-        reader->marks[column] |= MARK_OPERAND;
+        (reader->marks[column] & MARK_OPERAND) != 0) {
         result = decode_early(reader, group, column);
     }
     if (result == QRES_OK && reader->early != NULL &&
