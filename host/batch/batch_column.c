@@ -182,8 +182,14 @@ int batch_column_lend(struct batch_column *column, size_t count,
     if (qres_buffer_put(&column->bits, NULL, size) != QRES_OK) {
         return QRES_E_MEMORY;
     }
-    memset(column->bits.data, 0, size);
-    for (size_t i = 0; i < count; i++) {
+    column->bits.data[size - 1] = 0;
+    /* The product moves the low bits of eight bytes into its top byte. */
+    for (size_t i = 0; i < count / 8; i++) {
+        column->bits.data[i] = (uint8_t)(qres_load64(marks + 8 * i) *
+                                             UINT64_C(0x0102040810204080) >>
+                                         56);
+    }
+    for (size_t i = count - count % 8; i < count; i++) {
         column->bits.data[i / 8] |= (uint8_t)(marks[i] << (i % 8));
     }
     cells->present = column->bits.data;
