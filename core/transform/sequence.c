@@ -131,20 +131,6 @@ static void sort_indexes(struct scratch scratch, const int64_t *keys,
     }
 }
 
-static size_t find_run_end(const int64_t *keys, size_t at, size_t count) {
-    int64_t key = keys[at];
-
-    while (at + 4 <= count &&
-           ((keys[at] ^ key) | (keys[at + 1] ^ key) | (keys[at + 2] ^ key) |
-            (keys[at + 3] ^ key)) == 0) {
-        at += 4;
-    }
-    while (at < count && keys[at] == key) {
-        at++;
-    }
-    return at;
-}
-
 #ifndef QRES_SMALL
 #define KEY_SLOT_BITS 14
 #define KEY_SLOTS     (1u << KEY_SLOT_BITS)
@@ -200,33 +186,58 @@ static int sort_by_counting(struct scratch scratch, const int64_t *keys,
     }
     return 1;
 }
-#else
-#define sort_by_counting(scratch, keys, order, count) 0
-#endif
 
-/* Nulls and outliers leave long runs, of which only the starts are sorted. */
-uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
-                             size_t count) {
-    uint16_t *order = SCRATCH_ARRAY(scratch, uint16_t, count);
+static size_t find_run_end(const int64_t *keys, size_t at, size_t count) {
+    int64_t key = keys[at];
+
+    while (at + 4 <= count &&
+           ((keys[at] ^ key) | (keys[at + 1] ^ key) | (keys[at + 2] ^ key) |
+            (keys[at + 3] ^ key)) == 0) {
+        at += 4;
+    }
+    while (at < count && keys[at] == key) {
+        at++;
+    }
+    return at;
+}
+
+/*
+ * Nulls and outliers leave long runs, of which only the starts are sorted.
+ * Returns 0 if the runs are short.
+ */
+static int sort_by_runs(struct scratch scratch, const int64_t *keys,
+                        uint16_t *order, size_t count) {
     size_t runs = 0;
 
     for (size_t i = 0; i < count; i = find_run_end(keys, i, count)) {
         if (runs == count / SORTED_RUN_MIN) {
-            if (!sort_by_counting(*scratch, keys, order, count)) {
-                put_indexes(order, 0, count);
-                sort_indexes(*scratch, keys, order, count);
-            }
-            return order;
+            return 0;
         }
         order[runs++] = (uint16_t)i;
     }
-    sort_indexes(*scratch, keys, order, runs);
+    sort_indexes(scratch, keys, order, runs);
     for (size_t end = count; runs-- != 0;) {
         size_t length = find_run_end(keys, order[runs], count) - order[runs];
 
         end -= length;
         put_indexes(order + end, order[runs], length);
     }
+    return 1;
+}
+#endif
+
+uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
+                             size_t count) {
+    uint16_t *order = SCRATCH_ARRAY(scratch, uint16_t, count);
+
+#ifndef QRES_SMALL
+    if (sort_by_runs(*scratch, keys, order, count) ||
+        sort_by_counting(*scratch, keys, order, count)) {
+        return order;
+    }
+#endif
+    put_indexes(order, 0, count);
+    sort_indexes(*scratch, keys, order, count);
     return order;
 }
 

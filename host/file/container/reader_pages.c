@@ -95,7 +95,9 @@ void file_reader_drop_early(struct file_reader *reader) {
 static unsigned mark_references(struct file_reader *reader, uint32_t column,
                                 const struct file_page *page) {
     const struct qres_column *chosen = &reader->schema.columns[column];
-    unsigned signals = qres_transform_signals(page->bytes, page->size);
+    unsigned signals = NATIVE_ONLY(true)
+                           ? qres_transform_signals(page->bytes, page->size)
+                           : ~0u;
     unsigned operands = qres_transform_operands(page->bytes, page->size);
 
     for (unsigned i = 0; i < chosen->reference_count; i++) {
