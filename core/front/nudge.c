@@ -148,8 +148,6 @@ static size_t restore_remembered(struct qres_nudge_coder *coder,
                                  struct qres_range_decoder *in,
                                  const int64_t *numbers, int64_t *cells,
                                  size_t count) {
-    const struct qres_nudge_coder table = {.memory = coder->memory,
-                                           .memory_bits = coder->memory_bits};
     uint32_t code = (uint32_t)(in->code >> 32);
     uint32_t least = code >> 24 != 0 ? code : ((uint32_t)1 << 24) - 1;
     uint32_t range = in->range;
@@ -157,7 +155,7 @@ static size_t restore_remembered(struct qres_nudge_coder *coder,
     size_t i = 0;
 
     for (; i < count; i++) {
-        struct qres_nudge_memory *memory = recall(&table, (uint64_t)numbers[i]);
+        struct qres_nudge_memory *memory = recall(coder, (uint64_t)numbers[i]);
         size_t trust = memory->trust;
         int64_t nudge = (int64_t)memory->nudge;
         struct qres_bit_model *model = &coder->same[trust][is_off];

@@ -141,6 +141,11 @@ static void runs_equal_single_nudges(void **state) {
             int nudge = x % odds == 0 ? (int)(x >> 62) - 2 : 0;
 
             cells[0][i] = (int64_t)(x >> 20 & 63);
+            /* In the second half, some numbers of each sign are always off. */
+            if (i >= 30000) {
+                nudge += cells[0][i] % 5 == 0 ? -3 : 0;
+                cells[0][i] |= cells[0][i] % 2 == 0 ? INT64_MIN : 0;
+            }
             cells[1][i] = qres_nudge_apply(&map, cells[0][i], nudge);
             qres_nudge_put(&coder, &out, (uint64_t)cells[0][i], nudge);
         }
