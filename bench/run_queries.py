@@ -190,6 +190,7 @@ def compare(options: argparse.Namespace, table: str, subjects: list[Subject],
     sizes = {kind: sum(one.stat().st_size for one in path.parent.glob(path.name))
              for kind, path in paths.items()}
     for engine in options.engines:
+        time_query(engine, "One day", subjects[0], paths, 1)  # loads the engine
         ms = {query: [time_query(engine, query, one, paths, options.repeats)
                       for one in subjects] for query in SQL}
         yield table_row([
@@ -244,6 +245,7 @@ def compare_daily(options: argparse.Namespace) -> Iterator[str]:
            f"read temperature and humidity.\n\n{HEADER}")
     yield from compare(options, "jena", subjects_of(frame)[1:5:3], daily,
                        dict.fromkeys(files, DAILY_TARGET))
+    load_pandas(daily["Parquet"])  # loads pandas
     yield f"\n| All columns into pandas | {' | '.join(files)} |\n|---|---:|---:|---:|"
     for name, paths in (("Daily files", daily),
                         ("One file", write_files(options, frame, files))):

@@ -414,7 +414,7 @@ static int try_lattice(struct finder *finder, size_t at,
 
 /*
  * Segments from the first row to the last; their number. A rejected lattice may
- * fit from a later window, but retrying it without a limit takes quadratic time.
+ * fit from a later window, but unlimited retries take quadratic time.
  */
 static size_t cut_rows(struct finder *finder, struct qres_segment *segments) {
     size_t count = finder->track.count;

@@ -121,7 +121,7 @@ int qres_transform_decode(const struct qres_page_output *output,
     return QRES_OK;
 }
 
-/* Returns the steps as bits, and raises *signals to the most that a leaf uses. */
+/* Returns the steps as bits, and raises *signals to the most in any leaf. */
 static unsigned list_steps(const uint8_t *page, size_t size,
                            uint64_t *signals) {
     struct qres_reader in;

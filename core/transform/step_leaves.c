@@ -13,7 +13,7 @@
 #define PRECISION       8    /* SYMBOL_PRECISION where differences recur */
 #define NOISE_PRECISION 3
 
-/* At the default level, a decision per row must also save this share of a leaf. */
+/* At the default level, a decision per row must save this share of a leaf. */
 #define DECISION_SHARE 192
 
 /* Limits of a brief search. */
@@ -127,7 +127,7 @@ static size_t lanes_size_max(size_t size) {
     return size + size / 8 + LANES_OVERHEAD;
 }
 
-/* The bytes that so many slow binary decisions in a leaf of `size` must save. */
+/* The bytes that so many slow decisions in a leaf of `size` must save. */
 static size_t price_of(const struct leaf *leaf, size_t decisions, size_t size) {
     const struct qres_transform_input *input = leaf->search->input;
 

@@ -129,7 +129,7 @@ static void references_must_save_a_share(void **state) {
                      1);
 }
 
-/* Noise in which `percent` of the values are a function of their predecessor. */
+/* Noise in which `percent` of the values follow from their predecessor. */
 static void fill_chain(int64_t *first, int64_t *second, size_t rows,
                        unsigned percent) {
     first[0] = second[0] = 0;

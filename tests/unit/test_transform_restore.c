@@ -43,7 +43,7 @@ static unsigned draw_format(void) {
     return formats[draw(8)];
 }
 
-/* Short coefficients give ties, which a change of their last bit just misses. */
+/* Short coefficients give ties, which a changed last bit just misses. */
 static void draw_formula(struct formula *formula) {
     formula->term_count = (uint8_t)(1 + draw(1 + draw(FORMULA_TERMS_MAX)));
     formula->is_integral = draw(4) == 0;
@@ -134,7 +134,7 @@ static void sorting_is_stable(void **state) {
     }
 }
 
-/* Decodes the page "wrap(delta(constant))", whose sums pass both ends of int64. */
+/* Decodes "wrap(delta(constant))", whose sums pass both ends of int64. */
 static void wrapping_matches_division(void **state) {
     const struct qres_column column = {.type = QRES_TYPE_I64};
     const struct qres_transform_context context = {.page_work = page_work,
