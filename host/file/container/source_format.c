@@ -10,6 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cell_text.h"
 #include "format_table.h"
 #include "qres/bits.h"
 #include "rewrite.h"
@@ -161,40 +162,28 @@ const char *column_name(const struct qres_schema *schema, uint32_t column,
     return out;
 }
 
-/* Without the spaces around it. */
-static const char *trim(const char *name, size_t *size) {
-    while (*size != 0 && *name == ' ') {
-        name++;
-        (*size)--;
-    }
-    while (*size != 0 && name[*size - 1] == ' ') {
-        (*size)--;
-    }
-    return name;
-}
-
 uint32_t column_find(const struct qres_schema *schema, uint32_t count,
                      const char *name, size_t size) {
-    char own[COLUMN_NAME_SIZE];
+    const struct qres_cell wanted = qres_cell_trim(
+        (struct qres_cell){(const uint8_t *)name, size}, " ", " ");
+    char text[COLUMN_NAME_SIZE];
     uint32_t number = 0;
 
-    name = trim(name, &size);
     for (uint32_t i = 0; i < count; i++) {
-        size_t own_size = strlen(column_name(schema, i, own));
-        /* Files of before may have names with spaces. */
-        const char *bare = trim(own, &own_size);
+        struct qres_cell own = qres_cell_of(column_name(schema, i, text));
 
-        if (own_size == size && memcmp(bare, name, size) == 0) {
+        /* Older files may have names with spaces. */
+        if (qres_cell_same(qres_cell_trim(own, " ", " "), wanted)) {
             return i;
         }
     }
-    for (size_t i = 0; i < size; i++) {
-        if (name[i] < '0' || name[i] > '9' || i > 4) {
+    for (size_t i = 0; i < wanted.size; i++) {
+        if (!is_ascii_digit(wanted.text[i]) || i > 4) {
             return UINT32_MAX;
         }
-        number = number * 10 + (uint32_t)(name[i] - '0');
+        number = number * 10 + (uint32_t)(wanted.text[i] - '0');
     }
-    return size != 0 && number < count ? number : UINT32_MAX;
+    return wanted.size != 0 && number < count ? number : UINT32_MAX;
 }
 
 char *name_with_suffix(const char *path, const char *old_suffix,

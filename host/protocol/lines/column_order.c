@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "column_union.h"
 #include "csv_output.h"
 #include "line_parsers.h"
 
@@ -80,17 +81,18 @@ static int arrange_by_input(struct lines *lines, size_t time) {
 
 /* Numbers the names like the positions; false if one occurs twice. */
 static bool index_names(const struct lines *lines, size_t time,
-                        struct name_table *names) {
+                        struct column_union *names) {
     for (size_t i = 0; i < lines->order.cells.count; i++) {
         struct qres_cell name = i == 0 && !lines->leads_with_time
                                     ? qres_cell_of("\n")
                                     : stored_name(lines, i, time);
 
-        if (name_table_add(names, name) != i) {
+        if (column_union_add(names, name) != QRES_OK) {
             return false;
         }
     }
-    return true;
+    column_union_next_table(names);
+    return names->names.count == names->count;
 }
 
 /*
@@ -100,8 +102,7 @@ static bool index_names(const struct lines *lines, size_t time,
 static bool arrange_as_stored(struct lines *lines, size_t time) {
     struct column_order *order = &lines->order;
     struct qres_cell stored = qres_buffer_view(&lines->stored);
-    struct name_table names = {0};
-    struct name_table seen = {0};
+    struct column_union names = {0};
     struct qres_cell name;
     size_t missing =
         order->cells.count - 1 - (time != 0 && !lines->leads_with_time);
@@ -113,18 +114,16 @@ static bool arrange_as_stored(struct lines *lines, size_t time) {
         add_column(order, time, name) == QRES_OK;
 
     while (fits && qres_row_next_cell(&stored, ',', &name)) {
-        uint32_t position = name_table_find(&names, name);
-        uint32_t count = seen.count;
+        uint32_t position = column_union_take(&names, name, NAMES_EXACT);
 
         fits =
-            position != NAME_NONE && name_table_add(&seen, name) == count &&
+            position != COLUMN_NONE &&
             (position != time ||
              (time != 0 && (lines->is_part || !lines_is_time_column(name)))) &&
             add_column(order, position, name) == QRES_OK;
         missing -= position != time;
     }
-    name_table_free(&names);
-    name_table_free(&seen);
+    column_union_free(&names);
     return fits && missing == 0;
 }
 
