@@ -187,8 +187,9 @@ static int find_delimiter(struct csv_input *in) {
 
 static int csv_read(struct qres_cell input, uint32_t column_count,
                     struct format_rows *rows, struct fault *fault) {
-    struct csv_input in = {
-        .text = input, .cut.whole = true, .room = column_count};
+    struct csv_input in = {.text = qres_line_unmarked(input),
+                           .cut.whole = true,
+                           .room = column_count};
     struct qres_field *strings = calloc(column_count, sizeof *strings);
     int result = QRES_E_MEMORY;
 
@@ -198,9 +199,6 @@ static int csv_read(struct qres_cell input, uint32_t column_count,
             strings[i].kind = QRES_TEXT;
         }
         result = batch_columns_reset(&rows->columns, strings, column_count);
-    }
-    if (input.size >= 3 && memcmp(input.text, "\xef\xbb\xbf", 3) == 0) {
-        in.text = (struct qres_cell){input.text + 3, input.size - 3};
     }
     if (result == QRES_OK && column_count > 1 && in.text.size != 0) {
         result = find_delimiter(&in);

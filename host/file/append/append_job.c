@@ -71,26 +71,21 @@ int append_lock(int *lock, const char *path, struct fault *fault) {
 static int read_schema(struct append_job *job, uint64_t offset,
                        struct fault *fault) {
     struct file_chunk chunk;
-    int result;
 
-    if (offset == 0) {
+    if (offset != 0) {
+        file_reader_seek(&job->reader, offset);
+        RETURN_IF_ERROR(file_reader_next(&job->reader, &chunk, fault));
+        if (job->reader.lacks_prior) {
+            return file_reader_refuse(&job->reader, fault);
+        }
+    }
+    if (offset == 0 || !job->reader.has_schema) {
         return fault_at(
-            fault, QRES_E_DATA, job->index.end,
+            fault, QRES_E_DATA, offset != 0 ? offset : job->index.end,
             "cannot append: the file has no intact SCHEMA chunk (column "
             "definitions); create a new file with `qres compress`");
     }
-    file_reader_seek(&job->reader, offset);
-    result = file_reader_next(&job->reader, &chunk, fault);
-    if (result == QRES_OK && job->reader.lacks_prior) {
-        result = file_reader_refuse(&job->reader, fault);
-    }
-    if (result == QRES_OK && !job->reader.has_schema) {
-        result = fault_at(
-            fault, QRES_E_DATA, offset,
-            "cannot append: the file has no intact SCHEMA chunk (column "
-            "definitions); create a new file with `qres compress`");
-    }
-    return result;
+    return source_format_read(&job->reader.schema, &job->tail.source, fault);
 }
 
 static uint8_t level_of_page(const struct file_page *page) {
@@ -141,10 +136,6 @@ static int look_at_end(struct append_job *job, struct input *file,
     if (result == QRES_OK) {
         result = read_schema(job, last, fault);
     }
-    if (result == QRES_OK) {
-        result =
-            source_format_read(&job->reader.schema, &job->tail.source, fault);
-    }
     if (result == QRES_OK && job->tail.source.kind == SOURCE_CSV &&
         job->index.places.count != 0) {
         result = table_head_last(
@@ -159,11 +150,7 @@ static int look_at_end(struct append_job *job, struct input *file,
         job->index.places.count != 0) {
         result = find_last_level(job, fault);
     }
-    if (result == QRES_OK) {
-        result = read_schema(job, job->index.schema_offset, fault);
-    }
-    return result == QRES_OK ? source_format_read(&job->reader.schema,
-                                                  &job->tail.source, fault)
+    return result == QRES_OK ? read_schema(job, job->index.schema_offset, fault)
                              : result;
 }
 

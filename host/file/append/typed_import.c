@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cell_text.h"
 #include "format_table.h"
 #include "native_only.h"
 #include "typed_append.h"
@@ -52,14 +53,12 @@ static struct qres_cell skip_preamble(const struct qres_buffer *text,
     uint32_t lines = choice->header != 0 && choice->header != QRES_HEADER_NONE
                          ? choice->header - 1
                          : choice->skip;
+    size_t at = 0;
 
-    for (; lines != 0 && rest.size != 0; lines--) {
-        const uint8_t *end = memchr(rest.text, '\n', rest.size);
-        size_t size = end != NULL ? (size_t)(end + 1 - rest.text) : rest.size;
-
-        rest = (struct qres_cell){rest.text + size, rest.size - size};
+    for (; lines != 0 && at < rest.size; lines--) {
+        (void)qres_text_next_line(rest, &at);
     }
-    return rest;
+    return qres_cell_after(rest, at);
 }
 
 static bool is_cell_named(struct qres_cell cell, const char *name) {

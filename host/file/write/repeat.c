@@ -5,23 +5,7 @@
  */
 #include "repeat.h"
 
-#include <string.h>
-
-/* The text up to its first line ending, which is taken off. */
-static struct qres_cell take_line(struct qres_cell *text) {
-    const uint8_t *end = memchr(text->text, '\n', text->size);
-    struct qres_cell line = *text;
-
-    if (end != NULL) {
-        line.size = (size_t)(end - text->text);
-        text->size -= line.size + 1;
-        text->text = end + 1;
-    } else {
-        text->size = 0;
-    }
-    line.size -= line.size != 0 && line.text[line.size - 1] == '\r';
-    return line;
-}
+#include "cell_text.h"
 
 struct qres_cell repeat_last(const struct qres_buffer *text) {
     struct qres_cell rest = {text->data, text->size};
@@ -29,8 +13,8 @@ struct qres_cell repeat_last(const struct qres_buffer *text) {
     struct qres_cell before = none;
     struct qres_cell last = none;
 
-    while (rest.size != 0) {
-        struct qres_cell line = take_line(&rest);
+    for (size_t at = 0; at < rest.size;) {
+        struct qres_cell line = qres_text_next_line(rest, &at);
 
         if (line.size != 0) {
             before = last;
@@ -63,12 +47,13 @@ uint32_t repeat_find(const struct qres_table_group *group,
                      struct qres_cell row) {
     struct qres_cell rest = {group->text, group->text_size};
     uint32_t found = 0;
+    size_t at = 0;
 
     if (row.text == NULL || !tells_time(group)) {
         return 0;
     }
-    for (uint32_t i = 1; rest.size != 0; i++) {
-        found = qres_cell_same(take_line(&rest), row) ? i : found;
+    for (uint32_t i = 1; at < rest.size; i++) {
+        found = qres_cell_same(qres_text_next_line(rest, &at), row) ? i : found;
     }
     return found < group->rows ? found : group->rows;
 }

@@ -118,9 +118,7 @@ bool csv_output_has_decimal_commas(struct qres_cell row, uint8_t separator) {
     while (!is_found && may_be && qres_row_next_cell(&row, separator, &cell)) {
         size_t comma;
 
-        while (cell.size != 0 && cell.text[cell.size - 1] == ' ') {
-            cell.size--;
-        }
+        cell = qres_cell_trim(cell, "", " ");
         comma = qres_cell_decimal_comma(cell);
         is_found = comma != 0 && cell.size - comma != 4;
     }

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cell_quotes.h"
 #include "cell_text.h"
 #include "json_leaves.h"
 #include "row_reader.h"
@@ -212,17 +213,11 @@ int message_members_from_json(struct message_parser *parser,
 /* ---- CSV ---------------------------------------------------------------- */
 
 struct qres_cell message_unquote(struct qres_cell cell, uint8_t *out) {
-    size_t size = 0;
-
-    if (!qres_row_is_quoted(cell)) {
-        memmove(out, cell.text, cell.size);
-        return (struct qres_cell){out, cell.size};
+    if (qres_row_is_quoted(cell)) {
+        return cell_unquote(cell, out);
     }
-    for (size_t i = 1; i + 1 < cell.size; i++) {
-        i += cell.text[i] == '"';
-        out[size++] = cell.text[i];
-    }
-    return (struct qres_cell){out, size};
+    memmove(out, cell.text, cell.size);
+    return (struct qres_cell){out, cell.size};
 }
 
 int message_members_from_csv(struct message_parser *parser,

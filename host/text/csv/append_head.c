@@ -169,34 +169,16 @@ static uint32_t count_columns(const struct qres_dialect *dialect,
     return good * 2 >= rows ? dialect->columns : other;
 }
 
-static void compare_names(const struct qres_dialect *dialect,
-                          const struct qres_dialect *own, struct qres_cell text,
-                          struct qres_append_head *follow) {
-    uint32_t most =
-        own->columns > dialect->columns ? own->columns : dialect->columns;
-
-    for (uint32_t i = 0; i < most; i++) {
-        struct qres_cell a = qres_dialect_column(dialect, i);
-        struct qres_cell b = qres_dialect_column(own, i);
-
-        if (!qres_cell_same(a, b)) {
-            follow->other = i;
-            follow->name = b;
-            if (b.size != 0) {
-                follow->name.text = text.text + (b.text - own->head.data);
-            }
-            return;
+/* The first column whose names differ, or UINT32_MAX. */
+static uint32_t find_other_name(const struct qres_dialect *dialect,
+                                const struct qres_dialect *own) {
+    for (uint32_t i = 0; i < own->columns || i < dialect->columns; i++) {
+        if (!qres_cell_same(qres_dialect_column(dialect, i),
+                            qres_dialect_column(own, i))) {
+            return i;
         }
     }
-}
-
-static bool has_names(const struct qres_dialect *dialect,
-                      const struct qres_dialect *own) {
-    struct qres_append_head follow = {.other = UINT32_MAX};
-    struct qres_cell none = {own->head.data, own->head.size};
-
-    compare_names(dialect, own, none, &follow);
-    return follow.other == UINT32_MAX;
+    return UINT32_MAX;
 }
 
 /* A line that is cut like a row and is not of the table's head. */
@@ -228,7 +210,8 @@ static int find_same_names(const struct qres_dialect *dialect,
         found.columns = dialect->columns;
         found.separator = dialect->separator;
         result = qres_dialect_take(&found, &header, text.text);
-        if (result == QRES_OK && has_names(dialect, &found)) {
+        if (result == QRES_OK &&
+            find_other_name(dialect, &found) == UINT32_MAX) {
             qres_dialect_free(own);
             *own = found;
             break;
@@ -307,7 +290,7 @@ static bool is_recognised(const struct qres_dialect *dialect,
                           const struct qres_dialect *own) {
     if (own->header && dialect->header) {
         return qres_dialect_lines(own) > 1 &&
-               (own->is_located || has_names(dialect, own));
+               (own->is_located || find_other_name(dialect, own) == UINT32_MAX);
     }
     return has_own_preamble(dialect, own);
 }
@@ -372,7 +355,11 @@ int qres_dialect_append(const struct qres_dialect *dialect,
             size_t at = own.header_from;
             size_t below = dialect->header_from;
 
-            compare_names(dialect, &own, text, follow);
+            follow->other = find_other_name(dialect, &own);
+            follow->name = qres_dialect_column(&own, follow->other);
+            if (follow->name.size != 0) { /* `own` is about to be freed */
+                follow->name.text = text.text + (follow->name.text - head.text);
+            }
             (void)qres_text_next_line(head, &at);
             (void)qres_text_next_line(head_of(dialect, 0), &below);
             if (below != dialect->head.size) {
