@@ -112,6 +112,8 @@ struct merge_request {
     size_t path_count;
     struct qres_options options;
     _Bool adds_columns_only;
+    _Bool retypes_only;
+    const char *note;
     const struct qres_field *fields;
     const struct qres_logical *types;
     uint64_t field_count;
@@ -121,13 +123,6 @@ int merge_open(struct merge_job **, const struct merge_request *, struct qres_er
 const char *merge_copy_path(const struct merge_job *);
 int merge_commit(struct merge_job *, struct qres_error *);
 void merge_close(struct merge_job *);
-struct files_retype;
-int files_retype_open(struct files_retype **, const char *path,
-                      const struct qres_plan *, const struct qres_logical *,
-                      struct qres_error *);
-const char *files_retype_path(const struct files_retype *);
-int files_retype_commit(struct files_retype *, struct qres_error *);
-void files_retype_close(struct files_retype *);
 _Bool files_is_typed(const struct qres_file *file);
 struct files_numbers {
     uint8_t unit;
@@ -215,7 +210,6 @@ CODE = """
 #include "files_arrow.h"
 #include "files_dates.h"
 #include "files_door.h"
-#include "files_retype.h"
 #include "merge_job.h"
 #include "qres-scan.h"
 #include "qres-sensors.h"

@@ -348,6 +348,10 @@ static int write_merge_result(struct merge_job *merge) {
         RETURN_IF_ERROR(examine_merge_input(merge, i));
     }
     RETURN_IF_ERROR(open_merge_target(merge));
+    if (merge->request.retypes_only) {
+        RETURN_IF_ERROR(merge_retype(merge));
+        return output_reread(&merge->out, &flushed, &merge->fault);
+    }
     RETURN_IF_ERROR(merge_open_input(merge, 0, &merge->first));
     RETURN_IF_ERROR(keep_new_fields(merge));
     if (merge->request.adds_columns_only && merge->request.path_count == 1 &&

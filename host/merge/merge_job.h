@@ -25,6 +25,12 @@ struct merge_request {
     const struct qres_field *fields;
     const struct qres_logical *types;
     uint64_t field_count;
+    /*
+     * The fields are new types for columns of the only input, a typed table.
+     * QRES_E_RANGE if one of these columns has a value.
+     */
+    bool retypes_only;
+    const char *note; /* with retypes_only; NULL keeps that of the file */
     /* NULL: output_open. */
     int (*open_output)(struct output *output, const char *path, bool force,
                        struct fault *fault);

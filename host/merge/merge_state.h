@@ -146,5 +146,7 @@ int merge_check_row_count(struct merge_job *merge, uint64_t written,
 /* Both write merge->out, unless merge_has_result turns out to be false. */
 int merge_text_tables(struct merge_job *merge);
 int merge_typed_tables(struct merge_job *merge);
+/* merge_retype.c: writes merge->out for request.retypes_only. */
+int merge_retype(struct merge_job *merge);
 
 #endif

@@ -1,7 +1,7 @@
 """retyping.py: appends that add a column, or give one without values a new type.
 
 The format allows a column only to widen, so the library rewrites the file
-(host/merge/merge_job.h and host/library/files_retype.h).
+(host/merge/merge_job.h).
 """
 
 import contextlib
@@ -41,45 +41,28 @@ def describe_types(file: File, columns: dict[int, Column]) -> NewTypes:
 
 
 @contextlib.contextmanager
-def committing(path: PathLike, calls: Calls, handle: Any, copy_path: Any,
-               commit: Any) -> Iterator[str]:
-    """Yields a copy of the file, which replaces it unless the block raises."""
-    copy = os.fsdecode(ffi.string(copy_path))
-    try:
-        yield copy
-        calls.run(commit, handle)
-    except QresError as error:
-        error.args = (str(error).replace(copy, os.fspath(path)),)
-        raise
-    finally:
-        ffi.release(handle)
+def changed_copy(path: PathLike, calls: Calls, plan: Any, columns: list[Column],
+                 **change: Any) -> Iterator[PathLike]:
+    """Yields the file to append to, which replaces `path` unless the block raises.
 
-
-def retyped_copy(path: PathLike, calls: Calls, plan: Any,
-                 types: NewTypes) -> contextlib.AbstractContextManager[PathLike]:
-    """The file to append to, in which the fields of `plan` have their new types."""
-    if not types.columns:
-        return contextlib.nullcontext(path)
-    lent, place = Lent(), ffi.new("struct files_retype **")
-    plan.note = calls.text(types.note)
-    handle = calls.create(place, lib.files_retype_close, lib.files_retype_open, place,
-                          calls.text(path), plan, lent.types(types.columns))
-    return committing(path, calls, handle, lib.files_retype_path(handle),
-                      lib.files_retype_commit)
-
-
-def extended_copy(path: PathLike, calls: Calls, plan: Any, columns: list[Column],
-                  options: Any) -> contextlib.AbstractContextManager[PathLike]:
-    """The file to append to, which has a column for every field of `plan`."""
+    `plan` has the fields of the columns, and `change` members of struct merge_request.
+    """
+    if not columns:
+        yield path
+        return
     lent, place = Lent(), ffi.new("struct merge_job **")
     paths = ffi.new("char *[]", [calls.text(path)])
-    calls.keep += [paths, lent]
     request = ffi.new("struct merge_request *", {
-        "paths": paths, "path_count": 1, "options": options[0],
-        "adds_columns_only": True, "fields": plan.fields,
-        "types": lent.types(columns), "field_count": len(columns)})
-    handle = calls.create(place, lib.merge_close, lib.merge_open, place, request)
-    if copy_path := lib.merge_copy_path(handle):
-        return committing(path, calls, handle, copy_path, lib.merge_commit)
-    ffi.release(handle)
-    return contextlib.nullcontext(path)
+        "paths": paths, "path_count": 1, "fields": plan.fields,
+        "types": lent.types(columns), "field_count": len(columns), **change})
+    with calls.create(place, lib.merge_close, lib.merge_open, place, request) as handle:
+        if copy_path := lib.merge_copy_path(handle):
+            copy = os.fsdecode(ffi.string(copy_path))
+            try:
+                yield copy
+                calls.run(lib.merge_commit, handle)
+            except QresError as error:
+                error.args = (str(error).replace(copy, os.fspath(path)),)
+                raise
+            return
+    yield path

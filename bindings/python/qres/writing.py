@@ -1,6 +1,5 @@
 """writing.py: frames into .qres files."""
 
-import contextlib
 import os
 import tempfile
 from typing import Any, Optional
@@ -20,7 +19,7 @@ from .lazy_frames import as_stream
 from .listing import PathLike, is_absent
 from .names import listed_names
 from .notes import Note
-from .retyping import NewTypes, describe_types, extended_copy, retyped_copy
+from .retyping import NewTypes, changed_copy, describe_types
 from .table_files import File
 from .tables import Rows, Table
 from .targets import StorageOptions, Target, local_output
@@ -134,9 +133,13 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     if mode != lib.QRES_APPEND:
         plan.plan.note = calls.text(note.pack())
     options, changes = calls.options(threads=threads), Plan(calls, types.columns)
-    with (extended_copy(path, calls, plan.plan, columns, options) if types.adds_columns
-          else contextlib.nullcontext(path)) as extended, retyped_copy(
-              extended, calls, changes.plan, types) as target:
+    with changed_copy(
+        path, calls, plan.plan, columns if types.adds_columns else [],
+        adds_columns_only=True, options=options[0],
+    ) as extended, changed_copy(
+        extended, calls, changes.plan, types.columns,
+        retypes_only=True, note=calls.text(types.note),
+    ) as target:
         push(target, calls, plan, columns, rows.pop(), options)
 
 
