@@ -46,7 +46,9 @@ def to_arrow(selection: Selection) -> Any:
         if field.categories is not None and not pyarrow.types.is_dictionary(
                 column.type):
             declared, column = None, encode(pyarrow, column, field, field.categories)
-        fields.append(declared or pyarrow.field(written_name(field), column.type))
+        # The C interface ends a name at a NUL character.
+        fields.append((declared or pyarrow.field(name, column.type)).with_name(
+            written_name(field)))
         columns.append(column)
     metadata = None if table is None else table.schema.metadata
     return pyarrow.Table.from_arrays(columns, schema=pyarrow.schema(fields, metadata))
