@@ -145,6 +145,7 @@ static int detect_own_dialect(const struct qres_union *table,
     if (result == QRES_OK && !is_chosen) {
         result = find_missed_header(table, qres_buffer_view(text), own, &trial);
     }
+    rows->detected_head_size = own->head.size;
     if (result == QRES_OK && !is_chosen && table->layouts.count != 0) {
         qres_dialect_keep_rows(&table->layouts.items[table->titled].dialect,
                                own);
@@ -190,15 +191,27 @@ static struct qres_cell first_row_of(const struct union_rows *rows,
                                &(size_t){dialect->head.size});
 }
 
-/* After tables without names, words above words may as well be a row. */
-static void confirm_first_names(const struct union_rows *rows,
-                                struct qres_dialect *own) {
-    struct qres_cell row = first_row_of(rows, own);
+static bool line_has_digit(struct qres_cell text, size_t at) {
+    struct qres_cell row = qres_text_next_line(text, &at);
 
     for (size_t i = 0; i < row.size; i++) {
         if (is_ascii_digit(row.text[i])) {
-            return;
+            return true;
         }
+    }
+    return false;
+}
+
+/* After tables without names, words above words may as well be a row. */
+static void confirm_first_names(struct union_rows *rows,
+                                struct qres_dialect *own) {
+    struct qres_cell text = qres_buffer_view(&rows->reader.text);
+
+    if (line_has_digit(text, own->head.size)) {
+        return;
+    }
+    if (line_has_digit(text, rows->detected_head_size)) {
+        rows->part.kept_head_end = (uint32_t)rows->detected_head_size;
     }
     own->head.size = own->header_from;
     own->names.count = 0;

@@ -53,12 +53,14 @@ struct qres_union {
 struct qres_union_part {
     uint64_t rows;
     uint32_t layout;
-    uint32_t head_size; /* bytes before its first row */
-    bool is_empty;      /* it has no columns, and brings nothing */
-    bool is_clean;      /* its rows may stay as they are spelled */
-    bool is_titled;     /* other lines above its header than the union has */
-    bool is_truncated;  /* its last line is incomplete, and is dropped */
+    uint32_t head_size;     /* bytes before its first row */
+    uint32_t kept_head_end; /* of header lines that stay as rows; or 0 */
+    bool is_empty;          /* it has no columns, and brings nothing */
+    bool is_clean;          /* its rows may stay as they are spelled */
+    bool is_titled;    /* other lines above its header than the union has */
+    bool is_truncated; /* its last line is incomplete, and is dropped */
     bool has_only_rows;
+    bool drops_notes; /* other text around a repeated header row */
     bool has_known_names;
     uint8_t start_size;
     uint8_t start[QRES_UNION_START_MAX]; /* of its first row */

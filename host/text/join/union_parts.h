@@ -26,9 +26,13 @@ struct union_rows {
     struct qres_layout_guard guard;
     struct qres_union_feed *feed; /* NULL while the table is checked */
     ARRAY(struct unit_tally) tallies;
-    bool is_wider;  /* a row has more cells than the dialect */
-    bool has_point; /* 1.5 */
-    bool has_comma; /* 1,5 */
+    size_t detected_head_size;    /* before lines of it were left to the rows */
+    struct qres_buffer kept_head; /* the text up to part.kept_head_end */
+    size_t repeated_size;         /* bytes of it that the latest lines repeat */
+    bool is_wider;                /* a row has more cells than the dialect */
+    bool has_full_row;            /* one has at least as many */
+    bool has_point;               /* 1.5 */
+    bool has_comma;               /* 1,5 */
 };
 
 /* Reads all rows after part.head_size, and completes the part. */

@@ -187,6 +187,39 @@ static bool has_only_names(const struct union_rows *rows,
     return has_word && (*is_same || line->row.cells > 1);
 }
 
+/* A line of a later header that is not names, units or part of the first. */
+static bool is_new_note(const struct union_rows *rows) {
+    const struct qres_layout_tracker *tracker = &rows->guard.tracker;
+    struct qres_cell text = rows->guard.tracked;
+
+    return !qres_layout_is_filler(&rows->dialect, text) &&
+           !qres_cell_same(text, qres_buffer_view(&tracker->names)) &&
+           !(tracker->columns.has_units &&
+             qres_cell_same(text, qres_buffer_view(&tracker->units)));
+}
+
+/* A header that had to stay among the rows stays only once. */
+static bool repeats_kept_head(struct union_rows *rows,
+                              const struct qres_split_line *line) {
+    struct qres_cell head = qres_buffer_view(&rows->kept_head);
+    struct qres_cell text;
+    size_t at = rows->repeated_size;
+
+    if (head.size == 0 || line->row.cells == 0 ||
+        rows->guard.offset < rows->part.kept_head_end) {
+        return false;
+    }
+    text =
+        qres_text_next_line(line->text, &(size_t){line->spans.items[0].from});
+    if (at >= head.size ||
+        !qres_cell_same(text, qres_text_next_line(head, &at))) {
+        at = 0;
+        at = qres_cell_same(text, qres_text_next_line(head, &at)) ? at : 0;
+    }
+    rows->repeated_size = at;
+    return at != 0;
+}
+
 static int visit_joined_line(void *context, enum qres_tracked_kind kind,
                              const struct qres_split_line *line) {
     struct union_rows *rows = context;
@@ -198,8 +231,12 @@ static int visit_joined_line(void *context, enum qres_tracked_kind kind,
     bool is_same = false;
 
     rows->guard.tracker.expects_units = false;
-    part->is_truncated = dialect->header && rows->guard.is_truncated;
+    /* Only earlier rows can show that a short last one is incomplete. */
+    part->is_truncated = dialect->header && rows->guard.is_truncated &&
+                         (rows->has_full_row || rows->guard.next > 2);
+    part->drops_notes |= kind == QRES_TRACKED_HEAD && is_new_note(rows);
     if (kind == QRES_TRACKED_HEAD || part->is_truncated ||
+        repeats_kept_head(rows, line) ||
         (kind == QRES_TRACKED_BLANK && width > 1)) {
         part->is_clean = false;
         return QRES_OK;
@@ -226,6 +263,7 @@ static int visit_joined_line(void *context, enum qres_tracked_kind kind,
                                   "; split the file there",
                                   part->rows);
     }
+    rows->has_full_row |= line->row.cells >= dialect->columns;
     rows->is_wider |= line->filled > dialect->columns;
     part->is_clean &=
         line->row.cells == dialect->columns &&
@@ -237,6 +275,9 @@ static int visit_joined_line(void *context, enum qres_tracked_kind kind,
 static int begin_union_rows(struct union_rows *rows,
                             const struct qres_dialect *dialect,
                             bool tracks_headers) {
+    size_t from = rows->part.head_size;
+    size_t end = rows->part.kept_head_end;
+
     rows->dialect = *dialect;
     RETURN_IF_ERROR(qres_layout_guard_open(&rows->guard, &rows->dialect));
     rows->dialect.header = tracks_headers;
@@ -245,7 +286,12 @@ static int begin_union_rows(struct union_rows *rows,
     rows->guard.visit = visit_joined_line;
     rows->guard.context = rows;
     rows->guard.offset = rows->part.head_size;
-    return qres_layout_rows_begin(&rows->reader, rows->part.head_size);
+    RETURN_IF_ERROR(qres_layout_rows_begin(&rows->reader, from));
+    return end > from && end <= from + QRES_TABLE_HEAD_MAX &&
+                   end <= rows->reader.text.size
+               ? qres_buffer_put(&rows->kept_head,
+                                 rows->reader.text.data + from, end - from)
+               : QRES_OK;
 }
 
 static int visit_next_rows(struct union_rows *rows) {
@@ -270,6 +316,7 @@ void union_rows_free(struct union_rows *rows) {
     qres_row_reader_free(&rows->reader);
     qres_layout_guard_close(&rows->guard);
     ARRAY_FREE(&rows->tallies);
+    qres_buffer_free(&rows->kept_head);
 }
 
 /* ---- the feed ------------------------------------------------------------ */

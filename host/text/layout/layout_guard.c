@@ -92,6 +92,7 @@ static int take_line(void *context, enum qres_tracked_kind kind,
         mark_malformed(guard, (uint32_t)(row - guard->group_start));
     }
     if (guard->visit != NULL) {
+        guard->tracked = text;
         RETURN_IF_ERROR(guard->visit(guard->context, kind, &tracker->line));
     }
     guard->offset += text.size;

@@ -27,6 +27,7 @@ struct qres_layout_guard {
                  const struct qres_split_line *line);
     void *context;
     uint64_t offset; /* of that line; the caller sets that of the first */
+    struct qres_cell tracked; /* the line that the tracker reported last */
 
     struct qres_row_reader *group;
     uint64_t group_start; /* rows in earlier groups */
