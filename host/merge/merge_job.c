@@ -312,7 +312,7 @@ static int open_merge_target(struct merge_job *merge) {
                              "only a .qres file can be rewritten in place; "
                              "specify another output file");
         }
-        merge->is_in_place = true;
+        merge->is_in_place = merge->inputs[i].is_target = true;
     }
     RETURN_IF_ERROR(lock_merge_target(merge));
     RETURN_IF_ERROR(

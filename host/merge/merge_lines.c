@@ -9,6 +9,7 @@
 #include "json_rows.h"
 #include "layout_tracker.h"
 #include "merge_state.h"
+#include "text_line.h"
 
 /* ---- stored lines ------------------------------------------------------- */
 
@@ -91,6 +92,7 @@ struct text_spool {
     struct rewritten syntax;
     struct qres_buffer utf8;
     struct merge_bypass *bypass;
+    bool seeks_wrapper;
 };
 
 static int spool_exported(void *context, const void *bytes, size_t size) {
@@ -153,6 +155,13 @@ static int restore_syntax(struct text_spool *spool, struct qres_cell text,
 static int spool_restored(struct text_spool *spool, struct qres_cell text,
                           bool is_end) {
     RETURN_IF_ERROR(restore_syntax(spool, text, is_end));
+    if (spool->seeks_wrapper && spool->utf8.size != 0) {
+        struct qres_cell start = qres_cell_trim(
+            qres_line_unmarked(qres_buffer_view(&spool->utf8)), " \t\r\n", "");
+
+        spool->seeks_wrapper = start.size == 0;
+        spool->bypass->has_wrapper = start.size != 0 && start.text[0] == '{';
+    }
     return spool->utf8.size == 0
                ? QRES_OK
                : spool_exported(spool, spool->utf8.data, spool->utf8.size);
@@ -197,6 +206,8 @@ static int spool_text_table(struct text_spool *spool,
     RETURN_IF_ERROR(
         rewritten_open(&spool->syntax, &file->printer.source, fault));
     spool->syntax.how.swaps = false;
+    spool->seeks_wrapper =
+        spool->bypass != NULL && source_is_json_array(&file->printer.source);
     groups->encoding.converter.keeps_invalid = true;
     if (head->size != 0) {
         RETURN_IF_ERROR(spool_restored(

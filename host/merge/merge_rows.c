@@ -12,6 +12,10 @@
 #include "qres/hash.h"
 
 #define MERGE_PROGRESS_ROWS 65536
+/* March 1973: beyond 20250601 as seconds, and today's seconds as ms. */
+#define MERGE_EARLY_NS INT64_C(100000000000000000)
+/* A replacement without a range may always delete so many rows. */
+#define MERGE_FEW_ROWS 100
 
 struct row_selector {
     struct merge_job *merge;
@@ -25,6 +29,8 @@ struct row_selector {
     struct queued_row last;
     uint64_t timeless_rows;
     uint64_t outside_rows; /* new, but not in the range that they replace */
+    uint64_t new_rows;     /* of further inputs, with a timestamp */
+    bool deletes_recent;   /* a row after MERGE_EARLY_NS */
 };
 
 /* ---- time ranges -------------------------------------------------------- */
@@ -203,9 +209,11 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
 
     if (is_row_deleted(selector, row)) {
         merge->result.deleted_rows++;
+        selector->deletes_recent |= row->moment.clock_ns >= MERGE_EARLY_NS;
         return QRES_OK;
     }
     selector->number++;
+    selector->new_rows += row->input != 0 && has_sort_key(row);
     if (duplicate != NULL && duplicate->time_ns == number) {
         merge->result.duplicate_rows++;
         return row_queue_pop(&selector->duplicates, &merge->fault);
@@ -221,6 +229,47 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
     }
     merge->result.row_count++;
     return row_queue_add(&merge->rows, queued, row->bytes.text, &merge->fault);
+}
+
+/* As a Unix time, a year or a number in a larger unit precedes all rows. */
+static int check_numeric_start(const struct row_selector *selector,
+                               const char *format) {
+    const char *start = selector->plan->start;
+
+    if (start == NULL || start[strspn(start, "0123456789.")] != '\0' ||
+        (qres_moment_parts(format) & QRES_MOMENT_EPOCH) == 0 ||
+        !selector->deletes_recent || selector->start.clock_ns == 0 ||
+        selector->start.clock_ns >= MERGE_EARLY_NS) {
+        return QRES_OK;
+    }
+    return fault_set(&selector->merge->fault, QRES_E_ARG,
+                     "%.40s is before 1974 as a Unix time in the format %s; "
+                     "specify a date such as 2025-06-01",
+                     start, format);
+}
+
+/* One row from a clock that was reset makes an input span decades. */
+static int check_replacement(const struct row_selector *selector) {
+    struct merge_job *merge = selector->merge;
+    uint64_t deleted = merge->result.deleted_rows;
+
+    if (selector->plan->range_action != QRES_RANGE_REPLACE) {
+        return QRES_OK;
+    }
+    if (selector->new_rows == 0) {
+        return fault_set(&merge->fault, QRES_E_DATA,
+                         "no new row has a valid timestamp; check the new "
+                         "files, or delete the range instead of replacing it");
+    }
+    if (selector->has_range || deleted <= MERGE_FEW_ROWS ||
+        deleted <= 2 * selector->new_rows) {
+        return QRES_OK;
+    }
+    return fault_set(&merge->fault, QRES_E_ARG,
+                     "would replace %" PRIu64 " rows by only %" PRIu64
+                     "; check the new rows for a stray timestamp, or specify "
+                     "the time range",
+                     deleted, selector->new_rows);
 }
 
 static int report_selection(const struct row_selector *selector) {
@@ -265,6 +314,11 @@ static int run_selection(struct row_selector *selector,
     }
     RETURN_IF_ERROR(
         source->walk(source->context, 0, queue_result_row, selector));
+    if (merge->result.deleted_rows != 0) {
+        RETURN_IF_ERROR(
+            check_numeric_start(selector, source->times->key.format));
+        RETURN_IF_ERROR(check_replacement(selector));
+    }
     return report_selection(selector);
 }
 

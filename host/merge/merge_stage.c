@@ -136,6 +136,22 @@ static int append_all_inputs(struct merge_stage *stage,
 
 /* ---- joining ------------------------------------------------------------ */
 
+/* Such text, perhaps a calibration, must not vanish from its only copy. */
+static int report_dropped_text(struct merge_job *merge,
+                               const struct merge_input *input,
+                               bool has_wrapper) {
+    const char *what = has_wrapper ? "JSON object around the array"
+                                   : "notes next to repeated header rows";
+
+    return input->is_target
+               ? fault_set(&merge->fault, QRES_E_DATA,
+                           "rewriting in place would lose the %s; merge into "
+                           "another output file",
+                           what)
+               : merge_notice(merge, "dropped the %s of %.200s", what,
+                              input->path);
+}
+
 static int join_input(struct merge_stage *stage, struct merge_job *merge,
                       struct joined *joined, size_t index) {
     struct merge_input *input = &merge->inputs[index];
@@ -147,6 +163,7 @@ static int join_input(struct merge_stage *stage, struct merge_job *merge,
 
     merge->blamed = input->path;
     stage->bypass.input = (uint32_t)index;
+    stage->bypass.has_wrapper = false;
     if (index != 0 && !input->is_stored) {
         result = joined_add(joined, input->path, NULL, &merge->fault);
     } else if ((result = merge_open_input(merge, index, &file)) == QRES_OK) {
@@ -163,6 +180,10 @@ static int join_input(struct merge_stage *stage, struct merge_job *merge,
         return fault_set(&merge->fault, QRES_E_DATA,
                          "the last line ends in mid-row; complete or remove "
                          "it, or compress the file before merging it");
+    }
+    if (part->table.drops_notes || stage->bypass.has_wrapper) {
+        RETURN_IF_ERROR(
+            report_dropped_text(merge, input, stage->bypass.has_wrapper));
     }
     return expected <= input->row_count
                ? QRES_OK

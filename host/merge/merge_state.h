@@ -17,6 +17,7 @@ struct merge_input {
     const char *path;
     struct stat status; /* zeroed if it has only a write-ahead log */
     bool is_stored;     /* a .qres file */
+    bool is_target;
     bool was_opened;
     uint64_t row_count;
     bool has_span; /* it replaces the rows from first_key to last_key */
@@ -112,6 +113,7 @@ struct merge_bypass {
     struct row_queue rows;
     uint64_t next_row; /* well-formed rows so far */
     uint32_t input;
+    bool has_wrapper; /* that input is a JSON array inside an object */
 };
 
 /* The lines above the rows of the text that a known file restores. */

@@ -226,6 +226,51 @@ def errors_change_nothing(root):
             env=os.environ | {"TMPDIR": str(root / "none")})
 
 
+def likely_mistakes_delete_nothing(root):
+    for unit, bound in ((1, "--from 2026"), (1, "--from 20260101"),
+                        (1000, "--from 1750000003")):
+        store(root, "a", HEAD + "".join(f"{(1750000000 + i) * unit},{i}\n"
+                                        for i in range(9)))
+        refused(root, f"merge a.qres --delete {bound}", 2, "Unix time")
+    assert merge(root, "a.qres --delete --from 1750000003000")["rows"] == 3
+    store(root, "a", HEAD + rows(range(200)))
+    store(root, "b", HEAD + "2000-01-01T00:00:00,0\n" + rows(range(190, 200)))
+    refused(root, "merge a.qres b.csv --replace", 2, "200 rows by only 11")
+    assert merge(root, f"a.qres b.csv --replace --from {stamp(9)}")["rows"] == 20
+    for content in (HEAD, "Zeit,v\n" + rows(range(9))):
+        (root / "b.csv").write_text(content)
+        refused(root, f"merge a.qres b.csv --replace --from {stamp(0)}", 4,
+                "no new row")
+
+
+def the_only_copy_keeps_its_notes(root):
+    day = "# gain=1\n" + HEAD + "s,degC\n" + rows(range(30))
+    array = [{"time": stamp(i), "v": i} for i in range(30)]
+    for content in (json.dumps({"site": "mill", "rows": array}),
+                    day + day.replace("gain=1", "gain=2")):
+        store(root, "a", content)
+        refused(root, "merge a.qres --sort", 4, "would lose")
+        assert "dropped the" in merge(root, "a.qres --sort -fo c.qres")["said"]
+    store(root, "b", "time,w\n" + rows(range(30, 35)))
+    refused(root, "append a.qres b.csv --add-columns", 4, "would lose")
+    store(root, "a", day + day)
+    assert merge(root, "a.qres --unique")["rows"] == 30
+
+
+def join_tells_rows_from_headers_in_tiny_files(root):
+    one, two = rows([1]), rows([2])
+    for first, second, expected in (
+            (one, f"{HEAD}---,---\n{two}{HEAD}{two}",
+             f"{one}{HEAD}---,---\n{two}{two}"),
+            (one, f"{HEAD}s,degC\n{two}" * 2, f"{one}{HEAD}s,degC\n{two}{two}"),
+            ("time,v,w\n" + rows([1], "{t},1,2\n"), "time,v,w\n" + two[:-1],
+             f"time,v,w\n{stamp(1)},1,2\n{two[:-1]},\n")):
+        (root / "a.csv").write_bytes(first.encode())
+        (root / "b.csv").write_bytes(second.encode())
+        qres(root, "compress a.csv b.csv --join -fo a.qres")
+        assert text(root) == expected, text(root)
+
+
 def other_writers_are_excluded(root):
     store(root, "a", HEAD + rows(range(9)))
     for name, lock in (("a.qres", fcntl.lockf), ("a.qres-tail", fcntl.flock)):
@@ -263,6 +308,9 @@ CASES = (
     an_empty_table_stays_usable,
     join_accepts_qres_files,
     errors_change_nothing,
+    likely_mistakes_delete_nothing,
+    the_only_copy_keeps_its_notes,
+    join_tells_rows_from_headers_in_tiny_files,
     other_writers_are_excluded,
     faults_leave_the_old_or_the_new_table,
 )
