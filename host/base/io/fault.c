@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "native_only.h"
 #include "qres/file.h"
 
 static int write_down(struct fault *fault, int result, const char *format,
@@ -75,6 +76,16 @@ int fault_system(struct fault *fault, const char *action) {
                                    : QRES_E_IO;
 
     return fault_set(fault, result, "%s: %s", action, strerror(errno));
+}
+
+int fault_path(struct fault *fault, const char *action, const char *path) {
+    if (NATIVE_ONLY(errno == ENOENT && strstr(path, "://") != NULL)) {
+        return fault_set(fault, QRES_E_FOUND,
+                         "%s: URLs are not supported here; use a local copy, "
+                         "or `python -m qres convert`",
+                         action);
+    }
+    return fault_system(fault, action);
 }
 
 bool fault_is_outside(int result) {

@@ -24,7 +24,7 @@ int input_open(struct input *input, const char *path, struct fault *fault) {
     input->name = is_standard ? "standard input" : path;
     input->fd = is_standard ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
     if (input->fd < 0) {
-        return fault_system(fault, "cannot open");
+        return fault_path(fault, "cannot open", path);
     }
     if (fstat(input->fd, &status) != 0) {
         return fault_system(fault, "cannot get the file status");

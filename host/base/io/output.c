@@ -114,8 +114,9 @@ static int open_temporary(struct output *output, struct fault *fault) {
     /* Open to its owner only until it is whole. */
     output->fd = mkstemp(output->temporary);
     if (output->fd < 0) {
-        int result = output_blame(fault, "cannot create");
+        int result = fault_path(fault, "cannot create", output->name);
 
+        fault->is_output = true;
         free(output->temporary);
         output->temporary = NULL;
         return result;
