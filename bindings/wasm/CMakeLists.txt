@@ -53,7 +53,8 @@ function(add_wasm_objects out folder)
     get_filename_component(name ${source} NAME_WE)
     set(object ${CMAKE_CURRENT_BINARY_DIR}/${folder}/${name}.o)
     add_custom_command(OUTPUT ${object}
-      COMMAND ${WASM_CLANG} ${wasm_flags} ${optimise} -MD -MF ${object}.d -c ${source}
+      COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${WASM_CLANG} ${wasm_flags}
+              ${optimise} -MD -MF ${object}.d -c ${source}
               -o ${object}
       DEPENDS ${source} DEPFILE ${object}.d VERBATIM
       COMMENT "wasm32: ${name}.c")
