@@ -54,6 +54,7 @@ CHOICE_LINES = {
     "qres append": "qres compress -f {input} {type} {for} -o a.qres; "
                    "qres append a.qres {input}",
     "qres merge": "qres merge -f day1.csv -o merged.qres",
+    "qres cat": "qres cat day1.csv --filename",
     "qres bench": "qres bench {input}",
     "qres packets": "qres packets encode -f {input} -o out",
     "qres train": "qres train -f {input} -o out",

@@ -196,7 +196,8 @@ class Reader(abc.ABC):
         if isinstance(texts, np.ma.MaskedArray):  # a null such as ERR keeps its text
             cells = texts.data[texts.mask].tolist()
             markers = set(filter(is_null_marker, set(cells)))
-            texts.mask[np.flatnonzero(texts.mask)] = [one in markers for one in cells]
+            mask = np.ma.getmaskarray(texts)  # not a copy
+            mask[np.flatnonzero(mask)] = [one in markers for one in cells]
         return texts
 
     def may_have(self, name: str, test: str) -> bool:
