@@ -63,7 +63,7 @@ int fault_magic(struct fault *fault, const uint8_t *magic,
 bool fault_is_outside(int result);
 /* QRES_E_IO (or _EXISTS, _FOUND, _MEMORY) from errno: "cannot open: ...". */
 int fault_system(struct fault *fault, const char *action);
-/* Likewise, but explains that a missing `path` is a URL if it looks like one. */
+/* Likewise, but says so if a missing `path` looks like a URL. */
 int fault_path(struct fault *fault, const char *action, const char *path);
 
 /*
