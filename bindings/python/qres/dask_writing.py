@@ -35,7 +35,10 @@ def key_directory(name: str, value: Any) -> str:
         value = NULL_KEY
     elif isinstance(value, float) and value.is_integer():  # integers with nulls
         value = int(value)
-    return f"{quote(name, safe='')}={quote(str(value), safe='')}/"
+    text = quote(str(value), safe="")
+    if text == "NULL":  # unless escaped, it is another marker of nulls
+        text = "%4EULL"
+    return f"{quote(name, safe='')}={text}/"
 
 
 @dataclass(frozen=True)

@@ -13,12 +13,12 @@ from .fields import Field
 from .listing import PathLike
 
 
-def check_appended(path: PathLike, first_row: int) -> None:
+def check_appended(path: PathLike, name: str, first_row: int) -> None:
     """Warns if the rows from that one on lack timestamps or overlap earlier ones."""
     found = ffi.new("struct append_warnings *")
     lib.dataset_check_append(os.fsencode(path), ffi.NULL, first_row, found)
     for text in filter(None, map(text_of, (found.timeless, found.overlap))):
-        notify(f"{os.fspath(path)}: {text}")
+        notify(f"{name}: {text}")
 
 
 def check_range(path: str, field: Optional[Field], start: Optional[str],

@@ -20,6 +20,7 @@ from .listing import PathLike, is_absent
 from .names import listed_names
 from .notes import Note
 from .retyping import NewTypes, changed_copy, describe_types
+from .sources import display_name
 from .table_files import File
 from .tables import Rows, Table
 from .targets import StorageOptions, Target, local_output
@@ -311,4 +312,4 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
         else:
             put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress,
                 add_columns)
-            check_appended(local, stored)
+            check_appended(local, display_name(os.fsdecode(path)), stored)

@@ -28,7 +28,7 @@ raises = unittest.TestCase().assertRaisesRegex
 FRAME = weather(140_000).select("time", "temp", "site")
 SMALL = FRAME[:500]
 SITES = pd.DataFrame({"v": np.arange(600) / 4, "year": np.arange(600) // 250 + 2024,
-                      "site": ["a", "b/c d", "Küche=1%", None] * 150})
+                      "site": ["NULL", "b/c d", "Küche=1%", None] * 150})
 
 
 def read(source, **options):

@@ -53,11 +53,11 @@ static bool is_lock_stale(int lock, const char *path) {
 int append_lock(int *lock, const char *path, struct fault *fault) {
     *lock = open(path, O_RDWR | O_CLOEXEC);
     if (*lock < 0) {
-        return errno == ENOENT
+        return errno == ENOENT && strstr(path, "://") == NULL
                    ? fault_set(fault, QRES_E_FOUND,
                                "file does not exist; create it with `qres "
                                "compress` before appending")
-                   : fault_system(fault, "cannot open for writing");
+                   : fault_path(fault, "cannot open for writing", path);
     }
     if ((lock_whole(*lock) != 0 && (errno == EACCES || errno == EAGAIN)) ||
         is_lock_stale(*lock, path)) {
