@@ -433,10 +433,10 @@ static void copy_stable_functions(const char *table, size_t end) {
     } slots[] = {DUCK_STABLE_FUNCTIONS(STABLE_SLOT)};
 
     for (size_t i = 0; i < sizeof slots / sizeof *slots; i++) {
+        size_t offset = slots[i].position * sizeof(duck_step);
+
         if (slots[i].position < end) {
-            memcpy(slots[i].member,
-                   table + slots[i].position * sizeof(duck_step),
-                   sizeof(duck_step));
+            memcpy(slots[i].member, &table[offset], sizeof(duck_step));
         }
     }
 }

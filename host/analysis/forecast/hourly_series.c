@@ -159,12 +159,12 @@ static int add_rows(struct hourly_reader *reader,
 static int add_table(struct hourly_reader *reader, struct number_table *table,
                      struct fault *fault) {
     const char *name = reader->series->column;
-    uint32_t field;
+    uint32_t field = 0;
 
     if (qres_file_info(table->file)->row_count == 0) {
         /* It has no timestamps either, but may be damaged. */
         RETURN_IF_ERROR(number_table_describe(table, TIMES_IGNORED, fault));
-        return number_table_load(table, &(uint32_t){0}, table->field_count != 0,
+        return number_table_load(table, &field, table->field_count != 0,
                                  QRES_AS_F64, fault);
     }
     RETURN_IF_ERROR(number_table_describe(table, TIMES_REQUIRED, fault));

@@ -187,8 +187,9 @@ static bool has_other_title(const struct qres_union *table,
 
 static struct qres_cell first_row_of(const struct union_rows *rows,
                                      const struct qres_dialect *dialect) {
-    return qres_text_next_line(qres_buffer_view(&rows->reader.text),
-                               &(size_t){dialect->head.size});
+    size_t at = dialect->head.size;
+
+    return qres_text_next_line(qres_buffer_view(&rows->reader.text), &at);
 }
 
 static bool line_has_digit(struct qres_cell text, size_t at) {

@@ -204,13 +204,14 @@ static bool repeats_kept_head(struct union_rows *rows,
     struct qres_cell head = qres_buffer_view(&rows->kept_head);
     struct qres_cell text;
     size_t at = rows->repeated_size;
+    size_t start;
 
     if (head.size == 0 || line->row.cells == 0 ||
         rows->guard.offset < rows->part.kept_head_end) {
         return false;
     }
-    text =
-        qres_text_next_line(line->text, &(size_t){line->spans.items[0].from});
+    start = line->spans.items[0].from;
+    text = qres_text_next_line(line->text, &start);
     if (at >= head.size ||
         !qres_cell_same(text, qres_text_next_line(head, &at))) {
         at = 0;
