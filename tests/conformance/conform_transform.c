@@ -72,6 +72,68 @@ static void fold_page(struct conform *c, struct buffers *b, unsigned shape,
     fold_result(c, b, size);
 }
 
+/* Adds a random walk to the cells, whose steps are the reference's signal. */
+static void add_walk(struct buffers *b) {
+    int64_t walk = 0;
+
+    for (size_t i = 0; i < COUNT; i++) {
+        b->reference[i] = (int16_t)((int32_t)(steps_hash(7, i) % 801) - 400);
+        walk += b->reference[i];
+        b->cells[i] += walk;
+    }
+}
+
+/* Whether the cells are restored from only the signals that the page lists. */
+static int restores_cells(struct buffers *b, uint8_t type, unsigned shape) {
+    const struct qres_column column = {
+        .type = type, .front.base = steps_base(type), .reference_count = 1};
+    const struct qres_page_links links = {{b->reference}, b->signal};
+    const struct qres_transform_input input = {
+        .page = {&column, b->cells, COUNT, QRES_LEVEL_EDGE, links, 0, 0},
+        .context = {{b->operand},
+                    {QRES_TYPE_I64},
+                    b->work,
+                    b->work + PAGE_WORK_SIZE / 8},
+        .plan = steps_plan(shape),
+        .is_thorough = 1};
+    const struct qres_page_output output = {&column, b->back, COUNT, 0, links};
+    size_t size = 0;
+    int is_same;
+
+    if (qres_transform_encode(&input, b->page, sizeof b->page, &size) !=
+        QRES_OK) {
+        return 0;
+    }
+    if (qres_transform_signals(b->page, size) == 0) {
+        for (size_t i = 0; i < COUNT; i++) {
+            b->reference[i] = 99;
+        }
+    }
+    is_same = qres_transform_decode(&output, &input.context, b->page, size) ==
+              QRES_OK;
+    for (size_t i = 0; i < COUNT; i++) {
+        is_same &= b->back[i] == b->cells[i];
+    }
+    return is_same;
+}
+
+/* The digest changes only if a round trip fails. */
+static void check_references(struct conform *c, struct buffers *b) {
+    int is_restored;
+
+    draw(b, QRES_TRANSFORM_KEY);
+    add_walk(b);
+    is_restored = restores_cells(b, QRES_TYPE_I64, QRES_TRANSFORM_KEY);
+    draw(b, QRES_TRANSFORM_FORMULA);
+    for (size_t i = 0; i < COUNT; i++) { /* the float32 1 + operand^2 / 2^27 */
+        b->cells[i] = 0x3f800000 + b->operand[i] * b->operand[i] / 16;
+    }
+    is_restored &= restores_cells(b, QRES_TYPE_F32, QRES_TRANSFORM_FORMULA);
+    if (!is_restored) {
+        conform_u32(c, 0);
+    }
+}
+
 static void fold_relations(struct conform *c, struct buffers *b,
                            unsigned shape) {
     struct qres_column columns[] = {{.type = QRES_TYPE_I64},
@@ -117,4 +179,5 @@ void conform_transform(struct conform *c) {
     fold_relations(c, b, QRES_TRANSFORM_KEY);
     fold_relations(c, b, QRES_TRANSFORM_FORMULA);
     fold_sequence(c, b);
+    check_references(c, b);
 }
