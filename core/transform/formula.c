@@ -9,10 +9,7 @@
 
 #include <string.h>
 
-#define FORMULA_TILE 128 /* rows */
-#define UNDECIDED    INT64_MIN
-#define INTEGRAL_MAX ((uint64_t)1 << 38)
-#define MEMO_BITS    12
+#define MEMO_BITS 12
 
 #if defined(QRES_SIMD) && !defined(QRES_SMALL)
 #include "formula_simd.h"

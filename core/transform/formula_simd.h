@@ -16,6 +16,8 @@
 #include "qres/simd.h"
 #include "sequence.h"
 
+#include <string.h>
+
 #define FORMULA_LANES (SIMD_LANES / 2)
 #define OCTAVE_LIMIT  200 /* of a factor: no product overflows or underflows */
 

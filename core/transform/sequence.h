@@ -199,4 +199,9 @@ void qres_symbols_begin(const struct sequence *sequence,
 /* Codes the next values. Returns the number of binary decisions so far. */
 size_t qres_symbols_code(void *work, size_t start, size_t end);
 
+/* Shared by the scalar and the vector evaluation of formulas. */
+#define FORMULA_TILE 128 /* rows */
+#define UNDECIDED    INT64_MIN
+#define INTEGRAL_MAX ((uint64_t)1 << 38)
+
 #endif

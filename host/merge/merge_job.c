@@ -378,18 +378,12 @@ static int report_merge_fault(const struct merge_job *merge,
 int merge_notice(struct merge_job *merge, const char *format, ...) {
     char text[400];
     va_list arguments;
-    char *copy;
 
     va_start(arguments, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    copy = strdup(text);
-    if (copy == NULL || ARRAY_PUSH(&merge->notices, copy) != QRES_OK) {
-        free(copy);
-        return QRES_E_MEMORY;
-    }
-    return QRES_OK;
+    return string_array_add(&merge->notices, text);
 }
 
 int merge_open(struct merge_job **merge, const struct merge_request *request,
