@@ -11,6 +11,7 @@ import itertools
 import json
 import random
 import re
+import select
 import shutil
 import signal
 import socket
@@ -321,14 +322,42 @@ def bulk_writers_wait_while_live_ones_continue(node):
 
     def send(writer):
         text = "".join(f"m,w={writer} v=1 {T0 + i}\n{comment}\n" for i in range(16))
-        return server.ask("POST", "/write?precision=s", text.encode()).status
+        return server.ask("POST", "/write?precision=s", text.encode())
 
     with ThreadPoolExecutor(24) as pool:
-        statuses = pool.map(send, range(24))
+        responses = pool.map(send, range(24))
         live = server.ask("POST", "/write", "live v=1")
         assert live.status == 204 or "did not sync" in live.text, live.text
-        assert set(statuses) == {204}
+        for response in responses:
+            assert response.status == 204, response.text
     assert len(table(node, "m")) == 24 * 16
+    server.stop()
+
+
+def bodies_that_overtake_each_other_still_wait(node):
+    """Each piece would make its body the largest, which is exempt from waiting."""
+    server = Influx(node, "--max-body", "512K")
+    size, unsent = 2**19, {}
+    for writer in range(4):
+        body = f"m,w={writer} v=1\n".ljust(size, "#").encode()
+        connection = send_request(
+            server.port, "POST", "/write", body[:writer], {"Content-Length": size}
+        )
+        unsent[connection] = body[writer:]
+    for _ in range(40):
+        for connection, rest in unsent.items():
+            if select.select([], [connection.sock], [], 0)[1]:
+                unsent[connection] = rest[connection.sock.send(rest[:8192]) :]
+                server.ask("GET", "/ping")  # lets the recorder read the piece
+
+    def finish(connection):
+        connection.send(unsent[connection])
+        return read_response(connection)
+
+    with ThreadPoolExecutor(4) as pool:
+        for response in pool.map(finish, unsent):
+            assert response.status == 204, response.text
+    assert len(table(node, "m")) == 4
     server.stop()
 
 
@@ -539,6 +568,7 @@ CASES = (
     kills_lose_and_duplicate_nothing,
     stalled_disk_is_503,
     bulk_writers_wait_while_live_ones_continue,
+    bodies_that_overtake_each_other_still_wait,
     acknowledged_rows_survive_a_power_cut,
     every_precision,
     requests_of_telegraf,

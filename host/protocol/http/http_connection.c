@@ -254,8 +254,9 @@ void http_connection_serve(struct http_exchange *exchange) {
 static void on_ready(uv_poll_t *poll, int status, int events) {
     struct http_exchange *exchange = poll->data;
 
-    if (status < 0 ||
-        ((events & exchange->input_event) != 0 && !receive(exchange))) {
+    /* Another body may have become the largest since the poll was set. */
+    if (status < 0 || ((events & exchange->input_event) != 0 &&
+                       can_receive(exchange) && !receive(exchange))) {
         http_connection_close(exchange);
     } else {
         http_connection_serve(exchange);
