@@ -112,7 +112,7 @@ struct merge_request {
     size_t path_count;
     struct qres_options options;
     _Bool adds_columns_only;
-    _Bool retypes_only;
+    uint32_t retyped_count;
     const char *note;
     const struct qres_field *fields;
     const struct qres_logical *types;

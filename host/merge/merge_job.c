@@ -3,7 +3,6 @@
  *
  * Module: merge; public header: qres-merge.h.
  */
-#include <fcntl.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -89,13 +88,27 @@ static int keep_new_fields(struct merge_job *merge) {
             field.zone == NULL) {
             field.zone = "UTC"; /* as in an appender */
         }
-        if (places[i] == COLUMN_NONE) {
+        if (places[i] == COLUMN_NONE || i < request->retyped_count) {
             added->fields[count] = field;
             added->types[count++] = added->types[i];
         }
     }
     added->count = count;
     return QRES_OK;
+}
+
+/* Nobody asked for this rewrite, so it must not require a newer reader. */
+static int keep_append_level(struct merge_job *merge) {
+    struct input in = merge->first->qres;
+    struct append_job job = {0};
+    int result;
+
+    input_seek(&in, 0);
+    result = append_job_open(&job, &in, &merge->first->prior.prior, 0,
+                             &merge->fault);
+    merge->pack.level = job.level;
+    append_job_close(&job);
+    return result;
 }
 
 static int configure_writer(struct merge_job *merge) {
@@ -119,6 +132,9 @@ static int configure_writer(struct merge_job *merge) {
         .group = request->group_rows,
         .crew = qres_threads_crew(merge->threads),
         .format = QRES_FORMAT_NEWEST};
+    if (request->retyped_count != 0) {
+        RETURN_IF_ERROR(keep_append_level(merge));
+    }
     return request->plan.level == NULL
                ? QRES_OK
                : level_choose(request->plan.level, &merge->pack.level,
@@ -225,7 +241,9 @@ int merge_open_input(struct merge_job *merge, size_t index,
                          "contains an array, not a table; use `qres append`, "
                          "or decompress and recompress it");
     }
-    return printer->index.is_complete
+    /* Like any append, this one discards the rest of an interrupted one. */
+    return printer->index.is_complete || (merge->request.adds_columns_only &&
+                                          !printer->index.is_damaged)
                ? QRES_OK
                : fault_at(fault, QRES_E_END, printer->index.end,
                           "truncated file: no further complete chunk");
@@ -348,10 +366,6 @@ static int write_merge_result(struct merge_job *merge) {
         RETURN_IF_ERROR(examine_merge_input(merge, i));
     }
     RETURN_IF_ERROR(open_merge_target(merge));
-    if (merge->request.retypes_only) {
-        RETURN_IF_ERROR(merge_retype(merge));
-        return output_reread(&merge->out, &flushed, &merge->fault);
-    }
     RETURN_IF_ERROR(merge_open_input(merge, 0, &merge->first));
     RETURN_IF_ERROR(keep_new_fields(merge));
     if (merge->request.adds_columns_only && merge->request.path_count == 1 &&
@@ -424,22 +438,6 @@ const struct qres_merged *merge_result(const struct merge_job *merge) {
     return &merge->result;
 }
 
-static int commit_merged(struct merge_job *merge) {
-    /* An append that changes a type replaces the copy by another file. */
-    if (merge->request.adds_columns_only) {
-        int copy = open(merge->out.temporary, O_RDWR | O_CLOEXEC);
-
-        if (copy < 0) {
-            return fault_system(&merge->fault, "cannot open the new file");
-        }
-        (void)close(merge->out.fd);
-        merge->out.fd = copy;
-    }
-    return merge->is_in_place
-               ? output_commit(&merge->out, &merge->fault)
-               : fold_replace(&merge->out, &merge->tail, &merge->fault);
-}
-
 int merge_commit(struct merge_job *merge, struct qres_error *error) {
     const struct qres_file reporter = {.options = merge->request.options,
                                        .name = strdup(merge->target)};
@@ -449,7 +447,9 @@ int merge_commit(struct merge_job *merge, struct qres_error *error) {
     merge->blamed = merge->target;
     files_enter(&locale);
     if (result == QRES_OK && merge_has_result(merge)) {
-        result = commit_merged(merge);
+        result = merge->is_in_place
+                     ? output_commit(&merge->out, &merge->fault)
+                     : fold_replace(&merge->out, &merge->tail, &merge->fault);
         for (size_t i = 0; result == QRES_OK && i < merge->notices.count; i++) {
             files_notice(&reporter, merge->notices.items[i]);
         }

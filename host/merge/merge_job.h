@@ -26,11 +26,11 @@ struct merge_request {
     const struct qres_logical *types;
     uint64_t field_count;
     /*
-     * The fields are new types for columns of the only input, a typed table.
-     * QRES_E_RANGE if one of these columns has a value.
+     * So many fields, which come first, are new types for columns of a typed
+     * table. QRES_E_RANGE if one of these columns has a value.
      */
-    bool retypes_only;
-    const char *note; /* with retypes_only; NULL keeps that of the file */
+    uint32_t retyped_count;
+    const char *note; /* of a typed table; NULL keeps that of the file */
     /* NULL: output_open. */
     int (*open_output)(struct output *output, const char *path, bool force,
                        struct fault *fault);
@@ -42,7 +42,7 @@ struct merge_request {
  */
 int merge_open(struct merge_job **merge, const struct merge_request *request,
                struct qres_error *error);
-/* The temporary file; NULL if adds_columns_only found no new column. */
+/* The temporary file; NULL if adds_columns_only has nothing to change. */
 const char *merge_copy_path(const struct merge_job *merge);
 const struct qres_merged *merge_result(const struct merge_job *merge);
 /* Gives the temporary file its name, and then reports the notices. */

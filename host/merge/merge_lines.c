@@ -223,7 +223,8 @@ static int spool_text_table(struct text_spool *spool,
         RETURN_IF_ERROR(table_groups_read(groups, i, NULL, fault));
         RETURN_IF_ERROR(merge_read_lines(groups, spool_line, spool));
     }
-    return groups->index.is_complete
+    /* A merge, which has a bypass, has checked that when opening the file. */
+    return groups->index.is_complete || spool->bypass != NULL
                ? spool_restored(spool, qres_cell_of(""), true)
                : fault_at(fault, QRES_E_END, groups->index.end,
                           "truncated file: no further complete chunk");

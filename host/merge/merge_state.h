@@ -29,7 +29,7 @@ struct merge_job {
     struct merge_request request;
     struct merge_input *inputs; /* [request.path_count] */
     struct qres_file *first;
-    struct batch_schema fields; /* of the request, which `first` lacks */
+    struct batch_schema fields; /* of the request: retyped, then new ones */
     const char *target;
     const char *blamed; /* the file that an error is about */
     struct fault fault;
@@ -59,7 +59,8 @@ int merge_notice(struct merge_job *merge, const char *format, ...)
 
 static inline bool merge_has_result(const struct merge_job *merge) {
     return !merge->request.adds_columns_only ||
-           merge->result.added_columns != 0;
+           merge->result.added_columns != 0 ||
+           merge->request.retyped_count != 0;
 }
 
 static inline bool merge_needs_times(const struct merge_job *merge) {
@@ -148,7 +149,5 @@ int merge_check_row_count(struct merge_job *merge, uint64_t written,
 /* Both write merge->out, unless merge_has_result turns out to be false. */
 int merge_text_tables(struct merge_job *merge);
 int merge_typed_tables(struct merge_job *merge);
-/* merge_retype.c: writes merge->out for request.retypes_only. */
-int merge_retype(struct merge_job *merge);
 
 #endif

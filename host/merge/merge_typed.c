@@ -27,6 +27,8 @@ struct typed_merge {
     double bounds[BATCH_COLUMNS_MAX];
     uint64_t declared_categories[BATCH_COLUMNS_MAX];
     bool has_values[BATCH_COLUMNS_MAX];
+    uint32_t requested[BATCH_COLUMNS_MAX]; /* the columns of merge->fields */
+    bool is_retyped[BATCH_COLUMNS_MAX];
     struct name_table *categories; /* [schema.count] after the survey */
     bool lists_categories;         /* during that pass */
     bool has_text_input;
@@ -402,7 +404,8 @@ static int read_input_batches(struct typed_merge *typed,
         RETURN_IF_ERROR(files_rows_open(typed->file, &as_text, false,
                                         &typed->texts, fault));
     }
-    for (typed->first_row = 0;;
+    for (typed->first_row = 0; typed->file->printer.index.is_complete ||
+                               typed->first_row < typed->file->info.row_count;
          typed->first_row += typed->values->batch.row_count) {
         RETURN_IF_ERROR(next_merged_batch(typed->values, fault));
         RETURN_IF_ERROR(next_merged_batch(typed->texts, fault));
@@ -449,8 +452,10 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
     }
     for (uint32_t i = 0; typed->lists_categories && i < file->info.field_count;
          i++) {
-        RETURN_IF_ERROR(add_listed_categories(
-            typed, typed->places[i], &file->fields[i], &file->types[i]));
+        if (!typed->is_retyped[typed->places[i]]) {
+            RETURN_IF_ERROR(add_listed_categories(
+                typed, typed->places[i], &file->fields[i], &file->types[i]));
+        }
     }
     typed->has_text_input |= file->printer.source.kind == SOURCE_CSV;
     merge->inputs[typed->input].row_count = file->info.row_count;
@@ -646,9 +651,8 @@ static int unite_categories(struct typed_merge *typed) {
         return QRES_E_MEMORY;
     }
     for (uint32_t i = 0; i < added->count; i++) {
-        RETURN_IF_ERROR(add_listed_categories(typed, count - added->count + i,
-                                              &added->fields[i],
-                                              &added->types[i]));
+        RETURN_IF_ERROR(add_listed_categories(
+            typed, typed->requested[i], &added->fields[i], &added->types[i]));
     }
     for (uint32_t i = 0; i < count; i++) {
         typed->lists_categories |= typed->schema.types[i].categories != NULL;
@@ -674,7 +678,10 @@ static int open_merged_packer(struct typed_merge *typed) {
     RETURN_IF_ERROR(typed_packer_open(&typed->packer, &merge->pack,
                                       &typed->schema, &merge->fault));
     for (uint32_t i = 0; i < typed->schema.count; i++) {
-        typed->packer.storage[i].bound = typed->bounds[i];
+        typed->packer.storage[i].bound =
+            typed->is_retyped[i] && !batch_is_real(typed->schema.fields[i].kind)
+                ? 0
+                : typed->bounds[i];
         is_displaced |= times->is_timestamp && i < times->key.columns[0] &&
                         batch_is_time(typed->schema.fields[i].kind);
     }
@@ -702,16 +709,48 @@ static int write_typed_result(struct typed_merge *typed) {
                : QRES_OK;
 }
 
+static int apply_requested_field(struct typed_merge *typed, uint32_t index) {
+    struct merge_job *merge = typed->merge;
+    const struct qres_field *field = &merge->fields.fields[index];
+    const struct qres_logical *type = &merge->fields.types[index];
+    uint32_t column = column_union_take(&typed->names,
+                                        qres_cell_of(field->name), NAMES_EXACT);
+
+    if (index >= merge->request.retyped_count) {
+        typed->requested[index] = typed->schema.count;
+        return add_merged_column(typed, field, type);
+    }
+    while (column != COLUMN_NONE &&
+           typed->has_values[column]) { /* a namesake */
+        column = column_union_take(&typed->names, qres_cell_of(field->name),
+                                   NAMES_EXACT);
+    }
+    if (column == COLUMN_NONE) {
+        return fault_set(&merge->fault, QRES_E_RANGE,
+                         "cannot change the type of column \"%.80s\", "
+                         "because the file has changed; append again",
+                         field->name);
+    }
+    typed->requested[index] = column;
+    typed->is_retyped[column] = true;
+    set_merged_type(typed, column, field, type);
+    if (typed->schema.fields[column].unit == NULL) {
+        typed->schema.fields[column].unit = field->unit;
+    }
+    return QRES_OK;
+}
+
 static int survey_typed_inputs(struct typed_merge *typed) {
     struct merge_job *merge = typed->merge;
 
     RETURN_IF_ERROR(batch_schema_open(&typed->schema, BATCH_COLUMNS_MAX));
     typed->schema.count = 0;
-    typed->schema.note = merge->first->info.note;
+    typed->schema.note = merge->request.note != NULL ? merge->request.note
+                                                     : merge->first->info.note;
     RETURN_IF_ERROR(read_typed_inputs(typed, 0, survey_batch));
+    column_union_next_table(&typed->names);
     for (uint32_t i = 0; i < merge->fields.count; i++) {
-        RETURN_IF_ERROR(add_merged_column(typed, &merge->fields.fields[i],
-                                          &merge->fields.types[i]));
+        RETURN_IF_ERROR(apply_requested_field(typed, i));
     }
     merge->result.column_count = typed->schema.count;
     merge->result.added_columns =

@@ -20,6 +20,7 @@
 #include "prior_file.h"
 #include "progress_bar.h"
 #include "say_counts.h"
+#include "typed_append.h"
 
 struct appending {
     const struct options *options;
@@ -33,7 +34,7 @@ struct appending {
     struct merging *merging; /* has the copy to append to; or NULL */
     const char *blamed;
     int lock;
-    char retyped[APPEND_NAME_SIZE];
+    struct typed_retry *retry;
 };
 
 static int open_file(struct appending *task, const char *path,
@@ -55,14 +56,24 @@ static int open_file(struct appending *task, const char *path,
                : result;
 }
 
-static int add_rows(struct appending *task, const char *path,
-                    struct pack_counts *counts, struct fault *fault) {
+static int open_new_rows(struct appending *task, const char *path,
+                         struct fault *fault) {
     const struct options *options = task->options;
-    struct pack_job next = {0};
-    int result = options->join ? joining_follow(&task->joined, options,
-                                                &task->job, &task->in, fault)
-                               : input_open(&task->in, path, fault);
+    const struct qres_buffer *kept = &task->retry->text;
+    int result;
 
+    if (kept->size != 0) {
+        input_memory(&task->in, kept->data, kept->size);
+        task->in.name = path;
+        if (options->join) { /* it has removed the preamble */
+            task->job.head.choice = (struct qres_head_choice){0};
+        }
+        return QRES_OK;
+    }
+    task->job.retry = task->retry;
+    result = options->join ? joining_follow(&task->joined, options, &task->job,
+                                            &task->in, fault)
+                           : input_open(&task->in, path, fault);
     if (result == QRES_OK && !options->join && options->type == 0 &&
         task->job.tail.source.kind != SOURCE_RAW) {
         result = input_unpack(&task->in, fault);
@@ -72,8 +83,16 @@ static int add_rows(struct appending *task, const char *path,
         result = text_encoding_choose(&task->job.input.text, options->encoding,
                                       fault);
     }
+    return result;
+}
+
+static int add_rows(struct appending *task, const char *path,
+                    struct pack_counts *counts, struct fault *fault) {
+    const struct options *options = task->options;
+    struct pack_job next = {0};
+    int result = open_new_rows(task, path, fault);
+
     task->job.by_name = options->join;
-    task->job.retyped = task->retyped;
     next.in = &task->in;
     next.out = &task->out;
     next.progress = progress_bar_hook(&task->progress);
@@ -137,10 +156,10 @@ static void warn_of_rows(const struct appending *task, const char *path,
 
     dataset_check_append(path, task->options->prior, task->job.index.rows,
                          &warnings);
-    if (task->retyped[0] != '\0') {
+    for (uint32_t i = 0; i < task->retry->columns.count; i++) {
         say("%s: rewrote the file, because column \"%s\" had no values and "
             "now has another type",
-            path, task->retyped);
+            path, task->retry->columns.fields[i].name);
     }
     if (warnings.timeless[0] != '\0') {
         say("%s: warning: %s", path, warnings.timeless);
@@ -179,7 +198,8 @@ static int append_and_report(struct appending *task, struct fault *fault) {
     if (merge != NULL && merge_commit(merge, NULL) != QRES_OK) {
         return QRES_OK; /* task->merging has the exit code */
     }
-    if (merge != NULL && !options->quiet) {
+    if (merge != NULL && merge_result(merge)->added_columns != 0 &&
+        !options->quiet) {
         uint64_t count = merge_result(merge)->added_columns;
 
         say("%s: rewrote the file to add %" PRIu64 " column%s", path, count,
@@ -200,13 +220,15 @@ static int append_and_report(struct appending *task, struct fault *fault) {
 /* Returns the file that an error is about. */
 static const char *try_append(const struct options *options,
                               const struct qres_prior *prior,
-                              struct merging *merging, struct fault *fault) {
+                              struct merging *merging,
+                              struct typed_retry *retry, struct fault *fault) {
     struct appending task = {.options = options,
                              .file = {.fd = -1},
                              .in = {.fd = -1},
                              .out = {.fd = -1},
                              .prior = prior,
                              .merging = merging,
+                             .retry = retry,
                              .blamed = options->operands[0],
                              .lock = -1};
 
@@ -226,6 +248,7 @@ static const char *try_append(const struct options *options,
 
 enum exit_code run_append(const struct options *options) {
     struct merging merging = {0};
+    struct typed_retry retry = {0};
     struct prior_file prior;
     struct fault fault = {0};
     const char *blamed;
@@ -243,14 +266,27 @@ enum exit_code run_append(const struct options *options) {
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    blamed = try_append(options, &prior.prior, NULL, &fault);
+    blamed = try_append(options, &prior.prior, NULL, &retry, &fault);
     if (fault.result == QRES_E_DATA && options->add_columns &&
-        merging_open(&merging, options) == EXIT_CODE_DONE &&
+        merging_open(&merging, options, 2, &retry.columns) == EXIT_CODE_DONE &&
         merge_copy_path(merging.merge) != NULL) {
         fault = (struct fault){0};
-        blamed = try_append(options, &prior.prior, &merging, &fault);
+        blamed = try_append(options, &prior.prior, &merging, &retry, &fault);
+    }
+    if (retry.text.size != 0) {
+        size_t operand_count = merging.merge != NULL ? 2 : 1;
+
+        merge_close(merging.merge);
+        fault = (struct fault){0};
+        if (merging_open(&merging, options, operand_count, &retry.columns) ==
+            EXIT_CODE_DONE) {
+            blamed =
+                try_append(options, &prior.prior, &merging, &retry, &fault);
+        }
     }
     merge_close(merging.merge);
+    batch_schema_free(&retry.columns);
+    qres_buffer_free(&retry.text);
     return merging.code != EXIT_CODE_DONE || fault.result == QRES_OK
                ? merging.code
                : fault_say(&fault, blamed);

@@ -34,11 +34,12 @@ static void on_merge_failure(void *context, const struct qres_failure *what) {
     task->code = fault_say(&fault, what->file);
 }
 
-enum exit_code merging_open(struct merging *task,
-                            const struct options *options) {
-    const struct merge_request request = {
+enum exit_code merging_open(struct merging *task, const struct options *options,
+                            size_t operand_count,
+                            const struct batch_schema *retyped) {
+    struct merge_request request = {
         .paths = options->operands,
-        .path_count = options->operand_count,
+        .path_count = operand_count,
         .plan = {.output = options->output,
                  .replaces = options->force,
                  .level = options->has_level ? task->level : NULL,
@@ -62,9 +63,14 @@ enum exit_code merging_open(struct merging *task,
                     .prior = options->prior,
                     .hints = &options->hints},
         .group_rows = options->group,
-        .adds_columns_only = options->add_columns,
+        .adds_columns_only = retyped != NULL,
         .open_output = interrupt_open};
 
+    if (retyped != NULL) {
+        request.fields = retyped->fields;
+        request.types = retyped->types;
+        request.field_count = request.retyped_count = retyped->count;
+    }
     *task = (struct merging){.level = {(char)('0' + options->level)}};
     progress_bar_begin(&task->progress, options->operands[0], 0,
                        !options->quiet);
@@ -138,7 +144,8 @@ enum exit_code run_merge(const struct options *options) {
     if (options->delete_range && options->replace_range) {
         return say_usage("merge", "--delete cannot be combined with --replace");
     }
-    if (merging_open(&task, options) == EXIT_CODE_DONE &&
+    if (merging_open(&task, options, options->operand_count, NULL) ==
+            EXIT_CODE_DONE &&
         merge_commit(task.merge, NULL) == QRES_OK) {
         report_merge(options, merge_result(task.merge));
     }

@@ -6,6 +6,7 @@
 #ifndef QRES_APP_MERGE_COMMAND_H
 #define QRES_APP_MERGE_COMMAND_H
 
+#include "batch_schema.h"
 #include "merge_job.h"
 #include "options.h"
 #include "progress_bar.h"
@@ -17,8 +18,12 @@ struct merging {
     enum exit_code code; /* of the error that was printed */
 };
 
-/* Calls merge_open. Its errors, and those of merge_commit, are printed. */
-enum exit_code merging_open(struct merging *task,
-                            const struct options *options);
+/*
+ * Calls merge_open. Its errors, and those of merge_commit, are printed.
+ * `retyped` is NULL unless this prepares an append, and may be empty.
+ */
+enum exit_code merging_open(struct merging *task, const struct options *options,
+                            size_t operand_count,
+                            const struct batch_schema *retyped);
 
 #endif

@@ -133,14 +133,12 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     plan.plan.max_error = calls.text(bounds)
     if mode != lib.QRES_APPEND:
         plan.plan.note = calls.text(note.pack())
-    options, changes = calls.options(threads=threads), Plan(calls, types.columns)
-    with changed_copy(
-        path, calls, plan.plan, columns if types.adds_columns else [],
-        adds_columns_only=True, options=options[0],
-    ) as extended, changed_copy(
-        extended, calls, changes.plan, types.columns,
-        retypes_only=True, note=calls.text(types.note),
-    ) as target:
+    changed = types.columns + [one for one in columns if types.adds_columns
+                               and all(one is not other for other in types.columns)]
+    options, changes = calls.options(threads=threads), Plan(calls, changed)
+    with changed_copy(path, calls, changes.plan, changed, adds_columns_only=True,
+                      retyped_count=len(types.columns), note=calls.text(types.note),
+                      options=options[0]) as target:
         push(target, calls, plan, columns, rows.pop(), options)
 
 

@@ -15,7 +15,7 @@
 #include "table_encoding.h"
 #include "table_head.h"
 
-#define APPEND_NAME_SIZE 64
+struct typed_retry;
 
 /* A file to which rows are to be added; zeroed before it is opened. */
 struct append_job {
@@ -29,12 +29,7 @@ struct append_job {
     bool by_name;    /* the caller's: a typed table matches columns by name */
     bool is_logged;  /* the caller's: a program wrote the text for this file */
     uint8_t level;   /* archive or quick as the last row group, or edge */
-    /*
-     * The caller's: [APPEND_NAME_SIZE], initially ""; or NULL. If set, a column
-     * without values may take any type, and its name is stored here. The output
-     * is then closed, and opened again as a replacement of the whole file.
-     */
-    char *retyped;
+    struct typed_retry *retry; /* the caller's; see typed_append.h; or NULL */
 };
 
 /* Two appends at a time would write over each other: *lock is to be closed. */

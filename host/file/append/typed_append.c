@@ -5,7 +5,6 @@
  */
 #include "typed_append.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -182,6 +181,21 @@ static bool is_mostly_numbers(const struct batch_view *view) {
     return 2 * number_count > value_count;
 }
 
+static int note_retyped(struct batch_schema *list,
+                        const struct batch_schema *schema, uint32_t column) {
+    const struct qres_field *field = &schema->fields[column];
+    uint32_t at = list->count;
+
+    RETURN_IF_ERROR(at == 0 ? batch_schema_open(list, schema->count) : QRES_OK);
+    list->fields[at] = (struct qres_field){
+        .name = batch_schema_keep(list, field->name, strlen(field->name)),
+        .kind = field->kind,
+        .zone = field->zone};
+    list->types[at] = schema->types[column];
+    list->count = at + 1;
+    return list->lacks_memory ? QRES_E_MEMORY : QRES_OK;
+}
+
 /*
  * Gives a column of numbers without values the first type that holds the new
  * cells. A file without rows has declared its types, and a timestamp column
@@ -202,8 +216,7 @@ static int retype_column(const struct append_job *job,
     if (job->index.rows == 0 || batch_is_time(field->kind)) {
         return QRES_E_RANGE;
     }
-    RETURN_IF_ERROR(typed_stored_are_null(job, column, fault));
-    (void)snprintf(job->retyped, APPEND_NAME_SIZE, "%s", field->name);
+    RETURN_IF_ERROR(typed_stored_fit(job, column, NULL, fault));
     for (size_t i = 0; result == QRES_E_RANGE; i++) { /* text holds anything */
         const struct qres_logical logical = {
             .time_unit = batch_is_time(choices[i].kind) ? QRES_TIME_UNIT_US
@@ -223,7 +236,9 @@ static int retype_column(const struct append_job *job,
         field->zone = choices[i].zone;
         schema->types[column] = logical;
     }
-    return result;
+    return result == QRES_OK
+               ? note_retyped(&job->retry->columns, schema, column)
+               : result;
 }
 
 /* ---- columns ------------------------------------------------------------ */
@@ -292,7 +307,7 @@ int typed_append_conform(const struct append_job *job,
             result = widen_column(job, schema, i, view, &out->of[i], fault);
         }
         if (NATIVE_ONLY(result == QRES_E_RANGE && job != NULL &&
-                        job->retyped != NULL)) {
+                        job->retry != NULL)) {
             result = retype_column(job, schema, i, view, &out->of[i], fault);
         }
         if (result == QRES_E_RANGE) {

@@ -21,6 +21,17 @@ struct typed_rows {
     uint64_t first_row; /* for messages */
 };
 
+/*
+ * What an append of text leaves, with QRES_E_STATE, if columns without values
+ * require unrelated types. The caller rewrites the file (merge_job.h), appends
+ * `text` and frees both members.
+ */
+struct typed_retry {
+    struct batch_schema columns;
+    struct qres_buffer
+        text; /* the input in UTF-8, which may have been a pipe */
+};
+
 /* Adds the names of stored fields. Returns 0 or QRES_E_MEMORY, as the next. */
 int typed_append_index(struct column_union *names,
                        const struct qres_field *fields, uint32_t count);

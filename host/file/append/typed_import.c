@@ -13,7 +13,6 @@
 #include "native_only.h"
 #include "typed_append.h"
 #include "typed_packer.h"
-#include "typed_stored.h"
 
 #define IMPORT_PIECE_SIZE ((size_t)1 << 18)
 
@@ -237,18 +236,6 @@ static int pack_imported(const struct csv_import *import,
     return result;
 }
 
-static int rewrite_with_imported(const struct csv_import *import,
-                                 const struct append_job *job,
-                                 const struct pack_job *next,
-                                 const struct qres_batch *batch,
-                                 struct fault *fault) {
-    const char *path = next->out->name;
-
-    output_close(next->out);
-    RETURN_IF_ERROR(output_open(next->out, path, true, fault));
-    return typed_stored_rewrite(job, &import->schema, next, batch, fault);
-}
-
 int typed_import(struct append_job *job, const struct pack_job *next,
                  struct pack_counts *counts, struct fault *fault) {
     struct csv_import import = {0};
@@ -263,15 +250,17 @@ int typed_import(struct append_job *job, const struct pack_job *next,
         result = csv_format.read(skip_preamble(&import.text, &job->head.choice),
                                  import.schema.count, &import.rows, fault);
     }
-    qres_buffer_free(&import.text);
     if (result == QRES_OK && import.rows.count != 0) {
         result = convert_rows(&import, job, &batch, fault);
     }
-    if (NATIVE_ONLY(result == QRES_OK && job->retyped != NULL &&
-                    job->retyped[0] != '\0')) {
-        result = rewrite_with_imported(&import, job, next, &batch, fault);
-        counts->rows = batch.row_count;
-    } else if (result == QRES_OK) {
+    if (NATIVE_ONLY(result == QRES_OK && job->retry != NULL &&
+                    job->retry->columns.count != 0)) {
+        job->retry->text = import.text;
+        result = QRES_E_STATE;
+    } else {
+        qres_buffer_free(&import.text);
+    }
+    if (result == QRES_OK) {
         result = pack_imported(&import, next, &batch, counts, fault);
     }
     batch_columns_free(&import.converted);

@@ -9,25 +9,11 @@
 #include "append_job.h"
 #include "batch_schema.h"
 
-/* Decodes a column of the whole file; QRES_E_RANGE if a value does not fit. */
+/*
+ * Decodes a column of the whole file; QRES_E_RANGE if a value does not fit.
+ * Without a `type`, only nulls fit.
+ */
 int typed_stored_fit(const struct append_job *job, uint32_t column,
                      const struct batch_type *type, struct fault *fault);
-/* Likewise; QRES_E_RANGE unless the column is null in every row. */
-int typed_stored_are_null(const struct append_job *job, uint32_t column,
-                          struct fault *fault);
-
-/*
- * Writes a new file with the stored rows, which is the only way to give a
- * column without values an unrelated type. No value is rounded, and the error
- * bounds and the choice of the timestamp column are kept.
- *
- *   schema  in  the file's columns, in types that hold their values
- *   wish    in  its output, level, row group size and threads apply
- *   more    in  rows to add, in the types of `schema`; or NULL
- */
-int typed_stored_rewrite(const struct append_job *job,
-                         const struct batch_schema *schema,
-                         const struct pack_job *wish,
-                         const struct qres_batch *more, struct fault *fault);
 
 #endif
