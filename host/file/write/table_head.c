@@ -327,6 +327,16 @@ static int compare(const struct table_head *head, const struct pack_job *job,
                          "the existing file was created from empty input and "
                          "has no columns; use `qres compress` for these rows");
     }
+    if (follow->other_separator != 0 && job->watches_layout &&
+        head->choice.header != QRES_HEADER_NONE) {
+        const char shown[] = {'\'', (char)follow->other_separator, '\'', '\0'};
+
+        return fault_set(fault, QRES_E_DATA,
+                         "the input is delimited by %s, but the existing file "
+                         "is not; convert it or use --join, or use --header "
+                         "none if its lines are rows of this table",
+                         follow->other_separator == '\t' ? "tabs" : shown);
+    }
     if (follow->columns != head->dialect.columns ||
         follow->other != UINT32_MAX) {
         return refuse_columns(head, fault);

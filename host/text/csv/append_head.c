@@ -319,6 +319,73 @@ static int follow_text(const struct qres_dialect *dialect,
     return result;
 }
 
+/* Whether most lines have `other` before any `separator`, outside quotes. */
+static bool is_first_delimiter(struct qres_cell text, uint8_t other,
+                               uint8_t separator) {
+    unsigned line_count = 0;
+    unsigned found = 0;
+
+    for (size_t at = 0; at < text.size && line_count < TOP_LINES;) {
+        struct qres_cell line = qres_text_next_line(text, &at);
+        bool is_quoted = false;
+
+        for (size_t i = 0; i < line.size; i++) {
+            is_quoted ^= line.text[i] == '"';
+            if (!is_quoted &&
+                (line.text[i] == other || line.text[i] == separator)) {
+                found += line.text[i] == other && i != 0;
+                break;
+            }
+        }
+        line_count += line.size != 0;
+    }
+    return 2 * found > line_count;
+}
+
+/* Whether a line begins with the table's first name, followed by `other`. */
+static bool delimits_first_name(const struct qres_dialect *dialect,
+                                struct qres_cell text, uint8_t other) {
+    struct qres_cell name = qres_dialect_column(dialect, 0);
+    size_t at = 0;
+
+    for (unsigned i = 0; name.size != 0 && i < TOP_LINES && at < text.size;
+         i++) {
+        struct qres_cell line = qres_text_next_line(text, &at);
+        const uint8_t *end = memchr(line.text, other, line.size);
+
+        line.size = end != NULL ? (size_t)(end - line.text) : 0;
+        if (qres_cell_same(qres_cell_trim(line, " \"", " \""), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The decimal comma of 12:00;1,5 also splits that row into two cells. */
+static uint8_t find_other_separator(const struct qres_dialect *dialect,
+                                    struct qres_cell last,
+                                    struct qres_cell text) {
+    static const uint8_t others[] = {';', '\t', '|', ','};
+
+    for (size_t i = 0; i < sizeof others; i++) {
+        uint8_t other = others[i];
+
+        if (other == dialect->separator) {
+            continue;
+        }
+        if (dialect->header && delimits_first_name(dialect, text, other) &&
+            !delimits_first_name(dialect, head_of(dialect, 0), other)) {
+            return other;
+        }
+        if (dialect->separator == ',' && last.size != 0 &&
+            !qres_cell_has(last, other) &&
+            is_first_delimiter(text, other, ',')) {
+            return other;
+        }
+    }
+    return 0;
+}
+
 int qres_dialect_append(const struct qres_dialect *dialect,
                         const struct qres_head_choice *choice,
                         struct qres_cell last, struct qres_cell text,
@@ -349,6 +416,10 @@ int qres_dialect_append(const struct qres_dialect *dialect,
             head.size != 0 && head.text[head.size - 1] != '\n'; /* cut */
         follow->columns = count_columns(dialect, text, own.head.size);
         follow->strange = find_strange(head, head_of(dialect, 0), 0);
+        /* A header row with the table's delimiter settles the question. */
+        if (!own.header || own.separator != dialect->separator) {
+            follow->other_separator = find_other_separator(dialect, last, text);
+        }
         follow->has_other_list = qres_name_lists_conflict(dialect, &own);
         if (own.header && dialect->header) {
             uint32_t names = qres_dialect_header(&own);

@@ -10,14 +10,15 @@
 
 /* What a text that is to go on a table has on top. */
 struct qres_append_head {
-    size_t skip;           /* bytes that are no rows */
-    uint32_t lines;        /* the same in lines */
-    uint32_t strange;      /* the first of them that the table lacks; or 0 */
-    uint32_t units;        /* a line below the names that is another; or 0 */
-    uint32_t columns;      /* that most rows have */
-    uint32_t other;        /* the first column whose name is another */
-    struct qres_cell name; /* that one in the text */
-    bool has_other_list;   /* see qres_name_lists_conflict */
+    size_t skip;             /* bytes that are no rows */
+    uint32_t lines;          /* the same in lines */
+    uint32_t strange;        /* the first of them that the table lacks; or 0 */
+    uint32_t units;          /* a line below the names that is another; or 0 */
+    uint32_t columns;        /* that most rows have */
+    uint32_t other;          /* the first column whose name is another */
+    struct qres_cell name;   /* that one in the text */
+    uint8_t other_separator; /* that the text evidently uses; or 0 */
+    bool has_other_list;     /* see qres_name_lists_conflict */
 };
 
 /*
