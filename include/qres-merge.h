@@ -8,7 +8,7 @@
 #ifndef QRES_MERGE_H
 #define QRES_MERGE_H
 
-#include "qres-schema.h"
+#include "qres-scan.h"
 
 #ifdef __cplusplus
 extern "C" {
@@ -39,7 +39,9 @@ struct qres_merge_plan {
     uint64_t range_action;       /* enum qres_range_action */
     const char *start;           /* as in qres_selection */
     const char *stop;
-    uint64_t later[8]; /* reserved */
+    /* enum qres_partitioning: the directories KEY=VALUE that become columns. */
+    uint64_t partitioning;
+    uint64_t later[7]; /* reserved */
 };
 
 /* The result of qres_merge. */
@@ -61,7 +63,8 @@ struct qres_merged {
  * Columns are matched by name. The first input determines the metadata, and
  * whether the result is a text table or a typed table. No value is rounded.
  *
- *   paths    in   NULL-terminated: .qres files and text tables
+ *   paths    in   NULL-terminated: .qres files, text tables, and directories
+ *                 or patterns as for qres_dataset_open
  *   plan     in   NULL: defaults
  *   options  in   NULL: defaults; `bytes` and `read` must be NULL. `hints`
  *                 apply to text inputs. Sorting uses temporary files beyond

@@ -57,7 +57,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
     [COMMAND_MERGE] =
         {"merge", "FILE [IN...]", "merge, repack, sort or correct tables",
          "Rewrites FILE with its own rows, followed by those of each IN. "
-         "Inputs are .qres files or text tables. Columns are matched by name, "
+         "Inputs are .qres files, text tables, directories or quoted patterns. "
+         "Columns are matched by name, "
          "and new ones are added. Without IN, repacks a file that has grown by "
          "appends.\n"
          "After an error or a crash, the file has either its old or its new "

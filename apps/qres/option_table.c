@@ -261,9 +261,9 @@ static const struct cli_option option_table[] = {
      "add the column \"filename\" with the path of each row's file",
      FIELD(filename), KNOWN_BY(CAT), 0, OPTION_FLAG},
     {"partitions", "WHICH", "below=0 none=1 all=2",
-     "directories named KEY=VALUE that become columns: those below PATH "
-     "(below, the default), all or none",
-     FIELD(partitions), KNOWN_BY(CAT), 0, OPTION_CHOICE},
+     "directories named KEY=VALUE that become columns: those below the "
+     "inputs (below, the default), all or none",
+     FIELD(partitions), KNOWN_BY(CAT) | KNOWN_BY(MERGE), 0, OPTION_CHOICE},
 
     /* Packets and streams */
     {"rows", "N", NULL, "rows per packet (default: 256)", FIELD(packet_rows),

@@ -13,6 +13,7 @@
 #include "append_job.h"
 #include "chunks.h"
 #include "compress_job.h"
+#include "dataset_times.h"
 #include "fold.h"
 #include "merge_state.h"
 #include "recorded_names.h"
@@ -37,6 +38,9 @@ static const char *find_request_problem(const struct merge_request *request) {
         plan->range_action > QRES_RANGE_REPLACE) {
         return "plan: flags must be 0 or 1, and range_action a value of enum "
                "qres_range_action";
+    }
+    if (plan->partitioning > QRES_PARTITIONS_ALL) {
+        return "plan: partitioning must be a value of enum qres_partitioning";
     }
     if (options->bytes != NULL || options->read != NULL) {
         return "options: bytes and read must be NULL when merging";
@@ -162,41 +166,6 @@ bool merge_is_stored(const char *path) {
     return got >= QRES_MAGIC_SIZE && qres_magic_check(magic) != QRES_E_DATA;
 }
 
-static bool names_input(const struct merge_input *input, const char *path,
-                        const struct stat *status) {
-    return strcmp(input->path, path) == 0 ||
-           (status->st_ino != 0 && input->status.st_ino == status->st_ino &&
-            input->status.st_dev == status->st_dev);
-}
-
-static int examine_merge_input(struct merge_job *merge, size_t index) {
-    struct merge_input *input = &merge->inputs[index];
-    const char *path = merge->request.paths[index];
-    bool is_standard = strcmp(path, "-") == 0;
-
-    merge->blamed = path;
-    *input =
-        (struct merge_input){.path = path, .is_stored = merge_is_stored(path)};
-    if (!is_standard && stat(path, &input->status) != 0 && !input->is_stored) {
-        return fault_system(&merge->fault, "cannot open");
-    }
-    if (!input->is_stored && !S_ISREG(input->status.st_mode)) {
-        return fault_set(&merge->fault, QRES_E_ARG, "%s",
-                         S_ISDIR(input->status.st_mode)
-                             ? "is a directory; list its files"
-                             : "a pipe or device cannot be read repeatedly; "
-                               "save the rows to a file first");
-    }
-    for (size_t i = 0; i < index; i++) {
-        if (names_input(&merge->inputs[i], path, &input->status)) {
-            return fault_set(&merge->fault, QRES_E_ARG,
-                             "same file as the input %.120s; list it only once",
-                             merge->inputs[i].path);
-        }
-    }
-    return QRES_OK;
-}
-
 /* Inputs are read several times, and only the target is locked. */
 static bool has_input_changed(struct merge_input *input) {
     struct stat now = {0};
@@ -224,7 +193,8 @@ int merge_open_input(struct merge_job *merge, size_t index,
         return QRES_OK;
     }
     options.hints = input->is_stored ? NULL : options.hints;
-    options.notice = input->was_opened ? NULL : options.notice;
+    options.notice = input->is_muted ? NULL : options.notice;
+    input->is_muted = true;
     options.failure = NULL;
     options.memory_max = 0; /* it limits the sort, not a row group */
     *file = files_open(input->path, &options, fault);
@@ -321,8 +291,8 @@ static int open_merge_target(struct merge_job *merge) {
         return fault_set(&merge->fault, QRES_E_ARG,
                          "the output must be a regular file; specify its name");
     }
-    for (size_t i = 0; i < request->path_count; i++) {
-        if (!names_input(&merge->inputs[i], merge->target, &status)) {
+    for (size_t i = 0; i < merge->input_count; i++) {
+        if (!merge->inputs[i].is_target) {
             continue;
         }
         if (!merge->inputs[i].is_stored) {
@@ -330,7 +300,7 @@ static int open_merge_target(struct merge_job *merge) {
                              "only a .qres file can be rewritten in place; "
                              "specify another output file");
         }
-        merge->is_in_place = merge->inputs[i].is_target = true;
+        merge->is_in_place = true;
     }
     RETURN_IF_ERROR(lock_merge_target(merge));
     RETURN_IF_ERROR(
@@ -338,7 +308,7 @@ static int open_merge_target(struct merge_job *merge) {
             &merge->out, merge->target,
             request->plan.output == NULL || request->plan.replaces != 0,
             &merge->fault));
-    for (size_t i = 0; i < request->path_count; i++) {
+    for (size_t i = 0; i < merge->input_count; i++) {
         const struct stat *input = &merge->inputs[i].status;
 
         merge->result.input_size += (uint64_t)input->st_size;
@@ -358,17 +328,11 @@ static int write_merge_result(struct merge_job *merge) {
     if (problem != NULL) {
         return fault_set(&merge->fault, QRES_E_ARG, "%s", problem);
     }
-    merge->inputs = calloc(merge->request.path_count, sizeof *merge->inputs);
-    if (merge->inputs == NULL) {
-        return QRES_E_MEMORY;
-    }
-    for (size_t i = 0; i < merge->request.path_count; i++) {
-        RETURN_IF_ERROR(examine_merge_input(merge, i));
-    }
+    RETURN_IF_ERROR(merge_list_inputs(merge));
     RETURN_IF_ERROR(open_merge_target(merge));
     RETURN_IF_ERROR(merge_open_input(merge, 0, &merge->first));
     RETURN_IF_ERROR(keep_new_fields(merge));
-    if (merge->request.adds_columns_only && merge->request.path_count == 1 &&
+    if (merge->request.adds_columns_only && merge->input_count == 1 &&
         merge->fields.count == 0) {
         return QRES_OK;
     }
@@ -438,6 +402,30 @@ const struct qres_merged *merge_result(const struct merge_job *merge) {
     return &merge->result;
 }
 
+/* The result is committed, so a lack of memory only loses a warning. */
+static void note_repeated_rows(struct merge_job *merge) {
+    const char *listing = merge_find_target_listing(merge);
+    struct append_warnings warnings;
+
+    if (listing != NULL) {
+        (void)merge_notice(
+            merge,
+            "is now among the files of %.200s, whose rows may therefore be "
+            "read twice; move it, or delete the merged files",
+            listing);
+    }
+    if (merge->input_count == 1 || !merge->inputs[0].is_target ||
+        merge_edits_rows(merge) || merge->request.adds_columns_only ||
+        merge->keys.count != 0) {
+        return;
+    }
+    dataset_check_append(merge->target, NULL, merge->inputs[0].row_count,
+                         &warnings);
+    if (warnings.overlap[0] != '\0') {
+        (void)merge_notice(merge, "%s", warnings.overlap);
+    }
+}
+
 int merge_commit(struct merge_job *merge, struct qres_error *error) {
     const struct qres_file reporter = {.options = merge->request.options,
                                        .name = strdup(merge->target)};
@@ -450,6 +438,9 @@ int merge_commit(struct merge_job *merge, struct qres_error *error) {
         result = merge->is_in_place
                      ? output_commit(&merge->out, &merge->fault)
                      : fold_replace(&merge->out, &merge->tail, &merge->fault);
+        if (result == QRES_OK && reporter.options.notice != NULL) {
+            note_repeated_rows(merge);
+        }
         for (size_t i = 0; result == QRES_OK && i < merge->notices.count; i++) {
             files_notice(&reporter, merge->notices.items[i]);
         }
@@ -473,6 +464,10 @@ void merge_close(struct merge_job *merge) {
     row_tail_close(&merge->tail);
     string_array_free(&merge->notices);
     batch_schema_free(&merge->fields);
+    batch_schema_free(&merge->keys);
+    for (size_t i = 0; i < merge->input_count; i++) {
+        free((void *)merge->inputs[i].keys);
+    }
     free(merge->inputs);
     free(merge);
 }

@@ -109,7 +109,7 @@ static bool is_in_merge_range(const struct row_selector *selector,
                (selector->plan->stop == NULL ||
                 selection_compare_time(&row->moment, &selector->stop) < 0);
     }
-    for (size_t i = 1; i < merge->request.path_count; i++) {
+    for (size_t i = 1; i < merge->input_count; i++) {
         const struct merge_input *input = &merge->inputs[i];
 
         if (input->has_span && row->key >= input->first_key &&
@@ -272,11 +272,51 @@ static int check_replacement(const struct row_selector *selector) {
                      deleted, selector->new_rows);
 }
 
+void merge_note_columns(struct merge_job *merge, const struct qres_file *file,
+                        const uint32_t *places) {
+    const struct qres_file *first = merge->first;
+    bool is_given[QRES_COLUMNS_MAX] = {false};
+
+    if (file == first) {
+        memcpy(merge->first_places, places,
+               (size_t)file->info.field_count * sizeof *places);
+    }
+    if (merge->request.plan.range_action != QRES_RANGE_REPLACE ||
+        merge->partial_path != NULL || file->info.row_count == 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        if (places[i] < QRES_COLUMNS_MAX) {
+            is_given[places[i]] = true;
+        }
+    }
+    for (uint32_t i = 0; i < first->info.field_count; i++) {
+        uint32_t column = merge->first_places[i];
+
+        if (column < QRES_COLUMNS_MAX && !is_given[column] &&
+            merge->lacked_count++ == 0) {
+            merge->partial_path = merge->blamed;
+            merge->lacked_name = first->fields[i].name;
+        }
+    }
+}
+
 static int report_selection(const struct row_selector *selector) {
     struct merge_job *merge = selector->merge;
     uint64_t timeless = selector->timeless_rows;
     uint64_t outside = selector->outside_rows;
 
+    if (merge->partial_path != NULL && merge->result.deleted_rows != 0) {
+        bool is_one = merge->lacked_count == 1;
+
+        RETURN_IF_ERROR(merge_notice(
+            merge,
+            "%.160s lacks %" PRIu32 " column%s \"%.80s\", which %s now null in "
+            "the rows that it replaced",
+            merge->partial_path, merge->lacked_count,
+            is_one ? "," : "s, such as", merge->lacked_name,
+            is_one ? "is" : "are"));
+    }
     if (timeless != 0 && merge_needs_times(merge)) {
         RETURN_IF_ERROR(merge_notice(
             merge, "kept %" PRIu64 " row%s without a valid timestamp%s",
@@ -295,7 +335,7 @@ static int run_selection(struct row_selector *selector,
     struct merge_job *merge = selector->merge;
     uint64_t row_count = 0;
 
-    for (size_t i = 0; i < merge->request.path_count; i++) {
+    for (size_t i = 0; i < merge->input_count; i++) {
         row_count += merge->inputs[i].row_count;
     }
     if (merge_needs_times(merge) && row_count != 0) {

@@ -118,8 +118,7 @@ static int append_all_inputs(struct merge_stage *stage,
     int result =
         output_keep(&stage->scratch, &first, &stage->table, &merge->fault);
 
-    for (size_t i = 1; result == QRES_OK && i < merge->request.path_count;
-         i++) {
+    for (size_t i = 1; result == QRES_OK && i < merge->input_count; i++) {
         struct staged_append step = {.restored = {.fd = -1},
                                      .text = {.fd = -1}};
 
@@ -232,6 +231,33 @@ static int join_requested_fields(struct merge_job *merge,
     return result;
 }
 
+/* Gives the rows of an input the value of one of its partition keys. */
+static int join_key_value(struct merge_job *merge, struct joined *joined,
+                          size_t input, uint32_t key) {
+    const struct qres_field *field = &merge->keys.fields[key];
+    const struct qres_cell value = qres_cell_of(merge->inputs[input].keys[key]);
+    struct cell_array *cells = &joined->parts[input].table.constants;
+    uint32_t column = column_union_find(
+        &joined->table.names, qres_cell_of(field->name), NAMES_IGNORE_BLANKS);
+    struct qres_buffer text = {0};
+    const char *kept = NULL;
+
+    if (column == COLUMN_NONE) {
+        return fault_set(
+            &merge->fault, QRES_E_DATA,
+            "cannot store the partition key \"%.80s\" in this table; rename "
+            "its directories, or turn partition keys off",
+            field->name);
+    }
+    RETURN_IF_ERROR(ARRAY_PAD(cells, joined->table.columns.count));
+    if (csv_put_string(&text, value.text, value.size) == QRES_OK) {
+        kept = batch_schema_keep(&merge->keys, text.data, text.size);
+    }
+    cells->items[column] = (struct qres_cell){(const uint8_t *)kept, text.size};
+    qres_buffer_free(&text);
+    return kept != NULL ? QRES_OK : QRES_E_MEMORY;
+}
+
 static int pack_joined(struct merge_stage *stage, struct merge_job *merge,
                        struct joined *joined) {
     const struct printer *first = &merge->first->printer;
@@ -269,7 +295,7 @@ static int join_all_inputs(struct merge_stage *stage, struct merge_job *merge,
 
     RETURN_IF_ERROR(choose_text_hints(merge, &head, &joined->encoding));
     joined->table.choice = head.choice;
-    for (size_t i = 0; i < merge->request.path_count; i++) {
+    for (size_t i = 0; i < merge->input_count; i++) {
         RETURN_IF_ERROR(join_input(stage, merge, joined, i));
         first_count = i == 0 ? joined->table.columns.count : first_count;
     }
@@ -281,6 +307,13 @@ static int join_all_inputs(struct merge_stage *stage, struct merge_job *merge,
     }
     if (merge->fields.count != 0) {
         RETURN_IF_ERROR(join_requested_fields(merge, joined));
+    }
+    for (size_t i = 0; i < merge->input_count; i++) {
+        for (uint32_t key = 0; key < merge->keys.count; key++) {
+            RETURN_IF_ERROR(merge->inputs[i].keys[key] != NULL
+                                ? join_key_value(merge, joined, i, key)
+                                : QRES_OK);
+        }
     }
     merge->result.added_columns = joined->table.columns.count - first_count;
     return merge_has_result(merge) ? pack_joined(stage, merge, joined)
@@ -296,28 +329,30 @@ static bool has_movable_rows(const struct source_format *source) {
 
 int merge_stage_open(struct merge_stage *stage, struct merge_job *merge) {
     const struct qres_file *first = merge->first;
+    size_t notice_count = merge->notices.count;
     struct joined *joined;
     int result;
 
     *stage = (struct merge_stage){.scratch = {.fd = -1}, .table = first->qres};
     input_seek(&stage->table, 0);
     merge->inputs[0].row_count = first->info.row_count;
-    if (!merge->request.adds_columns_only &&
+    if (!merge->request.adds_columns_only && merge->keys.count == 0 &&
         (!merge_edits_rows(merge) ||
          has_movable_rows(&first->printer.source))) {
-        result = merge->request.path_count == 1
-                     ? QRES_OK
-                     : append_all_inputs(stage, merge);
+        result =
+            merge->input_count == 1 ? QRES_OK : append_all_inputs(stage, merge);
         if (result != QRES_E_DATA && result != QRES_E_ARG) {
             return result;
         }
         /* The join accepts more, and explains what it does not. */
         merge->fault = (struct fault){0};
-        string_array_free(&merge->notices);
+        while (merge->notices.count > notice_count) {
+            free(merge->notices.items[--merge->notices.count]);
+        }
         output_close(&stage->scratch);
     }
     stage->is_joined = true;
-    joined = joined_make(merge->request.path_count + 1, NULL);
+    joined = joined_make(merge->input_count + 1, NULL);
     result =
         joined != NULL ? join_all_inputs(stage, merge, joined) : QRES_E_MEMORY;
     joined_close(joined);

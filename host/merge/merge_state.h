@@ -19,6 +19,9 @@ struct merge_input {
     bool is_stored;     /* a .qres file */
     bool is_target;
     bool was_opened;
+    bool is_muted; /* its notices have been reported */
+    const char *
+        *keys; /* [merge->keys.count] values as text, or NULL for none */
     uint64_t row_count;
     bool has_span; /* it replaces the rows from first_key to last_key */
     int64_t first_key;
@@ -27,7 +30,10 @@ struct merge_input {
 
 struct merge_job {
     struct merge_request request;
-    struct merge_input *inputs; /* [request.path_count] */
+    struct merge_input *inputs; /* [input_count] */
+    size_t input_count;
+    bool has_listing;         /* a path is a directory or a pattern */
+    struct batch_schema keys; /* of partitions; owns the strings of `inputs` */
     struct qres_file *first;
     struct batch_schema fields; /* of the request: retyped, then new ones */
     const char *target;
@@ -42,8 +48,20 @@ struct merge_job {
     struct pack_job pack;  /* output, level, threads and progress */
     struct row_queue rows; /* see merge_select_rows */
     bool is_reordered;
+    /* See merge_note_columns: */
+    uint32_t first_places[QRES_COLUMNS_MAX];
+    const char *partial_path; /* the first input that lacks columns; or NULL */
+    const char *lacked_name;
+    uint32_t lacked_count;
     struct qres_merged result;
 };
+
+/* ---- merge_inputs.c ----------------------------------------------------- */
+
+/* Sets `inputs` and `keys`, which also become the fields of the request. */
+int merge_list_inputs(struct merge_job *merge);
+/* A path of the request that lists the target among other files; or NULL. */
+const char *merge_find_target_listing(const struct merge_job *merge);
 
 /* ---- merge_job.c -------------------------------------------------------- */
 
@@ -96,6 +114,12 @@ struct merge_source {
 
 /* Refuses doubtful timestamps, which would delete or shuffle rows for good. */
 int merge_check_times(const struct time_columns *times, struct fault *fault);
+/*
+ * Notes the columns that a replacement would make null. Call it for each input
+ * in order, with the columns of its fields in the result.
+ */
+void merge_note_columns(struct merge_job *merge, const struct qres_file *file,
+                        const uint32_t *places);
 /* Fills merge->rows with the rows of the result, and counts them. */
 int merge_select_rows(struct merge_job *merge,
                       const struct merge_source *source);

@@ -181,6 +181,7 @@ static int keep_file_settings(struct text_merge *text,
     uint32_t places[QRES_COLUMNS_MAX] = {0};
 
     locate_in_stage(text, file, places);
+    merge_note_columns(text->merge, file, places);
     for (uint32_t i = 0; printer->types != NULL && i < file->info.field_count;
          i++) {
         if (places[i] != COLUMN_NONE &&
@@ -203,12 +204,27 @@ static int keep_file_settings(struct text_merge *text,
     return merge_raise_bounds(text->merge, file, places, text->bounds);
 }
 
+/* A key such as month=01 or region=NA is text for readers of the directory. */
+static void declare_text_keys(struct text_merge *text) {
+    const struct batch_schema *keys = &text->merge->keys;
+
+    for (uint32_t i = 0; i < keys->count; i++) {
+        uint32_t column =
+            column_union_find(&text->names, qres_cell_of(keys->fields[i].name),
+                              NAMES_IGNORE_BLANKS);
+
+        if (column != COLUMN_NONE && keys->fields[i].kind == QRES_TEXT) {
+            text->types[column] = COLUMN_TYPE_TEXT;
+            text->kept.types = text->types;
+        }
+    }
+}
+
 static int keep_input_settings(struct text_merge *text) {
     struct merge_job *merge = text->merge;
     int result = index_stage_names(text);
 
-    for (size_t i = 0; result == QRES_OK && i < merge->request.path_count;
-         i++) {
+    for (size_t i = 0; result == QRES_OK && i < merge->input_count; i++) {
         struct qres_file *file = NULL;
 
         if (i == 0 || !merge->request.adds_columns_only) {
@@ -219,6 +235,7 @@ static int keep_input_settings(struct text_merge *text) {
         qres_file_close(file);
     }
     RETURN_IF_ERROR(result);
+    declare_text_keys(text);
     merge->blamed = merge->inputs[0].path;
     return time_key_parse(&text->kept.time, &merge->first->time,
                           &text->groups.reader.schema,
@@ -278,8 +295,7 @@ static int visit_stage_line(void *context, uint32_t index,
     struct merge_row row = {.bytes = line, .is_malformed = is_malformed};
 
     RETURN_IF_ERROR(visit_bypassed(text, (int64_t)number));
-    while (number >= text->input_end &&
-           text->input + 1 < merge->request.path_count) {
+    while (number >= text->input_end && text->input + 1 < merge->input_count) {
         text->input_end += merge->inputs[++text->input].row_count;
     }
     row.input = text->input;
@@ -452,7 +468,7 @@ static int report_text_change(struct text_merge *text, bool is_changed) {
         return merge_notice(merge, "no longer restores the original text, "
                                    "because rows were removed or reordered");
     }
-    merge->result.keeps_text = merge->request.path_count == 1;
+    merge->result.keeps_text = merge->input_count == 1;
     return merge->result.keeps_text != 0
                ? QRES_OK
                : merge_notice(merge, "restores one table below the first "

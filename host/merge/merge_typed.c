@@ -253,6 +253,33 @@ static int survey_batch(struct typed_merge *typed) {
     return QRES_OK;
 }
 
+/* Fills the column of a partition key, unless the input stores it. */
+static int put_key_value(struct typed_merge *typed, uint32_t key,
+                         size_t count) {
+    struct merge_job *merge = typed->merge;
+    const char *value = merge->inputs[typed->input].keys[key];
+    const int64_t offsets[2] = {0, value != NULL ? (int64_t)strlen(value) : 0};
+    const struct qres_cells cells = {value, NULL, offsets};
+    const struct batch_view view = {{.kind = QRES_TEXT}, &cells, 1};
+    uint32_t column = column_union_find(
+        &typed->names, qres_cell_of(merge->keys.fields[key].name),
+        NAMES_IGNORE_PADDING);
+    const struct batch_type type = batch_schema_type(&typed->schema, column);
+    struct batch_column *out = &typed->columns.of[column];
+    size_t row;
+    int result;
+
+    if (value == NULL || batch_column_rows(out) == count) {
+        return QRES_OK;
+    }
+    result = batch_cast(&view, &type, out, &row);
+    RETURN_IF_ERROR(result == QRES_E_RANGE
+                        ? typed_append_reject(&typed->schema, column, &view, 0,
+                                              0, &merge->fault)
+                        : result);
+    return batch_column_repeat(out, count - 1);
+}
+
 static int conform_batch(struct typed_merge *typed) {
     const struct series_value null = {.type = SERIES_NULL};
     const struct batch_schema *schema = &typed->schema;
@@ -269,6 +296,9 @@ static int conform_batch(struct typed_merge *typed) {
         RETURN_IF_ERROR(result == QRES_E_RANGE
                             ? reject_merged_value(typed, i, row)
                             : result);
+    }
+    for (uint32_t i = 0; i < typed->merge->keys.count; i++) {
+        RETURN_IF_ERROR(put_key_value(typed, i, count));
     }
     for (uint32_t i = 0; i < schema->count; i++) {
         while (batch_column_rows(&out->of[i]) < count) {
@@ -447,8 +477,14 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
                          file->name, file->printer.ambiguous[0].format));
     }
     if (typed->categories == NULL) {
+        merge_note_columns(merge, file, typed->places);
         RETURN_IF_ERROR(
             merge_raise_bounds(merge, file, typed->places, typed->bounds));
+    } else if (merge->inputs[typed->input].row_count != file->info.row_count) {
+        /* Duplicates are found in one pass, and removed in another. */
+        return fault_set(&merge->fault, QRES_E_IO,
+                         "its write-ahead log grew during the merge; retry "
+                         "when it is no longer being written");
     }
     for (uint32_t i = 0; typed->lists_categories && i < file->info.field_count;
          i++) {
@@ -467,7 +503,7 @@ static int read_typed_inputs(struct typed_merge *typed, size_t first_input,
                              typed_merge_step *step) {
     struct merge_job *merge = typed->merge;
 
-    for (size_t i = first_input; i < merge->request.path_count; i++) {
+    for (size_t i = first_input; i < merge->input_count; i++) {
         int result = merge_open_input(merge, i, &typed->file);
 
         typed->input = i;
@@ -717,8 +753,11 @@ static int apply_requested_field(struct typed_merge *typed, uint32_t index) {
                                         qres_cell_of(field->name), NAMES_EXACT);
 
     if (index >= merge->request.retyped_count) {
-        typed->requested[index] = typed->schema.count;
-        return add_merged_column(typed, field, type);
+        /* A later input may store a partition key. */
+        bool exists = column != COLUMN_NONE && merge->keys.count != 0;
+
+        typed->requested[index] = exists ? column : typed->schema.count;
+        return exists ? QRES_OK : add_merged_column(typed, field, type);
     }
     while (column != COLUMN_NONE &&
            typed->has_values[column]) { /* a namesake */

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_merge.py: qres merge and append --add-columns, on text tables.
+"""test_merge.py: qres merge and append --add-columns.
 
 Usage: test_merge.py BUILD [STRIDE] [CASE...]. Prints TAP.
 """
@@ -8,6 +8,7 @@ import fcntl
 import json
 import os
 import random
+import shutil
 import sys
 import time
 
@@ -16,6 +17,7 @@ from harness import COUNT, NAMES, ROOT, run_program, tap
 
 STRIDE = COUNT or 3
 HEAD = "time,v\n"
+TYPED = ROOT / "tests/compat/released/0.4/stored/python/widened.qres"
 
 
 def qres(root, line, status=0, **options):
@@ -39,6 +41,7 @@ def records(root, name="a"):
 
 
 def store(root, name, content, options="", encoding="utf-8"):
+    (root / name).parent.mkdir(parents=True, exist_ok=True)
     (root / f"{name}.csv").write_bytes(content.encode(encoding))
     qres(root, f"compress -f {name}.csv {options}")
 
@@ -53,7 +56,7 @@ def rows(hours, form="{t},{h}.50\n"):
 
 def refused(root, line, status, words, **options):
     def files():
-        return {path.name: path.read_bytes() for path in root.iterdir()}
+        return {path: path.read_bytes() for path in root.rglob("*") if path.is_file()}
     before = files()
     said = qres(root, line, status, **options).stderr.decode()
     assert words in said, said
@@ -280,12 +283,121 @@ def other_writers_are_excluded(root):
                 assert b"locked" in qres(root, line, 3).stderr
 
 
+def directories_keep_their_partition_keys(root):
+    for i, keys in enumerate(("site=NA/month=01/n=1", "site=a%2C%22b/month=02/n=-2",
+                              "site=b/month=NULL/n=3", "site=z/day=2025-06-01")):
+        store(root, f"h/{keys}/p", HEAD + rows(range(9 * i, 9 * i + 9)), "--group 4")
+    store(root, "h/site=zz/own", "time,v,site\n" + rows(range(40, 44), "{t},1.5,own\n"))
+    expected = list(map(json.loads, qres(root, "cat --jsonl h").stdout.splitlines()))
+    listed = " ".join(sorted(str(one) for one in root.rglob("*.qres")))
+    assert len(expected) == 40 and expected[9]["site"] == 'a,"b'
+    for inputs in ("h", "h/**/*.csv --sort", listed, "h h/site=z"):
+        merge(root, f"{inputs} -fo a.qres")
+        assert records(root) == expected, (inputs, records(root))
+    store(root, "new/site=c/p", HEAD + rows(range(9)))
+    refused(root, "merge a.qres new --replace", 2, "partition keys")
+    merge(root, "a.qres new")
+    assert records(root)[-1]["site"] == "c" and records(root)[:40] == expected
+    assert merge(root, "new --partitions none -o b.qres")["columns"] == 2
+    assert merge(root, "new/site=c/p.qres b.qres")["columns"] == 2
+    refused(root, "merge h", 2, "--output")
+    refused(root, "merge h b.qres --replace -o c.qres", 2, "one file")
+    refused(root, "merge a.qres none/*", 3, "no matching files")
+
+
+def an_output_among_its_inputs_is_not_merged_by_accident(root):
+    for i in range(3):
+        store(root, f"logs/{i}", HEAD + rows(range(9 * i, 9 * i + 9)))
+    assert "twice" not in merge(root, "logs -o a.qres")["said"]
+    assert "overlap 27 stored rows" in merge(root, "a.qres logs")["said"]
+    assert "read twice" in merge(root, "logs -o logs/all.qres")["said"]
+    refused(root, "merge logs -fo logs/all.qres", 2, "also among")
+    assert merge(root, "logs/all.qres logs --unique")["duplicate_rows"] == 27
+    merge(root, f"a.qres logs/*.csv --replace --from {stamp(0)}")
+    assert text(root) == text(root, "logs/all") == HEAD + rows(range(27))
+
+
+def write_log(path, hours):
+    path.write_text(f"qres tail 1 r 0 {0:020} {0:016} {0:08}".ljust(63) + "\n"
+                    + rows(hours))
+
+
+def a_stream_gives_its_daily_files_and_logs(root):
+    store(root, "archive/s/2025-06-01", HEAD + rows(range(24)))
+    store(root, "archive/s/2025-06-02", HEAD + rows(range(24, 30)))
+    store(root, "archive/s/series/segment", HEAD + rows(range(9)))
+    write_log(root / "archive/s/2025-06-02.qres-tail", range(30, 35))
+    assert "only the daily files" in merge(root, "archive/s -o a.qres")["said"]
+    assert text(root) == HEAD + rows(range(35))
+
+
+def a_partial_correction_is_reported(root):
+    store(root, "a", "time,w,v\n" + rows(range(9), "{t},1,2\n"))
+    store(root, "b", HEAD + rows(range(3, 6)))
+    assert 'b.csv lacks 1 column, "w"' in merge(root, "a.qres b.csv --replace")["said"]
+    assert "lacks" not in merge(root, "a.qres a.csv --replace")["said"]
+
+
+def an_append_refuses_another_delimiter(root):
+    store(root, "a", HEAD + rows(range(9)))
+    for head, form in (("time;v\n", "{t};{h},5\n"), ("", '"{t}";{h},5\n'),
+                       ("Zeit;Wert\n", "{t};{h},5\n"), ("time\tv\n", "{t}\t{h},5\n")):
+        for count in (1, 50):
+            refused(root, "append a.qres -", 4, "delimited by",
+                    input=(head + rows(range(9, 9 + count), form)).encode())
+    qres(root, "append a.qres -", input=rows([9], "{t},a;b;c\n").encode())
+    qres(root, "append a.qres - --header none", input=b"a|b,1\n")
+    assert len(records(root)) == 11
+
+
+def store_typed(root):
+    """Makes a.qres a typed table with timestamps and the empty column note."""
+    shutil.copyfile(TYPED, root / "a.qres")
+    (root / "a.csv").write_text("time,v,note\n" + rows(range(20), "{t},{h},\n"))
+    merge(root, "a.qres a.csv")
+    for name, head, form in (("b", "time,v,w\n", "{t},0,1\n"),
+                             ("c", "time,note\n", "{t},ok\n"),
+                             ("d", "time,note,w\n", "{t},ok,1\n")):
+        (root / f"{name}.csv").write_text(head + rows(range(18, 22), form))
+
+
+def a_rewriting_append_continues_an_interrupted_one(root):
+    store_typed(root)
+    store(root, "t", HEAD + rows(range(9)))
+    for name, line in (("a", "d.csv --add-columns"), ("t", "d.csv --add-columns"),
+                       ("a", "- --join")):
+        whole = (root / f"{name}.qres").read_bytes()
+        (root / "cut.qres").write_bytes(whole)
+        qres(root, "append cut.qres - --join", input=(HEAD + rows([30, 31])).encode())
+        os.truncate(root / "cut.qres", len(whole) + 9)
+        qres(root, f"append cut.qres {line}", input=(root / "c.csv").read_bytes())
+        notes = [row["note"] for row in records(root, "cut")]
+        assert notes == [None] * len(records(root, name)) + ["ok"] * 4, line
+
+
+def faults_leave_the_old_or_the_new_typed_file(root):
+    store_typed(root)
+    old = (root / "a.qres").read_bytes()
+    lines = (("append a.qres d.csv --add-columns", "had no values"),
+             ("merge a.qres b.csv --replace --unique", "replaced 2 rows"),
+             ("append a.qres b.csv --add-columns", "add 1 column"),
+             ("append a.qres c.csv --join", "had no values"),
+             (f"merge a.qres --delete --to {stamp(5)}", "deleted 5 rows"),
+             (f"merge {TYPED} [ab].csv -fo a.qres", "added 3 columns"))
+    for line, words in lines[:2] if STRIDE > 1 else lines:
+        runs = sweep(root, *line.split(), stride=STRIDE)
+        first = next(runs)
+        new = (first.root / "a.qres").read_bytes()
+        assert first.status == 0 and words in first.errors and new != old, first
+        for run in runs:
+            allowed = {0: [new], -9: [old, new]}.get(run.status, [old])
+            assert (run.root / "a.qres").read_bytes() in allowed, run
+
+
 def faults_leave_the_old_or_the_new_table(root):
     store(root, "a", HEAD + rows(range(20)))
     (root / "b.csv").write_text("time,v,w\n" + rows(range(18, 22), "{t},0,1\n"))
-    (root / "a.qres-tail").write_text(
-        f"qres tail 1 r 0 {0:020} {0:016} {0:08}".ljust(63) + "\n"
-        + rows(range(20, 25)))
+    write_log(root / "a.qres-tail", range(20, 25))
     old = text(root)
     assert old == HEAD + rows(range(25))
     for line, count in (("merge a.qres b.csv --replace", 25),
@@ -312,6 +424,13 @@ CASES = (
     the_only_copy_keeps_its_notes,
     join_tells_rows_from_headers_in_tiny_files,
     other_writers_are_excluded,
+    directories_keep_their_partition_keys,
+    an_output_among_its_inputs_is_not_merged_by_accident,
+    a_stream_gives_its_daily_files_and_logs,
+    a_partial_correction_is_reported,
+    an_append_refuses_another_delimiter,
+    a_rewriting_append_continues_an_interrupted_one,
+    faults_leave_the_old_or_the_new_typed_file,
     faults_leave_the_old_or_the_new_table,
 )
 

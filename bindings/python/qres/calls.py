@@ -79,7 +79,14 @@ class Calls:
         self.bytes: list[bytes] = []
         self.source: Any = None  # see sources.py
         self.keep: list[Any] = []
+        self.hidden_prefixes: list[str] = []  # of temporary copies of URLs
         self.handle = ffi.new_handle(self)
+
+    def message(self, error: Any) -> str:
+        text = text_of(error.text)
+        for prefix in self.hidden_prefixes:
+            text = text.replace(prefix, "")
+        return text
 
     def text(self, text: Union[str, bytes, "os.PathLike[str]", None],
              what: str = "path") -> Any:
@@ -150,7 +157,7 @@ class Calls:
             if self.line is not None:
                 self.line.end()
         if code != 0:
-            raise make_error(code, text_of(error.text))
+            raise make_error(code, self.message(error))
 
     def create(self, place: Any, close: Any, function: Any, *arguments: Any) -> Any:
         """Runs a function that stores a handle in `place`, and owns the handle."""
@@ -191,7 +198,8 @@ def on_progress(context: Any, done: int, total: int) -> int:
 
 def on_notice(context: Any, what: Any) -> None:
     """The library cannot be stopped here, so an exception waits for the call's end."""
-    calls, text = ffi.from_handle(context), own_words(text_of(what.text))
+    calls = ffi.from_handle(context)
+    text = own_words(calls.message(what))
     if calls.notices is not None:
         if text in calls.notices:
             return

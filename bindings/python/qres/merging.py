@@ -1,6 +1,9 @@
 """merging.py: merges, repacks, sorts and corrects files (qres-merge.h)."""
 
+import contextlib
 import os
+import tempfile
+from collections.abc import Iterator
 from dataclasses import dataclass, fields
 from typing import Any, Optional, Union
 
@@ -8,8 +11,9 @@ from ._native import ffi, lib
 from .calls import Calls, Progress
 from .errors import UsageError
 from .listing import PathLike
-from .sources import is_url
+from .sources import UrlSource, display_name, find_urls, is_url
 from .tables import time_text
+from .targets import RemoteFile, StorageOptions, remote_errors
 
 TimeRange = tuple[Any, Any]
 
@@ -56,6 +60,62 @@ def plan_range(calls: Calls, delete: Optional[TimeRange],
     return {"range_action": action, "start": start, "stop": stop}
 
 
+class Mirror:
+    """Local copies of URLs in the same layout, which keeps their partition keys."""
+
+    def __init__(self, stack: contextlib.ExitStack, calls: Calls,
+                 storage_options: StorageOptions) -> None:
+        self.stack, self.calls, self.storage_options = stack, calls, storage_options
+        self.roots: dict[tuple[Any, str], str] = {}
+
+    def locate(self, remote: RemoteFile, path: str) -> str:
+        """The local name of a path in the file system of `remote`."""
+        url = remote.system.unstrip_protocol(path)
+        name = display_name(url)
+        if ".." in name.split("/"):
+            raise UsageError(f'{name}: cannot merge a URL that contains ".."')
+        key = (remote.system, url if url != name else "")  # queries may differ
+        if key not in self.roots:
+            self.roots[key] = self.stack.enter_context(
+                tempfile.TemporaryDirectory(prefix="qres-")) + "/"
+            self.calls.hidden_prefixes.append(self.roots[key])
+        return self.roots[key] + name
+
+    def download(self, source: PathLike) -> PathLike:
+        if not is_url(source):
+            return source
+        remote = RemoteFile(str(source), self.storage_options)
+        if "file" in remote.protocols:
+            return remote.path
+        with remote_errors(remote.name, "read"):
+            remote.system.invalidate_cache()
+            for found in find_urls(str(source), self.storage_options):
+                assert isinstance(found, UrlSource)
+                local = self.locate(remote, found.path)
+                # As for readers, a remote write-ahead log is not part of the table.
+                if not os.path.exists(local) and not local.endswith(".qres-tail"):
+                    os.makedirs(os.path.dirname(local), exist_ok=True)
+                    remote.system.get_file(found.path, local)
+        return self.locate(remote, remote.path)
+
+    @contextlib.contextmanager
+    def upload(self, target: PathLike, replace: bool) -> Iterator[PathLike]:
+        """Yields the path to write. Enter it before the target is downloaded."""
+        remote = (RemoteFile(str(target), self.storage_options) if is_url(target)
+                  else None)
+        if remote is None or "file" in remote.protocols:
+            yield remote.path if remote else target
+            return
+        remote.check_writable()
+        if not replace:
+            remote.check_unchanged(None)
+        before = remote.details() if replace else None
+        local = self.locate(remote, remote.path)
+        os.makedirs(os.path.dirname(local), exist_ok=True)
+        yield local
+        remote.upload_if_unchanged(local, before)
+
+
 def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
           sort: bool = False, unique: bool = False,
           delete_range: Optional[TimeRange] = None,
@@ -65,7 +125,8 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
           header: Union[int, str, None] = None, skip: int = 0,
           encoding: Optional[str] = None, prior: Optional[PathLike] = None,
           memory_max: int = 0, threads: Optional[int] = None,
-          progress: Optional[Progress] = None) -> Merged:
+          progress: Optional[Progress] = None, hive_partitioning: Optional[bool] = None,
+          storage_options: StorageOptions = None) -> Merged:
     """Rewrites a .qres file with its own rows, followed by those of other files.
 
     Without `inputs`, it repacks a file that has grown by appends. Columns are matched
@@ -74,8 +135,10 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
 
     Args:
         path: The first input, whose metadata the result keeps.
-        *inputs: Further local .qres files or text tables.
-        output: The file to write. By default, `path` is rewritten.
+        *inputs: Further .qres files, text tables, directories or patterns. URLs are
+            downloaded whole.
+        output: The file or URL to write. By default, `path` is rewritten, which must
+            then be a .qres file.
         sort: Whether to sort by timestamp. Rows without one come last.
         unique: Whether to keep only the first of identical rows.
         delete_range: `(start, stop)`, as for `Table.read`, of rows to delete.
@@ -94,6 +157,8 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
         threads: Number of threads. The default is the number of processors.
         progress: Function called as `progress(done, total)` during each pass over the
             rows. An exception that it raises cancels the call.
+        hive_partitioning: The partition keys to store as columns, as for `open`.
+        storage_options: Options of the fsspec file system, such as credentials.
 
     Returns:
         The numbers of rows, columns and bytes.
@@ -105,13 +170,15 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
         FileTakenError: `output` exists and `replace` is False.
         FileError: A file cannot be read or written, or is locked by another writer.
     """
-    for name in (path, *inputs, path if output is None else output):
-        if not isinstance(name, (str, os.PathLike)) or is_url(os.fspath(name)):
-            raise UsageError("merge requires local paths, each as its own argument")
-    calls = Calls(os.path.basename(os.fspath(path)), progress)
-    paths = ffi.new("char *[]", [*map(calls.text, (path, *inputs)), ffi.NULL])
+    target = path if output is None else output
+    if not all(isinstance(one, (str, os.PathLike)) for one in (path, *inputs, target)):
+        raise UsageError("merge requires paths or URLs, each as its own argument")
+    partitioning = (lib.QRES_PARTITIONS_BELOW if hive_partitioning is None else
+                    lib.QRES_PARTITIONS_ALL if hive_partitioning else
+                    lib.QRES_PARTITIONS_NONE)
+    calls = Calls(os.path.basename(display_name(os.fspath(path))), progress)
     plan = ffi.new("struct qres_merge_plan *", {
-        "output": calls.text(output), "replaces": bool(replace),
+        "replaces": bool(replace), "partitioning": partitioning,
         "level": calls.text(level, "level"), "sorts": bool(sort),
         "removes_duplicates": bool(unique),
         **plan_range(calls, delete_range, replace_range)})
@@ -119,7 +186,12 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
                             header=header, skip=skip, encoding=encoding, prior=prior,
                             memory_max=memory_max)
     merged = ffi.new("struct qres_merged *")
-    calls.run(lib.qres_merge, paths, plan, options, merged)
+    with contextlib.ExitStack() as stack:
+        mirror = Mirror(stack, calls, storage_options)
+        with mirror.upload(target, replace or output is None) as local:
+            plan.output = calls.text(None if output is None else local)
+            paths = [calls.text(mirror.download(one)) for one in (path, *inputs)]
+            calls.run(lib.qres_merge, [*paths, ffi.NULL], plan, options, merged)
     counts = {one.name: getattr(merged, one.name) for one in fields(Merged)}
     counts["keeps_text"] = bool(merged.keeps_text)
     return Merged(**counts)

@@ -116,14 +116,19 @@ class RemoteFile:
                     system.rm_file(hidden)
                 raise
 
+    def check_writable(self) -> None:
+        if "http" in self.protocols:
+            raise UsageError(f"{self.name}: HTTP URLs are read-only; write to a path "
+                             "or to a file system such as s3://")
+
     def check_unchanged(self, before: Optional[dict[str, Any]]) -> None:
         if self.details() == before:
             return
         if before is None:
             raise FileTakenError(f"{self.name}: the file already exists; use "
                                  "replace=True to overwrite it")
-        raise FileError(f"{self.name}: another writer changed the file, so these rows "
-                        "were not appended; try again")
+        raise FileError(f"{self.name}: another writer changed the file, so this "
+                        "change was not stored; try again")
 
     def upload_if_unchanged(self, local: str, before: Optional[dict[str, Any]]) -> None:
         """S3 checks the condition as part of the upload; elsewhere it precedes it."""
@@ -164,9 +169,7 @@ def object_output(file: Any) -> Iterator[str]:
 
 @contextlib.contextmanager
 def url_output(remote: RemoteFile, replace: bool, appends: bool) -> Iterator[str]:
-    if "http" in remote.protocols:
-        raise UsageError(f"{remote.name}: HTTP URLs are read-only; write to a path or "
-                         "to a file system such as s3://")
+    remote.check_writable()
     if not (replace or appends):
         remote.check_unchanged(None)
     before = remote.details() if appends else None

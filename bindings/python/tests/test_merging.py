@@ -175,6 +175,53 @@ def test_an_append_adds_columns_to_a_text_table(directory):
     same(read("a.qres"), expected.astype({"time": "M8[ns]"}))
 
 
+def test_retyping_keeps_the_bounds_of_all_appends(directory):
+    os.chdir(directory)
+    qres.write("a.qres", day(1, w=np.sin(np.arange(24)), note=np.nan),
+               max_error={"w": 0.125})
+    qres.append("a.qres", day(2, w=0.5))
+    qres.append("a.qres", day(3, note="ok"))
+    assert b"0.125" in subprocess.check_output([sys.argv[2], "info", "a.qres"])
+
+
+def test_a_partial_correction_is_reported(directory):
+    os.chdir(directory)
+    qres.write("a.qres", day(1, w=1.5, x=2.5))
+    qres.write("b.qres", day(1))
+    with noticed('b.qres lacks 2 columns, such as "w"'):
+        qres.merge("a.qres", "b.qres", replace_range=True)
+
+
+def test_directories_and_urls_keep_their_keys(directory):
+    os.chdir(directory)
+    for top in ("", "memory://"):
+        for i, keys in enumerate(("site=NA/n=1/on=2025-06-01", "site=NULL/n=2",
+                                  "site=a%2Fb/n=3/at=2025-06-01 12%3A00%3A00.5"), 1):
+            os.makedirs(f"h/{keys}", exist_ok=True)
+            qres.write(f"{top}h/{keys}/p.qres", day(i))
+        expected, target = read(f"{top}h"), f"{top}a.qres"
+        assert expected.shape == (72, 6)
+        for source in ("h", "h/**/*.qres"):
+            qres.merge(top + source, output=target, replace=True)
+            same(read(target), expected)
+        assert qres.merge(target, f"{top}h", unique=True).duplicate_rows == 72
+        qres.merge(target, delete_range=("2025-06-03", None))
+        same(read(target), expected[:48])
+        with noticed(f"files of {top}{'/' if top else ''}h,"):
+            assert qres.merge(f"{top}h", output=f"{top}h/all.qres",
+                              hive_partitioning=False).column_count == 2
+
+
+def test_a_url_is_not_overwritten_by_accident(directory):
+    url = "memory://raced.qres"
+    qres.write(url, day(1))
+    with rejected(directory, "already exists"):
+        qres.merge(FROZEN, output=url)
+    with rejected(directory, "another writer"):
+        qres.merge(url, progress=lambda *_: qres.write(url, day(2)[:5]))
+    same(read(url), day(2)[:5])
+
+
 def test_a_merge_excludes_appends_and_can_be_cancelled(directory):
     os.chdir(directory)
     qres.write("a.qres", day(1))

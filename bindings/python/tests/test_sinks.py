@@ -189,6 +189,8 @@ def check_url(url, **options):
     with raises(qres.QresError, "^[a-z0-9]+://.*a.qres: "):
         qres.append(url, SMALL[300:].with_columns(temp=pl.lit("warm")), **options)
     assert_frame_equal(read(url, **options), SMALL[:300])
+    assert qres.merge(url, **options).row_count == 300
+    assert_frame_equal(read(url, **options), SMALL[:300])
     qres.write(url, FRAME, **options)
     assert_frame_equal(read(url, **options), FRAME)
 

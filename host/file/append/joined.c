@@ -278,6 +278,7 @@ void joined_close(struct joined *joined) {
     qres_rewriter_free(&joined->rewriter);
     for (size_t i = 0; joined->parts != NULL && i < joined->count; i++) {
         qres_rewrite_free(&joined->parts[i].rewrite);
+        ARRAY_FREE(&joined->parts[i].table.constants);
     }
     free(joined->parts);
     free(joined);

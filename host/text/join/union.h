@@ -52,6 +52,8 @@ struct qres_union {
 /* What is kept of a table that went in. */
 struct qres_union_part {
     uint64_t rows;
+    /* The caller's: by column of the union, for those that the table lacks. */
+    struct cell_array constants;
     uint32_t layout;
     uint32_t head_size;     /* bytes before its first row */
     uint32_t kept_head_end; /* of header lines that stay as rows; or 0 */

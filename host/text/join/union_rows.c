@@ -145,6 +145,9 @@ static int put_joined_row(struct qres_union_feed *feed,
     struct qres_cell *cells = feed->cells.items;
 
     memset(cells, 0, feed->cells.count * sizeof *cells);
+    for (size_t i = 0; i < feed->rows.part.constants.count; i++) {
+        cells[i] = feed->rows.part.constants.items[i];
+    }
     for (uint32_t i = 0; i < line->filled; i++) {
         uint32_t own = column_of_cell(&feed->rows, line, i);
 
