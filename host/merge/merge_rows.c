@@ -197,6 +197,20 @@ static int list_duplicates(struct row_selector *selector) {
 
 /* ---- the result --------------------------------------------------------- */
 
+static void count_span_ends(struct merge_job *merge,
+                            const struct merge_row *row) {
+    int step = row->input == 0 ? 1 : -1;
+
+    for (size_t i = 1; i < merge->input_count; i++) {
+        struct merge_input *input = &merge->inputs[i];
+
+        if (input->has_span) {
+            input->surplus[0] += row->key == input->first_key ? step : 0;
+            input->surplus[1] += row->key == input->last_key ? step : 0;
+        }
+    }
+}
+
 static int queue_result_row(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
     struct merge_job *merge = selector->merge;
@@ -207,6 +221,9 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
         row_queue_peek(&selector->duplicates, &unused);
     int64_t number = selector->number;
 
+    if (replaces && !selector->has_range && has_sort_key(row)) {
+        count_span_ends(merge, row);
+    }
     if (is_row_deleted(selector, row)) {
         merge->result.deleted_rows++;
         selector->deletes_recent |= row->moment.clock_ns >= MERGE_EARLY_NS;
@@ -270,6 +287,29 @@ static int check_replacement(const struct row_selector *selector) {
                      "; check the new rows for a stray timestamp, or specify "
                      "the time range",
                      deleted, selector->new_rows);
+}
+
+/* A timestamp may be only a date, or be shared by the rows of many sensors. */
+static int check_span_ends(struct merge_job *merge) {
+    for (size_t i = 1; i < merge->input_count; i++) {
+        const struct merge_input *input = &merge->inputs[i];
+
+        if (input->surplus[0] <= 0 && input->surplus[1] <= 0) {
+            continue;
+        }
+        return merge->ignores_clock
+                   ? fault_set(&merge->fault, QRES_E_ARG,
+                               "would replace whole days by parts of them, "
+                               "because the time of day is a separate column; "
+                               "supply all rows of these days, or specify the "
+                               "days as the time range")
+                   : merge_notice(
+                         merge,
+                         "had more rows at the first or last timestamp of "
+                         "%.200s than that file, and all of them were replaced",
+                         input->path);
+    }
+    return QRES_OK;
 }
 
 void merge_note_columns(struct merge_job *merge, const struct qres_file *file,
@@ -358,6 +398,7 @@ static int run_selection(struct row_selector *selector,
         RETURN_IF_ERROR(
             check_numeric_start(selector, source->times->key.format));
         RETURN_IF_ERROR(check_replacement(selector));
+        RETURN_IF_ERROR(check_span_ends(merge));
     }
     return report_selection(selector);
 }

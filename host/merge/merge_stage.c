@@ -303,7 +303,10 @@ static int join_all_inputs(struct merge_stage *stage, struct merge_job *merge,
     if (merge->fields.count != 0 && joined->table.names.count == 0) {
         return fault_set(&merge->fault, QRES_E_DATA,
                          "cannot add a column to a table without a header row; "
-                         "write the new rows to another file");
+                         "%s",
+                         merge->keys.count != 0
+                             ? "turn partition keys off"
+                             : "write the new rows to another file");
     }
     if (merge->fields.count != 0) {
         RETURN_IF_ERROR(join_requested_fields(merge, joined));

@@ -26,6 +26,7 @@ struct merge_input {
     bool has_span; /* it replaces the rows from first_key to last_key */
     int64_t first_key;
     int64_t last_key;
+    int64_t surplus[2]; /* old minus new rows with each of these keys */
 };
 
 struct merge_job {
@@ -48,6 +49,7 @@ struct merge_job {
     struct pack_job pack;  /* output, level, threads and progress */
     struct row_queue rows; /* see merge_select_rows */
     bool is_reordered;
+    bool ignores_clock; /* a column of times of day is not in the timestamp */
     /* See merge_note_columns: */
     uint32_t first_places[QRES_COLUMNS_MAX];
     const char *partial_path; /* the first input that lacks columns; or NULL */

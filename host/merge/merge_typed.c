@@ -609,6 +609,11 @@ static int find_merged_times(struct typed_merge *typed) {
     typed->row_times.key = typed->times.key;
     typed->row_times.is_timestamp =
         typed->times.key.count == 1 && batch_is_time(field->kind);
+    for (uint32_t i = 0; i < typed->schema.count; i++) {
+        merge->ignores_clock |=
+            typed->row_times.is_timestamp && !first->typed_times.is_given &&
+            typed->schema.types[i].type == QRES_LOGICAL_CLOCK;
+    }
     if (dataset_zone_warning(field->name, field->zone, plan->start, plan->stop,
                              unused)) {
         return fault_set(

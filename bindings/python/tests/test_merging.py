@@ -192,6 +192,21 @@ def test_a_partial_correction_is_reported(directory):
         qres.merge("a.qres", "b.qres", replace_range=True)
 
 
+def test_replacing_does_not_silently_take_whole_days(directory):
+    os.chdir(directory)
+    frame = stack(day(1), day(2))
+    frame = frame.assign(time=frame.time.dt.normalize(), clock=frame.time.dt.time)
+    qres.write("a.qres", frame)
+    qres.write("b.qres", stack(frame[18:30]))
+    with rejected(directory, "whole days"):
+        qres.merge("a.qres", "b.qres", replace_range=True)
+    with noticed("had more rows"):
+        qres.merge("a.qres", "b.qres", replace_range=True, time="time", output="c.qres")
+    qres.write("b.qres", frame[:24])
+    assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 24
+    same(read("a.qres"), frame)
+
+
 def test_directories_and_urls_keep_their_keys(directory):
     os.chdir(directory)
     for top in ("", "memory://"):
