@@ -22,7 +22,8 @@ const struct duck_declaration duck_parameters[PARAMETER_COUNT] = {
     [PARAMETER_FILENAME] = {"filename", DUCK_TYPE_ANY},
     [PARAMETER_NANOSECONDS] = {"nanoseconds", DUCK_TYPE_BOOLEAN},
     [PARAMETER_HIVE_PARTITIONING] = {"hive_partitioning", DUCK_TYPE_BOOLEAN},
-    [PARAMETER_ALLOW_TRUNCATED] = {"allow_truncated", DUCK_TYPE_BOOLEAN}};
+    [PARAMETER_ALLOW_TRUNCATED] = {"allow_truncated", DUCK_TYPE_BOOLEAN},
+    [PARAMETER_AGGREGATE] = {"aggregate", DUCK_TYPE_VARCHAR}};
 
 void duck_table_free(void *state) {
     struct duck_table *table = state;
@@ -89,6 +90,28 @@ static void read_paths(struct duck_table *table, struct duck_call call,
     }
 }
 
+static bool read_aggregate(struct duck_table *table, struct duck_call call) {
+    static const char *const names[] = {[DATASET_MIN] = "min",
+                                        [DATASET_MAX] = "max",
+                                        [DATASET_MIN_MAX] = "minmax",
+                                        [DATASET_COUNT] = "count"};
+    const char *text = table->texts[PARAMETER_AGGREGATE];
+
+    if (text == NULL) {
+        return true;
+    }
+    for (enum dataset_aggregate i = DATASET_MIN; i <= DATASET_COUNT; i++) {
+        if (strcasecmp(text, names[i]) == 0) {
+            table->aggregate = i;
+            return true;
+        }
+    }
+    return duck_fail(call, DUCK_ERROR_INPUT_INVALID,
+                     "read_qres: invalid aggregate '%s'; expected 'min', "
+                     "'max', 'minmax' or 'count'",
+                     text);
+}
+
 static bool read_arguments(struct duck_table *table, struct duck_call call,
                            duck_info arguments) {
     for (enum duck_parameter i = PARAMETER_PATH;
@@ -105,7 +128,7 @@ static bool read_arguments(struct duck_table *table, struct duck_call call,
         }
         call.api->free_value(value);
     }
-    return !duck_has_failed(call);
+    return !duck_has_failed(call) && read_aggregate(table, call);
 }
 
 /* ---- columns ------------------------------------------------------------- */

@@ -95,6 +95,12 @@ struct duck_column duck_column_of(const struct duck_table *table,
         .width = plain_types[field->kind].width,
         .factor = 1};
 
+    if (table->aggregate == DATASET_COUNT) {
+        return (struct duck_column){.kind = QRES_I64,
+                                    .type = DUCK_TYPE_BIGINT,
+                                    .width = sizeof(int64_t),
+                                    .factor = 1};
+    }
     if (logical->type == QRES_LOGICAL_BOOLEAN) {
         column.type = DUCK_TYPE_BOOLEAN;
     } else if (logical->type == QRES_LOGICAL_BINARY) {

@@ -7,6 +7,7 @@
 #ifndef QRES_DUCK_EXTENSION_H
 #define QRES_DUCK_EXTENSION_H
 
+#include "dataset_aggregate.h"
 #include "duck_api.h"
 #include "qres-scan.h"
 
@@ -35,6 +36,7 @@ enum duck_parameter {
     PARAMETER_NANOSECONDS,
     PARAMETER_HIVE_PARTITIONING,
     PARAMETER_ALLOW_TRUNCATED,
+    PARAMETER_AGGREGATE,
     PARAMETER_COUNT
 };
 
@@ -80,6 +82,7 @@ struct duck_table {
     char *texts[PARAMETER_COUNT]; /* the named arguments, or NULL */
     bool lacks_zoned_ns;          /* DuckDB has no TIMESTAMPTZ_NS */
     bool lacks_clock_ns;          /* DuckDB has no TIME_NS */
+    enum dataset_aggregate aggregate;
     struct duck_column *columns;
     size_t column_count;
     struct duck_filters filters;

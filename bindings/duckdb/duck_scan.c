@@ -128,7 +128,10 @@ struct duck_execution *duck_execution_open(struct duck_table *table,
 }
 
 uint64_t duck_execution_threads_max(const struct duck_execution *execution) {
-    return execution->info->group_count != 0 ? execution->info->group_count : 1;
+    return execution->info->group_count != 0 &&
+                   execution->table->aggregate == DATASET_NO_AGGREGATE
+               ? execution->info->group_count
+               : 1;
 }
 
 double duck_execution_progress(const struct duck_execution *execution) {
@@ -220,6 +223,46 @@ static bool find_rows(struct duck_worker *worker, struct duck_call call) {
     return false;
 }
 
+/* All rows fit one chunk, which the first call of any thread emits. */
+static size_t fill_aggregates(struct duck_execution *execution,
+                              struct duck_call call, duck_data_chunk chunk) {
+    const struct duck_table *table = execution->table;
+    const struct qres_query range = {.start = table->texts[PARAMETER_START],
+                                     .stop = table->texts[PARAMETER_STOP]};
+    struct batch_column values = {0};
+    struct qres_cells cells = {0};
+    const struct duck_slice slice = {table->paths[0], &cells, 0,
+                                     table->aggregate == DATASET_MIN_MAX ? 2
+                                                                         : 1};
+    struct qres_error error;
+
+    if (atomic_exchange(&execution->next_group, 1) != 0) {
+        return 0;
+    }
+    duck_notices_route(&call);
+    for (uint64_t i = 0; i < execution->output_count && !duck_has_failed(call);
+         i++) {
+        const struct duck_column *column = execution->outputs[i].column;
+
+        if (column == NULL) {
+            continue;
+        }
+        if (dataset_aggregate(execution->dataset, column->name, &range,
+                              table->aggregate, &values, &error) != QRES_OK) {
+            duck_fail_library(call, &error);
+        } else if (batch_column_lend(&values, slice.count, &cells) != QRES_OK) {
+            duck_fail(call, DUCK_ERROR_RESOURCE_OUT_OF_MEMORY,
+                      "qres: out of memory");
+        } else {
+            duck_column_fill(column, call, &slice,
+                             call.api->get_vector(chunk, i));
+        }
+    }
+    duck_notices_route(NULL);
+    batch_column_free(&values);
+    return duck_has_failed(call) ? 0 : slice.count;
+}
+
 size_t duck_worker_fill(struct duck_worker *worker,
                         struct duck_execution *execution, struct duck_call call,
                         duck_data_chunk chunk, uint64_t capacity) {
@@ -227,6 +270,9 @@ size_t duck_worker_fill(struct duck_worker *worker,
     struct duck_slice slice;
     uint64_t left;
 
+    if (execution->table->aggregate != DATASET_NO_AGGREGATE) {
+        return fill_aggregates(execution, call, chunk);
+    }
     worker->execution = execution;
     if (worker->row == worker->batch.row_count && !find_rows(worker, call)) {
         return 0;

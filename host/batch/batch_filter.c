@@ -231,6 +231,66 @@ static struct key_range find_key_range(const struct qres_filter *filter,
     return range;
 }
 
+/* Returns the number of keys, for the rows from `row` on. */
+static size_t load_order_keys(const struct batch_column *column, size_t row,
+                              int64_t keys[FILTER_RUN_COUNT]) {
+    size_t left = batch_column_rows(column) - row;
+    size_t count = left < FILTER_RUN_COUNT ? left : FILTER_RUN_COUNT;
+
+    batch_load(column->kind, column->values.data + row * column->width, count,
+               keys);
+    if (batch_is_real(column->kind)) {
+        kernel_order_floats(keys, count,
+                            column->kind == QRES_F32 ? INT32_MAX : INT64_MAX,
+                            infinity_key(column->kind));
+    } else if (column->kind == QRES_U64) {
+        kernel_scale(keys, count, 1, INT64_MIN);
+    }
+    return count;
+}
+
+static void find_string_ends(const struct batch_column *column,
+                             struct qres_scalar ends[2]) {
+    const int64_t *offsets = column->ends.items;
+
+    for (size_t row = 0; row < batch_column_rows(column); row++) {
+        const struct qres_scalar value = {
+            .kind = QRES_TEXT,
+            .text = (const char *)column->values.data + offsets[row],
+            .size = (uint64_t)(offsets[row + 1] - offsets[row])};
+
+        if (row == 0 || scalar_compare(&value, &ends[0]) < 0) {
+            ends[0] = value;
+        }
+        if (row == 0 || scalar_compare(&value, &ends[1]) > 0) {
+            ends[1] = value;
+        }
+    }
+}
+
+void scalar_find_ends(const struct batch_column *column,
+                      struct qres_scalar ends[2]) {
+    int64_t keys[FILTER_RUN_COUNT];
+    int64_t low = INT64_MAX;
+    int64_t high = INT64_MIN;
+
+    if (column->kind == QRES_TEXT) {
+        find_string_ends(column, ends);
+        return;
+    }
+    for (size_t row = 0; row < batch_column_rows(column);
+         row += FILTER_RUN_COUNT) {
+        size_t count = load_order_keys(column, row, keys);
+
+        for (size_t i = 0; i < count; i++) {
+            low = keys[i] < low ? keys[i] : low;
+            high = keys[i] > high ? keys[i] : high;
+        }
+    }
+    ends[0] = scalar_of_order(column->kind, low);
+    ends[1] = scalar_of_order(column->kind, high);
+}
+
 static void mark_numbers(const struct qres_filter *filter,
                          const struct batch_column *column, uint8_t *matches) {
     const struct key_range range = find_key_range(filter, column->kind);
@@ -238,18 +298,8 @@ static void mark_numbers(const struct qres_filter *filter,
     int64_t keys[FILTER_RUN_COUNT];
 
     for (size_t row = 0; row < rows; row += FILTER_RUN_COUNT) {
-        size_t count =
-            rows - row < FILTER_RUN_COUNT ? rows - row : FILTER_RUN_COUNT;
+        size_t count = load_order_keys(column, row, keys);
 
-        batch_load(column->kind, column->values.data + row * column->width,
-                   count, keys);
-        if (batch_is_real(column->kind)) {
-            kernel_order_floats(
-                keys, count, column->kind == QRES_F32 ? INT32_MAX : INT64_MAX,
-                infinity_key(column->kind));
-        } else if (column->kind == QRES_U64) {
-            kernel_scale(keys, count, 1, INT64_MIN);
-        }
         kernel_mark_range(keys, column->marks.data + row, count, range,
                           matches + row);
     }

@@ -16,6 +16,9 @@ int scalar_compare(const struct qres_scalar *left,
                    const struct qres_scalar *right);
 /* The value that has the given key of qres_type_order. */
 struct qres_scalar scalar_of_order(uint64_t kind, int64_t order);
+/* The least and the greatest value of a column that has rows and no nulls. */
+void scalar_find_ends(const struct batch_column *column,
+                      struct qres_scalar ends[2]);
 
 /* Statistics that rule nothing out. Zeroed ones describe no rows at all. */
 struct qres_statistics statistics_unknown(void);

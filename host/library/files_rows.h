@@ -67,6 +67,12 @@ void files_scan_close(struct qres_rows *rows);
 int files_rows_statistics(struct qres_rows *rows, uint32_t index,
                           const struct qres_row_group *part,
                           struct qres_statistics *out, struct fault *fault);
+/*
+ * Call it after files_rows_statistics has found bounds and no nulls. Returns
+ * whether both bounds are values of the range.
+ */
+bool files_rows_reach_bounds(const struct qres_rows *rows, uint32_t index,
+                             const struct qres_row_group *part);
 /* Whether the range is known to have no malformed rows. */
 bool files_rows_are_well_formed(const struct qres_rows *rows,
                                 const struct qres_row_group *part);

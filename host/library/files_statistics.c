@@ -233,6 +233,16 @@ int files_rows_statistics(struct qres_rows *rows, uint32_t index,
     return QRES_OK;
 }
 
+bool files_rows_reach_bounds(const struct qres_rows *rows, uint32_t index,
+                             const struct qres_row_group *part) {
+    const struct printer *printer = &rows->printer;
+    const struct group_place *place = find_enclosing(printer, part);
+
+    return place != NULL && place->group.row_count == part->row_count &&
+           (printer->source.kind != SOURCE_CSV ||
+            !printer->table.group.column[printer->chosen[index]].shape.nudged);
+}
+
 int qres_file_statistics(const struct qres_file *file, const char *name,
                          struct qres_statistics *statistics,
                          struct qres_error *error) {

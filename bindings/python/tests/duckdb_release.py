@@ -70,6 +70,7 @@ def test_order_projection_and_time_range(directory):
     assert column < os.path.getsize("t.qres") * .7
     assert compare(connection, "SELECT sum(noise) FROM @ WHERE time < '2024-01-02'",
                    "read_qres('t.qres', time='time', stop='2024-01-02')") < column * .6
+    assert common.compare_aggregates(connection, "'t.qres'", "'noise'") < column / 4
     for query in ["SELECT count(*) FROM @", "SELECT id FROM @ WHERE id % 99 = 0",
                   f"SELECT id FROM @ LIMIT 5 OFFSET {2 * GROUP_ROWS - 2}",
                   "CREATE OR REPLACE TABLE c AS SELECT id FROM @; "

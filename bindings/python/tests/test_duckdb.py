@@ -86,6 +86,19 @@ def compare(connection, query, ours="'t.qres'", theirs="'t.parquet'"):
     return bytes_read() - before
 
 
+def compare_aggregates(connection, arguments, columns="*"):
+    """Compares them with those of a scan; returns the most bytes that one read."""
+    sizes = []
+    for name, parts in {"minmax": ["min", "max"], "count": ["count"]}.items():
+        scan = " UNION ALL ".join(f"SELECT {part}(COLUMNS({columns})) "
+                                  f"FROM read_qres({arguments})" for part in parts)
+        sizes.append(compare(
+            connection, "SELECT hash(COLUMNS(*)), typeof(COLUMNS(*)) FROM (@)",
+            f"SELECT COLUMNS({columns}) "
+            f"FROM read_qres({arguments}, aggregate='{name}')", scan))
+    return max(sizes)
+
+
 def compare_randomly(connection, draw, pattern, count):
     sources = (f"'{pattern}.qres'",
                f"read_parquet('{pattern}.parquet', union_by_name=true)")
@@ -94,6 +107,7 @@ def compare_randomly(connection, draw, pattern, count):
     compare(connection, "SELECT column_name, column_type FROM (DESCRIBE FROM @)",
             *sources)
     compare(connection, "SELECT sum(hash(id, COLUMNS(*)::VARCHAR)) FROM @", *sources)
+    compare_aggregates(connection, f"{sources[0]}, filename=true")
     conditions = Conditions(draw, connection, sources[1])
     for number in range(count):
         connection.execute(f"SET threads = {draw.integers(1, 3)}")
@@ -163,6 +177,26 @@ def test_projection_and_pruning(directory):
     assert bytes_read() - before < column / 3
 
 
+def test_aggregates_from_statistics(directory):
+    connection = connect(directory)
+    write_sensors(8)
+    column = compare(connection, "SELECT sum(noise) FROM @")
+    assert compare_aggregates(connection, "'t.qres'", "'noise'") < column / 8
+    compare_aggregates(connection, "'t.qres', time='time', stop='2020-01-01'")
+    period = "'t.qres', time='time', start='2024-01-03'"
+    for name in "min", "max":
+        assert compare(
+            connection, f"SELECT {name}(noise), {name}(id) FROM read_qres({period}@)",
+            f", aggregate='{name}'", "") < column / 2
+    assert not rows(
+        connection, "FROM read_qres('t.qres', aggregate='max') WHERE id < 9")
+    walk = np.random.default_rng(0).normal(size=70000).cumsum()
+    qres.write("lossy.qres", {"v": walk}, max_error=.3, level="fast")
+    compress("ulps", "v\n" + "\n".join(map(str, (walk.round(2) + .1).tolist())))
+    for stem in "lossy", "ulps":
+        compare_aggregates(connection, f"'{stem}.qres'")
+
+
 def test_pruning_of_a_text_table(directory):
     connection = connect(directory)
     noise = np.random.default_rng(0).integers(1 << 40, size=40000).tolist()
@@ -209,6 +243,7 @@ def test_unusual_tables(directory):
     assert rows(connection, "SELECT a, a_1 FROM 't.qres'") == [(1.5, "x"), (None, None)]
     write_both("t", pa.table({"a": pa.array([], pa.int8())}))
     compare(connection, "SELECT count(*), typeof(max(a)) FROM @")
+    compare_aggregates(connection, "'t.qres'")
     Path("t.qres").write_bytes(qres.compress(np.array([3, 4], "i2")))
     assert rows(connection, "FROM 't.qres'") == [(3,), (4,)]
     qres.write("t.qres", pa.table({"s": pa.array([b"\xff"]).view(pa.string())}))
@@ -251,6 +286,7 @@ def test_arguments(directory):
             ("'memory://a.qres'", "cannot read URLs"), ("''", "empty"),
             ("'a.qres', start='soon'", "soon"), ("'a.qres', time='when'", "when"),
             ("'a.qres', prior='no.qprior'", "No such file"),
+            ("'a.qres', aggregate='avg'", "expected 'min'"),
             *((bad, "expected a path") for bad in ("NULL", "[]", "[NULL]", "3"))]:
         with raises(duckdb.Error, message):
             rows(connection, f"FROM read_qres({arguments})")
@@ -348,6 +384,9 @@ def test_damaged_page(directory):
     Path("t.qres").write_bytes(data)
     with raises(duckdb.IOException, "t.qres: .*noise"):
         rows(connection, "SELECT sum(noise) FROM 't.qres'")
+    with raises(duckdb.IOException, "t.qres: .*noise"):
+        rows(connection, "SELECT noise FROM read_qres('t.qres', aggregate='max', "
+             "time='time', start='2024-01-02')")
     compare(connection, "SELECT sum(id) FROM @")
 
 
