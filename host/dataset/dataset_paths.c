@@ -13,12 +13,15 @@
 #include "dataset_select.h"
 #include "recorded_names.h"
 
-#define PATTERN_SIZE 8192
+#define PATTERN_SIZE  8192
+#define SERIES_REMEDY "read rows with tags with `qres query` or qres.read_dask"
 
 struct path_lister {
     struct qres_dataset *dataset;
     const struct qres_dataset_plan *plan;
-    enum dataset_origin origin; /* of the current input */
+    enum dataset_origin origin; /* of the current input, like the next two */
+    bool has_series;            /* a stream's series were skipped */
+    bool has_warned;
     struct fault *fault;
 };
 
@@ -27,7 +30,6 @@ struct directory_walk {
     struct string_array found;
     struct string_array links; /* entered last, so that real names are used */
     struct name_table visited; /* device and inode numbers */
-    bool has_warned;
 };
 
 static bool names_directory(const char *path) {
@@ -182,28 +184,26 @@ static int exclude_ancestors(struct directory_walk *walk, const char *root) {
 }
 
 /* Only a stream that was not asked for by name reports its series. */
-static bool skips_subdirectory(const struct path_lister *lister,
-                               struct directory_walk *walk, const char *parent,
-                               const char *path) {
-    bool is_internal = dataset_skips_directory(path, lister->origin, NULL);
+static bool skips_subdirectory(struct path_lister *lister, const char *path,
+                               const char *remote_file, bool is_in_root,
+                               bool is_in_stream) {
+    bool is_series = dataset_holds_series(path, remote_file);
 
-    if (lister->origin == DATASET_PATTERN ||
-        (is_internal && parent == walk->found.items[0]) ||
-        !dataset_is_in_stream(path)) {
-        return is_internal;
+    lister->has_series |= is_series;
+    if (is_series ? is_in_root : !is_in_stream) {
+        return is_series || dataset_skips_directory(path, lister->origin);
     }
-    if (!walk->has_warned) {
+    if (!lister->has_warned) {
         dataset_warn(
             lister->dataset, path,
             "skipped, like all directories within a recorder's streams; %s",
-            is_internal ? "read rows with tags with `qres query`"
-                        : "name it to read it");
+            is_series ? SERIES_REMEDY : "name it to read it");
     }
-    walk->has_warned = true;
+    lister->has_warned = true;
     return true;
 }
 
-static int list_subdirectories(const struct path_lister *lister,
+static int list_subdirectories(struct path_lister *lister,
                                struct directory_walk *walk, const char *path) {
     glob_t found;
     int result;
@@ -216,7 +216,9 @@ static int list_subdirectories(const struct path_lister *lister,
         struct stat status;
         bool is_link;
 
-        if (*slash != '/' || skips_subdirectory(lister, walk, path, below)) {
+        if (*slash != '/' || skips_subdirectory(lister, below, NULL,
+                                                path == walk->found.items[0],
+                                                dataset_is_in_stream(below))) {
             continue;
         }
         *slash = '\0';
@@ -235,7 +237,7 @@ static int list_subdirectories(const struct path_lister *lister,
 }
 
 /* Replaces `roots` by themselves and all directories below them. */
-static int descend_into(const struct path_lister *lister,
+static int descend_into(struct path_lister *lister,
                         struct string_array *roots) {
     struct directory_walk walk = {0};
     size_t listed = 0;
@@ -334,21 +336,28 @@ static size_t common_prefix_size(const char *a, const char *b) {
 }
 
 /* Whether a local listing would have reached the file. */
-static bool is_reachable(const struct qres_input *input,
-                         enum dataset_origin origin) {
+static bool is_reachable(struct path_lister *lister,
+                         const struct qres_input *input,
+                         const struct name_table *streams) {
     const char *path = input->path;
     size_t at = common_prefix_size(path, input->listed_in);
+    size_t root_size = at + (path[at] == '/');
+    struct qres_cell parent = {(const uint8_t *)path, root_size};
     char directory[DATASET_PATH_SIZE];
 
-    for (at += path[at] == '/'; path[at] != '\0'; at++) {
+    for (at = root_size; path[at] != '\0'; at++) {
         if (path[at] == '.' && at != 0 && path[at - 1] == '/') {
             return false;
         }
         if (path[at] == '/') {
             (void)snprintf(directory, sizeof directory, "%.*s/", (int)at, path);
-            if (dataset_skips_directory(directory, origin, path + at + 1)) {
+            if (skips_subdirectory(
+                    lister, directory, path + at + 1, parent.size == root_size,
+                    name_table_find(streams, parent) != NAME_NONE &&
+                        dataset_is_plain_directory(directory))) {
                 return false;
             }
+            parent.size = at + 1;
         }
     }
     return path[recorded_name_size(path)] == '\0';
@@ -358,16 +367,29 @@ static bool is_reachable(const struct qres_input *input,
 static int add_given_listing(struct path_lister *lister, uint64_t *next) {
     const struct qres_input *inputs = lister->plan->inputs;
     const char *place = inputs[*next].listed_in;
+    struct name_table streams = {0};
+    uint64_t first = *next;
+    int result = QRES_OK;
 
     for (;
          *next < lister->plan->input_count && inputs[*next].listed_in != NULL &&
          strcmp(inputs[*next].listed_in, place) == 0;
          ++*next) {
-        if (is_reachable(&inputs[*next], lister->origin)) {
-            RETURN_IF_ERROR(add_table_path(lister, &inputs[*next]));
+        const struct qres_cell stream = {
+            (const uint8_t *)inputs[*next].path,
+            dataset_stream_size(inputs[*next].path)};
+
+        if (stream.size != 0 && name_table_add(&streams, stream) == NAME_NONE) {
+            result = QRES_E_MEMORY;
         }
     }
-    return QRES_OK;
+    for (uint64_t i = first; i < *next && result == QRES_OK; i++) {
+        if (is_reachable(lister, &inputs[i], &streams)) {
+            result = add_table_path(lister, &inputs[i]);
+        }
+    }
+    name_table_free(&streams);
+    return result;
 }
 
 /* ---- all inputs --------------------------------------------------------- */
@@ -433,6 +455,7 @@ static int add_listing(struct path_lister *lister, const char *place,
                      : dataset->reporter.options.only_qres != 0
                          ? DATASET_DIRECTORY
                          : DATASET_DIRECTORY_TEXT;
+    lister->has_series = lister->has_warned = false;
     if (input->listed_in != NULL) {
         RETURN_IF_ERROR(add_given_listing(lister, next));
     } else {
@@ -443,6 +466,10 @@ static int add_listing(struct path_lister *lister, const char *place,
     if (dataset->files.count != first) {
         RETURN_IF_ERROR(
             select_files(dataset, first, lister->origin, &omissions));
+    }
+    if (dataset->files.count == first && lister->has_series) {
+        return fault_set(lister->fault, QRES_E_FOUND,
+                         "found only a recorder's series; " SERIES_REMEDY);
     }
     if (dataset->files.count == first) {
         return fault_set(lister->fault, QRES_E_FOUND,
@@ -490,7 +517,8 @@ const char *dataset_place(const struct qres_input *input) {
 
 int dataset_list(struct qres_dataset *dataset,
                  const struct qres_dataset_plan *plan, struct fault *fault) {
-    struct path_lister lister = {dataset, plan, DATASET_LIST, fault};
+    struct path_lister lister = {
+        .dataset = dataset, .plan = plan, .fault = fault};
     struct dataset_omissions omissions = {0};
 
     for (uint64_t next = 0; next < plan->input_count;) {

@@ -175,35 +175,53 @@ static bool is_two_below_archive(const char *path) {
     return is_found;
 }
 
+/* The start of a path up to archive/STREAM/, if only one component follows. */
+static size_t stream_prefix_size(const char *path) {
+    const char *name = last_component(path);
+
+    for (const char *at = path; (at = strstr(at, "/archive/")) != NULL; at++) {
+        const char *slash = strchr(at + strlen("/archive/"), '/');
+
+        if (slash != NULL && slash + 1 == name) {
+            return (size_t)(name - path);
+        }
+    }
+    return 0;
+}
+
+size_t dataset_stream_size(const char *remote_file) {
+    return names_daily_file(last_component(remote_file))
+               ? stream_prefix_size(remote_file)
+               : 0;
+}
+
 /*
  * A recorder keeps these beside the daily files in STATE/archive/STREAM. In a
  * stream that was copied elsewhere, the names of its segments tell.
  */
-static bool belongs_to_recorder(const char *path, const char *remote_file) {
-    const char *name = last_component(path);
-
-    if (strcmp(name, "series/") != 0) {
-        return strcmp(name, "hours-cache/") == 0;
+bool dataset_holds_series(const char *path, const char *remote_file) {
+    if (strcmp(last_component(path), "series/") != 0) {
+        return false;
     }
     if (remote_file != NULL) {
-        return names_segment(remote_file) ||
-               (fnmatch("*/archive/*/series/", path, 0) == 0 &&
-                fnmatch("*/archive/*/*/series/", path, 0) != 0);
+        return names_segment(remote_file) || stream_prefix_size(path) != 0;
     }
     return is_two_below_archive(path) || contains_name(path, names_segment);
 }
 
+bool dataset_is_plain_directory(const char *path) {
+    return strchr(last_component(path), '=') == NULL &&
+           !dataset_skips_directory(path, DATASET_PATTERN);
+}
+
 bool dataset_is_in_stream(const char *path) {
-    const char *name = last_component(path);
     char *stream;
     bool is_found;
 
-    if (strcmp(name, "series/") == 0) {
-        return belongs_to_recorder(path, NULL);
+    if (dataset_holds_series(path, NULL)) {
+        return true;
     }
-    if (strchr(name, '=') != NULL ||
-        dataset_skips_directory(path, DATASET_DIRECTORY, NULL) ||
-        !is_two_below_archive(path)) {
+    if (!dataset_is_plain_directory(path) || !is_two_below_archive(path)) {
         return false;
     }
     stream = path_join(path, "..");
@@ -212,15 +230,14 @@ bool dataset_is_in_stream(const char *path) {
     return is_found;
 }
 
-bool dataset_skips_directory(const char *path, enum dataset_origin origin,
-                             const char *remote_file) {
+bool dataset_skips_directory(const char *path, enum dataset_origin origin) {
     const char *name = last_component(path);
 
     /* Spark and Hive keep unfinished output in names such as _temporary. */
     return name[0] == '.' || strcmp(name, "lost+found/") == 0 ||
            (origin != DATASET_PATTERN && name[0] == '_' &&
             strchr(name, '=') == NULL) ||
-           belongs_to_recorder(path, remote_file);
+           strcmp(name, "hours-cache/") == 0;
 }
 
 /* Of a deletion in a day file (spec/deletion.md 3.2): DAY.qres.cuts or .N~ */

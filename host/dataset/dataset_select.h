@@ -40,12 +40,14 @@ struct dataset_omissions {
 int dataset_select(const struct dataset_listing *listing, bool *is_read,
                    struct dataset_omissions *omissions);
 
-/*
- * Whether recursion passes over a directory, whose path ends in '/'. It is
- * local unless `remote_file` is the relative path of a file in it.
- */
-bool dataset_skips_directory(const char *path, enum dataset_origin origin,
-                             const char *remote_file);
+/* Whether recursion passes over a name. Paths of directories end in '/'. */
+bool dataset_skips_directory(const char *path, enum dataset_origin origin);
+/* Whether it is neither a partition nor always skipped. */
+bool dataset_is_plain_directory(const char *path);
+/* It is local unless `remote_file` is the relative path of a file in it. */
+bool dataset_holds_series(const char *path, const char *remote_file);
+/* For a daily file of a stream, the length of its directory; otherwise 0. */
+size_t dataset_stream_size(const char *remote_file);
 /* Whether a local directory is within a stream's, and may contain tables. */
 bool dataset_is_in_stream(const char *path);
 

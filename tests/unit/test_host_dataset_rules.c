@@ -182,10 +182,12 @@ static const struct rule_case {
      .table = "v:int64 f:string|1,d/real/a.qres|2,d/z/b.qres",
      .plan.filename = "f"},
     {"streams below a root",
-     {"s/archive/a/1.qres", ONE, "s/archive/a/series/1.qres", THREE,
-      "s/copy/series/" SEGMENT, THREE, "s/own/series/1.qres", TWO},
+     {"s/archive/a/2025-06-01.qres", ONE, "s/archive/a/series/1.qres", THREE,
+      "s/archive/a/old/1.qres", THREE, "s/copy/series/" SEGMENT, THREE,
+      "s/own/series/1.qres", TWO},
      {"**/*.qres"},
-     .table = "v:int64|1|2"},
+     .table = "v:int64|1|2",
+     "series/: skipped"},
     {"a copy within a stream",
      {"archive/a/2025-06-01.qres", ONE, "archive/a/old/2025-06-01.qres", ONE,
       "archive/2025/06/2025-06-02.qres", TWO},
@@ -600,14 +602,20 @@ static void the_caller_lists_and_reads_files(void **state) {
         REMOTE("_temporary/a.csv", NULL),
         REMOTE("series/" SEGMENT, NULL),
         REMOTE("README.md", NULL),
+        REMOTE("archive/a/0ld/2025-06-01.qres", NULL),
+        REMOTE("archive/a/2025-06-01.qres-tail", NULL),
         {.path = "memory", .bytes = THREE, .size = strlen(THREE)}};
-    const struct qres_dataset_plan plan = {.inputs = inputs, .input_count = 7};
+    struct qres_dataset_plan plan = {.inputs = inputs, .input_count = 9};
     struct qres_dataset *dataset;
 
     (void)state;
     must(qres_dataset_open_plan(&dataset, &plan, NULL, &error));
     expect_rows(dataset, NULL, "|1,x|2,y|3,-");
     qres_dataset_close(dataset);
+    plan = (struct qres_dataset_plan){.inputs = inputs + 4, .input_count = 1};
+    assert_int_equal(qres_dataset_open_plan(&dataset, &plan, NULL, &error),
+                     QRES_E_FOUND);
+    assert_non_null(strstr(error.text, "only a recorder's series"));
 }
 
 static int refuse_b(void *context, const char *name) {
