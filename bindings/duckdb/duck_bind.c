@@ -23,7 +23,8 @@ const struct duck_declaration duck_parameters[PARAMETER_COUNT] = {
     [PARAMETER_NANOSECONDS] = {"nanoseconds", DUCK_TYPE_BOOLEAN},
     [PARAMETER_HIVE_PARTITIONING] = {"hive_partitioning", DUCK_TYPE_BOOLEAN},
     [PARAMETER_ALLOW_TRUNCATED] = {"allow_truncated", DUCK_TYPE_BOOLEAN},
-    [PARAMETER_AGGREGATE] = {"aggregate", DUCK_TYPE_VARCHAR}};
+    [PARAMETER_AGGREGATE] = {"aggregate", DUCK_TYPE_VARCHAR},
+    [PARAMETER_COLUMN_TYPES] = {"column_types", DUCK_TYPE_VARCHAR}};
 
 void duck_table_free(void *state) {
     struct duck_table *table = state;

@@ -141,7 +141,10 @@ static struct qres_dataset_plan plan_dataset(const struct duck_table *table) {
 
 struct qres_dataset *duck_table_open(struct duck_table *table,
                                      struct duck_call call) {
+    const struct qres_text_hints hints = {
+        .column_types = table->texts[PARAMETER_COLUMN_TYPES]};
     const struct qres_options options = {
+        .hints = &hints,
         .notice = duck_on_notice,
         .context = table,
         .time = table->texts[PARAMETER_TIME],

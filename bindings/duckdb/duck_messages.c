@@ -65,6 +65,7 @@ static void rename_options(char *text) {
         {" --from", " start"},
         {" --to", " stop"},
         {" --prior", " prior="},
+        {" --column-types", " column_types"},
         {"select the column with QRES_AS_TEXT to read them",
          "`qres cat` prints their text"}};
 
@@ -90,7 +91,11 @@ bool duck_fail_library(struct duck_call call, const struct qres_error *error) {
                         : DUCK_ERROR_IO_GENERAL;
 
     rename_options(own.text);
-    return duck_fail(call, code, "%s", own.text);
+    return duck_fail(
+        call, code, "%s%s", own.text,
+        strstr(own.text, "no further complete chunk") != NULL
+            ? "; allow_truncated=true reads the complete row groups"
+            : "");
 }
 
 void *duck_calloc(struct duck_call call, uint64_t count, size_t size) {

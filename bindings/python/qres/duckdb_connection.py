@@ -116,7 +116,9 @@ def connect_duckdb(database: Union[str, os.PathLike[str]] = ":memory:",
     settings = {"allow_unsigned_extensions": True,
                 **{name.lower(): value for name, value in (config or {}).items()}}
     deferred: dict[str, Any] = {}
-    if duckdb_extension(duckdb.__version__) == EXTENSION:  # the other cannot log
+    if str(settings.get("enable_external_access")).lower() in ("true", "1"):
+        del settings["enable_external_access"]  # the default, which SET refuses
+    if release_of(duckdb) >= OLDEST_UNGUARDED_RELEASE:  # warnings_as_errors needs a log
         deferred = {"logging_level": "WARNING", "enable_logging": True}
     deferred.update({name: settings.pop(name) for name in (*deferred, *RESTRICTIONS)
                      if name in settings})

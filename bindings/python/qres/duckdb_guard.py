@@ -13,7 +13,8 @@ UNENFORCEABLE = ("enable_external_access", "disabled_filesystems")
 # DuckDB's parser treats these as spaces, but its tokenizer does not.
 SPACE = re.compile("[\u00a0\u2000-\u200f\u202f\u205f\u2060\u3000\ufeff]")
 WORD = re.compile(r'\w+|"\w+"|.', re.S)
-LITERAL = re.compile(r"""'((?:[^']|'')*)'|"([^"]*)"|\$\$(.*)\$\$|([\w.]+)""", re.S)
+LITERAL = re.compile(r"""'((?:[^']|'')*)'|"([^"]*)"|\$\$(.*?)\$\$|([\w.]+)""", re.S)
+COMMENTS = re.compile(r"(\s|--[^\r\n]*(?![^\r\n])|/\*((?!\*/).)*\*/)*", re.S)
 ARCHIVE = re.compile(r"\.qres(\.gz|\.zst)?$")
 
 
@@ -37,8 +38,9 @@ def find_target(words: list[str], start: int) -> Optional[int]:
 def check_target(duckdb: Any, tokens: list[str], words: list[str]) -> None:
     """Both lists run from the file name of a COPY to the end of the statement."""
     size = 3 if words[1:2] == ["."] else 1  # a name without quotes
-    literal = LITERAL.fullmatch("".join(tokens[:size]))
-    if literal is not None:
+    name = "".join(tokens[:size])
+    literal = LITERAL.match(name) if size == 1 else LITERAL.fullmatch(name)
+    if literal is not None and COMMENTS.fullmatch(name, literal.end()):
         if ARCHIVE.search("".join(literal.groups(""))):
             raise duckdb.InvalidInputException(
                 f"COPY cannot write .qres files in DuckDB {duckdb.__version__}; "

@@ -80,6 +80,10 @@ def test_order_projection_and_time_range(directory):
     with noticed("case"):
         qres.write("u.qres", {"ID": np.arange(3)})
         rows(connection, "SELECT count(*) FROM '*.qres'")
+    if not IS_GUARDED:
+        connection.execute("SET warnings_as_errors = true")
+        with raises(duckdb.Error, "case"):
+            rows(connection, "FROM '*.qres'")
 
 
 def test_copy_never_touches_an_archive(directory):
@@ -90,6 +94,7 @@ def test_copy_never_touches_an_archive(directory):
     statements = [f"{copy} {target}" for target in (
         "'k.qres'", "'NEW.QRES'", '"k.qres"', "k.qres", "$$k.qres$$", "$a$k.qres$a$",
         "E'k.qres'", "'k.q'\n'res'", "'k.qres.gz'", "('k.' || 'qres')",
+        "'k.q' -- a\n'res'", "k -- a\n.qres", "$$k.qres$$ -- $$",
         "/* 'a.csv' */ 'k.qres' -- (FORMAT csv)", "'k.qres'(HEADER)",
         "'k.qres' (FORMAT qres)", "'k.qres' (PARTITION_BY v, OVERWRITE, "
         "WRITE_PARTITION_COLUMNS)")]
@@ -114,7 +119,8 @@ def test_copy_never_touches_an_archive(directory):
                           connection.extract_statements(statements[0])]:
             with raises(duckdb.Error, r"qres\.write", msg=arguments):
                 connection.execute(*arguments)
-    connection.execute(f"{copy} 'k.qres.csv'; COPY copy FROM 'k.qres.csv'")
+    connection.execute(f"{copy} 'k.qres.csv' /* a */ -- b")
+    connection.execute("COPY copy FROM 'k.qres.csv'")
     connection.execute(f"{copy} ? (FORMAT parquet)", ["k.parquet"])
     assert rows(connection, "SELECT count(*) FROM copy, 'k.parquet'") == [(12,)]
     qres.write("k.qres", connection.sql("FROM 'k.qres' WHERE v > 0"))  # the remedy

@@ -302,7 +302,7 @@ def test_path_settings(directory):
 
 
 def test_dataset_arguments(directory):
-    connection = connect(directory)
+    connection = connect(directory, enable_external_access=True)
     for site in "ab":
         os.makedirs(f"h/site={site}")
     qres.write("h/site=a/p.qres", {"v": np.array([1, 2])})
@@ -311,6 +311,7 @@ def test_dataset_arguments(directory):
             ("'h'", [(1, "a"), (2, "a"), (3, "b")]),
             ("'h', hive_partitioning=false, filename=false", [(1,), (2,), (3,)]),
             ("'h/site=b/p.csv'", [(3,)]),
+            ("'h/site=b/p.csv', column_types='v=text'", [("3",)]),
             ("'h/site=b/p.csv', hive_partitioning=true", [(3, "b")])]:
         assert rows(connection, f"FROM read_qres({arguments})") == expected
     assert rows(connection, "SELECT origin FROM read_qres('h', filename='origin') "
@@ -318,7 +319,7 @@ def test_dataset_arguments(directory):
     with raises(duckdb.Error, "site"):
         rows(connection, "FROM read_qres('h', filename='site')")
     Path("cut.qres").write_bytes(Path("h/site=a/p.qres").read_bytes()[:-5])
-    with raises(duckdb.Error, "truncated"):
+    with raises(duckdb.Error, "truncated file.*allow_truncated=true"):
         rows(connection, "FROM 'cut.qres'")
     with noticed("cut.qres"):
         assert rows(connection, "FROM read_qres('cut.qres', allow_truncated=true)") == [
