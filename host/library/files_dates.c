@@ -73,6 +73,7 @@ static bool has_fixed_order(const struct qres_file *file,
 }
 
 bool files_dates_add(struct files_dates *dates, const struct qres_file *file) {
+    const struct printer *known = &file->printer;
     struct table_groups groups = {0};
     struct fault ignored = {0};
     struct files_locale locale;
@@ -81,6 +82,15 @@ bool files_dates_add(struct files_dates *dates, const struct qres_file *file) {
     struct input in;
     bool is_ambiguous = false;
 
+    /* Without a schema record, describing the file has found the evidence. */
+    if (NATIVE_ONLY(file->info.field_count != 0 &&
+                    known->source.kind == SOURCE_CSV &&
+                    date_evidence_find(&known->times.evidence,
+                                       &known->times.key) != NULL)) {
+        describe_file(file, &known->times.key, &known->reader.schema, &own);
+        return file->time.format == NULL && is_evidence(own.format) &&
+               add_times(dates, &own, &known->times.evidence);
+    }
     files_enter(&locale);
     if (file->time.format == NULL &&
         files_input(file, true, &in, &ignored) == QRES_OK &&

@@ -213,6 +213,18 @@ static int find_lacking_formats(struct printer *printer,
     return result;
 }
 
+/* Whether inference has read every row, and met no zone and no far year. */
+static bool has_only_plain_times(const struct printer *printer,
+                                 const struct time_key *key) {
+    const struct time_trial *trial =
+        date_evidence_find(&printer->times.evidence, key);
+
+    return trial != NULL && printer->index.places.count == 1 &&
+           trial->known == printer->index.places.items[0].group.row_count &&
+           !trial->has_zone && trial->low != -QRES_MOMENT_FAR &&
+           trial->high != QRES_MOMENT_FAR;
+}
+
 /* Which times are too far for nanoseconds, and in which zone they are. */
 static int look_at_times(struct qres_file *file, struct table_groups *groups,
                          struct fault *fault) {
@@ -227,7 +239,9 @@ static int look_at_times(struct qres_file *file, struct table_groups *groups,
         if (NATIVE_ONLY(selection_is_combined(printer, i))) {
             key = printer->times.key;
         }
-        if (file->fields[i].kind != QRES_TIME || key.format[0] == '\0') {
+        if (file->fields[i].kind != QRES_TIME || key.format[0] == '\0' ||
+            NATIVE_ONLY(!files_types_lacks_date(file, i) &&
+                        has_only_plain_times(printer, &key))) {
             continue;
         }
         result = time_span_find(&span, &key, groups, fault);

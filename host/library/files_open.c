@@ -297,6 +297,28 @@ static int check_head(struct qres_file *file, bool *is_misplaced,
     return result;
 }
 
+/*
+ * A dataset describes its files at once, which reveals any damage. Only options
+ * and TOA5 headers then require check_head, which costs as much again.
+ */
+static bool needs_head_check(struct qres_file *file) {
+    struct source_format source = {0};
+    struct fault ignored = {0};
+    struct file_reader reader;
+    bool is_needed =
+        file_reader_start(&reader, &file->qres, NULL, 0, &source, &ignored) !=
+            QRES_OK ||
+        file->hints.column_types != NULL || file->time.columns != NULL ||
+        (source.kind == SOURCE_CSV &&
+         (reader.dialect.head.size == 0 ||
+          qres_line_is_toa5((struct qres_cell){reader.dialect.head.data,
+                                               reader.dialect.head.size})));
+
+    file_reader_close(&reader);
+    input_seek(&file->qres, 0);
+    return is_needed;
+}
+
 /* Restores the text of a .qres file and converts it with the hints. */
 static int reinterpret(struct qres_file *file, struct fault *fault) {
     struct output restored = {.fd = -1};
@@ -357,7 +379,8 @@ static int find_reader(struct qres_file *file,
     if (result == QRES_OK && !is_qres) {
         result = foreign_refuse(&file->in, QRES_E_DATA, fault);
     }
-    if (result == QRES_OK && file->qres.can_seek) {
+    if (result == QRES_OK && file->qres.can_seek &&
+        !NATIVE_ONLY(earlier != NULL && !needs_head_check(file))) {
         result = check_head(file, &is_misplaced, fault);
     }
     return result == QRES_OK && NATIVE_ONLY(is_misplaced)

@@ -379,7 +379,8 @@ static unsigned time_name_rank(const char *name) {
     }
     for (; *name != '\0'; name++) {
         for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-            if (strncasecmp(name, parts[i], strlen(parts[i])) == 0) {
+            if ((*name | 0x20) == parts[i][0] &&
+                strncasecmp(name, parts[i], strlen(parts[i])) == 0) {
                 return 1;
             }
         }

@@ -23,6 +23,7 @@ static void add_gap(struct time_trial *trial, int64_t from, int64_t to) {
 
 static void sort_times(struct time_trial *trial, int64_t *times) {
     uint64_t step = 0;
+    uint64_t regular = 0;
 
     if (trial->falls != 0) {
         qsort(times, (size_t)trial->known, sizeof *times, compare_i64s);
@@ -31,6 +32,10 @@ static void sort_times(struct time_trial *trial, int64_t *times) {
     for (size_t i = 1; i < trial->known; i++) {
         uint64_t gap = (uint64_t)times[i] - (uint64_t)times[i - 1];
 
+        if (gap == step && gap != 0 && gap <= LONG_GAP_NS) { /* most rows */
+            regular++;
+            continue;
+        }
         add_gap(trial, times[i - 1], times[i]);
         trial->distinct += gap != 0;
         if (gap != 0) {
@@ -38,6 +43,8 @@ static void sort_times(struct time_trial *trial, int64_t *times) {
             step = gap;
         }
     }
+    trial->distinct += regular;
+    trial->steady += regular;
     trial->low = times[0];
     trial->high = times[trial->known - 1];
 }
@@ -105,8 +112,11 @@ static void sum_up(struct time_trial *trial, const struct time_rows *rows,
         }
         trial->is_monthly =
             trial->is_monthly && is_turn_of_month(rows->moments[i].clock_ns);
+        trial->has_zone |= rows->moments[i].has_zone;
         trial->is_cst &= rows->moments[i].offset_s == CST_OFFSET_S;
-        time = qres_moment_utc(&rows->moments[i]);
+        time = rows->moments[i].offset_s == 0
+                   ? rows->moments[i].clock_ns
+                   : qres_moment_utc(&rows->moments[i]);
         if (trial->known != 0) {
             add_step(trial, time);
         }
@@ -168,6 +178,7 @@ static void time_trial_merge(struct time_trial *whole,
     whole->swaps += next->swaps;
     whole->is_monthly &= next->is_monthly;
     whole->has_am_pm |= next->has_am_pm;
+    whole->has_zone |= next->has_zone;
     whole->is_cst &= next->is_cst;
 }
 
@@ -186,6 +197,22 @@ void date_evidence_merge(struct date_evidence *whole,
     if (whole->hint == QRES_ORDER_NONE) {
         whole->hint = next->hint;
     }
+}
+
+const struct time_trial *
+date_evidence_find(const struct date_evidence *evidence,
+                   const struct time_key *key) {
+    for (unsigned i = 0; i < QRES_DATE_ORDER_COUNT; i++) {
+        const struct time_trial *trial = &evidence->readings[i];
+
+        if (trial->known != 0 && trial->key.count == key->count &&
+            memcmp(trial->key.columns, key->columns,
+                   key->count * sizeof *key->columns) == 0 &&
+            strcmp(trial->key.format, key->format) == 0) {
+            return trial;
+        }
+    }
+    return NULL;
 }
 
 bool date_evidence_fits(const struct date_evidence *evidence, uint8_t order) {

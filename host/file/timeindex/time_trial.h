@@ -32,7 +32,8 @@ struct time_trial {
     uint64_t swaps;  /* midnights at which the month changes, not the day */
     bool is_monthly; /* the first or last days of some months, nothing else */
     bool has_am_pm;
-    bool is_cst; /* all are in the zone CST, which may be in China */
+    bool has_zone; /* in any row */
+    bool is_cst;   /* all are in the zone CST, which may be in China */
     struct time_piece unread; /* as in struct time_rows */
 };
 
@@ -48,6 +49,11 @@ struct date_evidence {
     struct time_trial readings[QRES_DATE_ORDER_COUNT]; /* indexed by order */
     uint8_t hint; /* the order that the header states */
 };
+
+/* The reading that found timestamps with this key; or NULL. */
+const struct time_trial *
+date_evidence_find(const struct date_evidence *evidence,
+                   const struct time_key *key);
 
 struct date_verdict {
     uint8_t order;

@@ -365,7 +365,8 @@ void qres_meaning_heed(struct qres_meaning *meaning, const uint8_t *name,
 
         from = take_word(name, size, from, word);
         for (size_t i = 0; i < sizeof hints / sizeof hints[0]; i++) {
-            if (strcmp(word, hints[i].word) == 0 &&
+            if (word[0] == hints[i].word[0] &&
+                strcmp(word, hints[i].word) == 0 &&
                 (is_first || !hints[i].is_alone) &&
                 (from == size || !hints[i].is_last)) {
                 heed(meaning, &hints[i]);
