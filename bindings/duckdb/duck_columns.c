@@ -67,22 +67,14 @@ static void replace_missing_type(const struct duck_table *table,
     }
 }
 
-static const struct {
-    uint8_t type;
-    uint8_t width;
-} plain_types[] = {[QRES_F64] = {DUCK_TYPE_DOUBLE, 8},
-                   [QRES_F32] = {DUCK_TYPE_FLOAT, 4},
-                   [QRES_I8] = {DUCK_TYPE_TINYINT, 1},
-                   [QRES_I16] = {DUCK_TYPE_SMALLINT, 2},
-                   [QRES_I32] = {DUCK_TYPE_INTEGER, 4},
-                   [QRES_I64] = {DUCK_TYPE_BIGINT, 8},
-                   [QRES_U8] = {DUCK_TYPE_UTINYINT, 1},
-                   [QRES_U16] = {DUCK_TYPE_USMALLINT, 2},
-                   [QRES_U32] = {DUCK_TYPE_UINTEGER, 4},
-                   [QRES_U64] = {DUCK_TYPE_UBIGINT, 8},
-                   [QRES_TEXT] = {DUCK_TYPE_VARCHAR, 16},
-                   [QRES_TIME] = {DUCK_TYPE_TIMESTAMP, 8},
-                   [QRES_TIME_US] = {DUCK_TYPE_TIMESTAMP, 8}};
+static const uint8_t plain_types[] = {
+    [QRES_F64] = DUCK_TYPE_DOUBLE,       [QRES_F32] = DUCK_TYPE_FLOAT,
+    [QRES_I8] = DUCK_TYPE_TINYINT,       [QRES_I16] = DUCK_TYPE_SMALLINT,
+    [QRES_I32] = DUCK_TYPE_INTEGER,      [QRES_I64] = DUCK_TYPE_BIGINT,
+    [QRES_U8] = DUCK_TYPE_UTINYINT,      [QRES_U16] = DUCK_TYPE_USMALLINT,
+    [QRES_U32] = DUCK_TYPE_UINTEGER,     [QRES_U64] = DUCK_TYPE_UBIGINT,
+    [QRES_TEXT] = DUCK_TYPE_VARCHAR,     [QRES_TIME] = DUCK_TYPE_TIMESTAMP,
+    [QRES_TIME_US] = DUCK_TYPE_TIMESTAMP};
 
 struct duck_column duck_column_of(const struct duck_table *table,
                                   const struct qres_field *field,
@@ -90,9 +82,9 @@ struct duck_column duck_column_of(const struct duck_table *table,
                                   bool keeps_ns) {
     struct duck_column column = {
         .kind = field->kind,
-        .type = plain_types[field->kind].type,
+        .type = plain_types[field->kind],
         .conversion = field->kind == QRES_TEXT ? CONVERT_STRING : CONVERT_COPY,
-        .width = plain_types[field->kind].width,
+        .width = batch_width(field->kind),
         .factor = 1};
 
     if (table->aggregate == DATASET_COUNT) {
@@ -126,11 +118,6 @@ struct duck_column duck_column_of(const struct duck_table *table,
 
 /* ---- values -------------------------------------------------------------- */
 
-static bool has_value(const struct qres_cells *cells, size_t row) {
-    return cells->present == NULL ||
-           (cells->present[row / 8] & (1u << row % 8)) != 0;
-}
-
 static bool check_utf8(const struct duck_column *column, struct duck_call call,
                        const struct duck_slice *slice) {
     const int64_t *offsets = slice->cells->offsets + slice->first;
@@ -144,7 +131,7 @@ static bool check_utf8(const struct duck_column *column, struct duck_call call,
         struct duck_str text = {bytes + offsets[i],
                                 (uint64_t)(offsets[i + 1] - offsets[i])};
 
-        if (has_value(slice->cells, slice->first + i) &&
+        if (batch_is_present(slice->cells, slice->first + i) &&
             !duck_str_is_utf8(text)) {
             return duck_fail(call, DUCK_ERROR_INPUT_INVALID,
                              "%s: column \"%s\" contains a string that is not "
@@ -165,7 +152,7 @@ static bool fill_strings(struct duck_call call, const struct duck_slice *slice,
         size_t size = (size_t)(offsets[i + 1] - offsets[i]);
         struct duck_str text;
 
-        if (size == 0 || !has_value(slice->cells, slice->first + i)) {
+        if (size == 0 || !batch_is_present(slice->cells, slice->first + i)) {
             continue;
         }
         text = (struct duck_str){bytes + offsets[i], size};

@@ -239,14 +239,13 @@ static bool is_staging_path(const char *path, const char *target) {
  */
 static bool check_staging(const struct copy_file *file, struct duck_call call) {
     const char *target = file->statement->target;
-    char *tail = duck_calloc(call, strlen(target) + sizeof "-tail", 1);
+    char *tail = duck_concat(call, target, "-tail");
     const char *problem = NULL;
     struct stat status;
 
     if (tail == NULL) {
         return false;
     }
-    (void)stpcpy(stpcpy(tail, target), "-tail");
     if (lstat(tail, &status) == 0) {
         problem = "the file has a write-ahead log";
     } else if (lstat(target, &status) == 0 && S_ISLNK(status.st_mode)) {

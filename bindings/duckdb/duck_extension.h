@@ -63,7 +63,7 @@ struct duck_column {
     uint64_t kind; /* enum qres_kind */
     uint32_t type; /* DUCK_TYPE_* */
     enum duck_conversion conversion;
-    size_t width;   /* bytes per value in a vector */
+    size_t width;   /* bytes per value in a vector; 0 for strings */
     int64_t factor; /* stored units per day, microseconds per unit, 10^scale */
     int32_t precision; /* of a decimal */
     int32_t scale;
@@ -141,9 +141,10 @@ bool duck_has_failed(struct duck_call call);
 bool duck_fail(struct duck_call call, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 bool duck_fail_library(struct duck_call call, const struct qres_error *error);
-/* These two report a lack of memory and return NULL. */
+/* These three report a lack of memory and return NULL. */
 void *duck_calloc(struct duck_call call, uint64_t count, size_t size);
 char *duck_strdup(struct duck_call call, struct duck_str text);
+char *duck_concat(struct duck_call call, const char *head, const char *tail);
 /* Directs this thread's library notices to `call`; NULL discards them. */
 void duck_notices_route(const struct duck_call *call);
 const struct duck_call *duck_notices_target(void);

@@ -40,14 +40,10 @@ bool duck_path_expand(struct duck_call call, char **path) {
 /* Checks `path` followed by `suffix`; if `is_optional`, only if that exists. */
 static bool check_access(struct duck_call call, const char *path,
                          const char *suffix, bool is_optional) {
-    char *joined = duck_calloc(call, strlen(path) + strlen(suffix) + 1, 1);
+    char *joined = duck_concat(call, path, suffix);
     struct stat status;
 
-    if (joined == NULL) {
-        return false;
-    }
-    (void)stpcpy(stpcpy(joined, path), suffix);
-    if (!is_optional || lstat(joined, &status) == 0) {
+    if (joined != NULL && (!is_optional || lstat(joined, &status) == 0)) {
         call.api->check_access(call, joined);
     }
     free(joined);

@@ -117,6 +117,15 @@ char *duck_strdup(struct duck_call call, struct duck_str text) {
     return copy;
 }
 
+char *duck_concat(struct duck_call call, const char *head, const char *tail) {
+    char *joined = duck_calloc(call, strlen(head) + strlen(tail) + 1, 1);
+
+    if (joined != NULL) {
+        (void)stpcpy(stpcpy(joined, head), tail);
+    }
+    return joined;
+}
+
 void duck_notices_route(const struct duck_call *call) {
     notice_target = call;
 }

@@ -138,13 +138,8 @@ static char *expand_home(struct duck_call call, const char *rest) {
                      ? stable_value_text(call, setting)
                      : NULL;
     const char *home = text != NULL && *text != '\0' ? text : getenv("HOME");
-    char *path;
+    char *path = duck_concat(call, home != NULL ? home : "~", rest);
 
-    home = home != NULL ? home : "~";
-    path = duck_calloc(call, strlen(home) + strlen(rest) + 1, 1);
-    if (path != NULL) {
-        (void)stpcpy(stpcpy(path, home), rest);
-    }
     free(text);
     stable_free_value(setting);
     return path;
