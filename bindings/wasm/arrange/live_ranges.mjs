@@ -65,15 +65,19 @@ export function splitLocals(func) {
 
   func.locals = func.locals.flatMap((local) =>
     splitLocal(func.code, predecessors, local).map(({ uses, points }) => {
-      const range = { ...local, uses, isInitial: points.includes(0), conflicts: new Set() };
+      // A spread would give the ranges different shapes, which makes the search slow.
+      const { type, index } = local;
+      const range = { type, index, uses, positions: [], isInitial: points.includes(0), conflicts: [] };
+      const conflicts = new Set();
 
       for (const use of uses) use.local = range;
       for (const point of points) {
-        for (const other of live[point]) {
-          range.conflicts.add(other);
-          other.conflicts.add(range);
-        }
+        for (const other of live[point]) conflicts.add(other);
         live[point].push(range);
+      }
+      for (const other of conflicts) {
+        range.conflicts.push(other);
+        other.conflicts.push(range);
       }
       return range;
     }));

@@ -30,7 +30,7 @@ export function assignLocals(func) {
   for (const local of movable) local.index = -1;
   for (const type of Object.values(TYPE)) {
     for (const local of movable.filter((found) => found.type === type)) {
-      const taken = new Set([...local.conflicts].map(({ index }) => index));
+      const taken = new Set(local.conflicts.map(({ index }) => index));
       const first = local.isInitial ? parameterCount : local === frame ? FRAME_INDEX : 0;
 
       local.index = types.findIndex((found, i) => i >= first && found === type && !taken.has(i));
@@ -40,21 +40,32 @@ export function assignLocals(func) {
   func.localTypes = types;
 }
 
+/** Merges two ascending arrays. */
+function merge(a, b) {
+  const merged = [];
+
+  for (let i = 0, j = 0; i < a.length || j < b.length; ) {
+    merged.push(j === b.length || (i < a.length && a[i] < b[j]) ? a[i++] : b[j++]);
+  }
+  return merged;
+}
+
 /** Exchanges two indices in a live range and all that it displaces: a Kempe chain. */
 function tryIndex(func, model, local, index) {
   const difference = local.index ^ index;
   const hasParameter = Math.min(local.index, index) < func.parameters.length;
-  const chain = new Set([local]);
+  const chain = [local];
 
   for (const member of chain) {
-    if (chain.size > CHAIN_MAX || (hasParameter && member.isInitial)) return;
-    for (const other of member.conflicts) {
-      if (other.index === (member.index ^ difference)) chain.add(other);
+    if (chain.length > CHAIN_MAX || (hasParameter && member.isInitial)) return;
+    const { conflicts } = member;
+    const wanted = member.index ^ difference;
+
+    for (let i = 0; i < conflicts.length; i++) {
+      if (conflicts[i].index === wanted && !chain.includes(conflicts[i])) chain.push(conflicts[i]);
     }
   }
-  const positions = [...chain]
-    .flatMap(({ uses }) => uses.map(({ at }) => at + 1))
-    .sort((a, b) => a - b);
+  const positions = chain.map((member) => member.positions).reduce(merge);
 
   if (model.tryChange(positions, positions.map((at) => model.bytes[at] ^ difference))) {
     for (const member of chain) member.index ^= difference;
@@ -67,6 +78,7 @@ export function improveLocals(func, model) {
   const highest = {};
 
   for (const { type, index } of locals) highest[type] = Math.max(highest[type] ?? 0, index);
+  for (const local of locals) local.positions = local.uses.map(({ at }) => at + 1).sort((a, b) => a - b);
   for (const local of locals) {
     for (let index = 0; index <= highest[local.type] + 1 && index <= ONE_BYTE_MAX; index++) {
       if (index !== local.index && func.localTypes[index] === local.type) {

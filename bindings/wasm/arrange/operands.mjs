@@ -23,11 +23,13 @@ const PURE = [
   [0x67, 0x69, 1], [0x6a, 0x78, 2], [0x79, 0x7b, 1], [0x7c, 0x8a, 2], // integer arithmetic
   [0xa7, 0xc4, 1], // conversions
 ];
+const PURE_BY_OPCODE = Array.from({ length: 256 }, (_, op) =>
+  PURE.find(([first, last]) => op >= first && op <= last));
 
 /** The start of the expression without side effects that ends before `end`, or -1. */
 function findStart(code, end) {
   for (let i = end - 1, missing = 1; i >= 0; i--) {
-    const found = PURE.find(([first, last]) => code[i].op >= first && code[i].op <= last);
+    const found = PURE_BY_OPCODE[code[i].op];
 
     if (!found) break;
     missing += found[2] - 1;

@@ -28,8 +28,18 @@ function measureSimilarity(bodies) {
   return similarity;
 }
 
-const maximum = (items, rate) =>
-  items.map((item) => [rate(item), item]).reduce((a, b) => (b[0] > a[0] ? b : a))[1];
+/** The first item with the highest rate. */
+function maximum(items, rate) {
+  let best;
+  let highest = -Infinity;
+
+  for (const item of items) {
+    const value = rate(item);
+
+    if (value > highest) [best, highest] = [item, value];
+  }
+  return best;
+}
 
 /** Joins two lists of functions at their most similar ends. */
 function join(first, second, bodies, similarity) {
