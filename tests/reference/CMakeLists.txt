@@ -20,9 +20,11 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(reference.layers GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_layers.py
             $<TARGET_FILE:qres>)
-  qres_test(reference.patterns GROUP extended COST 55
-    COMMAND ${Python3_EXECUTABLE} tests/reference/reference_patterns.py
-            $<TARGET_FILE:qres>)
+  set(patterns ${Python3_EXECUTABLE} tests/reference/reference_patterns.py
+      $<TARGET_FILE:qres>)
+  qres_test(reference.patterns GROUP extended COMMAND ${patterns})
+  qres_test(long.reference.patterns LABELS long:reference
+    COMMAND ${patterns} --full)
   qres_test(reference.transforms GROUP extended
     COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_transforms.py
             $<TARGET_FILE:qres>)

@@ -8,6 +8,7 @@ from `qres decompress`; what an INDEX says must be true of its groups. Without
 SEED the last cases say that the tables met every part of the format. Prints
 TAP.
 """
+import functools
 import os
 import subprocess
 import sys
@@ -47,15 +48,6 @@ class Meter:
 
     def __init__(self):
         self.met = set()
-        self.added = 0
-        inner = page.page_alphabet
-
-        def page_alphabet(column, data):
-            values = inner(column, data)
-            self.added = len(values or ()) - len(column.alphabet or ())
-            return values
-
-        page.page_alphabet = page_alphabet
 
     def note(self, parts):
         schemas = indices = 0
@@ -64,13 +56,13 @@ class Meter:
             indices += kind == reference.INDEX
             if kind == reference.GROUP:
                 for column, coded in zip(part.schema.columns, part.pages):
-                    self.note_page(column, part.rows, coded)
+                    self.note_page(column, coded)
         if schemas > 1:
             self.met.add("a schema that changes")
         if indices > 1:
             self.met.add("two INDEX chunks")
 
-    def note_page(self, column, rows, coded):
+    def note_page(self, column, coded):
         if len(column.note) > 1:
             shape = Shape(column.note)
             self.met.add("shape " + KINDS[shape.kind])
@@ -79,15 +71,16 @@ class Meter:
         if column.type == BYTES:
             return
         method = METHODS[coded[0] % 16]
-        self.added = 0
-        if method != "transformed":
-            page.decode_page(column, rows, coded)
+        added = 0
+        if method not in ("raw", "constant", "transformed"):
+            values = page.page_alphabet(column, Bytes(coded[1:]))
+            added = len(values or ()) - len(column.alphabet or ())
         self.met.add(method)
         self.met.add(f"base {column.base}")
         for condition, name in (
                 (coded[0] & 16, f"{method} with missing rows"),
                 (coded[0] & 32, f"{method} with escapes"),
-                (self.added, f"{method} with additions"),
+                (added, f"{method} with additions"),
                 (method == "smooth" and coded[1] == 0, "smooth by the bank"),
                 (method == "smooth" and coded[1] != 0, "smooth with a plan"),
                 (method == "smooth" and coded[1] & 32, "smooth with levels"),
@@ -158,6 +151,17 @@ def check_indices(parts):
         yield f"{len(waiting)} groups in no INDEX"
 
 
+def decode(content):
+    """The chunks and the source of a file. Each row group is decoded once."""
+    parts = list(reference.read_parts(content))
+    for _, kind, part in parts:
+        if kind == reference.GROUP:
+            part.columns = functools.cache(part.columns)
+    return parts, b"".join(restore(
+        part for _, kind, part in parts
+        if kind in (reference.SCHEMA, reference.GROUP)))
+
+
 def cut(text):
     return text if len(text) < 300 else text[:300] + " ..."
 
@@ -200,8 +204,7 @@ class Test:
 
     def check(self, content, wanted):
         """Both decoders on a file."""
-        parts = list(reference.read_parts(content))
-        got = b"".join(restore(reference.read_file(content)))
+        parts, got = decode(content)
         if got != wanted:
             raise AssertionError("reference: other bytes")
         if self.decompress(content) != wanted:
@@ -275,12 +278,12 @@ def appended_by_qres(test, first, second, wanted):
         raise AssertionError(fault)
     with open(test.path("qres"), "rb") as file:
         content = file.read()
-    got = b"".join(restore(reference.read_file(content)))
+    parts, got = decode(content)
     if not got.endswith(wanted) or len(got) < len(first.content):
         raise AssertionError("reference: other bytes")
     if test.decompress(content) != got:
         raise AssertionError("qres decompress: other bytes")
-    faults = list(check_indices(list(reference.read_parts(content))))
+    faults = list(check_indices(parts))
     if faults:
         raise AssertionError(cut(faults[0]))
 

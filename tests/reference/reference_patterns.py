@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """reference_patterns.py: pattern pages, by the reference decoder and by qres.
 
-Usage: reference_patterns.py QRES [--write]. Prints TAP. --write replaces the
-golden file.
+Usage: reference_patterns.py QRES [--write] [--full]. Prints TAP. --write replaces
+the golden file. The reference decoder is slow on text without patterns, so it gets
+only the first rows of such a table unless --full is given.
 """
 import subprocess
 import sys
@@ -25,6 +26,7 @@ def make_row(i):
 
 
 ROWS = "".join(map(make_row, range(1100))).encode()
+FIRST_ROWS = "".join(map(make_row, range(100))).encode()
 
 
 def run(*words):
@@ -37,6 +39,15 @@ def restores(qres, path, source):
         "--source", "/dev/stdout")
 
 
+def compress_and_append(qres, options, rows, path):
+    """Returns the source of the resulting file."""
+    source = path.with_suffix(".csv")
+    source.write_bytes(HEADER + rows)
+    run(qres, "compress", "-q", "-f", *options.split(), source, "-o", path)
+    run(qres, "append", "-q", path, source)
+    return HEADER + 2 * rows
+
+
 def run_cases(qres, directory):
     source, path = directory / "t.csv", directory / "t.qres"
     source.write_bytes(HEADER + ROWS)
@@ -45,9 +56,15 @@ def run_cases(qres, directory):
     yield "golden file", restores(qres, GOLDEN, HEADER + ROWS)
     for options, pages in (("--for 1.3", 5), ("--level 1 --group 500", 5),
                            ("--for 1.2", 0), ("--level 0", 0)):
-        run(qres, "compress", "-q", "-f", *options.split(), source, "-o", path)
-        run(qres, "append", "-q", path, source)
-        yield f"{options}: restored", restores(qres, path, HEADER + 2 * ROWS)
+        text = compress_and_append(qres, options, ROWS, path)
+        if pages or "--full" in sys.argv:
+            yield f"{options}: restored", restores(qres, path, text)
+        else:
+            yield f"{options}: restored", text == run(
+                qres, "decompress", "-q", path, "-o", "-")
+            short = directory / "short.qres"
+            yield f"{options}: first rows restored", restores(
+                qres, short, compress_and_append(qres, options, FIRST_ROWS, short))
         yield f"{options}: {pages} columns with patterns", pages == run(
             qres, "info", path).count(b"patterns and numbers")
         yield f"{options}: version", bool(pages) == (
