@@ -51,6 +51,8 @@ if(TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
   endif()
   qres_test(sim.short_runs GROUP extended COST 300 COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> ${runs})
+  qres_test(long.short_runs LABELS long:short-runs COMMAND
+    ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> all)
   qres_test(sim.sim_manual GROUP docs COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/sim_manual.sh $<TARGET_FILE:qres-sim>)
   qres_test(long.soak LABELS long:soak TIMEOUT 7200

@@ -1,10 +1,11 @@
 #!/bin/sh
 # short_runs.sh: small runs of the scenarios hold what they claim.
-# Usage: short_runs.sh QRES-SIM [small]; small leaves out runs of many nodes or
-# rounds, which ask for right numbers alone, and makes the others short.
+# Usage: short_runs.sh QRES-SIM [small|all]; small leaves out runs of many nodes or
+# rounds, which ask for right numbers alone, and makes the others short. all adds
+# further sizes and variants of some scenarios.
 set -eu
 sim=$1
-size=${2:-all}
+size=${2:-usual}
 nodes=40 time='60 rounds' until='40 rounds'
 if [ "$size" = small ]; then
     nodes=20 time='30 rounds' until='20 rounds'
@@ -38,6 +39,7 @@ check() {
     shift 2
     case $size-$name in
     small-agree-* | small-calm-* | small-liars* | small-sybils-* | small-insiders | small-framing | small-flood | small-mended | small-inliers | small-eclipse | small-neighbours | small-byzantine* | small-storm-* | small-season* | small-old-names-* | small-masked-proofs | small-masked-audits | small-private | small-won) return ;;
+    usual-agree-loss-50 | usual-calm-crowd | usual-sybils-at-once) return ;;
     esac
     count=$((count + 1))
     code=0
