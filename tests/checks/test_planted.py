@@ -15,6 +15,12 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent.parent
 # Two rooms are enough of core, and fast.
 COPIED = ("core/base", "core/bits", "include", "tools", "docs", "firmware")
+UNRELATED = {
+    "headers.py": ("include/**/*.h", "core/*/*.h"),
+    "format.sh": ("**/*.[ch]",),
+    "python.sh": ("**/*.py",),
+    "stack.py": ("core/*/*.c",),
+}
 
 TOP = """/*
  * {name}: a planted fault.
@@ -238,6 +244,14 @@ ROWS = [
 ]
 
 
+def remove_unrelated(checker, root):
+    """Leaves the slow checkers only the files that contain their faults."""
+    for pattern in UNRELATED.get(checker, ()):
+        for path in list(root.glob(pattern)):
+            if path.stem not in ("planted", "base"):
+                path.unlink()
+
+
 def run(checker, root):
     """Runs a checker on the copy; exit code and all it printed."""
     if checker.startswith("tidy"):
@@ -257,6 +271,7 @@ def run(checker, root):
     elif checker == "inventory":
         command = [root / "tests/compat/inventory.py", "check"]
     else:
+        remove_unrelated(checker, root)
         command = [root / "tools" / f"check_{checker}", root]
         if checker == "symbols.py":
             command.append("x86-64")
