@@ -23,7 +23,13 @@ library=${QRES_BUILD:-$PWD}/board/libqres.a
 if [ ! -e "$library" ] ||
     [ -n "$(find "$top/core" "$top/include" -newer "$library")" ]; then
     mkdir objects
-    (cd objects && compile -c "$top"/core/*/*.c)
+    for module in "$top"/core/*/; do
+        case $(basename "$module") in
+        # No example calls these modules.
+        lanes | mind | mix | privacy | quick | swarm | transform | trust) ;;
+        *) (cd objects && compile -c "$module"*.c) ;;
+        esac
+    done
     mkdir -p "${library%/*}"
     arm-none-eabi-ar rcs "$library.new" objects/*.o
     mv "$library.new" "$library"

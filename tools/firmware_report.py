@@ -51,6 +51,8 @@ def linked_sources():
     """Core's files in the room of packets and below: all that is measured."""
     with open(os.path.join(TOP, "tools", "layers.txt")) as file:
         rooms = re.search(r"^packet:(.*)$", file.read(), re.M)[1].split()
+    # Only pages use these modules, so the linker would discard all their code.
+    rooms = [room for room in rooms if room not in ("lanes", "mix", "quick")]
     return [path for path in core_sources()
             if os.path.basename(os.path.dirname(path)) in ["packet", *rooms]]
 
