@@ -117,7 +117,7 @@ endif()
 
 # In the other modules, optimising sanitizer checks takes longer than it saves.
 set(hot_modules collections io number csv shape table batch typed row store
-    query engine influxql frames uplink crypto proof privacy)
+    query engine influxql frames uplink crypto proof privacy time samples gene)
 
 foreach(line ${host_layers})
   string(REGEX MATCH "^([a-z/]+): *(.*)$" line "${line}")

@@ -9,6 +9,17 @@ if(QRES_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL Debug)
   set(slow_build QRES_SLOW_BUILD)
 endif()
 
+# gold links the hundreds of unit and fuzz programs in half the time of GNU ld.
+set(test_link_options)
+if(CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64
+   AND NOT (CMAKE_CROSSCOMPILING OR slow_build OR CMAKE_EXE_LINKER_FLAGS))
+  include(CheckLinkerFlag)
+  check_linker_flag(C -fuse-ld=gold QRES_HAVE_GOLD)
+  if(QRES_HAVE_GOLD)
+    set(test_link_options -fuse-ld=gold)
+  endif()
+endif()
+
 # room -> the rooms below it, from the layer table.
 file(STRINGS tools/layers.txt layers REGEX ":")
 foreach(line ${layers})
@@ -51,6 +62,7 @@ function(add_unit_test source)
     endif()
   endif()
   target_link_libraries(${name} PRIVATE ${CMOCKA_LIBRARY} qres_flags m)
+  target_link_options(${name} PRIVATE ${test_link_options})
   # `cmake --build build/dev --target unit.table` builds the tests of a room.
   foreach(group ${groups})
     if(NOT TARGET ${group})

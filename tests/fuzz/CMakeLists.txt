@@ -34,6 +34,7 @@ function(link_target program library)
   target_compile_definitions(${program} PRIVATE _POSIX_C_SOURCE=200809L
     QRES_CHECKED)
   target_link_libraries(${program} PRIVATE ${library} qres_flags)
+  target_link_options(${program} PRIVATE ${test_link_options})
   if(program MATCHES "^fuzz_http")
     target_include_directories(${program} SYSTEM PRIVATE ${UV_INCLUDE_DIR})
   elseif(program MATCHES "^fuzz_influxql")
