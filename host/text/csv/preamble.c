@@ -331,7 +331,7 @@ static uint32_t upper_find_first_copy(const struct head_lines *lines,
     for (uint32_t i = 0; i < names; i++) {
         struct qres_line_facts line = head_facts(lines, i);
 
-        if (line.values == 0 && line.marker == 0 &&
+        if ((line.values == 0 || i + 1 == names) && line.marker == 0 &&
             !upper_is_units_row(&line) && has_labels(lines, i, &line) &&
             upper_share_names(lines, i, names) &&
             (i + 1 == names ? qres_cell_same(upper_line(lines, i),

@@ -109,6 +109,10 @@ static int find_missed_header(const struct qres_union *table,
          seeks_known && i < NAMES_LINES_MAX && trial->head.size < text.size;
          i++) {
         RETURN_IF_ERROR(try_next_line(trial, text));
+        /* Only the header row may end in a delimiter. */
+        trial->columns -= own->separator == trial->separator &&
+                          trial->columns == own->columns + 1 &&
+                          qres_dialect_column(trial, own->columns).size == 0;
         if (count_known(table, trial) * 2 > trial->columns) {
             return copy_dialect(own, trial);
         }
@@ -129,17 +133,26 @@ static int find_missed_header(const struct qres_union *table,
                : QRES_OK;
 }
 
+/* What the last line lacks to end like the first. */
+static const char *missing_ending(const struct qres_buffer *text) {
+    uint8_t last = text->data[text->size - 1];
+    size_t at = 0;
+    size_t size = qres_text_next_line(qres_buffer_view(text), &at).size;
+
+    return last == '\n' ? "" : last != '\r' && at - size == 2 ? "\r\n" : "\n";
+}
+
 static int detect_own_dialect(const struct qres_union *table,
                               struct union_rows *rows,
                               struct qres_dialect *own) {
     struct qres_buffer *text = &rows->reader.text;
-    bool is_open = rows->reader.ended && text->data[text->size - 1] != '\n';
+    const char *ending = rows->reader.ended ? missing_ending(text) : "";
     bool is_chosen = table->choice.header != 0 || table->choice.skip != 0;
     struct qres_dialect trial = {0};
     int result;
 
     /* The file may end with its header row. */
-    RETURN_IF_ERROR(qres_buffer_put(text, "\n", is_open));
+    RETURN_IF_ERROR(qres_buffer_put(text, ending, strlen(ending)));
     result = qres_dialect_detect_as(own, &table->choice, text->data, text->size,
                                     rows->reader.ended);
     if (result == QRES_OK && !is_chosen) {
@@ -151,7 +164,7 @@ static int detect_own_dialect(const struct qres_union *table,
                                own);
     }
     qres_dialect_free(&trial);
-    text->size -= is_open;
+    text->size -= strlen(ending);
     return result == QRES_E_RANGE
                ? fault_set(rows->fault, QRES_E_DATA,
                            "--header or --skip is too large for this file")
@@ -208,7 +221,10 @@ static void confirm_first_names(struct union_rows *rows,
                                 struct qres_dialect *own) {
     struct qres_cell text = qres_buffer_view(&rows->reader.text);
 
-    if (line_has_digit(text, own->head.size)) {
+    if (line_has_digit(text, own->head.size) ||
+        (own->is_located &&
+         qres_cell_same(first_row_of(rows, own),
+                        qres_line_at(text, own->header_from)))) {
         return;
     }
     if (line_has_digit(text, rows->detected_head_size)) {
