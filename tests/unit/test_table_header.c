@@ -56,6 +56,10 @@ static const struct row rows[] = {
      "Serial,12345\nVersion,v1.2\nPeriod,15 min\n\ntime,temp,hum\n" ROWS, NAMES,
      5, 5},
     {"comments", "# made by hand\n# v2, 3\ntime,temp,hum\n" ROWS, NAMES, 3, 3},
+    {"spreadsheet error", "time,temp,hum\n#DIV/0!,1.5,2\n" ROWS, NAMES, 1, 1},
+    {"only errors", "Log\ntime,temp,hum\n#N/A,#REF!,#N/A\n" ROWS, NAMES, 2, 2},
+    {"errors without names", "#VALUE!,#DIV/0!,#NUM!\n" ROWS, NULL, 0, 0},
+    {"comment about errors", "time,temp,hum\n#N/A is null\n" ROWS, NAMES, 1, 2},
     {"names in a comment", "# time, temp, hum\n" ROWS, NAMES, 1, 1},
     {"annotations",
      "#group,false,true\n#datatype,double,long\n#default,,\n,_value,hum\n"

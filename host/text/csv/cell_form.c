@@ -9,7 +9,8 @@
 
 static const char absent_words[] =
     " na n/a n.a. #n/a nan null none nil nodata missing unknown invalid err "
-    "error fail failed inf infinity overflow ol ";
+    "error fail failed inf infinity overflow ol #div/0! #value! #ref! "
+    "#name? #num! #null! #spill! #calc! #nv #wert! #zahl! #bezug! ";
 
 static const char unit_words[] =
     " c f k v a w m s n g l j h ms us ns min mv uv kv ma ua kw mw wh kwh mwh "
@@ -158,9 +159,27 @@ enum qres_cell_form qres_cell_form_of(struct qres_cell cell) {
                                                          : QRES_CELL_WORD;
     }
     if (letters) {
-        return QRES_CELL_MIXED;
+        return cell.text[0] == '#' && is_listed(absent_words, cell)
+                   ? QRES_CELL_EMPTY
+                   : QRES_CELL_MIXED;
     }
     return joined ? QRES_CELL_TIME : QRES_CELL_NUMBER;
+}
+
+bool qres_line_has_hash(struct qres_cell line) {
+    struct qres_cell first = {line.text, 1};
+
+    if (qres_cell_byte(line, 0) != '#') {
+        return false;
+    }
+    while (qres_cell_byte(line, first.size) > ' ' &&
+           !is_byte_in(line.text[first.size], ",;|")) {
+        first.size++;
+    }
+    /* "#N/A means no reading" is a comment after all. */
+    return !is_listed(absent_words, first) ||
+           (qres_cell_byte(line, first.size) == ' ' &&
+            is_letter(qres_cell_byte(line, first.size + 1)));
 }
 
 /* The next letters, the next number, or a mark. */

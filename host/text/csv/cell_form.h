@@ -25,6 +25,8 @@ static inline bool qres_form_is_value(unsigned form) {
 /* A cell without the spaces and quotes around it. */
 struct qres_cell qres_cell_bare(const uint8_t *text, struct qres_span span);
 enum qres_cell_form qres_cell_form_of(struct qres_cell cell);
+/* Begins with '#', but not with a spreadsheet error such as #DIV/0!. */
+bool qres_line_has_hash(struct qres_cell line);
 /* Same letters, digits and marks in the same order: node-001 and node-17. */
 bool qres_cell_alike(struct qres_cell a, struct qres_cell b);
 /* Spaces, tabs and line endings only. */

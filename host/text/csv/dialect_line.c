@@ -191,7 +191,8 @@ enum qres_line_kind qres_line_classify(struct qres_cell line,
         return QRES_LINE_WORDS;
     }
     /* A comment such as "# serial 1234", unlike the row "#1 21.5". */
-    if (line.text[0] == '#' && line.size > 1 && !is_ascii_digit(line.text[1]) &&
+    if (qres_line_has_hash(line) && line.size > 1 &&
+        !is_ascii_digit(line.text[1]) &&
         (separator == QRES_BLANKS || line.text[1] != separator)) {
         return QRES_LINE_LIKELY_NAMES;
     }

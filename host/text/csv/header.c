@@ -26,11 +26,11 @@ static bool has_line_ending(const struct head_lines *lines, uint32_t index) {
 static bool is_hash_comment(const struct head_lines *lines, uint32_t index) {
     for (size_t i = lines->count;
          lines->profile.row_count != 0 && i < lines->all.count; i++) {
-        if (qres_cell_byte(lines->all.items[i].text, 0) == '#') {
+        if (qres_line_has_hash(lines->all.items[i].text)) {
             return false;
         }
     }
-    return qres_cell_byte(lines->all.items[index].text, 0) == '#';
+    return qres_line_has_hash(lines->all.items[index].text);
 }
 
 static bool is_capital(struct qres_cell cell) {

@@ -126,7 +126,7 @@ static size_t marker_size(struct qres_cell line) {
     size_t size = 0;
     uint8_t next;
 
-    if (first == 0 || strchr("#%*!/;'-", first) == NULL) {
+    if (!qres_line_has_hash(line) && !is_byte_in(first, "%*!/;'-")) {
         return 0;
     }
     while (size < line.size && line.text[size] == first) {

@@ -76,7 +76,7 @@ static bool is_preamble(const struct qres_layout_tracker *tracker) {
         qres_form_is_value(column_at(tracker, 0)->form)) {
         key.size = spans[0].size + 1;
     }
-    return line->text.text[0] == '#' ||
+    return qres_line_has_hash(line->text) ||
            find_in_head(dialect, trim_line(line->text), false) ||
            (key.size != 0 && find_in_head(dialect, trim_line(key), true));
 }
@@ -147,7 +147,7 @@ static bool is_data(const struct qres_layout_tracker *tracker) {
 static bool fits_columns(const struct qres_layout_tracker *tracker) {
     const struct qres_split_line *line = &tracker->line;
     bool has_key = !tracker->columns.has_values && line->row.cells > 1 &&
-                   line->text.text[0] != '#';
+                   !qres_line_has_hash(line->text);
 
     for (uint32_t i = 0; i < line->row.cells; i++) {
         unsigned own = column_at(tracker, i)->form;
