@@ -19,8 +19,6 @@
 #define PROBE_ROWS       100
 #define SECTION_ROWS_MIN 25
 
-#define SEPARATOR_COUNT (sizeof QRES_SEPARATORS - 1)
-
 size_t qres_dialect_mark_size(const uint8_t *text, size_t size) {
     return size - qres_line_unmarked((struct qres_cell){text, size}).size;
 }
@@ -90,7 +88,7 @@ static bool ends_in_table(uint8_t separator, struct qres_cell text,
 
     probe->columns = probe->run_columns;
     probe->agree = probe->run;
-    return probe->run >= 2 && probe->columns <= QRES_TABLE_COLUMNS_MAX &&
+    return probe->columns <= QRES_TABLE_COLUMNS_MAX &&
            qres_line_count_if(names, separator, qres_cell_is_value) == 0 &&
            qres_line_count_if(names, separator, qres_cell_is_word) != 0 &&
            values != 0 &&
@@ -191,29 +189,31 @@ bool qres_dialect_is_crlf(uint64_t crlf, uint64_t lf) {
  * known. */
 static void find_separator(struct qres_dialect *dialect, struct qres_cut *cut,
                            uint8_t known, const uint8_t *text, size_t size) {
+    const struct qres_cell all = {text, size};
     struct probe best = {0};
+    uint32_t best_score = 0;
 
-    for (unsigned i = 0; i < 2 * SEPARATOR_COUNT; i++) {
-        uint8_t separator = (uint8_t)QRES_SEPARATORS[i % SEPARATOR_COUNT];
+    for (const char *each = QRES_SEPARATORS; *each != '\0'; each++) {
         struct probe probe;
-        bool is_table;
+        uint32_t score = 0;
 
-        if (i == SEPARATOR_COUNT && best.agree != 0) {
-            break;
-        }
-        if (known != 0 && separator != known) {
+        cut->separator = (uint8_t)*each;
+        if ((known != 0 && cut->separator != known) ||
+            !qres_cell_has(all, cut->separator)) {
             continue;
         }
-        cut->separator = separator;
         probe = probe_rows(cut, text, size);
-        is_table = i < SEPARATOR_COUNT
-                       ? probe.columns > 1 && probe.agree * 2 > probe.rows &&
-                             probe.columns <= QRES_TABLE_COLUMNS_MAX
-                       : ends_in_table(separator,
-                                       (struct qres_cell){text, size}, &probe);
-        if (is_table && probe.agree > best.agree) {
+        if (probe.columns > 1 && probe.agree * 2 > probe.rows &&
+            probe.columns <= QRES_TABLE_COLUMNS_MAX) {
+            score = PROBE_ROWS + probe.agree;
+        } else if (probe.run >= 2 &&
+                   ends_in_table(cut->separator, all, &probe)) {
+            score = probe.agree;
+        }
+        if (score > best_score) {
             best = probe;
-            dialect->separator = separator;
+            best_score = score;
+            dialect->separator = cut->separator;
         }
     }
     cut->separator = dialect->separator;

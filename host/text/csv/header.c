@@ -219,6 +219,43 @@ static void search_down(struct head_lines *lines, uint32_t rows) {
     lines->first_row = at;
 }
 
+/* The same, but units or types may have the real names above them. */
+static int search_header(struct head_lines *lines, uint32_t rows) {
+    uint32_t count = (uint32_t)lines->all.count;
+    struct qres_line_facts facts;
+    uint32_t names;
+    uint32_t first_row;
+
+    search_down(lines, rows);
+    names = lines->names;
+    first_row = lines->first_row;
+    if (names == 0 || names == NO_LINE || first_row >= count) {
+        return QRES_OK;
+    }
+    facts = head_facts(lines, names);
+    if (facts.units * 2 <= facts.filled) {
+        return QRES_OK;
+    }
+    /* The upward rules need the lines without their comment markers. */
+    for (lines->all.count = 0; lines->all.count < count;) {
+        struct qres_cell text = lines->all.items[lines->all.count].text;
+
+        RETURN_IF_ERROR(head_lines_add(
+            lines, text,
+            lines->all.count + 1 < count ? qres_line_marker_size(text) : 0));
+    }
+    head_lines_profile(lines, first_row, count, QRES_PROFILE_ROWS);
+    if (lines->profile.value_columns != 0) {
+        head_lines_search_up(lines);
+    }
+    if (lines->names >= names) {
+        lines->names = names;
+        lines->names_from = 0;
+    }
+    lines->first_row = first_row;
+    return QRES_OK;
+}
+
 /* ---- files --------------------------------------------------------------- */
 
 /* `text` ends with the last of the lines. */
@@ -248,6 +285,7 @@ int qres_header_find(struct qres_header *header, const struct qres_cut *cut,
     uint32_t regular = 0;
     struct qres_row row;
     size_t at = 0;
+    int result;
 
     for (uint32_t i = 0; i < HEAD_LINES_MAX && at < size &&
                          qres_row_cut(&row, cut, text + at, size - at, NULL, 0);
@@ -266,10 +304,10 @@ int qres_header_find(struct qres_header *header, const struct qres_cut *cut,
         at += row.size;
         lines.is_open = text[at - 1] != '\n';
     }
-    search_down(&lines, regular / 2);
+    result = search_header(&lines, regular / 2);
     *header = header_in(&lines, (struct qres_cell){text, at});
     head_lines_free(&lines);
-    return QRES_OK;
+    return result;
 }
 
 /* Adds the preamble, and one row more than a profile of the run has. */
@@ -327,56 +365,22 @@ int qres_header_find_above(struct qres_header *header,
 
 /* ---- streams ------------------------------------------------------------- */
 
-static int add_stream_lines(struct head_lines *lines,
-                            const struct qres_cell *above, size_t count,
-                            struct qres_cell row, bool has_markers) {
-    lines->all.count = 0;
-    for (size_t i = 0; i < count; i++) {
-        RETURN_IF_ERROR(
-            head_lines_add(lines, above[i],
-                           has_markers ? qres_line_marker_size(above[i]) : 0));
-    }
-    return head_lines_add(lines, row, 0);
-}
-
-static int search_stream(struct head_lines *lines,
-                         struct qres_line_header *header,
-                         const struct qres_cell *above, uint32_t count,
-                         struct qres_cell row) {
-    struct qres_line_facts names;
-
-    RETURN_IF_ERROR(add_stream_lines(lines, above, count, row, false));
-    search_down(lines, 1);
-    header->names = lines->names < count ? lines->names : count;
-    header->rows_from = lines->names == count      ? 0
-                        : lines->first_row < count ? lines->first_row
-                                                   : count;
-    if (header->names == 0 || header->names == count ||
-        lines->first_row > count) {
-        return QRES_OK;
-    }
-    /* Names that are units or types may have the real ones above them. */
-    names = head_facts(lines, lines->names);
-    RETURN_IF_ERROR(add_stream_lines(lines, above, count, row, true));
-    head_lines_profile(lines, lines->first_row, count + 1, QRES_PROFILE_ROWS);
-    if (names.units * 2 > names.filled && lines->profile.value_columns != 0) {
-        head_lines_search_up(lines);
-        header->names =
-            lines->names < header->names ? lines->names : header->names;
-    }
-    return QRES_OK;
-}
-
 int qres_line_find_header(struct qres_line_header *header,
                           const struct qres_cell *above, size_t count,
                           struct qres_cell row, uint8_t separator) {
     struct head_lines lines = {
         .separator = separator,
         .columns = (uint32_t)qres_row_count_cells(row, separator)};
-    int result;
+    int result = QRES_OK;
 
-    *header = (struct qres_line_header){count, count};
-    result = search_stream(&lines, header, above, (uint32_t)count, row);
+    for (size_t i = 0; i <= count && result == QRES_OK; i++) {
+        result = head_lines_add(&lines, i < count ? above[i] : row, 0);
+    }
+    result = result == QRES_OK ? search_header(&lines, 1) : result;
+    header->names = lines.names < count ? lines.names : count;
+    header->rows_from = lines.names == count      ? 0
+                        : lines.first_row < count ? lines.first_row
+                                                  : count;
     head_lines_free(&lines);
     return result;
 }
