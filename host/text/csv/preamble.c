@@ -331,13 +331,14 @@ static uint32_t upper_find_first_copy(const struct head_lines *lines,
     for (uint32_t i = 0; i < names; i++) {
         struct qres_line_facts line = head_facts(lines, i);
 
-        if ((line.values == 0 || i + 1 == names) && line.marker == 0 &&
+        if (line.values == 0 && line.marker == 0 &&
             !upper_is_units_row(&line) && has_labels(lines, i, &line) &&
             upper_share_names(lines, i, names) &&
-            (i + 1 == names ? qres_cell_same(upper_line(lines, i),
-                                             upper_line(lines, names))
-                            : head_facts(lines, names - 1).values != 0 ||
-                                  head_facts(lines, i + 1).values != 0)) {
+            (qres_cell_same(upper_line(lines, i + 1), upper_line(lines, names))
+                 ? qres_cell_same(upper_line(lines, i),
+                                  upper_line(lines, names))
+                 : head_facts(lines, names - 1).values != 0 ||
+                       head_facts(lines, i + 1).values != 0)) {
             return i;
         }
     }
