@@ -82,15 +82,13 @@ static void close_part(struct joined *joined, const struct joined_part *part) {
 void joined_begin(struct joined *joined, const struct joined_part *part) {
     joined->left = part->size;
     joined->sum = 0;
-    joined->text.size = 0;
-    joined->used = 0;
     qres_rewriter_free(&joined->rewriter);
     joined->rewriter.how = part->is_rewritten ? &part->rewrite : NULL;
     joined->rewriter.one_way = true;
 }
 
-static int read_bytes(struct joined *joined, uint8_t *out, size_t size,
-                      size_t *got) {
+static int read_bytes(void *context, uint8_t *out, size_t size, size_t *got) {
+    struct joined *joined = context;
     int result;
 
     size = size < joined->left ? size : (size_t)joined->left;
@@ -104,26 +102,9 @@ static int read_bytes(struct joined *joined, uint8_t *out, size_t size,
 
 int joined_read(void *context, uint8_t *out, size_t size, size_t *got) {
     struct joined *joined = context;
-    size_t piece = 1;
-    int result = QRES_OK;
 
-    if (joined->rewriter.how == NULL) {
-        return read_bytes(joined, out, size, got);
-    }
-    while (result == QRES_OK && piece != 0 &&
-           joined->used == joined->text.size) {
-        joined->text.size = 0;
-        joined->used = 0;
-        result = read_bytes(joined, out, size, &piece);
-        if (result == QRES_OK) {
-            result = piece != 0
-                         ? qres_rewriter_put(&joined->rewriter, out, piece,
-                                             &joined->text)
-                         : qres_rewriter_end(&joined->rewriter, &joined->text);
-        }
-    }
-    *got = qres_buffer_drain(&joined->text, &joined->used, out, size);
-    return result;
+    return qres_rewriter_read(&joined->rewriter, read_bytes, joined, out, size,
+                              got);
 }
 
 /* ---- all of them as one text -------------------------------------------- */
@@ -274,7 +255,6 @@ void joined_close(struct joined *joined) {
     qres_union_free(&joined->table);
     qres_buffer_free(&joined->head);
     qres_dialect_free(&joined->dialect);
-    qres_buffer_free(&joined->text);
     qres_rewriter_free(&joined->rewriter);
     for (size_t i = 0; joined->parts != NULL && i < joined->count; i++) {
         qres_rewrite_free(&joined->parts[i].rewrite);

@@ -57,8 +57,6 @@ struct joined {
     uint64_t left; /* bytes of it */
     uint32_t sum;
     struct qres_rewriter rewriter; /* how: NULL if it stays as it is */
-    struct qres_buffer text;       /* rewritten, to be read */
-    size_t used;                   /* bytes of that */
     struct fault *fault;
     /* the text so far */
     struct qres_union_feed *feed;

@@ -112,10 +112,6 @@ static void rewind_input(struct layout_packer *packer) {
     }
 }
 
-static int read_text(void *context, uint8_t *out, size_t size, size_t *got) {
-    return rewritten_read(context, out, size, got);
-}
-
 /* Of a pipe, only the part that was copied can be scanned. */
 static int scan(struct layout_packer *packer) {
     struct pack_job job = packer->job;
@@ -130,9 +126,9 @@ static int scan(struct layout_packer *packer) {
     }
     job.progress.call = NULL;
     if (result == QRES_OK) {
-        result = qres_layout_guard_scan(&packer->guard, read_text, &text);
+        result = qres_layout_guard_scan(&packer->guard, rewritten_read, &text);
     }
-    rewritten_input_close(&text);
+    qres_rewriter_free(&text.rewriter);
     rewind_input(packer);
     return result;
 }
@@ -182,7 +178,7 @@ static int pack_converted(struct layout_packer *packer, struct pack_job *job,
     input.source.progress.call = NULL;
     input.text = (struct rewritten_input){
         .job = &input.source, .counts = &input.counts, .fault = &input.fault};
-    converter->rows.read = read_text;
+    converter->rows.read = rewritten_read;
     converter->rows.context = &input.text;
     result =
         columns != NULL
@@ -203,7 +199,7 @@ static int pack_converted(struct layout_packer *packer, struct pack_job *job,
     packer->counts->columns = start.dialect->columns - 1;
     packer->counts->misplaced = converter->unmatched;
     qres_layout_converter_close(converter);
-    rewritten_input_close(&input.text);
+    qres_rewriter_free(&input.text.rewriter);
     return result;
 }
 

@@ -9,20 +9,15 @@
 #include "packer.h"
 #include "rewrite.h"
 
-/* The caller zeroes it and sets the first three fields. */
+/* The caller zeroes it, sets three fields, and frees the rewriter. */
 struct rewritten_input {
     const struct pack_job *job;
     struct pack_counts *counts;
     struct fault *fault;
     struct qres_rewriter rewriter;
-    struct qres_buffer text; /* converted, not yet returned */
-    size_t used;             /* bytes of `text` that were returned */
-    bool is_ended;
 };
 
 /* Like pack_read(), but returns tab-delimited lines if job->rewrite is set. */
-int rewritten_read(struct rewritten_input *input, void *out, size_t size,
-                   size_t *got);
-void rewritten_input_close(struct rewritten_input *input);
+int rewritten_read(void *context, uint8_t *out, size_t size, size_t *got);
 
 #endif

@@ -66,12 +66,6 @@ static int tell(struct fault *fault, int result) {
                                          qres_result_text(result));
 }
 
-static int read_text(void *context, uint8_t *out, size_t size, size_t *got) {
-    struct table_packer *table = context;
-
-    return rewritten_read(&table->text, out, size, got);
-}
-
 /* ---- columns ------------------------------------------------------------ */
 
 static int open_bounds(struct table_packer *table,
@@ -637,12 +631,12 @@ static int put_groups(struct table_packer *table) {
 
 static int open_source(struct table_packer *table) {
     const struct pack_job *job = table->job;
-    int result =
-        job->start == NULL
-            ? qres_table_encoder_open(&table->source, chosen_rows(job),
-                                      read_text, table)
-            : qres_table_encoder_start(&table->source, job->start,
-                                       chosen_rows(job), read_text, table);
+    int result = job->start == NULL
+                     ? qres_table_encoder_open(&table->source, chosen_rows(job),
+                                               rewritten_read, &table->text)
+                     : qres_table_encoder_start(&table->source, job->start,
+                                                chosen_rows(job),
+                                                rewritten_read, &table->text);
 
     if (result == QRES_OK && bound_is_chosen(&job->choice)) {
         qres_table_encoder_limit(table->source, BOUND_TABLE_TEXT_MAX);
@@ -691,7 +685,7 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     number_guard_close(&table.guard);
     table_check_close(&table.check);
     table_names_close(&table.names);
-    rewritten_input_close(&table.text);
+    qres_rewriter_free(&table.text.rewriter);
     qres_table_encoder_close(table.source);
     qres_buffer_free(&table.note);
     qres_buffer_free(&table.head);

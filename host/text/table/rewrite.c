@@ -14,8 +14,9 @@
 
 #include <string.h>
 
+#include "cell_text.h"
 #include "dialect_line.h"
-#include "json_cells.h"
+#include "fault.h"
 #include "qres/bits.h"
 #include "qres/file.h"
 #include "text_layer.h"
@@ -282,8 +283,10 @@ static bool has_all_cells(const struct qres_rewrite *how,
     return cells == how->columns;
 }
 
-static int join_line(const struct qres_rewrite *how, struct qres_cell line,
+static int join_line(struct qres_rewriter *rewriter, struct qres_cell line,
                      struct qres_buffer *out) {
+    const struct qres_rewrite *how = rewriter->how;
+
     if (is_marked(line)) {
         return qres_buffer_put(out, line.text + sizeof plain_mark,
                                line.size - sizeof plain_mark);
@@ -291,8 +294,48 @@ static int join_line(const struct qres_rewrite *how, struct qres_cell line,
     if (!has_all_cells(how, line)) {
         return qres_buffer_put(out, line.text, line.size);
     }
-    return how->kind == QRES_REWRITE_JSON ? qres_json_join(how, line, out)
+    return how->kind == QRES_REWRITE_JSON ? qres_json_join(rewriter, line, out)
                                           : qres_spaces_join(how, line, out);
+}
+
+/* The text has no quotes, but \u0022 yields one and leaves room for two. */
+static size_t unescape_between_quotes(uint8_t *text, size_t size) {
+    size = json_token_unescape((struct qres_cell){text, size}, text);
+    for (size_t i = 0; i < size; i++) {
+        if (text[i] == '"') {
+            memmove(text + i + 1, text + i, size - i);
+            size++;
+            i++;
+        }
+    }
+    return size;
+}
+
+/* Decodes the strings of a line in place, as CSV; returns its new size. */
+static size_t unescape_json_cells(uint8_t *line, size_t size) {
+    bool is_string = size != 0 && line[0] == '"';
+    size_t used = 0;
+
+    for (size_t at = 0; at < size;) {
+        size_t end = at;
+        size_t count;
+
+        while (end < size && line[end] != '"' && line[end] != '\t') {
+            end++;
+        }
+        count =
+            is_string ? unescape_between_quotes(line + at, end - at) : end - at;
+        memmove(line + used, line + at, count);
+        used += count;
+        if (end < size) {
+            if (line[end] == '\t') {
+                is_string = end + 1 < size && line[end + 1] == '"';
+            }
+            line[used++] = line[end];
+        }
+        at = end + 1;
+    }
+    return used;
 }
 
 /* Cells from `start` on without what only the way back needs. */
@@ -308,7 +351,7 @@ static void strip_cells(const struct qres_rewrite *how, size_t start,
     while (how->order_count != 0 && end != start && out->data[--end] != '\t') {
     }
     if (how->kind == QRES_REWRITE_JSON) {
-        end = start + qres_json_cells_unescape(out->data + start, end - start);
+        end = start + unescape_json_cells(out->data + start, end - start);
     }
     out->size = end;
 }
@@ -320,7 +363,7 @@ static int cut_checked(struct qres_rewriter *rewriter, struct qres_cell line,
     bool is_json = how->kind == QRES_REWRITE_JSON;
     size_t start = out->size;
     struct qres_cell cells;
-    int result = is_json ? qres_json_cut(how, line, out)
+    int result = is_json ? qres_json_cut(rewriter, line, out)
                          : qres_spaces_cut(how, line, out);
 
     if (result != QRES_OK) {
@@ -334,8 +377,8 @@ static int cut_checked(struct qres_rewriter *rewriter, struct qres_cell line,
     }
     rewriter->line.size = 0;
     result = is_json && !is_marked(cells)
-                 ? qres_json_join(how, cells, &rewriter->line)
-                 : join_line(how, cells, &rewriter->line);
+                 ? qres_json_join(rewriter, cells, &rewriter->line)
+                 : join_line(rewriter, cells, &rewriter->line);
     if (result == QRES_E_LIMIT ||
         (result == QRES_OK &&
          (rewriter->line.size != line.size ||
@@ -364,7 +407,6 @@ int qres_rewriter_cut(struct qres_rewriter *rewriter, struct qres_cell line,
         out->size = start;
         return result;
     }
-    rewriter->rows++;
     if (rewriter->one_way) {
         strip_cells(rewriter->how, start, out);
     }
@@ -379,7 +421,6 @@ static int cut_line(struct qres_rewriter *rewriter, struct qres_cell line,
     if (result != QRES_E_RANGE) {
         return result;
     }
-    rewriter->others += line.size != 0;
     result = !rewriter->one_way &&
                      (is_marked(line) || has_all_cells(rewriter->how, line))
                  ? qres_buffer_put(out, plain_mark, sizeof plain_mark)
@@ -422,17 +463,12 @@ static int put_names(struct qres_rewriter *rewriter, struct qres_buffer *out) {
 /* A line and its ending, or the last one without. */
 static int put_line(struct qres_rewriter *rewriter, struct qres_cell line,
                     struct qres_buffer *out) {
-    struct qres_cell ending = {line.text + line.size, 0};
+    struct qres_cell ending = line;
+    size_t at = 0;
     int result;
 
-    if (line.size != 0 && line.text[line.size - 1] == '\n') {
-        line.size--;
-    }
-    if (line.size != 0 && line.text[line.size - 1] == '\r') {
-        line.size--;
-    }
-    ending.size = (size_t)(ending.text - (line.text + line.size));
-    ending.text = line.text + line.size;
+    line = qres_text_next_line(line, &at);
+    ending = qres_cell_after(ending, line.size);
     if (rewriter->how->is_array) {
         return qres_json_array_join(rewriter, line, out);
     }
@@ -447,7 +483,7 @@ static int put_line(struct qres_rewriter *rewriter, struct qres_cell line,
             (is_first && rewriter->how->kind == QRES_REWRITE_JSON)) {
             return result;
         }
-        result = join_line(rewriter->how, line, out);
+        result = join_line(rewriter, line, out);
     } else {
         /* Appended text loses its mark, as CSV loses its header row. */
         if (!rewriter->begun &&
@@ -580,7 +616,29 @@ int qres_rewriter_end(struct qres_rewriter *rewriter, struct qres_buffer *out) {
     return result;
 }
 
+int qres_rewriter_read(struct qres_rewriter *rewriter, qres_table_read *read,
+                       void *context, uint8_t *out, size_t size, size_t *got) {
+    struct qres_buffer *ready = &rewriter->ready;
+    uint8_t piece[16384];
+
+    if (rewriter->how == NULL) {
+        return read(context, out, size, got);
+    }
+    while (rewriter->given == ready->size && !rewriter->is_ended) {
+        rewriter->given = ready->size = 0;
+        RETURN_IF_ERROR(read(context, piece, sizeof piece, got));
+        rewriter->is_ended = *got == 0;
+        RETURN_IF_ERROR(*got != 0
+                            ? qres_rewriter_put(rewriter, piece, *got, ready)
+                            : qres_rewriter_end(rewriter, ready));
+    }
+    *got = qres_buffer_drain(ready, &rewriter->given, out, size);
+    return QRES_OK;
+}
+
 void qres_rewriter_free(struct qres_rewriter *rewriter) {
+    qres_buffer_free(&rewriter->ready);
+    ARRAY_FREE(&rewriter->cells);
     qres_buffer_free(&rewriter->rest);
     qres_buffer_free(&rewriter->line);
     qres_json_layout_free(&rewriter->layout);

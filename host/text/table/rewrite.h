@@ -77,6 +77,7 @@ struct qres_rewrite {
     uint32_t opening_size;       /* of the part before them */
     /* Of the JSON text that is being read; not stored. */
     bool crlf;
+    bool has_commas; /* after most of its lines */
     uint64_t rows_from;
     uint64_t rows_end;
 };
@@ -127,11 +128,10 @@ struct qres_rewriter {
     bool skip_names; /* the text goes on a table: no line of names is made */
     bool one_way;    /* the text need not come back */
     bool begun;      /* the line of names is done, if there is one */
-    uint64_t rows;   /* lines that became cells */
-    uint64_t others;
-    bool passes;             /* in the rest of a line that is as it was */
+    bool passes;     /* in the rest of a line that is as it was */
     struct qres_buffer rest; /* of a line whose end is to come */
     struct qres_buffer line;
+    struct cell_array cells; /* of a JSON line */
     struct qres_json_layout layout;
     struct qres_dialect names; /* one way: for qres_json_row_cut */
     /* of an array */
@@ -139,6 +139,10 @@ struct qres_rewriter {
     uint64_t offset;
     bool has_lines; /* after the names */
     struct qres_layout_restorer restorer;
+    /* of qres_rewriter_read */
+    struct qres_buffer ready;
+    size_t given;
+    bool is_ended;
 };
 
 /* Appends to `out` what comes of these bytes. */
@@ -148,6 +152,10 @@ QRES_MUST_CHECK int qres_rewriter_put(struct qres_rewriter *rewriter,
 /* The same for the last line if it has no ending. */
 QRES_MUST_CHECK int qres_rewriter_end(struct qres_rewriter *rewriter,
                                       struct qres_buffer *out);
+/* Reads the rewritten text of a source, like qres_table_read. */
+QRES_MUST_CHECK int qres_rewriter_read(struct qres_rewriter *rewriter,
+                                       qres_table_read *read, void *context,
+                                       uint8_t *out, size_t size, size_t *got);
 void qres_rewriter_free(struct qres_rewriter *rewriter);
 
 /* CR and LF change places. */
@@ -184,9 +192,8 @@ int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
 int qres_spaces_join(const struct qres_rewrite *rewrite, struct qres_cell line,
                      struct qres_buffer *out);
 
-/* Finds the top-level keys of the first lines. */
-int qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text,
-                     bool *found);
+/* Whether most of the first lines are objects; a survey finds their keys. */
+bool qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text);
 /* The kind of a JSON rewrite in its record. */
 uint8_t qres_json_kind(const struct qres_rewrite *rewrite);
 /* Empty if the rewrite does not have that mark. */
@@ -202,10 +209,9 @@ struct qres_cell qres_json_key(const struct qres_rewrite *rewrite,
                                uint32_t column);
 void qres_json_walk(const struct qres_rewrite *rewrite, struct qres_cell line,
                     struct json_leaves *leaves);
-bool qres_json_is_at(const struct json_leaves *leaves, struct qres_cell path);
-int qres_json_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
+int qres_json_cut(struct qres_rewriter *rewriter, struct qres_cell line,
                   struct qres_buffer *out);
-int qres_json_join(const struct qres_rewrite *rewrite, struct qres_cell line,
+int qres_json_join(struct qres_rewriter *rewriter, struct qres_cell line,
                    struct qres_buffer *out);
 /* The keys as a line of names, without an ending. */
 int qres_json_names(const struct qres_rewrite *rewrite,

@@ -80,7 +80,6 @@ static int put_verbatim(struct qres_rewriter *rewriter, struct qres_cell text,
         result = put_escaped(text, out);
     }
     rewriter->has_lines = true;
-    rewriter->others++;
     return result == QRES_OK ? qres_buffer_put(out, "\n", 1) : result;
 }
 
@@ -234,5 +233,5 @@ int qres_json_array_join(struct qres_rewriter *rewriter, struct qres_cell line,
     }
     result =
         qres_buffer_put(out, separator.text, is_first ? 0 : separator.size);
-    return result == QRES_OK ? qres_json_join(how, line, out) : result;
+    return result == QRES_OK ? qres_json_join(rewriter, line, out) : result;
 }

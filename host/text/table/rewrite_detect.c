@@ -18,14 +18,14 @@ struct qres_cell qres_rewrite_line(struct qres_cell text, size_t *at) {
 static int detect_lines(struct qres_rewrite *rewrite,
                         const struct qres_dialect *dialect,
                         struct qres_cell text, bool whole, bool *found) {
-    int result;
+    int result = QRES_OK;
 
     while (!whole && text.size != 0 && text.text[text.size - 1] != '\n') {
         text.size--;
     }
-    result = qres_json_detect(rewrite, qres_line_unmarked(text), found);
+    *found = qres_json_detect(rewrite, qres_line_unmarked(text));
     rewrite->has_bom = qres_line_unmarked(text).size != text.size;
-    if (result == QRES_OK && !*found) {
+    if (!*found) {
         /* Before spaces, a byte order mark would count as a cell. */
         bool skips_bom =
             rewrite->has_bom && text.size > 3 && text.text[3] == ' ';

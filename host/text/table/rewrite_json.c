@@ -7,6 +7,7 @@
  * Values keep their bytes, except that quotes in strings are doubled as in CSV.
  * Where members come in several orders one more column says which.
  */
+#include "fault.h"
 #include "header.h"
 #include "json_rows.h"
 #include "rewrite.h"
@@ -66,7 +67,8 @@ void qres_json_walk(const struct qres_rewrite *rewrite, struct qres_cell line,
                       rewrite->nested ? JSON_DEPTH_MAX : 1);
 }
 
-bool qres_json_is_at(const struct json_leaves *leaves, struct qres_cell path) {
+static bool is_leaf_at(const struct json_leaves *leaves,
+                       struct qres_cell path) {
     size_t at = 0;
 
     for (unsigned i = 0; i <= leaves->depth; i++) {
@@ -89,25 +91,6 @@ static uint32_t column_at(const struct qres_rewrite *rewrite, uint32_t order,
 
     return order == 0 ? place
                       : orders[(size_t)(order - 1) * rewrite->keys + place];
-}
-
-/* Room for the cells of one line, on the stack unless the table is wide. */
-struct json_cell_array {
-    struct qres_cell *cells;
-    struct qres_cell local[64];
-};
-
-static int cell_array_open(struct json_cell_array *array, uint32_t count) {
-    array->cells = count <= sizeof array->local / sizeof *array->local
-                       ? array->local
-                       : malloc(count * sizeof *array->cells);
-    return array->cells != NULL ? QRES_OK : QRES_E_MEMORY;
-}
-
-static void cell_array_close(struct json_cell_array *array) {
-    if (array->cells != array->local) {
-        free(array->cells);
-    }
 }
 
 /* ---- to lines with tabs ---------------------------------------------- */
@@ -145,7 +128,7 @@ static int sort_values(const struct qres_rewrite *rewrite,
         struct qres_cell value = leaves.path[leaves.depth].value.span;
 
         while (place < rewrite->keys &&
-               !qres_json_is_at(
+               !is_leaf_at(
                    &leaves,
                    qres_json_key(rewrite, column_at(rewrite, order, place)))) {
             place++;
@@ -182,24 +165,18 @@ static int put_values(const struct qres_rewrite *rewrite,
     return result;
 }
 
-int qres_json_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
+int qres_json_cut(struct qres_rewriter *rewriter, struct qres_cell line,
                   struct qres_buffer *out) {
-    uint32_t orders =
-        rewrite->keys != rewrite->columns ? rewrite->order_count : 0;
-    struct json_cell_array values;
-    uint32_t order = 0;
-    int result = cell_array_open(&values, rewrite->keys);
+    const struct qres_rewrite *rewrite = rewriter->how;
 
-    if (result == QRES_OK) {
-        do {
-            result = sort_values(rewrite, line, order, values.cells);
-        } while (result == QRES_E_RANGE && order++ < orders);
+    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->cells, rewrite->columns));
+    for (uint32_t order = 0; order <= rewrite->order_count; order++) {
+        if (sort_values(rewrite, line, order, rewriter->cells.items) ==
+            QRES_OK) {
+            return put_values(rewrite, rewriter->cells.items, order, out);
+        }
     }
-    if (result == QRES_OK) {
-        result = put_values(rewrite, values.cells, order, out);
-    }
-    cell_array_close(&values);
-    return result;
+    return QRES_E_RANGE;
 }
 
 int qres_json_cut_one_way(struct qres_rewriter *rewriter, struct qres_cell line,
@@ -376,25 +353,24 @@ static uint32_t read_order(const struct qres_rewrite *rewrite,
     return order <= rewrite->order_count ? order : 0;
 }
 
-int qres_json_join(const struct qres_rewrite *rewrite, struct qres_cell line,
+int qres_json_join(struct qres_rewriter *rewriter, struct qres_cell line,
                    struct qres_buffer *out) {
-    struct json_cell_array array;
+    const struct qres_rewrite *rewrite = rewriter->how;
     struct object_writer writer = {
         .rewrite = rewrite, .out = out, .start = out->size};
     uint32_t order = 0;
     struct qres_cell *cells;
     size_t at = 0;
-    int result = cell_array_open(&array, rewrite->columns);
 
-    cells = array.cells;
-    for (uint32_t i = 0; result == QRES_OK && i < rewrite->columns; i++) {
+    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->cells, rewrite->columns));
+    cells = rewriter->cells.items;
+    for (uint32_t i = 0; i < rewrite->columns; i++) {
         cells[i] = (struct qres_cell){NULL, 0};
         (void)qres_rewrite_cell(line, &at, &cells[i]);
     }
-    if (result == QRES_OK && rewrite->keys != rewrite->columns) {
+    if (rewrite->keys != rewrite->columns) {
         order = read_order(rewrite, cells[rewrite->keys]);
     }
-    writer.result = result;
     for (uint32_t i = 0; writer.result == QRES_OK && i < rewrite->keys; i++) {
         uint32_t column = column_at(rewrite, order, i);
 
@@ -403,7 +379,6 @@ int qres_json_join(const struct qres_rewrite *rewrite, struct qres_cell line,
                          cells[column]);
         }
     }
-    cell_array_close(&array);
     (void)close_objects(&writer, (struct qres_cell){NULL, 0});
     write_mark(&writer, MARK_CLOSE);
     return writer.result;
@@ -436,9 +411,7 @@ int qres_json_names(const struct qres_rewrite *rewrite,
     for (uint32_t i = 0; result == QRES_OK && i < rewrite->keys; i++) {
         result = i != 0 ? qres_buffer_put(out, "\t", 1) : QRES_OK;
         if (result == QRES_OK) {
-            result = rewrite->nested
-                         ? put_name(qres_json_key(rewrite, i), out)
-                         : put_value(qres_json_key(rewrite, i), out);
+            result = put_name(qres_json_key(rewrite, i), out);
         }
     }
     if (result == QRES_OK && rewrite->keys != rewrite->columns) {
