@@ -18,4 +18,17 @@ size_t utf8_prefix_size(const uint8_t *text, size_t size, size_t most);
  */
 int utf8_escape(struct qres_buffer *out, struct qres_cell *rest, size_t limit);
 
+/* Writes 1 to 4 bytes, also for a surrogate, and returns their number. */
+static inline size_t utf8_encode(uint32_t code, uint8_t *out) {
+    static const uint8_t leads[] = {0, 0, 0xc0, 0xe0, 0xf0};
+    size_t size = 1u + (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
+
+    for (size_t i = size - 1; i != 0; i--) {
+        out[i] = (uint8_t)(0x80u | (code & 0x3fu));
+        code >>= 6;
+    }
+    out[0] = (uint8_t)(leads[size] | code);
+    return size;
+}
+
 #endif

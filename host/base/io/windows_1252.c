@@ -40,13 +40,7 @@ size_t windows_1252_to_utf8(const uint8_t *text, size_t size, uint8_t *out) {
         unsigned point =
             (text[i] & 0xe0) == 0x80 ? points[text[i] - 0x80] : text[i];
 
-        if (point >= 0x800) {
-            out[used++] = (uint8_t)(0xe0 | point >> 12);
-            out[used++] = (uint8_t)(0x80 | (point >> 6 & 0x3f));
-        } else if (point >= 0x80) {
-            out[used++] = (uint8_t)(0xc0 | point >> 6);
-        }
-        out[used++] = (uint8_t)(point >= 0x80 ? 0x80 | (point & 0x3f) : point);
+        used += utf8_encode(point, out + used);
     }
     return used;
 }

@@ -14,14 +14,8 @@
 #define SMALL_DOCUMENT_SIZE 65536
 
 bool qres_json_document_begins(struct qres_cell start) {
-    struct json_scanner scanner = {.input = start};
-    enum json_token_kind first = json_token_next(&scanner).kind;
-    enum json_token_kind second = json_token_next(&scanner).kind;
-
-    return first == JSON_TOKEN_ARRAY
-               ? second == JSON_TOKEN_OBJECT || second == JSON_TOKEN_ARRAY
-               : first == JSON_TOKEN_OBJECT && second == JSON_TOKEN_STRING &&
-                     json_token_next(&scanner).kind == JSON_TOKEN_COLON;
+    return json_begins(start, "{\":") || json_begins(start, "[{") ||
+           json_begins(start, "[[");
 }
 
 static uint64_t size_of(const struct qres_json_array *array) {

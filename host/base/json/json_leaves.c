@@ -46,8 +46,10 @@ bool json_leaves_step(struct json_leaves *leaves) {
 }
 
 bool json_leaves_complete(struct json_leaves *leaves) {
-    if (!json_token_complete(&leaves->scanner,
-                             &leaves->path[leaves->depth].value)) {
+    struct json_token *value = &leaves->path[leaves->depth].value;
+
+    if (value->kind != JSON_TOKEN_LITERAL && value->kind != JSON_TOKEN_STRING &&
+        !json_token_complete(&leaves->scanner, value)) {
         leaves->expected = "a closing bracket";
     }
     return leaves->expected == NULL;

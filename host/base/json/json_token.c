@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "utf8.h"
+
 #define UNICODE_ESCAPE_SIZE 6 /* \u and four digits */
 
 /* ---- tokens -------------------------------------------------------------- */
@@ -79,6 +81,16 @@ static inline struct json_token scan_token(struct json_scanner *scanner) {
 
 struct json_token json_token_next(struct json_scanner *scanner) {
     return scan_token(scanner);
+}
+
+bool json_begins(struct qres_cell text, const char *tokens) {
+    struct json_scanner scanner = {.input = text};
+
+    while (*tokens != '\0' &&
+           json_token_next(&scanner).kind == classify_byte((uint8_t)*tokens)) {
+        tokens++;
+    }
+    return *tokens == '\0';
 }
 
 static bool opens_container(enum json_token_kind kind) {
@@ -201,18 +213,6 @@ static int32_t read_code_unit(struct qres_cell body, size_t at) {
     return unit;
 }
 
-static size_t encode_utf8(uint32_t code, uint8_t *out) {
-    static const uint8_t leads[] = {0, 0, 0xc0, 0xe0, 0xf0};
-    size_t size = 1u + (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-
-    for (size_t i = size - 1; i != 0; i--) {
-        out[i] = (uint8_t)(0x80u | (code & 0x3fu));
-        code >>= 6;
-    }
-    out[0] = (uint8_t)(leads[size] | code);
-    return size;
-}
-
 /* The code point that begins with `unit`; *at is after that unit's escape. */
 static uint32_t join_surrogates(struct qres_cell body, uint32_t unit,
                                 size_t *at) {
@@ -234,7 +234,10 @@ size_t json_token_unescape(struct qres_cell body, uint8_t *out) {
     static const char bytes[] = "\"\\/\b\f\n\r\t";
     size_t size = 0;
 
-    for (size_t at = 0; at < body.size;) {
+    for (; size < body.size && body.text[size] != '\\'; size++) {
+        out[size] = body.text[size];
+    }
+    for (size_t at = size; at < body.size;) {
         int32_t unit = read_code_unit(body, at);
         const char *letter =
             body.text[at] == '\\' && at + 1 < body.size
@@ -243,7 +246,7 @@ size_t json_token_unescape(struct qres_cell body, uint8_t *out) {
 
         if (unit >= 0) {
             at += UNICODE_ESCAPE_SIZE;
-            size += encode_utf8(join_surrogates(body, (uint32_t)unit, &at),
+            size += utf8_encode(join_surrogates(body, (uint32_t)unit, &at),
                                 out + size);
         } else if (letter != NULL) {
             out[size++] = (uint8_t)bytes[letter - letters];

@@ -42,6 +42,9 @@ struct json_scanner {
     enum json_syntax syntax;
 };
 
+/* Whether the first tokens of a text start with the bytes of `tokens`. */
+bool json_begins(struct qres_cell text, const char *tokens);
+
 /* Returns the next token, skipping white space. */
 struct json_token json_token_next(struct json_scanner *scanner);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "csv_output.h"
+#include "json_token.h"
 #include "line_parsers.h"
 
 int lines_keep_text(struct lines *lines, struct qres_cell line,
@@ -115,7 +116,7 @@ int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
     if (read_pairs(lines, plain)) {
         return named_rows_take_pairs(lines, plain, time);
     }
-    if (lines->sends_line_protocol || pairs_is_malformed_object(plain)) {
+    if (lines->sends_line_protocol || json_begins(plain, "{\"")) {
         return take_text(lines, marked, time);
     }
     return delimited_take(lines, marked, line.text + line.size, time);

@@ -6,6 +6,7 @@
  */
 
 #include "csv_output.h"
+#include "json_token.h"
 #include "line_parsers.h"
 #include "pairs.h"
 
@@ -151,7 +152,7 @@ int named_rows_take_pairs(struct lines *lines, struct qres_cell line,
     row.dropped = find_time_pair(lines, &row, &key);
     lines->has_pairs = true;
     lines->columns = lines->tick.columns.count;
-    lines->is_json = pairs_is_object(line);
+    lines->is_json = json_begins(line, "{");
     lines->has_time = row.dropped != SIZE_MAX;
     if (result == QRES_OK && row.dropped == 0) {
         lines->time_key.size = 0;

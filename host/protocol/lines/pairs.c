@@ -374,20 +374,6 @@ static bool read_words(struct scan *scan) {
     return put_label(scan, "message", message);
 }
 
-bool pairs_is_object(struct qres_cell line) {
-    struct json_scanner first = {.input = line};
-
-    return json_token_next(&first).kind == JSON_TOKEN_OBJECT;
-}
-
-bool pairs_is_malformed_object(struct qres_cell line) {
-    struct json_scanner scanner = {.input = line};
-    enum json_token_kind first = json_token_next(&scanner).kind;
-
-    return first == JSON_TOKEN_OBJECT &&
-           json_token_next(&scanner).kind == JSON_TOKEN_STRING;
-}
-
 static bool read_line(struct pairs *pairs, struct qres_cell line,
                       const struct pairs_options *options, bool is_object) {
     struct scan scan = {.at = line.text,
@@ -409,7 +395,7 @@ static bool read_line(struct pairs *pairs, struct qres_cell line,
 
 bool pairs_read(struct pairs *pairs, struct qres_cell line,
                 const struct pairs_options *options) {
-    bool is_object = pairs_is_object(line);
+    bool is_object = json_begins(line, "{");
 
     return (is_object ||
             (line.size != 0 && memchr(line.text, '=', line.size) != NULL)) &&

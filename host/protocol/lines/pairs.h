@@ -39,9 +39,5 @@ bool pairs_has_name(struct qres_cell names, struct qres_cell wanted);
 /* Whether a value of pairs_read relies on its quotes to be read as a string. */
 bool pairs_is_quoted_string(struct qres_cell name, struct qres_cell value,
                             struct qres_cell numeric);
-/* Whether pairs_read takes the line for JSON. */
-bool pairs_is_object(struct qres_cell line);
-/* Whether a line that pairs_read refused was meant to be JSON. */
-bool pairs_is_malformed_object(struct qres_cell line);
 
 #endif

@@ -277,10 +277,8 @@ static struct qres_cell trim_payload(struct qres_cell payload) {
 }
 
 bool device_message_has_objects(struct qres_cell payload) {
-    struct json_scanner scanner = {.input = trim_payload(payload)};
-
-    (void)accept_token(&scanner, JSON_TOKEN_ARRAY);
-    return accept_token(&scanner, JSON_TOKEN_OBJECT);
+    payload = trim_payload(payload);
+    return json_begins(payload, "{") || json_begins(payload, "[{");
 }
 
 int device_message_parse(struct message_parser *parser,

@@ -182,12 +182,13 @@ static int visit_item(struct walk *walk) {
 int message_members_from_json(struct message_parser *parser,
                               struct json_scanner *scanner,
                               struct qres_cell name, struct fault *fault) {
-    struct walk walk = {.parser = parser,
-                        .fault = fault,
-                        .prefix_sizes = {name.size},
-                        .path_size = name.size};
+    struct walk walk; /* too large to clear for each message */
     struct json_leaves *leaves = &walk.leaves;
 
+    walk.parser = parser;
+    walk.fault = fault;
+    walk.parent_size = 0;
+    walk.prefix_sizes[0] = walk.path_size = name.size;
     clear_members(parser);
     RETURN_IF_ERROR(check_name_size(name.size, fault));
     if (name.size != 0) {

@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "utf8.h"
+
 #define ODD_BYTE 0xf8 /* begins the stored form of an odd last byte */
 
 /* ---- double-byte encodings ---------------------------------------------- */
@@ -53,17 +55,6 @@ static void store_unit(bool is_big, uint32_t unit, uint8_t **out) {
     *out += 2;
 }
 
-static void store_utf8(uint32_t point, uint8_t **out) {
-    static const uint8_t firsts[] = {0, 0xc0, 0xe0, 0xf0};
-    unsigned more = (unsigned)(point >= 0x80) + (unsigned)(point >= 0x800) +
-                    (unsigned)(point >= 0x10000);
-
-    *(*out)++ = (uint8_t)(firsts[more] | point >> 6 * more);
-    while (more-- != 0) {
-        *(*out)++ = (uint8_t)(0x80 | (point >> 6 * more & 0x3f));
-    }
-}
-
 static size_t from_utf16(bool is_big, struct qres_cell text, bool is_last,
                          uint8_t **out) {
     uint32_t unit;
@@ -83,11 +74,12 @@ static size_t from_utf16(bool is_big, struct qres_cell text, bool is_last,
             return 0;
         }
         if (low >> 10 == 0x37) {
-            store_utf8(0x10000 + ((unit & 0x3ff) << 10 | (low & 0x3ff)), out);
+            *out += utf8_encode(
+                0x10000 + ((unit & 0x3ff) << 10 | (low & 0x3ff)), *out);
             return 4;
         }
     }
-    store_utf8(unit, out);
+    *out += utf8_encode(unit, *out);
     return 2;
 }
 
