@@ -15,6 +15,7 @@
 #include "json_columns.h"
 #include "qres/file.h"
 #include "table_encoding.h"
+#include "text_line.h"
 
 #define START_SIZE ((size_t)1 << 16)
 
@@ -360,9 +361,7 @@ static int look_at_last(struct joined *joined, const struct qres_buffer *last,
     struct fault ignored = {0};
     struct qres_buffer text = {0};
     struct input in;
-    const uint8_t *row =
-        last->size != 0 ? memchr(last->data, '\n', last->size) : NULL;
-    size_t from = row != NULL ? (size_t)(row - last->data) + 1 : 0;
+    size_t from = qres_lines_skip(qres_buffer_view(last), 1);
     int result = qres_buffer_put(&text, joined->head.data, joined->head.size);
 
     /* The first of several may be cut. */

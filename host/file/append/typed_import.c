@@ -11,6 +11,7 @@
 #include "cell_text.h"
 #include "format_table.h"
 #include "native_only.h"
+#include "text_line.h"
 #include "typed_append.h"
 #include "typed_packer.h"
 
@@ -52,12 +53,8 @@ static struct qres_cell skip_preamble(const struct qres_buffer *text,
     uint32_t lines = choice->header != 0 && choice->header != QRES_HEADER_NONE
                          ? choice->header - 1
                          : choice->skip;
-    size_t at = 0;
 
-    for (; lines != 0 && at < rest.size; lines--) {
-        (void)qres_text_next_line(rest, &at);
-    }
-    return qres_cell_after(rest, at);
+    return qres_cell_after(rest, qres_lines_skip(rest, lines));
 }
 
 static bool is_cell_named(struct qres_cell cell, const char *name) {

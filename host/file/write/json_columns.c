@@ -126,10 +126,7 @@ int json_columns_find(struct json_columns *columns, struct pack_job *job,
 static struct qres_cell skip_comments(struct qres_cell text) {
     while (text.size != 0 && (text.text[0] == '\n' || text.text[0] == '\r' ||
                               qres_line_marker_size(text) != 0)) {
-        const uint8_t *end = memchr(text.text, '\n', text.size);
-        size_t size = end != NULL ? (size_t)(end - text.text) + 1 : text.size;
-
-        text = (struct qres_cell){text.text + size, text.size - size};
+        text = qres_cell_after(text, qres_lines_skip(text, 1));
     }
     return text;
 }

@@ -46,10 +46,7 @@ static bool looks_numeric(struct qres_cell string) {
 }
 
 bool csv_output_is_ambiguous(struct qres_cell string) {
-    static const struct qres_meaning real = {.kind = QRES_MEANING_REAL,
-                                             .mixed = true};
-
-    return qres_meaning_is_null(&real, string) || looks_numeric(string);
+    return qres_meaning_is_null_marker(string) || looks_numeric(string);
 }
 
 struct qres_cell csv_output_bare_number(struct qres_cell cell) {

@@ -9,11 +9,6 @@
 #include "cell_form.h"
 #include "line_parsers.h"
 
-static struct qres_cell bare_name(struct qres_cell name) {
-    return qres_cell_bare(name.text,
-                          (struct qres_span){0, (uint32_t)name.size});
-}
-
 static const char *time_setting(const struct lines *lines) {
     return lines->options != NULL ? lines->options->time : NULL;
 }
@@ -23,7 +18,7 @@ bool lines_use_arrival(const struct lines *lines) {
 }
 
 bool lines_is_time_column(struct qres_cell name) {
-    return qres_cell_same(bare_name(name), qres_cell_of("time"));
+    return qres_cell_same(qres_cell_bare(name), qres_cell_of("time"));
 }
 
 unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
@@ -34,7 +29,7 @@ unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
         return 0;
     }
     if (setting != NULL) {
-        return qres_cell_same(bare_name(name), qres_cell_of(setting));
+        return qres_cell_same(qres_cell_bare(name), qres_cell_of(setting));
     }
     return row_time_names_row(name) ? 2 : is_placed;
 }

@@ -7,7 +7,6 @@
 
 #include <ctype.h>
 #include <string.h>
-#include <strings.h>
 
 #include "cell_form.h"
 #include "csv_output.h"
@@ -89,20 +88,10 @@ static bool put_value(struct scan *scan, struct qres_cell value,
            QRES_OK;
 }
 
-static bool is_switch_state(struct qres_cell value) {
-    static const char *const words[] = {"true", "false", "on", "off"};
-
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (value.size == strlen(words[i]) &&
-            strncasecmp((const char *)value.text, words[i], value.size) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool put_literal(struct scan *scan, struct qres_cell value) {
-    scan->has_reading |= is_switch_state(value);
+    scan->has_reading |= !scan->has_reading &&
+                         !is_ascii_digit(qres_cell_byte(value, 0)) &&
+                         is_word_in(" true false on off ", value);
     if (value.size == 4 && memcmp(value.text, "null", 4) == 0) {
         value.size = 0;
     }

@@ -124,13 +124,10 @@ void qres_dialect_keep_rows(const struct qres_dialect *dialect,
 /* The first lines of the text and, below them, the last rows of the table. */
 static int put_sample(struct qres_buffer *sample, struct qres_cell text,
                       struct qres_cell last) {
-    size_t top = 0;
+    size_t top = qres_lines_skip(text, TOP_LINES);
     size_t from = last.size;
     int result;
 
-    for (unsigned i = 0; i < TOP_LINES && top < text.size; i++) {
-        (void)qres_text_next_line(text, &top);
-    }
     for (unsigned i = 0; i <= LAST_LINES && from != 0; i++) {
         do {
             from--;

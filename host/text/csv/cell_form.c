@@ -50,7 +50,7 @@ static bool is_letter(uint8_t byte) {
     return (uint8_t)((byte | 0x20u) - 'a') < 26 || byte == '_' || byte >= 0x80;
 }
 
-static bool is_listed(const char *list, struct qres_cell cell) {
+bool is_word_in(const char *list, struct qres_cell cell) {
     char word[20] = " ";
 
     if (cell.size == 0 || cell.size > sizeof word - 3) {
@@ -85,9 +85,7 @@ static struct qres_cell strip(struct qres_cell cell) {
     return cell;
 }
 
-struct qres_cell qres_cell_bare(const uint8_t *text, struct qres_span span) {
-    struct qres_cell cell = {text + span.from, span.size};
-
+struct qres_cell qres_cell_bare(struct qres_cell cell) {
     cell = strip(cell);
     if (cell.size >= 2 && cell.text[0] == '"' &&
         cell.text[cell.size - 1] == '"') {
@@ -155,11 +153,11 @@ enum qres_cell_form qres_cell_form_of(struct qres_cell cell) {
         }
     }
     if (!digits) {
-        return !letters || is_listed(absent_words, cell) ? QRES_CELL_EMPTY
-                                                         : QRES_CELL_WORD;
+        return !letters || is_word_in(absent_words, cell) ? QRES_CELL_EMPTY
+                                                          : QRES_CELL_WORD;
     }
     if (letters) {
-        return cell.text[0] == '#' && is_listed(absent_words, cell)
+        return cell.text[0] == '#' && is_word_in(absent_words, cell)
                    ? QRES_CELL_EMPTY
                    : QRES_CELL_MIXED;
     }
@@ -177,7 +175,7 @@ bool qres_line_has_hash(struct qres_cell line) {
         first.size++;
     }
     /* "#N/A means no reading" is a comment after all. */
-    return !is_listed(absent_words, first) ||
+    return !is_word_in(absent_words, first) ||
            (qres_cell_byte(line, first.size) == ' ' &&
             is_letter(qres_cell_byte(line, first.size + 1)));
 }
@@ -240,7 +238,7 @@ bool qres_cell_is_unit(struct qres_cell cell) {
             return true;
         }
     }
-    return is_listed(unit_words, cell) || is_listed(type_words, cell);
+    return is_word_in(unit_words, cell) || is_word_in(type_words, cell);
 }
 
 bool qres_cell_is_name(struct qres_cell cell) {
@@ -252,12 +250,12 @@ bool qres_cell_is_name(struct qres_cell cell) {
             last.size = cell.size - i - 1;
         }
     }
-    return is_listed(name_words, last);
+    return is_word_in(name_words, last);
 }
 
 bool qres_cell_is_time_name(struct qres_cell cell) {
-    return is_listed(" time timestamp date datetime date_time epoch ts utc ",
-                     cell);
+    return is_word_in(" time timestamp date datetime date_time epoch ts utc ",
+                      cell);
 }
 
 /* The letters at the start of a cell. */
@@ -275,11 +273,11 @@ bool qres_cell_starts_time_name(struct qres_cell cell) {
     struct qres_cell word = first_word(cell);
     struct qres_cell rest = {cell.text + word.size, cell.size - word.size};
 
-    return is_listed(" time timestamp date datetime datum zeit zeitstempel "
-                     "uhrzeit fecha ",
-                     word) &&
-           !is_listed(" zone format base offset step created ",
-                      first_word(strip(rest)));
+    return is_word_in(" time timestamp date datetime datum zeit zeitstempel "
+                      "uhrzeit fecha ",
+                      word) &&
+           !is_word_in(" zone format base offset step created ",
+                       first_word(strip(rest)));
 }
 
 /* "DD.MM.YYYY hh:mm" and "-----". */
@@ -307,24 +305,24 @@ static bool is_type_code(struct qres_cell cell) {
         digits++;
     }
     return digits != 0 && digits + 1 == cell.size &&
-           is_listed(" s n d ", (struct qres_cell){cell.text + digits, 1});
+           is_word_in(" s n d ", (struct qres_cell){cell.text + digits, 1});
 }
 
 bool qres_cell_describes_column(struct qres_cell cell) {
     struct qres_cell word = first_word(cell);
 
     if (cell.size == 0 || qres_cell_is_time_name(cell) ||
-        is_listed(absent_words, cell)) {
+        is_word_in(absent_words, cell)) {
         return false;
     }
-    if (is_pattern(cell) || is_type_code(cell) || is_listed(unit_words, cell) ||
-        is_listed(type_words, cell) ||
+    if (is_pattern(cell) || is_type_code(cell) ||
+        is_word_in(unit_words, cell) || is_word_in(type_words, cell) ||
         (cell.size <= 2 && cell.text[0] == 0xb0)) {
         return true;
     }
     /* "Deg C" and "V vs. Ref.", but not "T (C)". */
     if (word.size < cell.size && cell.text[word.size] == ' ' &&
-        is_listed(" deg degrees v mv ", word) &&
+        is_word_in(" deg degrees v mv ", word) &&
         cell.text[cell.size - 1] != ')' && cell.text[cell.size - 1] != ']') {
         return true;
     }
@@ -333,14 +331,14 @@ bool qres_cell_describes_column(struct qres_cell cell) {
            (word.size == 0 || cell.text[0] == 0xc2 ||
             (cell.size <= 10 && word.size < cell.size &&
              strchr("/^", cell.text[word.size]) != NULL &&
-             (is_listed(unit_words, word) ||
-              is_listed(" mol umol rad ", word))));
+             (is_word_in(unit_words, word) ||
+              is_word_in(" mol umol rad ", word))));
 }
 
 bool qres_cell_is_type(struct qres_cell cell) {
     return is_pattern(cell) || is_type_code(cell) ||
-           is_listed(type_words, cell) ||
-           is_listed(" counter sequence no. n/a ", cell);
+           is_word_in(type_words, cell) ||
+           is_word_in(" counter sequence no. n/a ", cell);
 }
 
 bool qres_cell_is_unit_label(struct qres_cell cell) {
@@ -350,14 +348,14 @@ bool qres_cell_is_unit_label(struct qres_cell cell) {
     for (from = cell.size; from != 0 && is_letter(cell.text[from - 1]);) {
         from--;
     }
-    return is_listed(" unit units vunit einheit ",
-                     (struct qres_cell){cell.text + from, cell.size - from});
+    return is_word_in(" unit units vunit einheit ",
+                      (struct qres_cell){cell.text + from, cell.size - from});
 }
 
 size_t qres_cell_column_key_size(struct qres_cell cell) {
     struct qres_cell word = first_word(cell);
 
-    return is_listed(" name field column col ", word) ? word.size : 0;
+    return is_word_in(" name field column col ", word) ? word.size : 0;
 }
 
 size_t qres_cell_names_label_size(struct qres_cell cell) {
@@ -367,8 +365,8 @@ size_t qres_cell_names_label_size(struct qres_cell cell) {
     if (cell.size > 3 && memcmp(cell.text, "~A ", 3) == 0) {
         return 3; /* the Log ASCII Standard of boreholes */
     }
-    if (!is_listed(" fields columns definition variables name names labels ",
-                   word)) {
+    if (!is_word_in(" fields columns definition variables name names labels ",
+                    word)) {
         return 0;
     }
     size += size < cell.size && cell.text[size] == ' ';
@@ -381,7 +379,7 @@ size_t qres_cell_names_label_size(struct qres_cell cell) {
 bool qres_cell_is_setting(struct qres_cell cell) {
     struct qres_cell word = first_word(cell);
 
-    return is_listed(setting_words, word) &&
+    return is_word_in(setting_words, word) &&
            (word.size == cell.size || (cell.text[word.size] == ' ' &&
                                        is_letter(cell.text[cell.size - 1])));
 }

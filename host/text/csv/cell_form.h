@@ -23,7 +23,10 @@ static inline bool qres_form_is_value(unsigned form) {
 }
 
 /* A cell without the spaces and quotes around it. */
-struct qres_cell qres_cell_bare(const uint8_t *text, struct qres_span span);
+struct qres_cell qres_cell_bare(struct qres_cell cell);
+
+/* `list` is in lower case, with a space around each word. */
+bool is_word_in(const char *list, struct qres_cell cell);
 enum qres_cell_form qres_cell_form_of(struct qres_cell cell);
 /* Begins with '#', but not with a spreadsheet error such as #DIV/0!. */
 bool qres_line_has_hash(struct qres_cell line);

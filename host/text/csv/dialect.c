@@ -97,32 +97,23 @@ static bool ends_in_table(uint8_t separator, struct qres_cell text,
 
 /* ---- head ------------------------------------------------------------ */
 
-/* Behind so many lines; `size` if there are fewer. */
-static size_t skip_lines(const uint8_t *text, size_t size, uint32_t lines) {
-    size_t at = 0;
-
-    for (; lines != 0 && at < size; lines--) {
-        (void)qres_text_next_line((struct qres_cell){text, size}, &at);
-    }
-    return at;
-}
-
 /* What stands on top as far as the caller says so. */
 static int take_wish(struct qres_header *header,
                      const struct qres_head_choice *choice, const uint8_t *text,
                      size_t size) {
-    size_t skipped = skip_lines(text, size, choice->skip);
+    const struct qres_cell all = {text, size};
+    size_t skipped = qres_lines_skip(all, choice->skip);
 
     memset(header, 0, sizeof *header);
     header->rows_from =
         choice->skip != 0 ? skipped : qres_dialect_mark_size(text, size);
     if (choice->header != 0 && choice->header != QRES_HEADER_NONE) {
-        size_t behind = skip_lines(text, size, choice->header);
+        size_t behind = qres_lines_skip(all, choice->header);
 
         header->is_there = true;
         header->from = choice->header == 1
                            ? qres_dialect_mark_size(text, size)
-                           : skip_lines(text, size, choice->header - 1);
+                           : qres_lines_skip(all, choice->header - 1);
         header->rows_from = behind > skipped ? behind : skipped;
         if (header->from == size) {
             return QRES_E_RANGE;
@@ -138,16 +129,14 @@ static int take_wish(struct qres_header *header,
 /* A name without spaces and quotes around it, the first without its '#'. */
 static struct qres_span trim_name(const uint8_t *head, struct qres_span span,
                                   bool is_first) {
-    struct qres_cell name = qres_cell_bare(head, span);
+    struct qres_cell name =
+        qres_cell_bare((struct qres_cell){head + span.from, span.size});
 
     while (is_first && name.size > 1 && name.text[0] == '#') {
-        span.from = (uint32_t)(name.text - head) + 1;
-        span.size = (uint32_t)name.size - 1;
-        name = qres_cell_bare(head, span);
+        name = qres_cell_bare(qres_cell_after(name, 1));
     }
-    span.from = (uint32_t)(name.text - head);
-    span.size = (uint32_t)name.size;
-    return span;
+    return (struct qres_span){(uint32_t)(name.text - head),
+                              (uint32_t)name.size};
 }
 
 /* Cuts the header line; a head from a strange file may not have one. */
@@ -234,6 +223,20 @@ int qres_dialect_take(struct qres_dialect *dialect,
     return result == QRES_OK ? index_names(dialect) : result;
 }
 
+int qres_dialect_copy(struct qres_dialect *copy,
+                      const struct qres_dialect *dialect) {
+    struct qres_header header = {dialect->head.size, dialect->header_from,
+                                 dialect->header};
+
+    qres_dialect_free(copy);
+    *copy = (struct qres_dialect){.columns = dialect->columns,
+                                  .separator = dialect->separator,
+                                  .crlf = dialect->crlf,
+                                  .quotes_strings = dialect->quotes_strings,
+                                  .json_depth = dialect->json_depth};
+    return qres_dialect_take(copy, &header, dialect->head.data);
+}
+
 /* Below what the wish says, the rest of the head is found. */
 static int find_header(struct qres_header *header, const struct qres_cut *cut,
                        uint32_t columns, const uint8_t *text, size_t size) {
@@ -271,8 +274,7 @@ static void find_run_separator(struct qres_dialect *dialect,
     size_t above = run->above;
     size_t to = run->rows < 3 && above != 0 ? run->to : text.size;
 
-    if (skip_lines(text.text + above, run->from - above, 1) !=
-        run->from - above) {
+    if (qres_lines_count(text.text + above, run->from - above) > 1) {
         above = run->from;
     }
     find_separator(dialect, cut, 0, text.text + above, to - above);

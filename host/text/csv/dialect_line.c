@@ -11,11 +11,6 @@
 #include "header.h"
 #include "text_line.h"
 
-static struct qres_cell bare_cell(struct qres_cell cell) {
-    return qres_cell_bare(cell.text,
-                          (struct qres_span){0, (uint32_t)cell.size});
-}
-
 static bool begins_with_number(struct qres_cell cell) {
     size_t at = 0;
 
@@ -138,7 +133,7 @@ static bool has_time_name(struct qres_cell line, uint8_t separator) {
     struct qres_cell first;
 
     return qres_row_next_cell(&line, separator, &first) &&
-           qres_cell_is_time_name(bare_cell(first));
+           qres_cell_is_time_name(qres_cell_bare(first));
 }
 
 bool qres_line_has_units(struct qres_cell line, uint8_t separator) {
@@ -164,7 +159,7 @@ static struct cell_census count_forms(struct qres_cell line,
         bool is_number = begins_with_number(cell);
         size_t digits = 0;
 
-        cell = bare_cell(cell);
+        cell = qres_cell_bare(cell);
         if (!is_number) {
             census.words += qres_cell_form_of(cell) != QRES_CELL_EMPTY;
             continue;
@@ -231,7 +226,8 @@ bool qres_line_has_nulls(struct qres_cell line, struct qres_cell row,
 
     while (qres_row_next_cell(&row, separator, &value)) {
         if (!qres_row_next_cell(&line, separator, &cell) ||
-            (begins_with_number(value) && !is_null_cell(bare_cell(cell)))) {
+            (begins_with_number(value) &&
+             !is_null_cell(qres_cell_bare(cell)))) {
             return false;
         }
     }

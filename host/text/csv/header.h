@@ -44,6 +44,10 @@ QRES_MUST_CHECK int qres_dialect_take(struct qres_dialect *dialect,
                                       const struct qres_header *header,
                                       const uint8_t *text);
 
+/* Replaces `copy`, which may be zeroed. QRES_E_MEMORY. */
+QRES_MUST_CHECK int qres_dialect_copy(struct qres_dialect *copy,
+                                      const struct qres_dialect *dialect);
+
 /* qres_dialect_name() as a view. */
 static inline struct qres_cell
 qres_dialect_column(const struct qres_dialect *dialect, uint32_t column) {

@@ -16,8 +16,7 @@
 
 static struct qres_cell bare_part(struct qres_cell text, size_t from,
                                   size_t to) {
-    return qres_cell_bare(
-        text.text, (struct qres_span){(uint32_t)from, (uint32_t)(to - from)});
+    return qres_cell_bare((struct qres_cell){text.text + from, to - from});
 }
 
 /* ---- settings ------------------------------------------------------------ */
@@ -49,13 +48,11 @@ static bool is_key(struct qres_cell key) {
 
 /* Without empty cells at the end; a single cell also loses its quotes. */
 static struct qres_cell trim_value(struct qres_cell value, uint8_t separator) {
-    while (value.size != 0 && (value.text[value.size - 1] == separator ||
-                               value.text[value.size - 1] == ' ')) {
-        value.size--;
-    }
-    return qres_row_count_cells(value, separator) == 1
-               ? bare_part(value, 0, value.size)
-               : value;
+    const char padding[] = {' ', (char)separator, '\0'};
+
+    value = qres_cell_trim(value, "", padding);
+    return qres_row_count_cells(value, separator) == 1 ? qres_cell_bare(value)
+                                                       : value;
 }
 
 bool qres_preamble_setting(struct qres_cell line, uint8_t separator,

@@ -93,8 +93,7 @@ bool qres_line_next_bare(struct qres_cell *line, uint8_t separator,
     if (!qres_row_next_cell(line, separator, cell)) {
         return false;
     }
-    *cell =
-        qres_cell_bare(cell->text, (struct qres_span){0, (uint32_t)cell->size});
+    *cell = qres_cell_bare(*cell);
     return true;
 }
 
@@ -251,4 +250,13 @@ bool qres_line_is_toa5(struct qres_cell text) {
     at += qres_cell_byte(text, at) == '"';
     return text.size > at + 4 && memcmp(text.text + at, "TOA5", 4) == 0 &&
            is_byte_in(text.text[at + 4], "\"" QRES_SEPARATORS);
+}
+
+size_t qres_lines_skip(struct qres_cell text, uint32_t count) {
+    size_t at = 0;
+
+    for (; count != 0 && at < text.size; count--) {
+        (void)qres_text_next_line(text, &at);
+    }
+    return at;
 }

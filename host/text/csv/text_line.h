@@ -59,6 +59,9 @@ size_t qres_line_marker_size(struct qres_cell line);
 size_t qres_line_label_size(struct qres_cell line);
 /* Whether a line is one timestamp with spaces, such as "2025-06-01 12:30". */
 bool qres_line_is_one_time(struct qres_cell line);
+/* The offset after so many lines; the size if there are fewer. */
+size_t qres_lines_skip(struct qres_cell text, uint32_t count);
+
 /* The number of line feeds. */
 uint32_t qres_lines_count(const uint8_t *text, size_t size);
 

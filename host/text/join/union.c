@@ -27,18 +27,6 @@ static bool expects_names(const struct qres_union *table) {
 
 /* ---- the header row of a table ------------------------------------------- */
 
-static int copy_dialect(struct qres_dialect *copy,
-                        const struct qres_dialect *dialect) {
-    struct qres_header header = {dialect->head.size, dialect->header_from,
-                                 dialect->header};
-
-    qres_dialect_free(copy);
-    *copy = (struct qres_dialect){.columns = dialect->columns,
-                                  .separator = dialect->separator,
-                                  .crlf = dialect->crlf};
-    return qres_dialect_take(copy, &header, dialect->head.data);
-}
-
 static uint32_t count_known(const struct qres_union *table,
                             const struct qres_dialect *dialect) {
     uint32_t known = 0;
@@ -114,7 +102,7 @@ static int find_missed_header(const struct qres_union *table,
                           trial->columns == own->columns + 1 &&
                           qres_dialect_column(trial, own->columns).size == 0;
         if (count_known(table, trial) * 2 > trial->columns) {
-            return copy_dialect(own, trial);
+            return qres_dialect_copy(own, trial);
         }
     }
     if (own->header || (own->is_located && qres_dialect_lines(own) > 2) ||
@@ -129,7 +117,7 @@ static int find_missed_header(const struct qres_union *table,
     }
     return has_plausible_names(trial, text) &&
                    (table->names.count == 0 || count_known(table, trial) != 0)
-               ? copy_dialect(own, trial)
+               ? qres_dialect_copy(own, trial)
                : QRES_OK;
 }
 
@@ -253,7 +241,7 @@ static int match_positions(const struct qres_union *table,
     }
     if (qres_row_cut(&row, &cut, line.text, line.size, NULL, 0) &&
         !row.irregular && row.cells == recent->dialect.columns) {
-        RETURN_IF_ERROR(copy_dialect(&own->dialect, &recent->dialect));
+        RETURN_IF_ERROR(qres_dialect_copy(&own->dialect, &recent->dialect));
     } else if (own->dialect.columns != recent->dialect.columns) {
         return fault_set(rows->fault, QRES_E_DATA,
                          "found %u columns and no header row, but the previous "
@@ -508,7 +496,7 @@ static int read_joined_table(struct qres_union *table, struct union_rows *rows,
         memcmp(recent->head.data, text.text, recent->head.size) == 0;
     const struct qres_layout_columns *columns = &rows->guard.tracker.columns;
 
-    RETURN_IF_ERROR(is_repeated ? copy_dialect(dialect, recent)
+    RETURN_IF_ERROR(is_repeated ? qres_dialect_copy(dialect, recent)
                                 : detect_own_dialect(table, rows, dialect));
     if (dialect->header && !expects_names(table)) {
         confirm_first_names(rows, dialect);
@@ -530,7 +518,7 @@ static int read_joined_table(struct qres_union *table, struct union_rows *rows,
         RETURN_IF_ERROR(
             is_repeated && !rows->is_wider && rows->guard.misplaced == 0 &&
                     columns->names.count == columns->first_count
-                ? copy_dialect(dialect, recent)
+                ? qres_dialect_copy(dialect, recent)
                 : qres_layout_columns_dialect(columns, dialect, NULL));
     }
     return match_own_names(table, own, rows->fault);
@@ -588,7 +576,7 @@ int qres_union_begin(struct qres_union *table,
                      const struct qres_dialect *dialect) {
     struct qres_union_layout own = {0};
     struct fault ignored = {0};
-    bool is_added = copy_dialect(&own.dialect, dialect) == QRES_OK &&
+    bool is_added = qres_dialect_copy(&own.dialect, dialect) == QRES_OK &&
                     match_own_names(table, &own, &ignored) == QRES_OK &&
                     add_union_layout(table, &own) == QRES_OK;
 

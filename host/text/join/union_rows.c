@@ -29,13 +29,6 @@ struct qres_union_feed {
     bool is_over;
 };
 
-static struct qres_cell raw_cell_at(const struct qres_split_line *line,
-                                    uint32_t index) {
-    struct qres_span span = line->spans.items[index];
-
-    return (struct qres_cell){line->text.text + span.from, span.size};
-}
-
 /* A row that is too long for the latest header row has all of the columns. */
 static uint32_t column_of_cell(const struct union_rows *rows,
                                const struct qres_split_line *line,
@@ -96,7 +89,7 @@ static int survey_row(struct union_rows *rows,
     for (uint32_t i = 0;
          i < line->filled && (is_sample || seeks_comma || !rows->has_point);
          i++) {
-        struct qres_cell cell = raw_cell_at(line, i);
+        struct qres_cell cell = qres_split_raw(line, i);
 
         rows->has_point = rows->has_point || has_decimals(cell, '.');
         rows->has_comma |= seeks_comma && has_decimals(cell, ',');
@@ -152,7 +145,7 @@ static int put_joined_row(struct qres_union_feed *feed,
         uint32_t own = column_of_cell(&feed->rows, line, i);
 
         if (own < columns->count) {
-            cells[columns->items[own]] = raw_cell_at(line, i);
+            cells[columns->items[own]] = qres_split_raw(line, i);
         }
     }
     if (table->source != COLUMN_NONE) {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cell_text.h"
 #include "header.h"
 #include "native_only.h"
 
@@ -48,31 +49,27 @@ int qres_split_line(struct qres_split_line *line, struct qres_cell text,
 
 struct qres_cell qres_split_cell(const struct qres_split_line *line,
                                  uint32_t index) {
-    const struct qres_span *spans = line->spans.items;
+    return index < line->row.cells ? qres_cell_bare(qres_split_raw(line, index))
+                                   : no_text;
+}
 
-    return index < line->row.cells
-               ? qres_cell_bare(line->text.text, spans[index])
-               : no_text;
+struct qres_cell qres_first_name(struct qres_cell name) {
+    /* A power failure leaves zero bytes before the logger's next header row. */
+    while (name.size != 0 && name.text[0] == 0) {
+        name = qres_cell_after(name, 1);
+    }
+    name = qres_line_unmarked(name);
+    while (name.size > 1 && name.text[0] == '#') {
+        name = qres_cell_after(name, 1);
+    }
+    return qres_cell_bare(name);
 }
 
 struct qres_cell qres_split_name(const struct qres_split_line *line,
                                  uint32_t index) {
     struct qres_cell name = qres_split_cell(line, index);
-    uint32_t skip;
 
-    if (index != 0) {
-        return name;
-    }
-    /* A power failure leaves zero bytes before the logger's next header row. */
-    while (name.size != 0 && name.text[0] == 0) {
-        name = (struct qres_cell){name.text + 1, name.size - 1};
-    }
-    skip = (uint32_t)qres_dialect_mark_size(name.text, name.size);
-    while (skip + 1 < name.size && name.text[skip] == '#') {
-        skip++;
-    }
-    return qres_cell_bare(name.text,
-                          (struct qres_span){skip, (uint32_t)name.size - skip});
+    return index == 0 ? qres_first_name(name) : name;
 }
 
 uint8_t qres_cell_count_decimals(struct qres_cell cell) {

@@ -21,12 +21,20 @@ struct qres_split_line {
 
 QRES_MUST_CHECK int qres_split_line(struct qres_split_line *line,
                                     struct qres_cell text, uint8_t separator);
+static inline struct qres_cell
+qres_split_raw(const struct qres_split_line *line, uint32_t index) {
+    struct qres_span span = line->spans.items[index];
+
+    return (struct qres_cell){line->text.text + span.from, span.size};
+}
+
 /* A cell without quotes and spaces; empty beyond the last cell. */
 struct qres_cell qres_split_cell(const struct qres_split_line *line,
                                  uint32_t index);
 /* The same for a header row, whose first cell may follow a BOM or '#'. */
 struct qres_cell qres_split_name(const struct qres_split_line *line,
                                  uint32_t index);
+struct qres_cell qres_first_name(struct qres_cell name);
 
 struct qres_layout_column {
     uint32_t unit;    /* in `units` */

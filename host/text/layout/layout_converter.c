@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "text_line.h"
+
 #define GROUP_ROWS 256
 /* Escaping triples a text at most, and a stored line has at most 1 MiB. */
 #define PIECE_SIZE ((size_t)1 << 17)
@@ -265,11 +267,8 @@ int qres_layout_converter_resume(struct qres_layout_converter *converter,
     }
     converter->initial = layout.order;
     /* The first line of `last` may be incomplete. */
-    for (size_t at = 0; at + 1 < last.size; at++) {
-        if (last.text[at] == '\n') {
-            last = (struct qres_cell){last.text + at + 1, last.size - at - 1};
-            break;
-        }
+    if (qres_lines_skip(last, 1) < last.size) {
+        last = qres_cell_after(last, qres_lines_skip(last, 1));
     }
     return result == QRES_OK
                ? begin(converter, last,

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "text_line.h"
+
 #define HELD_SIZE_MAX ((size_t)1 << 20)
 #define JUDGED_CELLS  64 /* of a line that may be a header row */
 
@@ -101,16 +103,12 @@ static void choose_key(struct qres_layout_tracker *tracker) {
 bool qres_layout_tracker_is_data(const struct qres_layout_tracker *tracker,
                                  struct qres_cell key) {
     const struct qres_layout_columns *columns = &tracker->columns;
-    struct qres_split_line first = {.text = key, .row.cells = 1};
-    struct qres_span span = {0, (uint32_t)key.size};
 
-    if (columns->has_values) {
-        return qres_form_is_value(
-            qres_cell_form_of(qres_cell_bare(key.text, span)));
-    }
-    first.spans.items = &span;
-    return qres_layout_columns_find(columns, qres_split_name(&first, 0)) ==
-           COLUMN_NONE;
+    key = qres_cell_bare(key);
+    return columns->has_values
+               ? qres_cell_is_value(key)
+               : qres_layout_columns_find(columns, qres_first_name(key)) ==
+                     COLUMN_NONE;
 }
 
 /* "pump,NaN" is a row, but "Day 2," may be a title if the table has one. */

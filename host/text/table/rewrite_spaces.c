@@ -451,10 +451,7 @@ static uint32_t count_values(const struct sample *sample) {
         uint32_t values = 0;
 
         for (uint32_t row = 0; row < sample->agree; row++) {
-            enum qres_cell_form form =
-                qres_cell_form_of(piece_at(sample, row, i)->cell);
-
-            values += form == QRES_CELL_NUMBER || form == QRES_CELL_TIME;
+            values += qres_cell_is_value(piece_at(sample, row, i)->cell);
         }
         count += values * 4 > sample->agree * 3;
     }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "header.h"
 #include "qres/file.h"
 #include "cell_run.h"
 #include "fault.h"
@@ -453,25 +454,6 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
     return result;
 }
 
-static int copy_dialect(struct qres_dialect *copy,
-                        const struct qres_dialect *dialect) {
-    struct qres_buffer pack = {0};
-    int result = qres_dialect_pack(dialect, &pack);
-
-    if (result == QRES_OK) {
-        result = qres_dialect_unpack(copy, pack.data, pack.size);
-        copy->json_depth = dialect->json_depth;
-    }
-    qres_buffer_free(&pack);
-    return result;
-}
-
-static bool has_head(const struct qres_row_reader *rows_in,
-                     const struct qres_buffer *head) {
-    return head->size != 0 && head->size <= rows_in->text.size &&
-           memcmp(head->data, rows_in->text.data, head->size) == 0;
-}
-
 /* Leaves out what is no row; the ending of the row before comes instead. */
 static int begin_rows(struct qres_table_encoder *encoder,
                       const struct qres_table_start *start) {
@@ -505,7 +487,6 @@ static int begin_rows(struct qres_table_encoder *encoder,
 static int begin(struct qres_table_encoder *encoder,
                  const struct qres_table_start *start) {
     struct qres_row_reader *rows_in = &encoder->rows_in;
-    struct qres_table_start rows = {0};
     int result = qres_row_reader_fill(
         rows_in, DETECT_SIZE + (start != NULL ? start->skip : 0));
 
@@ -514,7 +495,7 @@ static int begin(struct qres_table_encoder *encoder,
             start == NULL
                 ? qres_dialect_detect(&encoder->dialect, rows_in->text.data,
                                       rows_in->text.size, rows_in->ended)
-                : copy_dialect(&encoder->dialect, start->dialect);
+                : qres_dialect_copy(&encoder->dialect, start->dialect);
     }
     if (result == QRES_OK && encoder->dialect.columns == 0 &&
         rows_in->text.size != 0) {
@@ -523,19 +504,15 @@ static int begin(struct qres_table_encoder *encoder,
     if (result != QRES_OK) {
         return result;
     }
-    if (start != NULL) {
-        rows = *start;
-        encoder->start = *start;
-    } else if (has_head(rows_in, &encoder->dialect.head)) {
-        rows.skip = encoder->dialect.head.size;
-    }
-    return begin_rows(encoder, &rows);
+    encoder->start.skip = encoder->dialect.head.size;
+    encoder->start = start != NULL ? *start : encoder->start;
+    return begin_rows(encoder, &encoder->start);
 }
 
-static int open_encoder(struct qres_table_encoder **encoder,
-                        const struct qres_table_start *start,
-                        uint32_t group_rows,
-                        const struct qres_row_reader *source) {
+int qres_table_encoder_start(struct qres_table_encoder **encoder,
+                             const struct qres_table_start *start,
+                             uint32_t group_rows, qres_table_read *read,
+                             void *context) {
     struct qres_table_encoder *made;
     int result;
 
@@ -547,7 +524,8 @@ static int open_encoder(struct qres_table_encoder **encoder,
         return QRES_E_MEMORY;
     }
     made->group_rows = group_rows != 0 ? group_rows : QRES_TABLE_ROWS_DEFAULT;
-    made->rows_in = *source;
+    made->rows_in.read = read;
+    made->rows_in.context = context;
     made->rows_in.most = QRES_ROW_READER_MOST;
     made->format = QRES_FORMAT_NEWEST;
     result = begin(made, start);
@@ -562,18 +540,7 @@ static int open_encoder(struct qres_table_encoder **encoder,
 int qres_table_encoder_open(struct qres_table_encoder **encoder,
                             uint32_t group_rows, qres_table_read *read,
                             void *context) {
-    struct qres_row_reader source = {.read = read, .context = context};
-
-    return open_encoder(encoder, NULL, group_rows, &source);
-}
-
-int qres_table_encoder_start(struct qres_table_encoder **encoder,
-                             const struct qres_table_start *start,
-                             uint32_t group_rows, qres_table_read *read,
-                             void *context) {
-    struct qres_row_reader source = {.read = read, .context = context};
-
-    return open_encoder(encoder, start, group_rows, &source);
+    return qres_table_encoder_start(encoder, NULL, group_rows, read, context);
 }
 
 struct qres_unsplit_rows
