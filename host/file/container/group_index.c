@@ -279,7 +279,6 @@ int group_index_read(struct group_index *index, const struct input *in,
     if (result != QRES_OK && fault->result == QRES_OK) {
         /* The groups are believed, whatever an INDEX says. */
         group_index_free(index);
-        index->was_walked = true;
         index->end = QRES_MAGIC_SIZE;
         result = walk_heads(index, in, in->size, fault);
         index->is_complete = index->is_complete && index->end == in->size;

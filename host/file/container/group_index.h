@@ -33,7 +33,6 @@ struct group_index {
     uint64_t fields_offset; /* of the last META of fields_note.h; 0: none */
     uint64_t types_offset;  /* of the last META of column_types.h; 0: none */
     bool is_complete;       /* the last chunk is END */
-    bool was_walked;        /* no INDEX was of use */
     bool is_damaged;        /* chunks follow behind `end`, up to an END */
 };
 

@@ -24,23 +24,18 @@ void group_spool_close(struct group_spool *spool) {
     memset(spool, 0, sizeof *spool);
 }
 
-static int spool_part(struct qres_buffer *out, const struct qres_buffer *part) {
-    int result = qres_buffer_varint(out, part->size);
-
-    return result == QRES_OK ? qres_buffer_put(out, part->data, part->size)
-                             : result;
-}
-
 static int spool_column(struct qres_buffer *out,
                         const struct qres_table_column *column, uint32_t rows) {
     int64_t before = 0;
     int result = qres_buffer_put(out, &column->shape, sizeof column->shape);
 
     if (result == QRES_OK) {
-        result = spool_part(out, &column->text);
+        result =
+            qres_buffer_put_sized(out, column->text.data, column->text.size);
     }
     if (result == QRES_OK) {
-        result = spool_part(out, &column->escapes);
+        result = qres_buffer_put_sized(out, column->escapes.data,
+                                       column->escapes.size);
     }
     rows = column->shape.type != QRES_TYPE_BYTES ? rows : 0;
     for (uint32_t i = 0; result == QRES_OK && i < rows; i++) {
@@ -60,7 +55,7 @@ int group_spool_add(struct group_spool *spool,
         result = qres_buffer_varint(out, group->rows);
     }
     if (result == QRES_OK) {
-        result = spool_part(out, &group->odd);
+        result = qres_buffer_put_sized(out, group->odd.data, group->odd.size);
     }
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
         if (spool->wanted[i]) {

@@ -122,19 +122,11 @@ enum source_kind source_detect(const uint8_t *bytes, size_t size) {
 }
 
 int source_refuse(const uint8_t *bytes, size_t size, struct fault *fault) {
-    static const struct {
-        const char *magic;
-        const char *words;
-    } known[] = {{"\xff\xfe",
-                  "input is not UTF-16 text; convert UTF-32 with "
-                  "`iconv -f UTF-32 -t UTF-8`, or use --type for raw samples"}};
-
-    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        size_t count = strlen(known[i].magic);
-
-        if (size >= count && memcmp(bytes, known[i].magic, count) == 0) {
-            return fault_set(fault, QRES_E_ARG, "%s", known[i].words);
-        }
+    if (size >= 2 && memcmp(bytes, "\xff\xfe", 2) == 0) {
+        return fault_set(
+            fault, QRES_E_ARG,
+            "input is not UTF-16 text; convert UTF-32 with "
+            "`iconv -f UTF-32 -t UTF-8`, or use --type for raw samples");
     }
     return fault_set(fault, QRES_E_ARG,
                      "unrecognised input format (not text, .npy or .qres); for "

@@ -27,10 +27,8 @@ static int read_dialect(struct table_restorer *table,
                         "corrupt SCHEMA chunk: invalid CSV dialect");
     }
     table->dialect.json_depth = source_json_depth(&source);
-    table->group.columns = table->dialect.columns;
-    table->group.column =
-        calloc((size_t)table->dialect.columns + 1, sizeof *table->group.column);
-    if (table->group.column == NULL) {
+    if (qres_table_group_open(&table->group, table->dialect.columns) !=
+        QRES_OK) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     table->begun = true;
@@ -175,16 +173,7 @@ int table_restorer_write(const struct table_restorer *table,
 }
 
 void table_restorer_close(struct table_restorer *table) {
-    for (uint32_t i = 0;
-         table->group.column != NULL && i < table->group.columns; i++) {
-        struct qres_table_column *column = &table->group.column[i];
-
-        free(column->cells);
-        qres_buffer_free(&column->text);
-        qres_buffer_free(&column->escapes);
-    }
-    free(table->group.column);
-    qres_buffer_free(&table->group.odd);
+    qres_table_group_free(&table->group);
     qres_dialect_free(&table->dialect);
     memset(table, 0, sizeof *table);
 }

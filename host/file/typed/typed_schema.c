@@ -41,10 +41,7 @@ size_t typed_short_name(const char *name) {
 }
 
 static int put_sized(struct qres_buffer *out, const char *text) {
-    int result = qres_buffer_varint(out, strlen(text));
-
-    return result == QRES_OK ? qres_buffer_put(out, text, strlen(text))
-                             : result;
+    return qres_buffer_put_sized(out, text, strlen(text));
 }
 
 /* ---- fields ------------------------------------------------------------- */

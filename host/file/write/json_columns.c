@@ -59,31 +59,17 @@ int json_columns_survey(struct json_columns *columns, const struct input *in,
 
 static int spool_pipe(struct json_columns *columns, struct pack_job *job,
                       struct fault *fault) {
-    uint8_t piece[16384];
-    size_t got = sizeof piece;
-    int result = output_scratch(&columns->spool, fault);
+    struct pack_job silent = *job;
 
+    silent.progress.call = NULL;
     columns->has_spool = true;
-    if (result == QRES_OK) {
-        result =
-            output_write(&columns->spool, job->before, job->before_size, fault);
-    }
-    while (result == QRES_OK && got == sizeof piece) {
-        result = input_read(job->in, piece, sizeof piece, &got, fault);
-        if (result == QRES_OK) {
-            result = output_write(&columns->spool, piece, got, fault);
-        }
-    }
-    if (result == QRES_OK) {
-        result = output_reread(&columns->spool, &columns->copy, fault);
-    }
-    if (result == QRES_OK) {
-        columns->copy.name = job->in->name;
-        columns->copy.offset = job->before_size;
-        job->spooled = job->in;
-        job->in = &columns->copy;
-    }
-    return result;
+    RETURN_IF_ERROR(
+        pack_spool(&silent, &columns->spool, &columns->copy, fault));
+    columns->copy.name = job->in->name;
+    columns->copy.offset = job->before_size;
+    job->spooled = job->in;
+    job->in = &columns->copy;
+    return QRES_OK;
 }
 
 static int survey_job(struct json_columns *columns, struct pack_job *job,

@@ -30,13 +30,6 @@ struct layout_packer {
     struct pack_copy copying;
 };
 
-static int fail(struct layout_packer *packer, int result) {
-    return result == QRES_OK || packer->fault->result != QRES_OK
-               ? result
-               : fault_set(packer->fault, result, "cannot compress: %s",
-                           qres_result_text(result));
-}
-
 /* ---- one layout -------------------------------------------------------- */
 
 static int inspect_group(void *context, struct qres_row_reader *group) {
@@ -100,7 +93,7 @@ static int pack_guarded(struct layout_packer *packer) {
         result = refuse_change(packer);
     }
     qres_layout_guard_close(&packer->guard);
-    return fail(packer, result);
+    return pack_fail(packer->fault, result);
 }
 
 /* ---- several layouts --------------------------------------------------- */
@@ -312,7 +305,7 @@ int layout_pack(const struct pack_job *job, struct pack_counts *counts,
     if (NATIVE_ONLY(kind == QRES_REWRITE_LAYOUT)) {
         struct pack_job appending = *job;
 
-        return fail(&packer, pack_converted(&packer, &appending, NULL));
+        return pack_fail(fault, pack_converted(&packer, &appending, NULL));
     }
     if (!job->watches_layout || job->start == NULL ||
         job->start->dialect->separator == 0 ||
@@ -322,7 +315,7 @@ int layout_pack(const struct pack_job *job, struct pack_counts *counts,
     }
     packer.may_restart = kind == QRES_REWRITE_BYTES && job->tail == NULL &&
                          (job->format == 0 || job->format >= QRES_FORMAT(1, 2));
-    result = fail(&packer, pack_watched(&packer));
+    result = pack_fail(fault, pack_watched(&packer));
     qres_buffer_free(&packer.copy);
     return result;
 }

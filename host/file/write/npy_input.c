@@ -94,24 +94,6 @@ static int read_view(void *context, uint64_t offset, void *out, size_t size,
     return QRES_OK;
 }
 
-static int spool_input(struct npy_input *input, const struct pack_job *job,
-                       struct fault *fault) {
-    struct pack_counts counts = {0};
-    size_t got = 1;
-    int result = output_scratch(&input->spool, fault);
-
-    while (result == QRES_OK && got != 0) {
-        result =
-            pack_read(job, &counts, input->block, NPY_BLOCK_SIZE, &got, fault);
-        if (result == QRES_OK) {
-            result = output_write(&input->spool, input->block, got, fault);
-        }
-    }
-    return result == QRES_OK
-               ? output_reread(&input->spool, &input->stored, fault)
-               : result;
-}
-
 static int check_stored_size(const struct npy_input *input,
                              struct fault *fault) {
     const struct qres_array *array = input->array;
@@ -146,7 +128,7 @@ int npy_input_open(struct npy_input *input, const struct qres_array *array,
     }
     /* Seeking backwards in a gzip file inflates it again from the start. */
     if (!job->in->can_seek || (job->in->is_unpacked && array->is_fortran)) {
-        result = spool_input(input, job, fault);
+        result = pack_spool(job, &input->spool, &input->stored, fault);
     }
     if (result == QRES_OK) {
         result = check_stored_size(input, fault);

@@ -50,6 +50,26 @@ int pack_read(const struct pack_job *job, struct pack_counts *counts, void *out,
                              : result;
 }
 
+int pack_fail(struct fault *fault, int result) {
+    return result == QRES_OK ? result
+                             : fault_set(fault, result, "cannot compress: %s",
+                                         qres_result_text(result));
+}
+
+int pack_spool(const struct pack_job *job, struct output *spool,
+               struct input *copy, struct fault *fault) {
+    struct pack_counts counts = {0};
+    uint8_t piece[PULL_SIZE];
+
+    RETURN_IF_ERROR(output_scratch(spool, fault));
+    for (size_t got = sizeof piece; got == sizeof piece;) {
+        RETURN_IF_ERROR(
+            pack_read(job, &counts, piece, sizeof piece, &got, fault));
+        RETURN_IF_ERROR(output_write(spool, piece, got, fault));
+    }
+    return output_reread(spool, copy, fault);
+}
+
 static int check_group(const struct pack_job *job,
                        struct qres_encoder_config *config,
                        struct fault *fault) {
@@ -127,20 +147,13 @@ int packer_open(struct packer *packer, const struct pack_job *job,
     packer->directory.column_count = config->column_count;
     packer->directory.has_side_data =
         config->columns[config->column_count - 1].type == QRES_TYPE_BYTES;
-    result = qres_encoder_size(config, &size);
-    if (result != QRES_OK) {
-        return fault_set(fault, result, "cannot compress: %s",
-                         qres_result_text(result));
-    }
+    RETURN_IF_ERROR(pack_fail(fault, qres_encoder_size(config, &size)));
     packer->memory = malloc(size);
     if (packer->memory == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
-    result = qres_encoder_init(&packer->encoder, config, packer->memory, size);
-    if (result != QRES_OK) {
-        return fault_set(fault, result, "cannot compress: %s",
-                         qres_result_text(result));
-    }
+    RETURN_IF_ERROR(pack_fail(fault, qres_encoder_init(&packer->encoder, config,
+                                                       packer->memory, size)));
     if (!job->no_check) {
         qres_encoder_check(packer->encoder);
     }
@@ -180,8 +193,7 @@ int packer_flush(struct packer *packer, struct fault *fault) {
     int result = qres_encoder_flush(packer->encoder);
 
     return result == QRES_OK ? packer_drain(packer, fault)
-                             : fault_set(fault, result, "cannot compress: %s",
-                                         qres_result_text(result));
+                             : pack_fail(fault, result);
 }
 
 /* Inserts the page directory and the trailer before END. */
@@ -210,8 +222,7 @@ int packer_finish(struct packer *packer, struct pack_counts *counts,
 
     result = result == QRES_OK
                  ? write_pulled(packer, pull_last_chunks(packer), fault)
-                 : fault_set(fault, result, "cannot compress: %s",
-                             qres_result_text(result));
+                 : pack_fail(fault, result);
     counts->mended += qres_encoder_mended(packer->encoder);
     return result;
 }
@@ -279,9 +290,7 @@ static int read_header(const struct pack_job *job, struct pack_counts *counts,
     if (result == QRES_OK) {
         result = qres_array_pack(&samples->array, &samples->note);
     }
-    return result == QRES_OK ? result
-                             : fault_set(fault, result, "cannot compress: %s",
-                                         qres_result_text(result));
+    return pack_fail(fault, result);
 }
 
 static int push_rows(struct packer *packer, const uint8_t *rows, size_t count,
@@ -291,11 +300,8 @@ static int push_rows(struct packer *packer, const uint8_t *rows, size_t count,
     while (count != 0 && result == QRES_OK) {
         size_t taken;
 
-        result = qres_encoder_push(packer->encoder, rows, count, &taken);
-        if (result != QRES_OK) {
-            return fault_set(fault, result, "cannot compress: %s",
-                             qres_result_text(result));
-        }
+        RETURN_IF_ERROR(pack_fail(
+            fault, qres_encoder_push(packer->encoder, rows, count, &taken)));
         rows += taken * row_size;
         count -= taken;
         result = packer_drain(packer, fault);

@@ -129,6 +129,11 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
 /* Reads `before` first. */
 int pack_read(const struct pack_job *job, struct pack_counts *counts, void *out,
               size_t size, size_t *got, struct fault *fault);
+/* Copies the whole input to a temporary file, which `copy` then reads. */
+int pack_spool(const struct pack_job *job, struct output *spool,
+               struct input *copy, struct fault *fault);
+/* Returns `result`, and records it if it is an error without a reason. */
+int pack_fail(struct fault *fault, int result);
 
 struct packer {
     struct qres_encoder *encoder;

@@ -7,8 +7,6 @@
 
 #include <stdlib.h>
 
-#include "repeat.h"
-
 /* As many groups as the encoder gathers for its threads, and the one in use. */
 static uint32_t choose_slots(const struct pack_job *job, uint32_t columns) {
     return 2 + 2 * job->crew.worker_count / (columns + 1);
@@ -19,12 +17,8 @@ static int read_group(struct table_ahead *ahead, struct table_slot *slot) {
     int result = qres_table_encoder_next(ahead->source, &group);
 
     slot->group.rows = 0;
-    slot->repeated = 0;
     if (result != QRES_OK || group == NULL) {
         return result;
-    }
-    if (ahead->job.tail != NULL) {
-        slot->repeated = repeat_find(group, ahead->job.tail->last_row);
     }
     return qres_table_encoder_trade(ahead->source, &slot->group);
 }

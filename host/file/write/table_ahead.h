@@ -14,7 +14,6 @@
 struct table_slot {
     struct qres_table_group group; /* of 0 rows: the end */
     uint64_t bytes;                /* read so far */
-    uint32_t repeated;             /* as repeat_find has it */
     int result;
 };
 

@@ -34,27 +34,15 @@ static int expect_end(struct table_check *check) {
 
 int table_check_open(struct table_check *check,
                      const struct qres_dialect *dialect) {
-    int result = qres_dialect_pack(dialect, &check->note);
-
-    if (result == QRES_OK) {
-        result = qres_dialect_unpack(&check->dialect, check->note.data,
-                                     check->note.size);
-    }
-    if (result == QRES_OK) {
-        check->group.columns = dialect->columns;
-        check->group.column =
-            calloc((size_t)dialect->columns + 1, sizeof *check->group.column);
-        result = check->group.column == NULL
-                     ? QRES_E_MEMORY
-                     : qres_table_decoder_open(&check->decoder, &check->dialect,
-                                               compare, check);
-    }
-    if (result == QRES_OK) {
-        check->expected = dialect->head.data;
-        check->left = dialect->head.size;
-        result = expect_end(check);
-    }
-    return result;
+    RETURN_IF_ERROR(qres_dialect_pack(dialect, &check->note));
+    RETURN_IF_ERROR(qres_dialect_unpack(&check->dialect, check->note.data,
+                                        check->note.size));
+    RETURN_IF_ERROR(qres_table_group_open(&check->group, dialect->columns));
+    RETURN_IF_ERROR(qres_table_decoder_open(&check->decoder, &check->dialect,
+                                            compare, check));
+    check->expected = dialect->head.data;
+    check->left = dialect->head.size;
+    return expect_end(check);
 }
 
 /* The shape through its bytes; the cells are the encoder's to check. */
@@ -165,9 +153,9 @@ static int check_general_cells(const struct table_check *check,
     return result == QRES_OK || result == QRES_E_MEMORY ? result : QRES_E_STATE;
 }
 
-int table_check_group(struct table_check *check,
-                      const struct qres_table_group *group,
-                      const struct qres_buffer *side, bool is_rounded) {
+static int table_check_group(struct table_check *check,
+                             const struct qres_table_group *group,
+                             const struct qres_buffer *side, bool is_rounded) {
     int result = QRES_OK;
 
     check->group.rows = group->rows;
@@ -213,13 +201,10 @@ int table_check_side(struct table_check *check,
 
 void table_check_close(struct table_check *check) {
     qres_table_decoder_close(check->decoder);
-    for (uint32_t i = 0;
-         check->group.column != NULL && i < check->group.columns; i++) {
-        qres_buffer_free(&check->group.column[i].text);
-        qres_buffer_free(&check->group.column[i].escapes);
+    for (uint32_t i = 0; i < check->group.columns; i++) {
+        check->group.column[i].cells = NULL; /* borrowed */
     }
-    free(check->group.column);
-    qres_buffer_free(&check->group.odd);
+    qres_table_group_free(&check->group);
     qres_buffer_free(&check->note);
     qres_dialect_free(&check->dialect);
 }

@@ -23,15 +23,9 @@ struct table_check {
 QRES_MUST_CHECK int table_check_open(struct table_check *check,
                                      const struct qres_dialect *dialect);
 /*
- * `side` is the group's side data. Where values were rounded the text may be
- * another, but there must be one. QRES_E_STATE: the group does not hold its
- * text.
+ * Makes the side data, and checks the group with it. Rounded values may change
+ * the text. QRES_E_STATE: the group does not hold its text.
  */
-QRES_MUST_CHECK int table_check_group(struct table_check *check,
-                                      const struct qres_table_group *group,
-                                      const struct qres_buffer *side,
-                                      bool is_rounded);
-/* Makes the side data, and checks the group with it. */
 QRES_MUST_CHECK int table_check_side(struct table_check *check,
                                      const struct qres_table_group *group,
                                      struct qres_buffer *side, bool is_rounded);

@@ -61,9 +61,7 @@ static int tell(struct fault *fault, int result) {
             "internal error: the compressed data failed the round-trip check, "
             "so nothing was written; please report this bug");
     }
-    return result == QRES_OK ? result
-                             : fault_set(fault, result, "cannot compress: %s",
-                                         qres_result_text(result));
+    return pack_fail(fault, result);
 }
 
 /* ---- columns ------------------------------------------------------------ */
@@ -151,10 +149,7 @@ static int note_source(struct table_packer *table) {
     if (result == QRES_OK && table->job->rewrite != NULL) {
         result = qres_rewrite_pack(table->job->rewrite, &how);
         if (result == QRES_OK) {
-            result = qres_buffer_varint(&table->head, how.size);
-        }
-        if (result == QRES_OK) {
-            result = qres_buffer_put(&table->head, how.data, how.size);
+            result = qres_buffer_put_sized(&table->head, how.data, how.size);
         }
         qres_buffer_free(&how);
     }
@@ -276,21 +271,24 @@ static int remember_times(struct table_packer *table,
                              : tell(table->fault, result);
 }
 
+static int put_types_note(struct table_packer *table, const char *types) {
+    struct qres_buffer *note = &table->note;
+
+    note->size = 0;
+    RETURN_IF_ERROR(column_types_pack(types, note, table->fault));
+    return put_note(table, note->data, note->size);
+}
+
 /* Like the timestamp columns. Without a row group, they are only checked. */
 static int store_types(struct table_packer *table, bool has_rows) {
-    struct qres_buffer note = {0};
     char *types = NULL;
     int result = column_types_parse(&types, &table->names.schema,
                                     table->dialect->columns,
                                     table->job->column_types, table->fault);
 
     if (result == QRES_OK && has_rows) {
-        result = column_types_pack(types, &note, table->fault);
+        result = put_types_note(table, types);
     }
-    if (result == QRES_OK && has_rows) {
-        result = put_note(table, note.data, note.size);
-    }
-    qres_buffer_free(&note);
     free(types);
     return result;
 }
@@ -298,8 +296,6 @@ static int store_types(struct table_packer *table, bool has_rows) {
 static int store_kept_notes(struct table_packer *table) {
     const struct pack_kept *kept = table->job->kept;
     uint8_t time[TIME_NOTE_SIZE];
-    struct qres_buffer note = {0};
-    int result;
 
     if (kept->time.count != 0 || kept->time.format[0] != '\0') {
         RETURN_IF_ERROR(
@@ -309,15 +305,7 @@ static int store_kept_notes(struct table_packer *table) {
         RETURN_IF_ERROR(
             put_note(table, kept->fields_note.text, kept->fields_note.size));
     }
-    if (kept->types == NULL) {
-        return QRES_OK;
-    }
-    result = column_types_pack(kept->types, &note, table->fault);
-    if (result == QRES_OK) {
-        result = put_note(table, note.data, note.size);
-    }
-    qres_buffer_free(&note);
-    return result;
+    return kept->types != NULL ? put_types_note(table, kept->types) : QRES_OK;
 }
 
 /* ---- the schema record -------------------------------------------------- */
@@ -526,21 +514,20 @@ static int code_group(struct table_packer *table,
     return result;
 }
 
-static void count_repeated(struct table_packer *table, uint32_t rows) {
-    if (rows != 0) {
-        table->counts->repeated = table->counts->rows + rows;
-    }
-}
-
 static int put_group(struct table_packer *table,
-                     const struct qres_table_group *group, bool changes) {
+                     const struct qres_table_group *group,
+                     struct qres_table_group *taken, bool changes) {
     int result = changes ? change_columns(table, group) : QRES_OK;
 
     if (NATIVE_ONLY(table->job->tail != NULL)) {
-        count_repeated(table, repeat_find(group, table->job->tail->last_row));
+        uint32_t rows = repeat_find(group, table->job->tail->last_row);
+
+        if (rows != 0) {
+            table->counts->repeated = table->counts->rows + rows;
+        }
     }
     if (result == QRES_OK) {
-        result = settle_group(table, group, NULL);
+        result = settle_group(table, group, taken);
     }
     if (result == QRES_OK) {
         result = code_group(table, group);
@@ -562,14 +549,7 @@ static int put_ahead(struct table_packer *table, struct table_ahead *ahead) {
                                    table->fault);
         }
         if (result == QRES_OK && slot->group.rows != 0) {
-            count_repeated(table, slot->repeated);
-            result = change_columns(table, &slot->group);
-            if (result == QRES_OK) {
-                result = settle_group(table, &slot->group, &slot->group);
-            }
-            if (result == QRES_OK) {
-                result = code_group(table, &slot->group);
-            }
+            result = put_group(table, &slot->group, &slot->group, true);
         }
     } while (result == QRES_OK && slot->group.rows != 0);
     return tell(table->fault, result);
@@ -586,7 +566,7 @@ static int put_first(struct table_packer *table,
                                                       table->dialect));
     }
     if (result == QRES_OK && group != NULL) {
-        result = put_group(table, group, false);
+        result = put_group(table, group, NULL, false);
     }
     if (result == QRES_OK && group != NULL) {
         result = remember_times(table, names, group, &given);
@@ -623,7 +603,7 @@ static int put_groups(struct table_packer *table) {
         result =
             tell(table->fault, qres_table_encoder_next(table->source, &group));
         if (result == QRES_OK && group != NULL) {
-            result = put_group(table, group, true);
+            result = put_group(table, group, NULL, true);
         }
     }
     return result == QRES_OK ? finish_table(table) : result;

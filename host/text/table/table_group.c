@@ -10,7 +10,7 @@
 
 int qres_table_group_open(struct qres_table_group *group, uint32_t columns) {
     memset(group, 0, sizeof *group);
-    group->column = calloc(columns, sizeof *group->column);
+    group->column = calloc((size_t)columns + 1, sizeof *group->column);
     group->columns = group->column != NULL ? columns : 0;
     return group->column != NULL ? QRES_OK : QRES_E_MEMORY;
 }
