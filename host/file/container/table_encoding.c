@@ -47,26 +47,18 @@ static void survey_shape(struct encoding_survey *survey,
 static void survey_group(struct encoding_survey *survey,
                          const struct qres_table_group *group) {
     struct qres_buffer text = {0};
-    struct qres_buffer lines = group->odd;
     struct qres_roll odd = {0};
-    int result = QRES_OK;
+    int result = qres_odd_rows_open(&odd, group, &text);
 
-    if (lines.size != 0) {
-        lines.data++; /* after the flags */
-        lines.size--;
-        result = qres_roll_escapes(&odd, &lines, group->rows, &text);
-    }
     if (result == QRES_OK) {
         survey_roll(survey, &odd, &text);
     }
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
-        struct qres_table_column column = group->column[i];
         struct qres_column_cells cells = {0};
 
-        column.shape.nudged = false;
-        survey_shape(survey, &column.shape);
-        result =
-            qres_column_cells_open(&cells, &column, group->rows, &odd, &text);
+        survey_shape(survey, &group->column[i].shape);
+        result = qres_column_texts_open(&cells, &group->column[i], group->rows,
+                                        odd.count, true, &text);
         if (result == QRES_OK) {
             survey_roll(survey, &cells.texts, &text);
             survey_roll(survey, &cells.escapes, &text);

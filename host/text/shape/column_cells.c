@@ -5,32 +5,43 @@
  */
 #include "column_cells.h"
 
+#include "fault.h"
 #include "qres/bits.h"
 #include "ulp_offsets.h"
 
-static int open_page(struct qres_column_cells *cells, const uint8_t *page,
-                     size_t size, size_t count, struct qres_buffer *text) {
-    uint32_t start = (uint32_t)text->size;
-    int result = ARRAY_PUSH(&cells->texts.ends, start);
+int qres_odd_rows_open(struct qres_roll *odd,
+                       const struct qres_table_group *group,
+                       struct qres_buffer *text) {
+    struct qres_buffer packed = group->odd;
 
-    cells->texts.count = count;
-    return result != QRES_OK
-               ? result
-               : qres_text_unpack(page, size, count, text, &cells->texts.ends);
+    if (packed.size != 0) {
+        packed.data++;
+        packed.size--;
+    }
+    return qres_roll_escapes(odd, &packed, group->rows, text);
 }
 
-static int open_words(struct qres_column_cells *cells, uint32_t rows,
-                      struct qres_buffer *text) {
-    const struct qres_buffer *page = &cells->column->text;
-    struct qres_reader reader;
-    size_t count;
+int qres_column_texts_open(struct qres_column_cells *cells,
+                           const struct qres_table_column *column,
+                           uint32_t rows, size_t odd_count, bool with_page,
+                           struct qres_buffer *text) {
+    struct qres_roll *texts = &cells->texts;
+    struct qres_reader page;
 
-    qres_reader_init(&reader, page->data, page->size);
-    count = qres_reader_size(&reader, rows);
-    return reader.error != QRES_OK
-               ? reader.error
-               : open_page(cells, reader.data + reader.position,
-                           reader.size - reader.position, count, text);
+    RETURN_IF_ERROR(
+        qres_roll_escapes(&cells->escapes, &column->escapes, rows, text));
+    if (!with_page || column->shape.kind < QRES_SHAPE_WORDS) {
+        return QRES_OK;
+    }
+    qres_reader_init(&page, column->text.data, column->text.size);
+    texts->count = column->shape.kind == QRES_SHAPE_WORDS
+                       ? qres_reader_size(&page, rows)
+                       : rows - odd_count - cells->escapes.count;
+    RETURN_IF_ERROR(texts->count > rows ? QRES_E_DATA : page.error);
+    RETURN_IF_ERROR(ARRAY_PUSH(&texts->ends, (uint32_t)text->size));
+    return qres_text_unpack(
+        page.size != 0 ? page.data + page.position : page.data,
+        page.size - page.position, texts->count, text, &texts->ends);
 }
 
 /*
@@ -68,9 +79,8 @@ int qres_column_cells_open(struct qres_column_cells *cells,
                            uint32_t rows, const struct qres_roll *odd,
                            struct qres_buffer *text) {
     const struct qres_shape *shape = &column->shape;
-    size_t others;
     int result =
-        qres_roll_escapes(&cells->escapes, &column->escapes, rows, text);
+        qres_column_texts_open(cells, column, rows, odd->count, true, text);
 
     cells->column = column;
     cells->text = text;
@@ -78,20 +88,9 @@ int qres_column_cells_open(struct qres_column_cells *cells,
     cells->is_plain = shape->kind < QRES_SHAPE_WORDS && !shape->nudged &&
                       cells->escapes.count == 0;
     qres_cell_writer_open(&cells->writer, shape);
-    if (result != QRES_OK) {
-        return result;
-    }
-    if (shape->kind == QRES_SHAPE_WORDS) {
-        return open_words(cells, rows, text);
-    }
-    if (shape->kind == QRES_SHAPE_TEXT) {
-        others = odd->count + cells->escapes.count;
-        return others > rows
-                   ? QRES_E_DATA
-                   : open_page(cells, column->text.data, column->text.size,
-                               rows - others, text);
-    }
-    return shape->nudged ? read_ulp_offsets(cells, rows, *odd) : QRES_OK;
+    return result == QRES_OK && shape->nudged
+               ? read_ulp_offsets(cells, rows, *odd)
+               : result;
 }
 
 /* Texts by their index, and numbers. */

@@ -72,4 +72,14 @@ bool qres_cell_seeker_open(struct qres_cell_seeker *seeker,
 QRES_MUST_CHECK int qres_cell_seeker_get(struct qres_cell_seeker *seeker,
                                          uint32_t row, struct qres_cell *cell);
 
+/* Opens only cells->escapes and, if `with_page`, cells->texts. */
+QRES_MUST_CHECK int qres_column_texts_open(
+    struct qres_column_cells *cells, const struct qres_table_column *column,
+    uint32_t rows, size_t odd_count, bool with_page, struct qres_buffer *text);
+
+/* Opens the malformed rows of a group, which follow a byte of flags. */
+QRES_MUST_CHECK int qres_odd_rows_open(struct qres_roll *odd,
+                                       const struct qres_table_group *group,
+                                       struct qres_buffer *text);
+
 #endif

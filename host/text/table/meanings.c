@@ -14,7 +14,6 @@
 #include "meaning.h"
 #include "number_text.h"
 #include "text_coder.h"
-#include "qres/bits.h"
 
 #define PRINTED_COUNT 128 /* cells at a time */
 
@@ -65,58 +64,15 @@ static void note_texts(struct qres_meaning_counts *counts,
     }
 }
 
-static int note_escapes(struct qres_meaning_counts *counts,
-                        const struct qres_buffer *packed, uint32_t rows,
-                        size_t *count) {
-    struct qres_buffer text = {0};
-    struct qres_roll roll = {0};
-    int result = qres_roll_escapes(&roll, packed, rows, &text);
-
-    *count = roll.count;
-    if (result == QRES_OK && counts != NULL) {
-        note_texts(counts, &roll, &text);
-    }
-    qres_roll_free(&roll);
-    qres_buffer_free(&text);
-    return result;
-}
-
-static int note_page(struct qres_meaning_counts *counts, const uint8_t *page,
-                     size_t size, size_t count) {
-    struct qres_buffer text = {0};
-    struct qres_roll roll = {0};
-    uint32_t start = 0;
-    int result = ARRAY_PUSH(&roll.ends, start);
-
-    roll.count = count;
-    if (result == QRES_OK) {
-        result = qres_text_unpack(page, size, count, &text, &roll.ends);
-    }
-    if (result == QRES_OK) {
-        note_texts(counts, &roll, &text);
-    }
-    qres_roll_free(&roll);
-    qres_buffer_free(&text);
-    return result;
-}
-
 /* How often each word comes is not known: names among them are no slips. */
-static int note_words(struct qres_meaning_counts *counts,
-                      const struct qres_buffer *words, uint32_t rows) {
+static void note_words(struct qres_meaning_counts *counts,
+                       const struct qres_roll *words,
+                       const struct qres_buffer *text, uint32_t rows) {
     struct qres_meaning_counts seen = {.tails = counts->tails,
                                        .is_json = counts->is_json,
                                        .name = counts->name};
-    struct qres_reader reader;
-    size_t count;
-    int result;
 
-    qres_reader_init(&reader, words->data, words->size);
-    count = qres_reader_size(&reader, rows);
-    if (reader.error != QRES_OK) {
-        return reader.error;
-    }
-    result = note_page(&seen, words->data + reader.position,
-                       words->size - reader.position, count);
+    note_texts(&seen, words, text);
     if (seen.count[COUNT_UNIT] != 0) {
         qres_meaning_count_unit(counts, seen.unit, rows);
         seen.count[COUNT_UNIT] = 0;
@@ -126,7 +82,6 @@ static int note_words(struct qres_meaning_counts *counts,
     }
     counts->tails = seen.tails;
     counts->names += seen.names;
-    return result;
 }
 
 /* A number with all decimals that the shape may have: 1, 1.11. */
@@ -352,12 +307,25 @@ static void note_times(struct qres_meaning_counts *counts,
     }
 }
 
+static void note_source_cells(struct qres_meaning_counts *counts,
+                              const struct qres_table_group *group,
+                              uint32_t index) {
+    for (size_t row = 0; row < group->rows; row++) {
+        qres_meaning_count_cell(counts,
+                                qres_group_source_cell(group, row, index), 1);
+    }
+}
+
 /* `odd`: rows that no column holds. */
 static int note_column(struct qres_meaning_counts *counts,
                        const struct qres_table_group *group, uint32_t index,
                        size_t odd, bool wanted) {
     const struct qres_table_column *column = &group->column[index];
-    size_t escaped = 0;
+    bool is_words = column->shape.kind == QRES_SHAPE_WORDS;
+    /* A writer still has the text, and need not decode the page. */
+    bool has_source = group->spans != NULL && odd == 0;
+    struct qres_column_cells cells = {0};
+    struct qres_buffer text = {0};
     int result;
 
     if (column->shape.kind == QRES_SHAPE_TIME) {
@@ -367,31 +335,24 @@ static int note_column(struct qres_meaning_counts *counts,
     if (qres_meaning_counts_are_settled(counts)) {
         return QRES_OK;
     }
-    result = note_escapes(counts, &column->escapes, group->rows, &escaped);
-    if (result != QRES_OK) {
-        return result;
-    }
-    if (column->shape.kind == QRES_SHAPE_WORDS) {
-        return note_words(counts, &column->text, group->rows);
-    }
-    if (column->shape.kind == QRES_SHAPE_TEXT && group->spans != NULL &&
-        odd == 0) {
-        /* A writer still has the text, and need not decode the page. */
-        for (size_t row = 0; wanted && row < group->rows; row++) {
-            qres_meaning_count_cell(
-                counts, qres_group_source_cell(group, row, index), 1);
+    result = qres_column_texts_open(&cells, column, group->rows, odd,
+                                    is_words || (wanted && !has_source), &text);
+    if (result == QRES_OK) {
+        note_texts(counts, &cells.escapes, &text);
+        if (is_words) {
+            note_words(counts, &cells.texts, &text, group->rows);
+        } else if (column->shape.kind != QRES_SHAPE_TEXT) {
+            note_numbers(counts, column, group->rows, odd + cells.escapes.count,
+                         wanted);
+        } else if (wanted && has_source) {
+            note_source_cells(counts, group, index);
+        } else {
+            note_texts(counts, &cells.texts, &text);
         }
-        return QRES_OK;
     }
-    if (column->shape.kind == QRES_SHAPE_TEXT) {
-        return !wanted ? QRES_OK
-               : odd + escaped > group->rows
-                   ? QRES_E_DATA
-                   : note_page(counts, column->text.data, column->text.size,
-                               group->rows - odd - escaped);
-    }
-    note_numbers(counts, column, group->rows, odd + escaped, wanted);
-    return QRES_OK;
+    qres_column_cells_close(&cells);
+    qres_buffer_free(&text);
+    return result;
 }
 
 void qres_meanings_choose(struct qres_meanings *meanings,
@@ -426,19 +387,16 @@ void qres_meanings_skip_reals(struct qres_meanings *meanings,
 
 /* Readers return the members of malformed rows that are JSON objects. */
 static int note_objects(struct qres_meanings *meanings,
-                        const struct qres_buffer *packed, uint32_t rows) {
+                        const struct qres_roll *odd,
+                        const struct qres_buffer *text) {
     uint32_t columns = meanings->dialect->columns;
     struct qres_span *spans = calloc((size_t)columns + 1, sizeof *spans);
-    struct qres_buffer text = {0};
     struct qres_buffer object = {0};
-    struct qres_roll roll = {0};
-    int result = spans != NULL ? qres_roll_escapes(&roll, packed, rows, &text)
-                               : QRES_E_MEMORY;
+    int result = spans != NULL ? QRES_OK : QRES_E_MEMORY;
 
-    for (size_t row = 0; result == QRES_OK && row < roll.count; row++) {
-        result = qres_json_row_cut(meanings->dialect,
-                                   qres_roll_text(&roll, &text, row), &object,
-                                   spans);
+    for (size_t row = 0; result == QRES_OK && row < odd->count; row++) {
+        result = qres_json_row_cut(
+            meanings->dialect, qres_roll_text(odd, text, row), &object, spans);
         for (uint32_t i = 0; result == QRES_OK && i < columns; i++) {
             qres_meanings_cell(
                 meanings, i,
@@ -446,8 +404,6 @@ static int note_objects(struct qres_meanings *meanings,
         }
         result = result == QRES_E_RANGE ? QRES_OK : result;
     }
-    qres_roll_free(&roll);
-    qres_buffer_free(&text);
     qres_buffer_free(&object);
     free(spans);
     return result;
@@ -455,22 +411,20 @@ static int note_objects(struct qres_meanings *meanings,
 
 int qres_meanings_take(struct qres_meanings *meanings,
                        const struct qres_table_group *group) {
-    struct qres_buffer packed = group->odd;
-    size_t odd = 0;
-    int result = QRES_OK;
+    struct qres_buffer text = {0};
+    struct qres_roll odd = {0};
+    int result = qres_odd_rows_open(&odd, group, &text);
 
-    if (packed.size != 0) {
-        packed.data++;
-        packed.size--;
-        result = note_escapes(NULL, &packed, group->rows, &odd);
-    }
-    if (result == QRES_OK && odd != 0 && meanings->dialect->json_depth != 0) {
-        result = note_objects(meanings, &packed, group->rows);
+    if (result == QRES_OK && odd.count != 0 &&
+        meanings->dialect->json_depth != 0) {
+        result = note_objects(meanings, &odd, &text);
     }
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
-        result = note_column(counts_of(meanings, i), group, i, odd,
+        result = note_column(counts_of(meanings, i), group, i, odd.count,
                              meanings->wanted[i]);
     }
+    qres_roll_free(&odd);
+    qres_buffer_free(&text);
     return result;
 }
 

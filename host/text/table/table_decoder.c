@@ -87,20 +87,11 @@ static void close_cells(struct qres_table_decoder *decoder) {
 
 static int open_odd(struct qres_table_decoder *decoder,
                     const struct qres_table_group *group) {
-    struct qres_buffer packed = group->odd;
+    uint8_t flags = qres_cell_byte(qres_buffer_view(&group->odd), 0);
 
-    decoder->open = false;
-    if (packed.size == 0) {
-        return QRES_OK;
-    }
-    if (packed.data[0] > 1) {
-        return QRES_E_DATA;
-    }
-    decoder->open = packed.data[0] != 0;
-    packed.data++;
-    packed.size--;
-    return qres_roll_escapes(&decoder->odd, &packed, group->rows,
-                             &decoder->text);
+    decoder->open = flags != 0;
+    return flags > 1 ? QRES_E_DATA
+                     : qres_odd_rows_open(&decoder->odd, group, &decoder->text);
 }
 
 /* ---- rows ------------------------------------------------------------ */
