@@ -84,4 +84,26 @@ int qres_timestamp_count(const struct qres_shape *shape, int64_t time,
 int qres_timestamp_time(const struct qres_shape *shape, int64_t count,
                         int64_t *time);
 
+/* The value of a stored float32 or, for any other type, float64. */
+static inline double qres_float_value(unsigned type, uint64_t bits) {
+    uint32_t word = (uint32_t)bits;
+    float narrow;
+    double wide;
+
+    memcpy(&narrow, &word, sizeof narrow);
+    memcpy(&wide, &bits, sizeof wide);
+    return type == QRES_TYPE_F32 ? (double)narrow : wide;
+}
+
+/* The reverse, which rounds for a float32. */
+static inline uint64_t qres_float_bits(unsigned type, double value) {
+    float narrow = type == QRES_TYPE_F32 ? (float)value : 0;
+    uint32_t word;
+    uint64_t bits;
+
+    memcpy(&word, &narrow, sizeof word);
+    memcpy(&bits, &value, sizeof bits);
+    return type == QRES_TYPE_F32 ? word : bits;
+}
+
 #endif

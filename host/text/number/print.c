@@ -11,21 +11,12 @@
 #include <string.h>
 
 #include "dress.h"
-
-static double value_of(const struct qres_shape *shape, uint64_t bits) {
-    uint32_t word = (uint32_t)bits;
-    float narrow;
-    double wide;
-
-    memcpy(&narrow, &word, sizeof narrow);
-    memcpy(&wide, &bits, sizeof wide);
-    return shape->type == QRES_TYPE_F32 ? (double)narrow : wide;
-}
+#include "number.h"
 
 size_t qres_print_write(const struct qres_shape *shape, uint64_t bits,
                         uint8_t out[QRES_SHAPE_CELL_MAX]) {
     char text[QRES_SHAPE_CELL_MAX];
-    double value = value_of(shape, bits);
+    double value = qres_float_value(shape->type, bits);
     int digits = shape->dress.digits;
     char *mark;
     int size;
@@ -55,10 +46,7 @@ int qres_print_read(const struct qres_shape *shape, struct qres_cell cell,
                     uint64_t *bits) {
     uint8_t again[QRES_SHAPE_CELL_MAX];
     char text[QRES_SHAPE_CELL_MAX + 1];
-    uint64_t found = 0;
-    uint32_t word;
-    double wide;
-    float narrow;
+    uint64_t found;
 
     if (cell.size == 0 || cell.size > QRES_SHAPE_CELL_MAX) {
         return QRES_E_RANGE;
@@ -70,14 +58,9 @@ int qres_print_read(const struct qres_shape *shape, struct qres_cell cell,
         }
     }
     text[cell.size] = '\0';
-    if (shape->type == QRES_TYPE_F32) {
-        narrow = strtof(text, NULL);
-        memcpy(&word, &narrow, sizeof word);
-        found = word;
-    } else {
-        wide = strtod(text, NULL);
-        memcpy(&found, &wide, sizeof found);
-    }
+    found = qres_float_bits(shape->type, shape->type == QRES_TYPE_F32
+                                             ? (double)strtof(text, NULL)
+                                             : strtod(text, NULL));
     if (qres_print_write(shape, found, again) != cell.size ||
         memcmp(again, cell.text, cell.size) != 0) {
         return QRES_E_RANGE;

@@ -14,21 +14,6 @@
 #include "number.h"
 #include "qres/fix.h"
 
-static double double_of(uint64_t bits) {
-    double value;
-
-    memcpy(&value, &bits, sizeof value);
-    return value;
-}
-
-static float float_of(uint64_t bits) {
-    uint32_t low = (uint32_t)bits;
-    float value;
-
-    memcpy(&value, &low, sizeof value);
-    return value;
-}
-
 static void trim_digits(struct qres_digits *digits,
                         const struct qres_shape *shape) {
     bool zero = digits->digit[0] == '0';
@@ -145,7 +130,6 @@ static size_t put_number(const struct qres_shape *shape,
 /* False for what has no digits: infinities and NaN. */
 static bool value_digits(const struct qres_shape *shape, uint64_t bits,
                          struct qres_digits *digits) {
-    bool narrow = shape->type == QRES_TYPE_F32;
     double value;
 
     if (shape->type == QRES_TYPE_I64) {
@@ -156,7 +140,7 @@ static bool value_digits(const struct qres_shape *shape, uint64_t bits,
         trim_digits(digits, shape);
         return digits->count <= shape->digits;
     }
-    value = narrow ? (double)float_of(bits) : double_of(bits);
+    value = qres_float_value(shape->type, bits);
     if (!isfinite(value)) {
         return false;
     }
@@ -195,7 +179,9 @@ double qres_real_value(const struct qres_number *number,
         uint64_t bits =
             qres_decimal_to_float64((int64_t)mantissa, (unsigned)-power);
 
-        return double_of(number->sign == '-' ? bits | (uint64_t)1 << 63 : bits);
+        return qres_float_value(QRES_TYPE_F64, number->sign == '-'
+                                                   ? bits | (uint64_t)1 << 63
+                                                   : bits);
     }
     for (size_t i = 0; i < cell.size; i++) {
         text[i] = cell.text[i] == ',' ? '.' : (char)cell.text[i];
@@ -258,7 +244,6 @@ int qres_real_read(const struct qres_shape *shape,
     uint64_t found = 0;
     double value;
     float narrow;
-    uint32_t word;
     size_t size;
 
     if (shape->type == QRES_TYPE_I64) {
@@ -276,12 +261,7 @@ int qres_real_read(const struct qres_shape *shape,
         if (shape->kind == QRES_SHAPE_WIDENED && (double)narrow != value) {
             return QRES_E_RANGE;
         }
-        if (shape->type == QRES_TYPE_F32) {
-            memcpy(&word, &narrow, sizeof word);
-            found = word;
-        } else {
-            memcpy(&found, &value, sizeof found);
-        }
+        found = qres_float_bits(shape->type, value);
     }
     if (shape->type != QRES_TYPE_I64 && digits_are_sure(shape, number)) {
         digits.negative = number->sign == '-';

@@ -14,9 +14,8 @@
 /* Floats as integers in the order of their values, one apart when next to
  * each other; and back. Zero has no neighbours here. */
 static int64_t rank_of(double value) {
-    uint64_t bits;
+    uint64_t bits = qres_float_bits(QRES_TYPE_F64, value);
 
-    memcpy(&bits, &value, sizeof bits);
     return bits >> 63 != 0 ? -qres_int64(bits & INT64_MAX) : qres_int64(bits);
 }
 
@@ -27,33 +26,26 @@ static uint64_t bits_of(int64_t rank) {
 /* The float64 that the plain number is; false if there is none to nudge. */
 static bool plain_value(const struct qres_shape *shape, uint64_t bits,
                         double *value) {
-    uint32_t word = (uint32_t)bits;
     int64_t integer = qres_int64(bits);
-    uint64_t plain;
-    float narrow;
 
     if (shape->kind == QRES_SHAPE_WIDENED) {
-        memcpy(&narrow, &word, sizeof narrow);
-        *value = (double)narrow;
-        return isfinite(narrow) && narrow != 0;
+        *value = qres_float_value(QRES_TYPE_F32, bits);
+        return isfinite(*value) && *value != 0;
     }
     if (integer == 0 || integer >= EXACT_MAX || integer <= -EXACT_MAX) {
         return false;
     }
-    plain = qres_decimal_to_float64(integer, shape->scale);
-    memcpy(value, &plain, sizeof plain);
+    *value = qres_float_value(QRES_TYPE_F64,
+                              qres_decimal_to_float64(integer, shape->scale));
     return true;
 }
 
 static bool nearest_plain(const struct qres_shape *shape, double value,
                           uint64_t *bits) {
-    float narrow = (float)value;
     double scaled;
-    uint32_t word;
 
     if (shape->kind == QRES_SHAPE_WIDENED) {
-        memcpy(&word, &narrow, sizeof word);
-        *bits = word;
+        *bits = qres_float_bits(QRES_TYPE_F32, value);
         return true;
     }
     scaled = value * (double)qres_number_power(shape->scale);

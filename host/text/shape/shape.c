@@ -124,23 +124,14 @@ size_t qres_shape_write(const struct qres_shape *shape, uint64_t bits,
 
 bool qres_shape_value(const struct qres_shape *shape, uint64_t bits,
                       double *value) {
-    uint32_t word = (uint32_t)bits;
-    uint64_t wide = bits;
-    float narrow;
-
     if (shape->kind >= QRES_SHAPE_TIME ||
         bits == (uint64_t)qres_type_missing((enum qres_type)shape->type)) {
         return false;
     }
-    if (shape->type == QRES_TYPE_F32) {
-        memcpy(&narrow, &word, sizeof narrow);
-        *value = (double)narrow;
-        return true;
-    }
     if (shape->type == QRES_TYPE_I64) {
-        wide = qres_decimal_to_float64(qres_int64(bits), shape->scale);
+        bits = qres_decimal_to_float64(qres_int64(bits), shape->scale);
     }
-    memcpy(value, &wide, sizeof *value);
+    *value = qres_float_value(shape->type, bits);
     return true;
 }
 
