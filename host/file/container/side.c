@@ -5,22 +5,17 @@
  */
 #include "side.h"
 
+#include "fault.h"
 #include "qres/bits.h"
 
 /* Key 0: odd rows; 2 * column + 1: its text; 2 * column + 2: its escapes. */
 static int put_part(struct qres_buffer *out, uint64_t key,
                     const struct qres_buffer *part) {
-    int result = QRES_OK;
-
     if (part->size == 0) {
         return QRES_OK;
     }
-    result = qres_buffer_varint(out, key);
-    if (result == QRES_OK) {
-        result = qres_buffer_varint(out, part->size);
-    }
-    return result == QRES_OK ? qres_buffer_put(out, part->data, part->size)
-                             : result;
+    RETURN_IF_ERROR(qres_buffer_varint(out, key));
+    return qres_buffer_put_sized(out, part->data, part->size);
 }
 
 int side_pack(const struct qres_table_group *group, struct qres_buffer *out) {

@@ -12,6 +12,7 @@
 #include "column_role.h"
 #include "number_text.h"
 #include "text_line.h"
+#include "utf8.h"
 
 #define SETTLED_CELLS 64 /* of ordinary text, after which a column is text */
 #define SUFFIX_MAX    16 /* bytes of an unknown unit */
@@ -19,13 +20,9 @@
 
 void text_doubts_quote(struct qres_cell text,
                        char out[TEXT_DOUBTS_QUOTE_SIZE]) {
-    size_t size = text.size < TEXT_DOUBTS_QUOTE_SIZE
-                      ? text.size
-                      : TEXT_DOUBTS_QUOTE_SIZE - 1;
+    size_t size =
+        utf8_prefix_size(text.text, text.size, TEXT_DOUBTS_QUOTE_SIZE - 1);
 
-    while (size != 0 && size < text.size && (text.text[size] & 0xc0) == 0x80) {
-        size--;
-    }
     for (size_t i = 0; i < size; i++) {
         uint8_t byte = text.text[i];
 

@@ -9,6 +9,7 @@
 
 #include "append_job.h"
 #include "joined.h"
+#include "text_line.h"
 #include "wal_batches.h"
 
 size_t rows_end(const uint8_t *text, size_t size) {
@@ -32,10 +33,7 @@ uint64_t rows_count(const uint8_t *text, size_t size) {
     struct qres_row row;
 
     if (size == 0 || memchr(text, '"', size) == NULL) {
-        for (size_t i = 0; i < size; i++) {
-            rows += text[i] == '\n';
-        }
-        return rows;
+        return qres_lines_count(text, size);
     }
     for (size_t at = 0;
          at < size && qres_row_cut(&row, &cut, text + at, size - at, NULL, 0);

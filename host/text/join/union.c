@@ -194,14 +194,7 @@ static struct qres_cell first_row_of(const struct union_rows *rows,
 }
 
 static bool line_has_digit(struct qres_cell text, size_t at) {
-    struct qres_cell row = qres_text_next_line(text, &at);
-
-    for (size_t i = 0; i < row.size; i++) {
-        if (is_ascii_digit(row.text[i])) {
-            return true;
-        }
-    }
-    return false;
+    return qres_cell_has_digit(qres_text_next_line(text, &at));
 }
 
 /* After tables without names, words above words may as well be a row. */

@@ -379,12 +379,6 @@ static int put_cell(struct head_writer *writer, struct qres_cell text) {
                              : result;
 }
 
-static int add_edit(struct head_writer *writer, size_t size) {
-    uint32_t edit = (uint32_t)size;
-
-    return ARRAY_PUSH(&writer->edits, edit);
-}
-
 static int copy_head(struct head_writer *writer, size_t end) {
     const struct qres_buffer *head = &writer->columns->dialect->head;
     size_t size = end - writer->copied;
@@ -393,7 +387,8 @@ static int copy_head(struct head_writer *writer, size_t end) {
                            : QRES_OK;
 
     writer->copied = end;
-    return result == QRES_OK ? add_edit(writer, size) : result;
+    return result == QRES_OK ? ARRAY_PUSH(&writer->edits, (uint32_t)size)
+                             : result;
 }
 
 /* Inserts the cells that the header row or the units row lacks. */
@@ -419,7 +414,8 @@ static int extend_line(struct head_writer *writer,
     if (result == QRES_OK && last != NULL) {
         result = put_cell(writer, qres_cell_of(last));
     }
-    return result == QRES_OK ? add_edit(writer, writer->text.size - start)
+    return result == QRES_OK ? ARRAY_PUSH(&writer->edits,
+                                          (uint32_t)(writer->text.size - start))
                              : result;
 }
 

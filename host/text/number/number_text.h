@@ -43,4 +43,11 @@ uint8_t qres_number_text_find_unit(const char *name);
 /* Whether two units are the same or are spellings of one, as µs and us. */
 bool qres_number_text_same_unit(uint8_t a, uint8_t b);
 
+static inline bool qres_cell_has_digit(struct qres_cell cell) {
+    while (cell.size != 0 && !is_ascii_digit(cell.text[cell.size - 1])) {
+        cell.size--;
+    }
+    return cell.size != 0;
+}
+
 #endif

@@ -11,6 +11,7 @@
 
 #include "cell_run.h"
 #include "dress.h"
+#include "number_text.h"
 #include "qres/file.h"
 #include "shape_detect.h"
 #include "survey.h"
@@ -154,10 +155,8 @@ struct qres_cell qres_shape_probe(const struct qres_cell *cells, size_t count,
     size_t at = probe * count / QRES_PROBES;
 
     for (; at < count; at++) {
-        for (size_t i = 0; cells[at].text != NULL && i < cells[at].size; i++) {
-            if ((uint8_t)(cells[at].text[i] - '0') <= 9) {
-                return cells[at];
-            }
+        if (cells[at].text != NULL && qres_cell_has_digit(cells[at])) {
+            return cells[at];
         }
     }
     return none;

@@ -22,15 +22,6 @@
 
 /* ---- a cell ------------------------------------------------------------- */
 
-static bool has_digit(struct qres_cell cell) {
-    for (size_t i = 0; i < cell.size; i++) {
-        if ((uint8_t)(cell.text[i] - '0') <= 9) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void add(struct qres_meaning_counts *counts,
                 enum qres_meaning_count clue, bool is_there, uint64_t weight) {
     counts->count[clue] += is_there ? weight : 0;
@@ -139,7 +130,7 @@ void qres_meaning_count_cell(struct qres_meaning_counts *counts,
                qres_number_text_read(&comma, cell, true, text[1]);
     if (!is_point && !is_comma) {
         add(counts,
-            !has_digit(cell)                      ? COUNT_WORD
+            !qres_cell_has_digit(cell)            ? COUNT_WORD
             : qres_meaning_find_time(cell, &time) ? COUNT_TIME
                                                   : COUNT_OTHER,
             true, weight);

@@ -11,6 +11,7 @@
 
 #include "cell_form.h"
 #include "data_run.h"
+#include "fault.h"
 #include "rewrite.h"
 
 #define LINES_MAX 64 /* of a text that are looked at */
@@ -187,13 +188,12 @@ static bool has_mark(struct qres_cell line) {
             is_space(line.text[1]));
 }
 
-static int put_tabs(uint32_t count, struct qres_buffer *out) {
-    int result = QRES_OK;
-
-    for (; result == QRES_OK && count != 0; count--) {
-        result = qres_buffer_put(out, "\t", 1);
+static int put_repeated(uint8_t byte, size_t count, struct qres_buffer *out) {
+    if (count != 0) {
+        RETURN_IF_ERROR(qres_buffer_put(out, NULL, count));
+        memset(out->data + out->size - count, byte, count);
     }
-    return result;
+    return QRES_OK;
 }
 
 int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
@@ -228,7 +228,7 @@ int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
             }
         }
         if (!is_end) {
-            result = put_tabs(column - tabs, out);
+            result = put_repeated('\t', column - tabs, out);
             tabs = column;
         }
         if (result == QRES_OK &&
@@ -242,8 +242,9 @@ int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
         is_joined = is_marked;
         is_marked = false;
     }
-    return result == QRES_OK ? put_tabs(rewrite->columns - 1 - tabs, out)
-                             : result;
+    return result == QRES_OK
+               ? put_repeated('\t', rewrite->columns - 1 - tabs, out)
+               : result;
 }
 
 /* ---- and back -------------------------------------------------------- */
@@ -256,13 +257,7 @@ static int put_expected(const struct qres_rewrite *rewrite, uint32_t column,
     int result = qres_buffer_put(out, text.text, text.size);
 
     *place += (uint32_t)(text.size + spaces);
-    if (result == QRES_OK && spaces != 0) {
-        result = qres_buffer_put(out, NULL, spaces);
-        if (result == QRES_OK) {
-            memset(out->data + out->size - spaces, ' ', spaces);
-        }
-    }
-    return result;
+    return result == QRES_OK ? put_repeated(' ', spaces, out) : result;
 }
 
 static int put_cell(struct qres_cell cell, struct qres_buffer *out) {
