@@ -197,13 +197,13 @@ static bool line_has_digit(struct qres_cell text, size_t at) {
     return qres_cell_has_digit(qres_text_next_line(text, &at));
 }
 
-/* After tables without names, words above words may as well be a row. */
+/* After tables without names, words above other words may be a row. */
 static void confirm_first_names(struct union_rows *rows,
                                 struct qres_dialect *own) {
     struct qres_cell text = qres_buffer_view(&rows->reader.text);
 
     if (line_has_digit(text, own->head.size) ||
-        (own->is_located &&
+        (own->is_located && own->columns > 1 &&
          qres_cell_same(first_row_of(rows, own),
                         qres_line_at(text, own->header_from)))) {
         return;
