@@ -15,6 +15,8 @@
  */
 #include "page.h"
 
+#include <string.h>
+
 /* Format: both ends learn alike. */
 #define SLOT_BITS    18 /* models that know the rank before, by hash */
 #define RANK_BITS    14
@@ -50,12 +52,15 @@ struct decision {
 };
 
 static void direct_init(struct direct_coder *coder, size_t count) {
+    enum { COPIED_MODELS = 256 }; /* a source that stays in the cache */
+
     QRES_ASSERT(count >= 1 && count <= 1 << RANK_BITS);
     for (size_t i = 0; i < 1 << RANK_BITS; i++) {
         qres_bit_model_init(&coder->alone[i]);
     }
-    for (size_t i = 0; i < 1 << SLOT_BITS; i++) {
-        qres_bit_model_init(&coder->after[i]);
+    for (size_t i = 0; i < 1 << SLOT_BITS; i += COPIED_MODELS) {
+        memcpy(&coder->after[i], coder->alone,
+               COPIED_MODELS * sizeof coder->alone[0]);
     }
     for (unsigned i = 0; i < CONFIDENCES; i++) {
         for (unsigned j = 0; j < RANK_BITS; j++) {

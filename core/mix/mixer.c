@@ -40,12 +40,13 @@ void qres_mixer_init(struct mixer *mixer) {
     for (int32_t i = -EVIDENCE_MAX; i <= EVIDENCE_MAX; i++) {
         mixer->squash[i + EVIDENCE_MAX] = (uint16_t)logistic_squash(i);
     }
-    for (unsigned i = 0; i < WEIGHT_SETS; i++) {
-        for (unsigned j = 0; j < INPUT_COUNT; j++) {
-            mixer->weights[i][j] = j < EXPERT_MEAN    ? WEIGHT_ONE / 16
-                                   : j == EXPERT_MEAN ? WEIGHT_ONE / 4
-                                                      : WEIGHT_ONE * 3 / 20;
-        }
+    for (unsigned j = 0; j < INPUT_COUNT; j++) {
+        mixer->weights[0][j] = j < EXPERT_MEAN    ? WEIGHT_ONE / 16
+                               : j == EXPERT_MEAN ? WEIGHT_ONE / 4
+                                                  : WEIGHT_ONE * 3 / 20;
+    }
+    for (unsigned i = 1; i < WEIGHT_SETS; i++) {
+        memcpy(mixer->weights[i], mixer->weights[0], sizeof mixer->weights[0]);
     }
     for (unsigned i = 0; i < 256; i++) {
         for (unsigned j = 0; j < SET_COUNT; j++) {
@@ -53,13 +54,13 @@ void qres_mixer_init(struct mixer *mixer) {
         }
     }
     for (int k = 0; k < REFINE_KNOTS; k++) {
-        uint16_t p = mixer->squash[256 * k];
-
-        for (unsigned i = 0; i < REFINE_CONTEXTS; i++) {
-            mixer->refine[0][i][k] = p;
-            mixer->refine[1][i][k] = p;
-        }
+        mixer->refine[0][0][k] = mixer->squash[256 * k];
     }
+    for (unsigned i = 1; i < REFINE_CONTEXTS; i++) {
+        memcpy(mixer->refine[0][i], mixer->refine[0][0],
+               sizeof mixer->refine[0][0]);
+    }
+    memcpy(mixer->refine[1], mixer->refine[0], sizeof mixer->refine[0]);
 }
 
 /* logistic_squash of what is within its limits */
