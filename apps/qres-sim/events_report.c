@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "link_address.h"
+#include "scalar_text.h"
 #include "wall_clock.h"
 
 enum { TIME_SIZE = 40 };
@@ -34,9 +35,7 @@ static const char *const difference_words[] = {
 enum { DIFFERENCES = 4 };
 
 static void print_state(FILE *out, const uint8_t digest[8]) {
-    for (unsigned i = 0; i < 8; i++) {
-        (void)fprintf(out, "%02x", digest[i]);
-    }
+    (void)fputs(HEX_TEXT(digest, 8), out);
 }
 
 /* ---- words -------------------------------------------------------------- */

@@ -3,6 +3,7 @@
  *
  * Program: qres-sim.
  */
+#include "scalar_text.h"
 #include "sim_options.h"
 
 #ifdef QRES_HAVE_SODIUM
@@ -45,10 +46,7 @@ static void print(const struct proving_result *result) {
         "digest ",
         distance(result->model, result->wanted),
         distance(result->gullible, result->wanted));
-    for (unsigned i = 0; i < 8; i++) {
-        (void)printf("%02x", result->digest[i]);
-    }
-    (void)putchar('\n');
+    (void)puts(HEX_TEXT(result->digest, 8));
 }
 
 enum exit_code run_prove(const struct sim_options *options) {

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "outcome.h"
+#include "scalar_text.h"
 #include "typed_array.h"
 
 #define WORDS_MAX (2 * CHANGES_MAX + 16)
@@ -27,11 +28,8 @@ static char *value_of(char *line, const char *key) {
     }
     for (at = value; *at != '"' && *at != '\0'; at++) {
         if (strncmp(at, "\\u00", 4) == 0 &&
-            strspn(at + 4, "0123456789abcdef") >= 2) {
-            const char digits[] = {at[4], at[5],
-                                   '\0'}; /* a control character */
-
-            *out++ = (char)strtoul(digits, NULL, 16);
+            scalar_read_hex(at + 4, (uint8_t *)out, 1) == 1) {
+            out++; /* a control character */
             at += 5;
             continue;
         }
@@ -65,10 +63,9 @@ static enum exit_code repeat(const struct sim_options *options, char *command,
         own.quiet = true;
         code = session_open(session, &own, own.operand);
         code = code == EXIT_CODE_DONE ? session_run(session) : code;
-        for (unsigned i = 0; i < 16 && code == EXIT_CODE_DONE; i++) {
-            (void)snprintf(
-                text + 2 * i, 3, "%02x",
-                session->outcomes[session->count - 1].verdict.digest[i]);
+        if (code == EXIT_CODE_DONE) {
+            (void)scalar_put_hex(
+                session->outcomes[session->count - 1].verdict.digest, 16, text);
         }
         *is_same = strcmp(text, digest) == 0;
         session_close(session);

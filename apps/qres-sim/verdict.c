@@ -7,11 +7,10 @@
 #include <unistd.h>
 
 #include "outcome.h"
+#include "scalar_text.h"
 
 void print_digest(FILE *file, const uint8_t digest[QRES_BLAKE3_SIZE]) {
-    for (unsigned i = 0; i < 16; i++) {
-        (void)fprintf(file, "%02x", digest[i]);
-    }
+    (void)fputs(HEX_TEXT(digest, 16), file);
 }
 
 /* "5 s", "4 h": the largest unit that divides it. */

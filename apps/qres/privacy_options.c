@@ -9,12 +9,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "scalar_text.h"
+
 /* Accepts a number above 0. */
 static bool read_amount(const char *text, double *value) {
-    char *end = NULL;
-
-    *value = strtod(text, &end);
-    return end != text && *end == '\0' && isfinite(*value) && *value > 0;
+    return scalar_read_real(qres_cell_of(text), value) && isfinite(*value) &&
+           *value > 0;
 }
 
 enum exit_code privacy_options_read(const struct options *options,

@@ -11,6 +11,7 @@
 #include "archive.h"
 #include "database_files.h"
 #include "dir_list.h"
+#include "scalar_text.h"
 #include "state_file.h"
 #include "time_ranges.h"
 
@@ -106,11 +107,7 @@ void database_catalog_free(struct database_catalog *catalog) {
 /* ---- parsing ------------------------------------------------------------ */
 
 static bool parse_policy_value(const char *word, int64_t *value) {
-    char *end;
-
-    errno = 0;
-    *value = strtoll(word, &end, 10);
-    return errno == 0 && *end == '\0' && *value >= 0;
+    return scalar_parse_integer(word, 0, INT64_MAX, value);
 }
 
 static int parse_policy_line(struct database *database, char *const *words) {

@@ -15,6 +15,7 @@
 #include "moment.h"
 #include "native_only.h"
 #include "number.h"
+#include "scalar_text.h"
 #include "shortest.h"
 
 #define DAY_S       86400
@@ -22,21 +23,6 @@
 #define CYCLE_YEARS 400
 
 /* ---- numbers ------------------------------------------------------------ */
-
-/* Digits of `value`, at least `least` of them. */
-static size_t write_digits(uint64_t value, unsigned least, char *out) {
-    char digits[20];
-    size_t count = 0;
-
-    do {
-        digits[count++] = (char)('0' + value % 10);
-        value /= 10;
-    } while (value != 0 || count < least);
-    for (size_t i = 0; i < count; i++) {
-        out[i] = digits[count - 1 - i];
-    }
-    return count;
-}
 
 /*
  * Few decimals, as most readings have: n / 10^d is rounded once, as reading
@@ -62,12 +48,12 @@ static size_t write_decimal(double value, bool is_narrow, char *out) {
         if (signbit(value) != 0) {
             out[used++] = '-';
         }
-        used +=
-            write_digits(digits / qres_number_power(decimals), 1, out + used);
+        used += scalar_put_digits(digits / qres_number_power(decimals), 1,
+                                  out + used);
         if (decimals != 0) {
             out[used++] = '.';
-            used += write_digits(digits % qres_number_power(decimals), decimals,
-                                 out + used);
+            used += scalar_put_digits(digits % qres_number_power(decimals),
+                                      decimals, out + used);
         }
         return used;
     }
@@ -80,11 +66,11 @@ static size_t write_scaled(int64_t value, unsigned scale, char *out) {
     size_t used = value < 0;
 
     out[0] = '-';
-    used += write_digits(size / qres_number_power(scale), 1, out + used);
+    used += scalar_put_digits(size / qres_number_power(scale), 1, out + used);
     if (scale != 0) {
         out[used++] = '.';
-        used +=
-            write_digits(size % qres_number_power(scale), scale, out + used);
+        used += scalar_put_digits(size % qres_number_power(scale), scale,
+                                  out + used);
     }
     return used;
 }
@@ -114,14 +100,7 @@ static size_t write_general(double value, bool is_narrow, char *out) {
     if (isnan(value)) {
         return (size_t)snprintf(out, BATCH_TEXT_SIZE, "nan");
     }
-    for (int digits = is_narrow ? 6 : 15;; digits++) {
-        int size = snprintf(out, BATCH_TEXT_SIZE, "%.*g", digits, value);
-
-        if (is_narrow ? strtof(out, NULL) == (float)value || digits == 9
-                      : strtod(out, NULL) == value || digits == 17) {
-            return (size_t)size;
-        }
-    }
+    return scalar_put_real(value, is_narrow ? 6 : 15, out);
 }
 
 static size_t write_real(double value, bool is_narrow, char *out) {
@@ -177,7 +156,7 @@ unsigned batch_text_decimals(const struct batch_type *type,
 
 static size_t write_field(char mark, int64_t value, char *out) {
     out[0] = mark;
-    return 1 + write_digits((uint64_t)value, 2, out + 1);
+    return 1 + scalar_put_digits((uint64_t)value, 2, out + 1);
 }
 
 static size_t write_date(int64_t days, char *out) {
@@ -190,7 +169,7 @@ static size_t write_date(int64_t days, char *out) {
     year = date[0] + cycles * CYCLE_YEARS;
     used = year < 0 || year > 9999;
     out[0] = year < 0 ? '-' : '+';
-    used += write_digits(qres_abs64(year), 4, out + used);
+    used += scalar_put_digits(qres_abs64(year), 4, out + used);
     used += write_field('-', date[1], out + used);
     return used + write_field('-', date[2], out + used);
 }
@@ -198,15 +177,16 @@ static size_t write_date(int64_t days, char *out) {
 /* `fraction` has `digits` digits. */
 static size_t write_clock(uint64_t seconds, uint64_t fraction, unsigned digits,
                           unsigned decimals, char *out) {
-    size_t used = write_digits(seconds / 3600, 2, out);
+    size_t used = scalar_put_digits(seconds / 3600, 2, out);
 
     used += write_field(':', (int64_t)(seconds / 60 % 60), out + used);
     used += write_field(':', (int64_t)(seconds % 60), out + used);
     decimals = decimals_of((int64_t)fraction, digits, decimals);
     if (decimals != 0) {
         out[used++] = '.';
-        used += write_digits(fraction / qres_number_power(digits - decimals),
-                             decimals, out + used);
+        used +=
+            scalar_put_digits(fraction / qres_number_power(digits - decimals),
+                              decimals, out + used);
     }
     return used;
 }
@@ -246,7 +226,7 @@ size_t batch_text_write(const struct batch_type *type,
                    : write_real(value->real, type->kind == QRES_F32, out);
     }
     if (value->type == SERIES_UNSIGNED) {
-        return write_digits(value->natural, 1, out);
+        return scalar_put_digits(value->natural, 1, out);
     }
     if (batch_is_time(type->kind)) {
         return write_timestamp(type, value->integer, decimals, out);

@@ -6,6 +6,7 @@
 #include "value_printer.h"
 
 #include "batch_text.h"
+#include "scalar_text.h"
 
 void value_printer_prepare(const struct format_writer *writer,
                            const struct qres_batch *batch,
@@ -25,14 +26,10 @@ void value_printer_prepare(const struct format_writer *writer,
 }
 
 static int put_hexadecimal(struct qres_cell bytes, struct qres_buffer *out) {
-    static const char digits[] = "0123456789abcdef";
     int result = qres_buffer_put(out, "0x", 2);
 
     for (size_t i = 0; i < bytes.size && result == QRES_OK; i++) {
-        const char pair[] = {digits[bytes.text[i] >> 4],
-                             digits[bytes.text[i] & 15]};
-
-        result = qres_buffer_put(out, pair, sizeof pair);
+        result = qres_buffer_put(out, HEX_TEXT(bytes.text + i, 1), 2);
     }
     return result;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "input.h"
+#include "scalar_text.h"
 #include "wall_clock.h"
 
 #define IMAGE_ROOM (4u << 20)
@@ -23,16 +24,6 @@ const char *gene_kind_name(unsigned kind) {
                                         "bottleneck"};
 
     return kind < sizeof names / sizeof names[0] ? names[kind] : names[0];
-}
-
-void gene_hex(const uint8_t *bytes, size_t size, char *out) {
-    static const char digits[] = "0123456789abcdef";
-
-    for (size_t i = 0; i < size; i++) {
-        out[2 * i] = digits[bytes[i] >> 4];
-        out[2 * i + 1] = digits[bytes[i] & 15];
-    }
-    out[2 * size] = '\0';
 }
 
 /* ---- the store ---------------------------------------------------------- */
@@ -121,7 +112,7 @@ static bool begins(const uint8_t id[QRES_BLAKE3_SIZE], const char *prefix) {
     char hex[GENE_HEX_SIZE];
     size_t size = strlen(prefix);
 
-    gene_hex(id, QRES_BLAKE3_SIZE, hex);
+    (void)scalar_put_hex(id, QRES_BLAKE3_SIZE, hex);
     return size < sizeof hex && memcmp(hex, prefix, size) == 0;
 }
 
@@ -220,7 +211,7 @@ int gene_copy_load(struct gene_copy *copy, const char *name, const char *store,
                          qres_result_text(result));
     }
     qres_gene_id(&hash, copy->bytes, copy->size, id);
-    gene_hex(id, sizeof id, copy->id);
+    (void)scalar_put_hex(id, sizeof id, copy->id);
     return QRES_OK;
 }
 

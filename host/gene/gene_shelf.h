@@ -46,8 +46,6 @@ int gene_copy_load(struct gene_copy *copy, const char *name, const char *store,
                    struct fault *fault);
 void gene_copy_free(struct gene_copy *copy);
 
-/* Hex digits and a NUL: 2 size + 1 characters. */
-void gene_hex(const uint8_t *bytes, size_t size, char *out);
 const char *gene_kind_name(unsigned kind);
 
 #endif

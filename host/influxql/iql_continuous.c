@@ -102,7 +102,7 @@ static void parse_continuous_select(struct iql_lexer *lexer,
     continuous->buckets.zone = select->zone;
     for (const struct iql_node *node = select->dimensions;
          node != NULL && iql_is_ok(lexer->query); node = node->next) {
-        if (node->kind == IQL_CALL && iql_is_word(node->name, "time")) {
+        if (node->kind == IQL_CALL && scalar_is_word(node->name, "time")) {
             iql_set_buckets(lexer->query, &continuous->buckets, node);
         }
     }

@@ -88,7 +88,7 @@ static void check_tag_comparison(struct delete_plan *plan,
         iql_fail(plan->query, FIELD_CONDITION
                  "; compare a tag with a regular expression "
                  "or, by = or !=, with a value in single quotes");
-    } else if (tag->cast == 0 && iql_is_word(tag->name, "_name")) {
+    } else if (tag->cast == 0 && scalar_is_word(tag->name, "_name")) {
         iql_fail(plan->query,
                  "unsupported condition on _name; select measurements in FROM");
     } else if (tag->cast == 0) {

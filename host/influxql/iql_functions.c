@@ -106,7 +106,7 @@ bool iql_resolve_call(struct iql_query *query, struct iql_node *call) {
         const struct iql_function *function = &functions[i];
 
         near_word_try(&meant, function->name);
-        if (!iql_is_word(call->name, function->name)) {
+        if (!scalar_is_word(call->name, function->name)) {
             continue;
         }
         call->function = function;

@@ -274,7 +274,7 @@ void iql_next(struct iql_lexer *lexer) {
 bool iql_is_at(const struct iql_lexer *lexer, const char *text) {
     return (lexer->token == IQL_TOKEN_WORD ||
             lexer->token == IQL_TOKEN_SYMBOL) &&
-           iql_is_ok(lexer->query) && iql_is_word(lexer->text, text);
+           iql_is_ok(lexer->query) && scalar_is_word(lexer->text, text);
 }
 
 bool iql_accept(struct iql_lexer *lexer, const char *text) {

@@ -5,7 +5,6 @@
  */
 #include "iql_parameters.h"
 
-#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 
@@ -36,22 +35,19 @@ static struct qres_cell decode_bound_text(struct iql_query *query,
 
 /* Null if it is out of range. */
 static struct series_value decode_bound_number(const char *text) {
-    struct series_value value = {0};
+    struct series_value value = {.type = SERIES_UNSIGNED};
 
     if (strpbrk(text, ".eE") != NULL) {
         double real = strtod(text, NULL);
 
         return isfinite(real) ? value_of_real(real) : NULL_VALUE;
     }
-    errno = 0;
-    if (text[0] == '-') {
-        value = value_of_integer(strtoll(text, NULL, 10));
-    } else {
-        value.natural = strtoull(text, NULL, 10);
-        value.type =
-            value.natural > INT64_MAX ? SERIES_UNSIGNED : SERIES_INTEGER;
+    if (scalar_read_signed(qres_cell_of(text), &value.integer)) {
+        return value_of_integer(value.integer);
     }
-    return errno == 0 ? value : NULL_VALUE;
+    return scalar_read_unsigned(qres_cell_of(text), &value.natural)
+               ? value
+               : NULL_VALUE;
 }
 
 static struct iql_bound_value decode_bound(struct iql_query *query,
@@ -63,8 +59,8 @@ static struct iql_bound_value decode_bound(struct iql_query *query,
         if (memchr(bound.text.text, 0, bound.text.size) == NULL) {
             bound.token = IQL_TOKEN_STRING;
         }
-    } else if (iql_is_word(json.span, "true") ||
-               iql_is_word(json.span, "false")) {
+    } else if (scalar_is_word(json.span, "true") ||
+               scalar_is_word(json.span, "false")) {
         bound.token = IQL_TOKEN_WORD;
     } else if (json_is_number(json.span.text, json.span.size)) {
         bound.value =

@@ -83,7 +83,7 @@ static void parse_order(struct iql_lexer *lexer,
     if (!iql_is_at(lexer, "ASC") && !iql_is_at(lexer, "DESC")) {
         struct qres_cell name = iql_identifier(lexer);
 
-        if (!iql_is_word(name, "time")) {
+        if (!scalar_is_word(name, "time")) {
             iql_fail(lexer->query,
                      "unsupported clause ORDER BY %.*s; only ORDER BY time is "
                      "supported",
@@ -120,7 +120,7 @@ static void parse_zone(struct iql_lexer *lexer,
         iql_unexpected(lexer, "a time zone in single quotes");
     } else if (lexer->text.size != 0 &&
                time_zone_open(&statement->zone,
-                              iql_is_word(lexer->text, "local")
+                              scalar_is_word(lexer->text, "local")
                                   ? "local"
                                   : (const char *)lexer->text.text,
                               &fault) != QRES_OK) {

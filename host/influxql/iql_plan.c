@@ -60,7 +60,7 @@ static void plan_buckets(struct iql_plan *plan) {
     for (const struct iql_node *node = plan->statement->dimensions;
          node != NULL; node = node->next) {
         bool is_time = (node->kind == IQL_CALL || node->kind == IQL_NAME) &&
-                       iql_is_word(node->name, "time");
+                       scalar_is_word(node->name, "time");
 
         if (is_time) {
             iql_set_buckets(plan->query, &plan->buckets, node);

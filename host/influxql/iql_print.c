@@ -117,7 +117,7 @@ static void print_literal(struct iql_printer *printer,
 
 static void print_call_name(struct iql_printer *printer,
                             struct qres_cell name) {
-    if (!is_bare_name(name) && !iql_is_word(name, "distinct")) {
+    if (!is_bare_name(name) && !scalar_is_word(name, "distinct")) {
         print_in_quotes(printer, name, '"');
         return;
     }

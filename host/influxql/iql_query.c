@@ -8,7 +8,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #define IQL_WARNING_MAX 16 /* of a statement */
 
@@ -127,9 +126,4 @@ void iql_sort_names(struct iql_query *query, struct name_table *table) {
     }
     name_table_free(table);
     *table = sorted;
-}
-
-bool iql_is_word(struct qres_cell text, const char *word) {
-    return text.size == strlen(word) &&
-           strncasecmp((const char *)text.text, word, text.size) == 0;
 }

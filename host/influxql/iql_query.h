@@ -10,6 +10,7 @@
 #include "influxql.h"
 #include "query_columns.h"
 #include "row_sink.h"
+#include "scalar_text.h"
 #include "value_math.h"
 
 /* So many bytes of strings or rows in memory count as one point. */
@@ -80,9 +81,6 @@ uint32_t *iql_order_names(struct iql_query *query,
                           const struct name_table *table);
 /* Renumbers a table in that order. */
 void iql_sort_names(struct iql_query *query, struct name_table *table);
-
-/* Compares without regard to ASCII case. */
-bool iql_is_word(struct qres_cell text, const char *word);
 
 /* InfluxDB drops a field of this name. QRES stores it, but does not list it. */
 static inline bool iql_is_time_name(struct qres_cell name) {

@@ -43,7 +43,7 @@ static int64_t parse_time(struct iql_query *query, const struct time_zone *zone,
 }
 
 static bool is_time(const struct iql_node *node) {
-    return node->kind == IQL_NAME && iql_is_word(node->name, "time");
+    return node->kind == IQL_NAME && scalar_is_word(node->name, "time");
 }
 
 /* NOLINTBEGIN(misc-no-recursion): bounded by IQL_HEIGHT_MAX */
@@ -67,7 +67,7 @@ static struct series_value fold(struct iql_query *query,
                            SERIES_INTEGER);
     }
     if (node->kind == IQL_CALL && node->left == NULL &&
-        iql_is_word(node->name, "now")) {
+        scalar_is_word(node->name, "now")) {
         return value_of_integer(query->request->now_ns);
     }
     if (node->value.type == SERIES_STRING) {

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "row_time.h"
+#include "scalar_text.h"
 #include "unique_names.h"
 
 #define STATUS_SUFFIX ".status"
@@ -145,12 +146,7 @@ static struct series_value narrow_value(uint32_t bits) {
     float narrow;
 
     memcpy(&narrow, &bits, sizeof narrow);
-    if (!isfinite(narrow)) {
-        return real_value((double)narrow);
-    }
-    (void)snprintf(text, sizeof text, "%.*g",
-                   telemetry_digits(QRES_TYPE_F32, (double)narrow),
-                   (double)narrow);
+    (void)scalar_put_real((double)narrow, 7, text);
     return real_value(strtod(text, NULL));
 }
 
@@ -218,8 +214,7 @@ bool predictive_link_time(const struct predictive_link *link,
     if (value.type == SERIES_FLOAT && value.real >= 1e15) {
         (void)snprintf(text, sizeof text, "%.0f", fmin(value.real, 1e20));
     } else if (value.type == SERIES_FLOAT && isfinite(value.real)) {
-        (void)snprintf(text, sizeof text, "%.*g",
-                       telemetry_digits(QRES_TYPE_F64, value.real), value.real);
+        (void)scalar_put_real(value.real, 15, text);
     } else if (value.type == SERIES_INTEGER || value.type == SERIES_UNSIGNED) {
         (void)snprintf(text, sizeof text, "%lld", (long long)value.integer);
     }

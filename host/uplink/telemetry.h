@@ -49,8 +49,6 @@ void telemetry_link_free(struct telemetry_link *own);
 
 /* What one model integer of a column is worth; 0 if it is no number. */
 double telemetry_unit(const struct qres_column *column);
-/* The significant digits that restore a value of type F32 or F64. */
-int telemetry_digits(enum qres_type type, double wide);
 /* Bytes of memory for qres_stream_receiver_init(). */
 size_t telemetry_receiver_size(const struct telemetry_link *link);
 

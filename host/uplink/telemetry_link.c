@@ -14,6 +14,7 @@
 #include "native_only.h"
 #include "power_of_ten.h"
 #include "quantum.h"
+#include "scalar_text.h"
 #include "telemetry.h"
 
 #define HEARTBEAT_DEFAULT 64
@@ -176,16 +177,14 @@ static int pack(struct telemetry_link *own, struct fault *fault) {
 static int read_heartbeat(const struct telemetry_choice *choice,
                           uint32_t *heartbeat, struct fault *fault) {
     double hour = qres_regime_policy(QRES_REGIME_CALM)->heartbeat_s;
-    char *end;
     double period;
 
     *heartbeat = choice->heartbeat != 0 ? choice->heartbeat : HEARTBEAT_DEFAULT;
     if (choice->period == NULL) {
         return QRES_OK;
     }
-    period = strtod(choice->period, &end);
-    if (end == choice->period || *end != '\0' || !(period > 0) ||
-        hour / period > HEARTBEAT_MAX) {
+    if (!scalar_read_real(qres_cell_of(choice->period), &period) ||
+        !(period > 0) || hour / period > HEARTBEAT_MAX) {
         return fault_set(
             fault, QRES_E_ARG,
             "invalid --period value '%.60s': expected at least %g seconds",

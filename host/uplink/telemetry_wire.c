@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scalar_text.h"
 #include "telemetry.h"
 
 #define LINK_MAX (1u << 20)
@@ -140,28 +141,12 @@ int telemetry_print_head(const struct telemetry_link *link, struct output *out,
     return result == QRES_OK ? output_print(out, fault, "\n") : result;
 }
 
-int telemetry_digits(enum qres_type type, double wide) {
-    int most = type == QRES_TYPE_F32 ? 9 : 17;
-    char text[40];
-
-    for (int digits = most - 2; digits < most; digits++) {
-        double back;
-
-        (void)snprintf(text, sizeof text, "%.*g", digits, wide);
-        back = type == QRES_TYPE_F32 ? (double)strtof(text, NULL)
-                                     : strtod(text, NULL);
-        if (back >= wide && back <= wide) {
-            return digits;
-        }
-    }
-    return most;
-}
-
 /* Only NaN is no value: what the coder takes for a gap may be a real one, as
  * 0 is of a pump that mostly runs. */
 static int print_cell(const struct qres_column *column, const uint8_t *sample,
                       struct output *out, struct fault *fault) {
     enum qres_type type = (enum qres_type)column->type;
+    char text[SCALAR_TEXT_SIZE];
     float narrow;
     double wide;
     struct qres_front_map map;
@@ -184,13 +169,14 @@ static int print_cell(const struct qres_column *column, const uint8_t *sample,
     if (isnan(wide)) {
         return output_print(out, fault, ",");
     }
-    return column->front.base == QRES_BASE_DECIMAL &&
-                   column->front.unit.power == 0 &&
-                   qres_front_map_init(&map, type, &column->front) == QRES_OK &&
-                   qres_front_map_forward(&map, cell, &x) /* no escape */
-               ? output_print(out, fault, ",%.*f", column->front.places, wide)
-               : output_print(out, fault, ",%.*g", telemetry_digits(type, wide),
-                              wide);
+    if (column->front.base == QRES_BASE_DECIMAL &&
+        column->front.unit.power == 0 &&
+        qres_front_map_init(&map, type, &column->front) == QRES_OK &&
+        qres_front_map_forward(&map, cell, &x)) { /* no escape */
+        return output_print(out, fault, ",%.*f", column->front.places, wide);
+    }
+    (void)scalar_put_real(wide, type == QRES_TYPE_F32 ? 7 : 15, text);
+    return output_print(out, fault, ",%s", text);
 }
 
 int telemetry_print_rows(struct telemetry_ends *ends,

@@ -9,6 +9,7 @@
 #include "interleave.h"
 #include "name_table.h"
 #include "rows.h"
+#include "scalar_text.h"
 
 enum { STEP_COUNT = 20000, KEY_COUNT = 3000 };
 
@@ -232,6 +233,25 @@ static void interleaves_every_shape(void **state) {
     }
 }
 
+static void parses_scalars_up_to_their_limits(void **state) {
+    const char *at = "18446744073709551615 18446744073709551616x";
+    uint8_t bytes[3];
+    uint64_t count;
+    double real;
+
+    (void)state;
+    assert_true(scalar_scan_digits(&at, &count) && count == UINT64_MAX);
+    at++;
+    assert_false(scalar_scan_digits(&at, &count));
+    assert_string_equal(at, "x");
+    assert_int_equal(scalar_parse_count("223", 223), 223);
+    assert_int_equal(scalar_parse_count("224", 223), 0);
+    assert_false(scalar_parse_real("nan", 0, 1, &real));
+    assert_false(scalar_parse_real("0.5x", 0, 1, &real));
+    assert_int_equal(scalar_read_hex("0aFf1", bytes, 3), 2);
+    assert_string_equal(HEX_TEXT(bytes, 2), "0aff");
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -242,5 +262,6 @@ int main(void) {
     ROWS_TEST(&rows, numbers_names_by_first_appearance);
     ROWS_TEST(&rows, refilling_forgets_removed_keys);
     ROWS_TEST(&rows, interleaves_every_shape);
+    ROWS_TEST(&rows, parses_scalars_up_to_their_limits);
     return rows_run("collections", &rows);
 }

@@ -19,6 +19,7 @@
 #include "node_keys.h"
 #include "node_number.h"
 #include "revocation_file.h"
+#include "scalar_text.h"
 #include "state_folder.h"
 
 enum { PATH_SIZE = 4096 };
@@ -45,11 +46,7 @@ static enum exit_code complain(int result, const char *path,
 
 /* The number of a machine, as in the name of its join file; 0: it is none. */
 static uint64_t read_serial(const char *text) {
-    size_t digits = strspn(text, "0123456789");
-
-    return digits == 0 || digits > 18 || text[digits] != '\0'
-               ? 0
-               : strtoull(text, NULL, 10);
+    return strlen(text) <= 18 ? scalar_parse_count(text, UINT64_MAX) : 0;
 }
 
 /* A revocation is permanent, so a mistyped number is refused. */

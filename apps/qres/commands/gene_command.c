@@ -16,6 +16,7 @@
 #include "json_writer.h"
 #include "qres-files.h"
 #include "say_counts.h"
+#include "scalar_text.h"
 #include "vector_file.h"
 
 /* ---- what a gene is ----------------------------------------------------- */
@@ -25,7 +26,7 @@ static void show_json(struct json *json, const struct gene_copy *copy) {
     char parent[2 * QRES_GENE_PARENT_SIZE + 1];
     struct qres_program program;
 
-    gene_hex(gene->parent, sizeof gene->parent, parent);
+    (void)scalar_put_hex(gene->parent, sizeof gene->parent, parent);
     json_open(json, NULL, '{');
     json_text(json, "id", copy->id);
     json_text(json, "kind", gene_kind_name(gene->kind));
@@ -48,7 +49,7 @@ static void show_text(const struct gene_copy *copy) {
     char parent[2 * QRES_GENE_PARENT_SIZE + 1];
     struct qres_program program;
 
-    gene_hex(gene->parent, sizeof gene->parent, parent);
+    (void)scalar_put_hex(gene->parent, sizeof gene->parent, parent);
     printf("id       %s\nkind     %s\nbytes    %zu\nepoch    %" PRIu32
            "\nparent   %s\n",
            copy->id, gene_kind_name(gene->kind), copy->size, gene->epoch,
@@ -88,7 +89,7 @@ static void list_entry(struct json *json, const uint8_t *id,
     struct gene_copy copy = {.size = size};
     int result = qres_gene_unpack(&copy.gene, bytes, size);
 
-    gene_hex(id, QRES_BLAKE3_SIZE, copy.id);
+    (void)scalar_put_hex(id, QRES_BLAKE3_SIZE, copy.id);
     if (result != QRES_OK) {
         return;
     }

@@ -15,6 +15,7 @@
 #include "interrupt.h"
 #include "json_writer.h"
 #include "options.h"
+#include "scalar_text.h"
 #include "trace_svg.h"
 #include "sample_input.h"
 
@@ -222,11 +223,8 @@ static void print_events(const struct trace *trace) {
 }
 
 static void print_gene(const struct trace *trace, const char *id) {
-    (void)printf("  gene      %s", id != NULL ? id : "");
-    for (unsigned i = 0; id == NULL && i < QRES_WEIGHTS_SIZE; i++) {
-        (void)printf("%02x", trace->gene[i]);
-    }
-    (void)putchar('\n');
+    (void)printf("  gene      %s\n",
+                 id != NULL ? id : HEX_TEXT(trace->gene, QRES_WEIGHTS_SIZE));
 }
 
 static void print_column(const struct trace *trace, const char *gene,

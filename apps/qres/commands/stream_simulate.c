@@ -10,6 +10,7 @@
 #include "choices.h"
 #include "json_writer.h"
 #include "stream_simulate.h"
+#include "scalar_text.h"
 #include "telemetry_rivals.h"
 #include "telemetry_trial.h"
 #include "sample_input.h"
@@ -121,11 +122,8 @@ static void report(const struct telemetry_trial *trial, const char *path) {
 }
 
 static int read_loss(const char *text, double *loss, struct fault *fault) {
-    char *end;
-
-    *loss = text != NULL ? strtod(text, &end) : 0;
-    return text != NULL &&
-                   (end == text || *end != '\0' || !(*loss >= 0) || *loss > 1)
+    *loss = 0;
+    return text != NULL && !scalar_parse_real(text, 0, 1, loss)
                ? fault_set(fault, QRES_E_ARG,
                            "invalid --loss value '%s': expected a probability "
                            "from 0 to 1",

@@ -13,6 +13,7 @@
 #include "json_look.h"
 #include "json_writer.h"
 #include "qres/trust.h"
+#include "scalar_text.h"
 #include "secret_file.h"
 #include "swarm_actions.h"
 #include "vector_file.h"
@@ -33,14 +34,6 @@ struct client {
     char token[TOKEN_MAX + 1];
     char target[64];
 };
-
-/* Returns false unless `text` is a number from 0 to `max`. */
-static bool read_number(const char *text, double max, double *value) {
-    char *end;
-
-    *value = strtod(text, &end);
-    return end != text && *end == '\0' && *value >= 0 && *value <= max;
-}
 
 static enum exit_code read_token(struct client *client, const char *path) {
     struct fault fault = {0};
@@ -91,7 +84,8 @@ static enum exit_code open_client(struct client *client,
                 : "");
     }
     if (options->timeout != NULL &&
-        !read_number(options->timeout, TIMEOUT_MAX_S, &client->timeout_s)) {
+        !scalar_parse_real(options->timeout, 0, TIMEOUT_MAX_S,
+                           &client->timeout_s)) {
         return say_usage(
             "swarm", "invalid --timeout value '%s': expected 0 to %.0f seconds",
             options->timeout, TIMEOUT_MAX_S);
@@ -272,7 +266,8 @@ enum exit_code run_swarm_average(const struct options *options) {
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    if (options->error != NULL && !read_number(options->error, 1e300, &error)) {
+    if (options->error != NULL &&
+        !scalar_parse_real(options->error, 0, 1e300, &error)) {
         return say_usage(
             "swarm",
             "invalid --error value '%s': expected a finite number, 0 or more",

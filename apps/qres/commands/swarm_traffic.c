@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "byte_size.h"
+#include "scalar_text.h"
 #include "swarm_budget.h"
 #include "traffic_model.h"
 
@@ -21,7 +22,7 @@ enum { QUANTITY_SIZE = 32 };
 
 static enum exit_code read_publishers(struct swarm_founding *founding,
                                       const char *text) {
-    unsigned long count;
+    uint64_t count;
 
     if (text == NULL) {
         return EXIT_CODE_DONE;
@@ -36,9 +37,8 @@ static enum exit_code read_publishers(struct swarm_founding *founding,
                                SWARM_ALL_NODES_MAX, (unsigned)founding->nodes,
                                QRES_SPEAKERS_MAX);
     }
-    count = strtoul(text, NULL, 10);
-    if (strspn(text, "0123456789") != strlen(text) || count == 0 ||
-        count > QRES_SPEAKERS_MAX) {
+    count = scalar_parse_count(text, QRES_SPEAKERS_MAX);
+    if (count == 0) {
         return say_usage("swarm",
                          "invalid --publishers value '%s': expected 1 to %d, "
                          "or all",

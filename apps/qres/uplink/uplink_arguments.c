@@ -10,6 +10,7 @@
 
 #include "choices.h"
 #include "say_counts.h"
+#include "scalar_text.h"
 
 #define LOSS_MAX        0.99
 #define RING_PER_COLUMN 10 /* bytes that qres_uplink.h requires */
@@ -32,14 +33,8 @@ enum exit_code uplink_argument_schema(const struct options *options,
 
 enum exit_code uplink_argument_loss(const struct options *options,
                                     double *loss) {
-    char *end;
-
-    if (options->loss == NULL) {
-        return EXIT_CODE_DONE;
-    }
-    *loss = strtod(options->loss, &end);
-    return end != options->loss && *end == '\0' && *loss >= 0 &&
-                   *loss <= LOSS_MAX
+    return options->loss == NULL ||
+                   scalar_parse_real(options->loss, 0, LOSS_MAX, loss)
                ? EXIT_CODE_DONE
                : say_usage("uplink",
                            "invalid --loss value '%s': expected 0 to 0.99, "

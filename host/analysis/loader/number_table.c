@@ -12,6 +12,7 @@
 #include "files_rows.h"
 #include "files_types.h"
 #include "native_only.h"
+#include "scalar_text.h"
 
 /* ---- the file ------------------------------------------------------------ */
 
@@ -50,18 +51,16 @@ int number_table_open(struct number_table *table, const char *path,
 
 uint32_t number_table_find(const struct number_table *table,
                            struct qres_cell name) {
-    uint64_t index = name.size != 0 ? 0 : NO_FIELD;
+    uint64_t index;
 
     for (uint32_t i = 0; i < table->field_count; i++) {
         if (qres_cell_is(name, table->fields[i].name)) {
             return i;
         }
     }
-    for (size_t i = 0; i < name.size && index < table->field_count; i++) {
-        index = is_ascii_digit(name.text[i]) ? index * 10 + name.text[i] - '0'
-                                             : NO_FIELD;
-    }
-    return index < table->field_count ? (uint32_t)index : NO_FIELD;
+    return scalar_read_unsigned(name, &index) && index < table->field_count
+               ? (uint32_t)index
+               : NO_FIELD;
 }
 
 /* The key of time ranges, or else a column with the type of timestamps. */

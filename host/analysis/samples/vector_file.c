@@ -12,6 +12,7 @@
 #include "dialect_line.h"
 #include "json_text.h"
 #include "json_token.h"
+#include "scalar_text.h"
 #include "source_format.h"
 
 /* What may be between the numbers of a text. */
@@ -56,16 +57,8 @@ static int read_cells(struct list_reader *reader, const char *path,
 }
 
 static bool read_literal(struct json_token token, double *number) {
-    char word[400]; /* "%f" prints up to 317 characters */
-    char *end;
-
-    if (token.kind != JSON_TOKEN_LITERAL || token.span.size >= sizeof word) {
-        return false;
-    }
-    memcpy(word, token.span.text, token.span.size);
-    word[token.span.size] = '\0';
-    *number = strtod(word, &end);
-    return *end == '\0';
+    return token.kind == JSON_TOKEN_LITERAL &&
+           scalar_read_real(token.span, number);
 }
 
 /* A truncated string or a NUL byte also ends the tokens. */

@@ -5,6 +5,8 @@
  */
 #include "cell_text.h"
 
+#include "scalar_text.h"
+
 struct qres_cell qres_cell_trim(struct qres_cell cell, const char *leading,
                                 const char *trailing) {
     while (is_byte_in(qres_cell_byte(cell, 0), leading)) {
@@ -65,11 +67,8 @@ void qres_percent_decode(char *text, bool is_query) {
     char *out = text;
 
     for (; *text != '\0'; text++, out++) {
-        if (text[0] == '%' && strspn(text + 1, "0123456789abcdefABCDEF") >= 2 &&
-            strncmp(text, "%00", 3) != 0) {
-            const char digits[] = {text[1], text[2], '\0'};
-
-            *out = (char)strtoul(digits, NULL, 16);
+        if (text[0] == '%' && strncmp(text, "%00", 3) != 0 &&
+            scalar_read_hex(text + 1, (uint8_t *)out, 1) == 1) {
             text += 2;
         } else if (*text == '+' && is_query) {
             *out = ' ';

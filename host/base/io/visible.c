@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scalar_text.h"
 #include "utf8.h"
 
 #define LINE_SIZE   1024
@@ -23,12 +24,9 @@ static bool is_c1_tail(uint8_t byte) {
 }
 
 static void write_escape(uint8_t byte, char out[ESCAPE_SIZE]) {
-    static const char digits[] = "0123456789abcdef";
-
     out[0] = '\\';
     out[1] = 'x';
-    out[2] = digits[byte >> 4];
-    out[3] = digits[byte & 15];
+    memcpy(out + 2, HEX_TEXT(&byte, 1), 2);
 }
 
 size_t visible_size(const uint8_t *text, size_t size) {

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "qres/base.h"
+#include "scalar_text.h"
 
 #define JSON_DECIMALS_MAX 400 /* more than the smallest double needs */
 
@@ -142,16 +143,13 @@ void json_text(struct json *json, const char *key, const char *text) {
 
 void json_hex(struct json *json, const char *key, const uint8_t *bytes,
               size_t size) {
-    static const char digits[] = "0123456789abcdef";
-
     if (bytes == NULL) {
         json_null(json, key);
         return;
     }
     emit_item(json, key, "\"");
     for (size_t i = 0; i < size; i++) {
-        emit_bytes(json, &digits[bytes[i] >> 4], 1);
-        emit_bytes(json, &digits[bytes[i] & 15], 1);
+        emit_word(json, HEX_TEXT(bytes + i, 1));
     }
     emit_word(json, "\"");
 }
@@ -192,13 +190,10 @@ void json_approximate(struct json *json, const char *key, double value) {
 }
 
 void json_exact(struct json *json, const char *key, double value) {
-    char text[32] = "null";
+    char text[SCALAR_TEXT_SIZE] = "null";
 
-    for (int digits = 15; isfinite(value) && digits <= 17; digits++) {
-        (void)snprintf(text, sizeof text, "%.*g", digits, value);
-        if (strtod(text, NULL) == value) {
-            break;
-        }
+    if (isfinite(value)) {
+        (void)scalar_put_real(value, 15, text);
     }
     emit_item(json, key, text);
 }

@@ -11,6 +11,7 @@
 #include "native_only.h"
 #include "qres/hash.h"
 #include "input.h"
+#include "scalar_text.h"
 
 static int refuse(struct fault *fault) {
     return fault_set(fault, QRES_E_DATA,
@@ -116,7 +117,5 @@ void prior_name(const struct qres_prior *prior, char name[PRIOR_NAME_SIZE]) {
     } else {
         return;
     }
-    for (unsigned i = 0; i < QRES_DIGEST_SIZE; i++) {
-        (void)snprintf(name + (size_t)2 * i, 3, "%02x", digest[i]);
-    }
+    (void)scalar_put_hex(digest, sizeof digest, name);
 }

@@ -14,6 +14,7 @@
 #include "format_table.h"
 #include "qres/bits.h"
 #include "rewrite.h"
+#include "scalar_text.h"
 
 static const char *const suffixes[] = {".raw", ".npy", ".csv"};
 
@@ -159,7 +160,7 @@ uint32_t column_find(const struct qres_schema *schema, uint32_t count,
     const struct qres_cell wanted = qres_cell_trim(
         (struct qres_cell){(const uint8_t *)name, size}, " ", " ");
     char text[COLUMN_NAME_SIZE];
-    uint32_t number = 0;
+    uint64_t number;
 
     for (uint32_t i = 0; i < count; i++) {
         struct qres_cell own = qres_cell_of(column_name(schema, i, text));
@@ -169,13 +170,10 @@ uint32_t column_find(const struct qres_schema *schema, uint32_t count,
             return i;
         }
     }
-    for (size_t i = 0; i < wanted.size; i++) {
-        if (!is_ascii_digit(wanted.text[i]) || i > 4) {
-            return UINT32_MAX;
-        }
-        number = number * 10 + (uint32_t)(wanted.text[i] - '0');
-    }
-    return wanted.size != 0 && number < count ? number : UINT32_MAX;
+    return wanted.size <= 5 && scalar_read_unsigned(wanted, &number) &&
+                   number < count
+               ? (uint32_t)number
+               : UINT32_MAX;
 }
 
 char *name_with_suffix(const char *path, const char *old_suffix,

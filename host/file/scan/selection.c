@@ -9,6 +9,7 @@
 #include "column_list.h"
 #include "native_only.h"
 #include "printer.h"
+#include "scalar_text.h"
 
 /* ---- columns ------------------------------------------------------------ */
 
@@ -83,18 +84,9 @@ static int choose_columns(struct printer *printer, struct fault *fault) {
 
 /* Digits to a number; none: `otherwise`. */
 static bool read_row(const char **at, uint64_t otherwise, uint64_t *row) {
-    uint64_t sum = 0;
-
     *row = otherwise;
-    while (**at >= '0' && **at <= '9') {
-        if (sum > (UINT64_MAX - 9) / 10) {
-            return false;
-        }
-        sum = sum * 10 + (uint64_t)(**at - '0');
-        *row = sum;
-        (*at)++;
-    }
-    return true;
+    return !is_ascii_digit(**at) ||
+           (scalar_scan_digits(at, row) && *row != UINT64_MAX);
 }
 
 int selection_parse_rows(const char *text, uint64_t *first, uint64_t *end,

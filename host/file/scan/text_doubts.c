@@ -7,10 +7,10 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "column_role.h"
 #include "number_text.h"
+#include "scalar_text.h"
 #include "text_line.h"
 #include "utf8.h"
 
@@ -118,8 +118,7 @@ static bool is_total(struct qres_cell cell) {
 
     cell.size -= cell.text[cell.size - 1] == ':';
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (cell.size == strlen(words[i]) &&
-            strncasecmp((const char *)cell.text, words[i], cell.size) == 0) {
+        if (scalar_is_word(cell, words[i])) {
             return true;
         }
     }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "native_only.h"
+#include "scalar_text.h"
 
 #define VALUES_MAX ((size_t)1 << 20)
 #define PIECE_SIZE ((size_t)1 << 16)
@@ -17,17 +18,10 @@
 /* ---- what was asked for ------------------------------------------------- */
 
 static bool read_number(const char *text, size_t size, double *value) {
-    char copy[32];
-    char *end;
-
-    if (size == 0 || size >= sizeof copy ||
-        strspn(text, "0123456789.eE+-") < size) {
-        return false;
-    }
-    memcpy(copy, text, size);
-    copy[size] = '\0';
-    *value = strtod(copy, &end);
-    return *end == '\0' && *value >= 0 && isfinite(*value);
+    return size < SCALAR_TEXT_SIZE && strspn(text, "0123456789.eE+-") >= size &&
+           scalar_read_real((struct qres_cell){(const uint8_t *)text, size},
+                            value) &&
+           *value >= 0 && isfinite(*value);
 }
 
 /* One option and where its bounds go, [columns] each. */

@@ -16,6 +16,7 @@
 #include "cell_form.h"
 #include "json_token.h"
 #include "qres/hash.h"
+#include "scalar_text.h"
 #include "uplink_field.h"
 
 #define APPLICATION_PORT_MAX 223
@@ -188,15 +189,11 @@ static bool find_fields(struct event *event, struct json_token root) {
 static int check_port(struct json_token token, unsigned wanted,
                       struct fault *fault) {
     struct qres_cell digits = body_of(token);
-    unsigned port = 0;
+    uint64_t port = 0;
 
-    for (size_t i = 0; i < digits.size; i++) {
-        unsigned digit = (unsigned)digits.text[i] - '0';
-
-        port = port * 10 + digit;
-        if (digit > 9 || port > UINT8_MAX) {
-            return uplink_field_refuse(fault, "port", digits, "0 to 255");
-        }
+    if (digits.size != 0 &&
+        (!scalar_read_unsigned(digits, &port) || port > UINT8_MAX)) {
+        return uplink_field_refuse(fault, "port", digits, "0 to 255");
     }
     if (wanted != 0) {
         return port == wanted ? QRES_OK : UPLINK_IGNORED;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cell_text.h"
+#include "scalar_text.h"
 #include "uplink_event.h"
 #include "uplink_field.h"
 
@@ -64,23 +65,11 @@ static size_t find_json(struct qres_cell text) {
 }
 
 static bool decode_hex(struct qres_cell digits, uint8_t out[SEALED_MAX]) {
-    unsigned byte = 0;
+    size_t size = digits.size / 2;
 
-    if (digits.size % 2 != 0 || digits.size / 2 <= UPLINK_CRC_SIZE ||
-        digits.size / 2 > SEALED_MAX) {
-        return false;
-    }
-    for (size_t i = 0; i < digits.size; i++) {
-        unsigned digit = (unsigned)digits.text[i] - '0';
-        unsigned letter = (digits.text[i] | 0x20u) - 'a';
-
-        if (digit > 9 && letter > 5) {
-            return false;
-        }
-        byte = byte << 4 | (digit <= 9 ? digit : letter + 10);
-        out[i / 2] = (uint8_t)byte;
-    }
-    return true;
+    return digits.size % 2 == 0 && size > UPLINK_CRC_SIZE &&
+           size <= SEALED_MAX &&
+           scalar_read_hex((const char *)digits.text, out, size) == size;
 }
 
 /* `sealed` is a frame of a valid size followed by its checksum. */

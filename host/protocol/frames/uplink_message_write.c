@@ -9,6 +9,7 @@
 #include "base64.h"
 #include "json_text.h"
 #include "moment.h"
+#include "scalar_text.h"
 #include "uplink_field.h"
 
 #define MESSAGE_MAX 1024 /* bytes; more than any format needs */
@@ -35,7 +36,6 @@ static size_t write_datagram(const struct uplink_frame *frame, uint8_t *out) {
 
 static size_t write_line(const struct uplink_frame *frame, bool has_time,
                          char out[MESSAGE_MAX]) {
-    static const char digits[] = "0123456789abcdef";
     uint8_t datagram[MESSAGE_MAX];
     size_t datagram_size = write_datagram(frame, datagram);
     char time[QRES_MOMENT_TEXT_SIZE] = "";
@@ -47,11 +47,9 @@ static size_t write_line(const struct uplink_frame *frame, bool has_time,
     size = (size_t)snprintf(out, MESSAGE_MAX, "%s%s%.*s ", time,
                             has_time ? " " : "", (int)frame->device.size,
                             frame->device.text);
-    for (size_t i = frame->device.size + 1; i < datagram_size; i++) {
-        out[size++] = digits[datagram[i] >> 4];
-        out[size++] = digits[datagram[i] & 15];
-    }
-    return size;
+    return size + strlen(scalar_put_hex(datagram + frame->device.size + 1,
+                                        datagram_size - frame->device.size - 1,
+                                        out + size));
 }
 
 static size_t write_event(const struct uplink_frame *frame, bool is_chirpstack,

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "scalar_text.h"
 #include "uplink_hash.h"
 
 #define FACTOR_MAX    1000000000
@@ -36,13 +37,11 @@ static bool ends_entry(const char *at) {
 static bool read_integer(const char **at, int64_t least, int64_t most,
                          int64_t *value) {
     bool is_negative = least < 0 && skip(at, '-');
-    const char *start = *at;
+    uint64_t size;
+    bool fits = scalar_scan_digits(at, &size) && size <= INT64_MAX;
 
-    for (*value = 0; is_ascii_digit(**at) && *value <= INT32_MAX; (*at)++) {
-        *value = *value * 10 + (**at - '0');
-    }
-    *value = is_negative ? -*value : *value;
-    return *at != start && *value >= least && *value <= most;
+    *value = fits ? (is_negative ? -1 : 1) * (int64_t)size : 0;
+    return fits && *value >= least && *value <= most;
 }
 
 static int refuse(struct fault *fault, const char *entry, const char *remedy) {

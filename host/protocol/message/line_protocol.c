@@ -17,7 +17,9 @@
 #include <string.h>
 
 #include "c_locale.h"
+#include "cell_text.h"
 #include "number.h"
+#include "scalar_text.h"
 
 #define QUOTED_SIZE_MAX 40 /* bytes of input in an error message */
 /* Bounds how far an unbalanced quote makes the scanner look ahead. */
@@ -92,47 +94,6 @@ static void skip_blanks(struct scan *scan) {
 
 /* ---- numbers ------------------------------------------------------------ */
 
-bool line_protocol_unsigned(struct qres_cell text, uint64_t *value) {
-    uint64_t sum = 0;
-    size_t i = 0;
-
-    /* Timestamps are long, so eight digits are combined pairwise at once. */
-    for (; i < 16 && i + 8 <= text.size; i += 8) {
-        const uint64_t ones = UINT64_C(0x0101010101010101);
-        uint64_t word = qres_load64(text.text + i) ^ '0' * ones;
-
-        if (((word | (word + 6 * ones)) & 0xf0 * ones) != 0) {
-            return false;
-        }
-        word = (word * 10 + (word >> 8)) & UINT64_C(0x00ff00ff00ff00ff);
-        word = (word * 100 + (word >> 16)) & UINT64_C(0x0000ffff0000ffff);
-        sum = sum * 100000000 + (uint32_t)(word * 10000 + (word >> 32));
-    }
-    for (; i < text.size; i++) {
-        unsigned digit = text.text[i] - (unsigned)'0';
-
-        if (digit > 9 || (i >= 19 && sum > (UINT64_MAX - digit) / 10)) {
-            return false;
-        }
-        sum = sum * 10 + digit;
-    }
-    *value = sum;
-    return text.size != 0;
-}
-
-bool line_protocol_signed(struct qres_cell text, int64_t *value) {
-    size_t sign = text.size != 0 && text.text[0] == '-';
-    uint64_t size;
-
-    if (!line_protocol_unsigned(
-            (struct qres_cell){text.text + sign, text.size - sign}, &size) ||
-        size > (uint64_t)INT64_MAX + sign) {
-        return false;
-    }
-    *value = sign != 0 && size != 0 ? -(int64_t)(size - 1) - 1 : (int64_t)size;
-    return true;
-}
-
 static inline const uint8_t *add_digits(const uint8_t *at, const uint8_t *end,
                                         uint64_t *sum) {
     for (; at != end && is_ascii_digit(*at); at++) {
@@ -177,22 +138,14 @@ static inline bool scan_short_number(struct scan *scan,
 }
 
 static bool read_long_float(struct qres_cell text, double *value) {
-    char copy[1100]; /* the longest exact decimal of a double */
     struct c_locale locale;
-    char *end;
+    bool is_valid;
 
-    if (text.size >= sizeof copy || text.text[0] == '+') {
-        return false;
-    }
-    memcpy(copy, text.text, text.size);
-    copy[text.size] = '\0';
-    if (strspn(copy, "0123456789.eE+-") != text.size) {
-        return false;
-    }
     c_locale_enter(&locale);
-    *value = strtod(copy, &end);
+    is_valid = scalar_read_real(text, value);
     c_locale_leave(&locale);
-    return *end == '\0' && isfinite(*value);
+    return is_valid && isfinite(*value) && text.text[0] != '+' &&
+           qres_cell_trim(text, "0123456789.eE+-", "").size == 0;
 }
 
 static bool read_boolean(struct qres_cell text, int64_t *value) {
@@ -215,11 +168,11 @@ static bool read_value(struct qres_cell text, struct series_value *value) {
 
     if (text.text[digits.size] == 'i') {
         value->type = SERIES_INTEGER;
-        return line_protocol_signed(digits, &value->integer);
+        return scalar_read_signed(digits, &value->integer);
     }
     if (text.text[digits.size] == 'u') {
         value->type = SERIES_UNSIGNED;
-        return line_protocol_unsigned(digits, &value->natural);
+        return scalar_read_unsigned(digits, &value->natural);
     }
     if (text.text[0] > '9') {
         value->type = SERIES_BOOLEAN;
@@ -428,7 +381,7 @@ static size_t measure_line(struct qres_cell text, size_t first_size) {
     if (first_size == text.size || memchr(text.text, '"', first_size) == NULL ||
         !scan_line(&scan) ||
         (scan.timestamp.size != 0 &&
-         !line_protocol_signed(scan.timestamp, &time))) {
+         !scalar_read_signed(scan.timestamp, &time))) {
         return first_size;
     }
     return (size_t)(scan.at - text.text);
@@ -476,7 +429,7 @@ static bool read_time(struct scan *scan, int64_t precision_ns,
     int64_t time;
     int64_t limit;
 
-    if (!line_protocol_signed(scan->timestamp, &time)) {
+    if (!scalar_read_signed(scan->timestamp, &time)) {
         return fail(scan, "invalid timestamp", scan->timestamp,
                     "expected a 64-bit integer, and commas between fields");
     }
@@ -719,7 +672,7 @@ bool line_protocol_detect(struct qres_cell line) {
     scan.end = line.text + line.size;
     if (!scan_line(&scan) || !is_plausible_name(scan.measurement) ||
         (scan.timestamp.size != 0 &&
-         !line_protocol_signed(scan.timestamp, &time))) {
+         !scalar_read_signed(scan.timestamp, &time))) {
         return false;
     }
     return scan.tag_count != 0 || scan.field_count > 1 || scan.has_integer ||

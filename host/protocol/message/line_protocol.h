@@ -58,9 +58,6 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
  * a=1` is not detected, because log lines look the same.
  */
 bool line_protocol_detect(struct qres_cell line);
-/* Both read a decimal integer; false if it is invalid or out of range. */
-bool line_protocol_unsigned(struct qres_cell text, uint64_t *value);
-bool line_protocol_signed(struct qres_cell text, int64_t *value);
 void line_protocol_free(struct line_protocol *parser);
 
 #endif

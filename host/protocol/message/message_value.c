@@ -4,31 +4,23 @@
  * Module: protocol/message.
  */
 #include <math.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 
 #include "device_message.h"
 #include "json_text.h"
-#include "line_protocol.h"
 #include "meaning.h"
 #include "number.h"
+#include "scalar_text.h"
 
 #define EXACT_MAX   (UINT64_C(1) << 53) /* doubles are exact up to here */
 #define DIGITS_SIZE 128
 
-static bool is_word(struct qres_cell text, const char *word) {
-    return text.size == strlen(word) &&
-           strncasecmp((const char *)text.text, word, text.size) == 0;
-}
-
 /* Integers that need more than 64 bits are identifiers, such as an ICCID. */
 static bool read_large_integer(struct qres_cell text,
                                struct series_value *value) {
-    bool is_signed = line_protocol_signed(text, &value->integer);
+    bool is_signed = scalar_read_signed(text, &value->integer);
 
     value->type = is_signed ? SERIES_INTEGER : SERIES_UNSIGNED;
-    return is_signed || line_protocol_unsigned(text, &value->natural);
+    return is_signed || scalar_read_unsigned(text, &value->natural);
 }
 
 static bool is_all_digits(struct qres_cell text) {
@@ -46,7 +38,6 @@ static bool read_number(struct qres_cell word, struct series_value *value) {
     struct qres_cell rest = {word.text + sign, word.size - sign};
     struct qres_number number;
     bool is_short = qres_number_scan(&number, word.text, word.size, '.');
-    char digits[DIGITS_SIZE];
 
     if (is_all_digits(rest)) {
         if (rest.size > 1 && rest.text[0] == '0') {
@@ -61,14 +52,11 @@ static bool read_number(struct qres_cell word, struct series_value *value) {
         value->real = qres_real_value(&number, word);
         return isfinite(value->real);
     }
-    if (word.size < sizeof digits && json_is_number(word.text, word.size)) {
-        memcpy(digits, word.text, word.size);
-        digits[word.size] = '\0';
-        value->real = strtod(digits, NULL);
-        return isfinite(value->real);
+    if (word.size < DIGITS_SIZE && json_is_number(word.text, word.size)) {
+        return scalar_read_real(word, &value->real) && isfinite(value->real);
     }
     value->real = is_negative ? -HUGE_VAL : HUGE_VAL;
-    return is_word(rest, "inf") || is_word(rest, "infinity");
+    return scalar_is_word(rest, "inf") || scalar_is_word(rest, "infinity");
 }
 
 struct series_value device_message_value(struct qres_cell word) {
@@ -80,11 +68,10 @@ struct series_value device_message_value(struct qres_cell word) {
     if (word.size == 0 || read_number(word, &value)) {
         return value;
     }
-    if (is_word(word, "true") || is_word(word, "false")) {
-        return (struct series_value){.type = SERIES_BOOLEAN,
-                                     .integer = word.size == 4};
+    if (scalar_is_word(word, "true") || scalar_is_word(word, "false")) {
+        return value_of_boolean(word.size == 4);
     }
-    if (qres_meaning_is_null(&reading, word) || is_word(word, "[N/A]")) {
+    if (qres_meaning_is_null(&reading, word) || scalar_is_word(word, "[N/A]")) {
         return (struct series_value){.type = SERIES_NULL};
     }
     return (struct series_value){.type = SERIES_STRING, .text = word};

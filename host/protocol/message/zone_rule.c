@@ -6,6 +6,7 @@
 #include "zone_rule.h"
 
 #include "number.h"
+#include "scalar_text.h"
 
 #define HOUR_S   3600
 #define DAY_S    86400
@@ -23,15 +24,11 @@ static bool accept_byte(struct qres_cell *rest, char byte) {
 }
 
 static bool read_integer(struct qres_cell *rest, int min, int max, int *value) {
-    size_t size = rest->size;
+    uint64_t number;
+    bool fits = scalar_take_digits(rest, &number) && number <= (uint64_t)max;
 
-    *value = 0;
-    while (rest->size != 0 && (uint8_t)(rest->text[0] - '0') <= 9 &&
-           *value <= max) {
-        *value = *value * 10 + (*rest->text++ - '0');
-        rest->size--;
-    }
-    return rest->size != size && *value >= min && *value <= max;
+    *value = fits ? (int)number : 0;
+    return fits && *value >= min;
 }
 
 /* CET or <+03> */

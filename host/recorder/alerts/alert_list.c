@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scalar_text.h"
+
 #define FIELD_COUNT 8
 
 const char *alert_kind_name(enum alert_kind kind) {
@@ -56,11 +58,8 @@ size_t alert_format(const struct alert *alert, char out[ALERT_RECORD_SIZE]) {
 }
 
 static bool parse_time(const char *text, int64_t *time_s) {
-    char *end;
-
-    *time_s = strtoll(text, &end, 10);
-    return end != text && *end == '\0' && *time_s >= -ALERT_TIME_MAX_S &&
-           *time_s <= ALERT_TIME_MAX_S;
+    return scalar_parse_integer(text, -ALERT_TIME_MAX_S, ALERT_TIME_MAX_S,
+                                time_s);
 }
 
 bool alert_parse(char *line, struct alert *alert) {

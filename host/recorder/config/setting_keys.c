@@ -15,6 +15,7 @@
 #include "input_settings.h"
 #include "predictor_settings.h"
 #include "presets.h"
+#include "scalar_text.h"
 #include "settings_address.h"
 #include "settings_forward.h"
 #include "settings_mqtt.h"
@@ -117,10 +118,9 @@ static bool put_size(const struct setting_key *key, void *target,
 
 static bool put_count(const struct setting_key *key, void *target,
                       const char *value, char reason[REASON_SIZE]) {
-    size_t digits = strspn(value, "0123456789");
-    unsigned long count = strtoul(value, NULL, 10);
+    uint64_t count = scalar_parse_count(value, COUNT_MAX);
 
-    if (value[digits] != '\0' || count == 0 || count > COUNT_MAX) {
+    if (count == 0) {
         return refuse_value(reason, key->name, value,
                             "expected a number from 1 to 100000000");
     }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scalar_text.h"
 #include "setting_keys.h"
 #include "uplink_receiver.h"
 
@@ -55,11 +56,10 @@ bool uplink_settings_put_schema(const struct setting_key *key, void *target,
 
 bool uplink_settings_put_port(const struct setting_key *key, void *target,
                               const char *value, char reason[REASON_SIZE]) {
-    unsigned long port = strtoul(value, NULL, 10);
+    uint64_t port = scalar_parse_count(value, PORT_MAX);
 
     (void)key;
-    if (value[strspn(value, "0123456789")] != '\0' || port == 0 ||
-        port > PORT_MAX) {
+    if (port == 0) {
         return setting_refuse(reason, "invalid uplink-port value", value,
                               "expected a LoRaWAN port from 1 to 223");
     }

@@ -13,6 +13,7 @@
 #include "fit_child.h"
 #include "fleet_weights.h"
 #include "own_program.h"
+#include "scalar_text.h"
 #include "wall_clock.h"
 
 #define FIT_RETRY_S   3600
@@ -171,9 +172,7 @@ static void store_if_new(struct forecast_sharing *sharing,
         model.is_estimate) {
         return;
     }
-    for (size_t i = 0; i < sizeof model.digest; i++) {
-        (void)snprintf(digest + 2 * i, 3, "%02x", model.digest[i]);
-    }
+    (void)scalar_put_hex(model.digest, sizeof model.digest, digest);
     if (strcmp(digest, weights->digest) == 0) {
         return;
     }

@@ -11,6 +11,7 @@
 #include "folder.h"
 #include "gene_shelf.h"
 #include "hook.h"
+#include "scalar_text.h"
 #include "state_file.h"
 #include "wall_clock.h"
 
@@ -23,7 +24,7 @@ static void name_files(struct learner_snapshot *snapshot,
     qres_blake3_push(&hash, learner->stream, strlen(learner->stream) + 1);
     qres_blake3_push(&hash, learner->column, strlen(learner->column));
     qres_blake3_pull(&hash, 0, digest, sizeof digest);
-    gene_hex(digest, sizeof snapshot->name / 2, snapshot->name);
+    (void)scalar_put_hex(digest, sizeof snapshot->name / 2, snapshot->name);
 }
 
 /* Close `files` in either case. */

@@ -12,6 +12,7 @@
 #include "cell_text.h"
 #include "json_text.h"
 #include "json_token.h"
+#include "scalar_text.h"
 
 #define NUMBER_SIZE_MAX 400 /* "%f" prints up to 317 characters */
 #define QUOTED_MAX      24  /* bytes of the input that a message repeats */
@@ -29,16 +30,10 @@ static int refuse_syntax(size_t offset, struct fault *fault) {
 
 /* Returns false for all but finite numbers: Python's NaN and 1e999 too. */
 static bool read_number(struct json_token token, double *value) {
-    char text[NUMBER_SIZE_MAX];
-
-    if (token.kind != JSON_TOKEN_LITERAL || token.span.size >= sizeof text ||
-        !json_is_number(token.span.text, token.span.size)) {
-        return false;
-    }
-    memcpy(text, token.span.text, token.span.size);
-    text[token.span.size] = '\0';
-    *value = strtod(text, NULL);
-    return isfinite(*value);
+    return token.kind == JSON_TOKEN_LITERAL &&
+           token.span.size < NUMBER_SIZE_MAX &&
+           json_is_number(token.span.text, token.span.size) &&
+           scalar_read_real(token.span, value) && isfinite(*value);
 }
 
 /* `offset` is that of the array in the body. */

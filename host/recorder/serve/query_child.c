@@ -20,6 +20,7 @@
 #include "json_writer.h"
 #include "message_pack.h"
 #include "neighbour_estimates.h"
+#include "scalar_text.h"
 #include "wall_clock.h"
 
 #define PIECE_SIZE  65536
@@ -161,7 +162,7 @@ static const char *answer_forecast(struct answer *answer, char **words) {
     struct hourly_request request = {
         .state = words[0], .source = words[2], .now_s = wall_clock_s()};
     const char *text = "24";
-    unsigned long hours;
+    uint64_t hours;
     int result;
 
     for (words += 3; *words != NULL; words++) {
@@ -174,9 +175,8 @@ static const char *answer_forecast(struct answer *answer, char **words) {
         }
     }
     text = text != NULL ? text : "";
-    hours = strtoul(text, NULL, 10);
-    if (text[strspn(text, "0123456789")] != '\0' || hours < 1 ||
-        hours > FORECAST_HOURS_MAX) {
+    hours = scalar_parse_count(text, FORECAST_HOURS_MAX);
+    if (hours == 0) {
         (void)fault_set(&answer->fault, QRES_E_ARG,
                         "invalid hours value '%.20s': expected 1 to %d", text,
                         FORECAST_HOURS_MAX);
@@ -282,10 +282,9 @@ static void write_response(void *context, const struct watcher *watcher,
 
 /* Returns a negative number if the text is not a time. */
 static int64_t read_ms(const char *text) {
-    char *end;
-    long long value = strtoll(text, &end, 10);
+    int64_t value;
 
-    return end == text || *end != '\0' || value > TIME_MAX_MS ? -1 : value;
+    return scalar_parse_integer(text, 0, TIME_MAX_MS, &value) ? value : -1;
 }
 
 static const char *answer_estimates(struct answer *answer, char **words) {

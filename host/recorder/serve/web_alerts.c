@@ -3,11 +3,11 @@
  *
  * Module: recorder/serve.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "databases.h"
+#include "scalar_text.h"
 #include "web_parts.h"
 
 struct alert_query {
@@ -20,11 +20,7 @@ struct alert_query {
 };
 
 static bool parse_time(const char *text, int64_t *time_ms) {
-    char *end;
-
-    errno = 0;
-    *time_ms = strtoll(text, &end, 10);
-    return errno == 0 && end != text && *end == '\0';
+    return scalar_parse_integer(text, INT64_MIN, INT64_MAX, time_ms);
 }
 
 static bool parse_parameter(struct alert_query *query, const char *word) {

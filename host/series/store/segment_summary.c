@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "byte_view.h"
+#include "scalar_text.h"
 
 #define NOTE_NAME  "qres series "
 #define DIGITS_MAX 9
@@ -132,18 +133,10 @@ static void print_bytes(struct note_writer *out, const void *bytes,
 
 static void print_magnitude(struct note_writer *out, uint64_t number,
                             bool is_negative) {
-    char text[24];
-    size_t at = sizeof text;
+    char text[SCALAR_TEXT_SIZE] = " -";
+    size_t at = 1u + is_negative;
 
-    do {
-        text[--at] = (char)('0' + number % 10);
-        number /= 10;
-    } while (number != 0);
-    if (is_negative) {
-        text[--at] = '-';
-    }
-    text[--at] = ' ';
-    print_bytes(out, text + at, sizeof text - at);
+    print_bytes(out, text, at + scalar_put_digits(number, 1, text + at));
 }
 
 static void print_count(struct note_writer *out, uint64_t number) {
@@ -274,15 +267,9 @@ static bool take_byte(struct note_reader *in, char byte) {
 }
 
 static uint64_t take_magnitude(struct note_reader *in, uint64_t max) {
-    bool fits = is_ascii_digit((uint8_t)*in->at);
-    uint64_t number = 0;
+    uint64_t number;
+    bool fits = scalar_scan_digits(&in->at, &number);
 
-    for (; is_ascii_digit((uint8_t)*in->at); in->at++) {
-        unsigned digit = (unsigned)(*in->at - '0');
-
-        fits &= number <= (UINT64_MAX - digit) / 10;
-        number = number * 10 + digit;
-    }
     return require_in_note(in, fits && number <= max) ? number : 0;
 }
 
@@ -301,18 +288,15 @@ static struct qres_cell take_word(struct note_reader *in, size_t size_min,
 
     (void)take_byte(in, ' ');
     while (in->result == QRES_OK && (uint8_t)*in->at > ' ') {
-        unsigned long byte = (uint8_t)*in->at++;
+        uint8_t byte = (uint8_t)*in->at++;
 
         if (byte == '%' && strspn(in->at, "0123456789ABCDEF") >= 2) {
-            const char digits[] = {in->at[0], in->at[1], '\0'};
-
-            byte = strtoul(digits, NULL, 16);
-            in->at += 2;
+            in->at += 2 * scalar_read_hex(in->at, &byte, 1);
         }
         if (byte == 0 || size == size_max) {
             in->result = QRES_E_DATA;
         } else {
-            in->word[size++] = (uint8_t)byte;
+            in->word[size++] = byte;
         }
     }
     if (size < size_min) {

@@ -11,6 +11,7 @@
 
 #include "json_look.h"
 #include "output.h"
+#include "scalar_text.h"
 #include "secret_file.h"
 #include "json_writer.h"
 
@@ -18,21 +19,11 @@ enum { TEXT_MAX = 4096 };
 
 /* ---- hexadecimal digits -------------------------------------------------- */
 
-static int digit_of(char letter) {
-    return letter >= '0' && letter <= '9'   ? letter - '0'
-           : letter >= 'a' && letter <= 'f' ? letter - 'a' + 10
-                                            : -1;
-}
-
-/* Bytes at `text`; their count, at most `max`. */
+/* Only lower-case digits are valid. Returns the count of bytes, at most `max`. */
 static size_t read_hex(const char *text, uint8_t *out, size_t max) {
-    size_t size = 0;
+    size_t size = strspn(text, "0123456789abcdef") / 2;
 
-    while (size < max && digit_of(text[0]) >= 0 && digit_of(text[1]) >= 0) {
-        out[size++] = (uint8_t)(digit_of(text[0]) << 4 | digit_of(text[1]));
-        text += 2;
-    }
-    return size;
+    return scalar_read_hex(text, out, size < max ? size : max);
 }
 
 /* The bytes of a member, which has so many digits and no more. */
@@ -51,8 +42,8 @@ static size_t member_bytes(const char *object, const char *key, uint8_t *out,
 static uint64_t member_number(const char *object, const char *key) {
     const char *value = json_member(object, key);
 
-    return value == NULL || digit_of(*value) < 0 ? 0
-                                                 : strtoull(value, NULL, 10);
+    return value == NULL || !is_ascii_digit(*value) ? 0
+                                                    : strtoull(value, NULL, 10);
 }
 
 /* ---- proofs -------------------------------------------------------------- */

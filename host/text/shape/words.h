@@ -7,6 +7,7 @@
 #define QRES_WORDS_H
 
 #include "hash_table.h"
+#include "scalar_text.h"
 #include "table.h"
 
 #define QRES_WORDS_MAX 65535
@@ -45,15 +46,5 @@ uint32_t qres_words_limit(size_t count);
  */
 int qres_words_sort(struct qres_cell *words, uint32_t count, int64_t *indices,
                     uint32_t rows);
-
-#define QRES_NOT_HEX 16u
-
-/* The value of a hexadecimal digit of either case, or QRES_NOT_HEX. */
-static inline unsigned qres_hex_value(uint8_t byte) {
-    unsigned digit = (unsigned)byte - '0';
-    unsigned letter = (byte | 0x20u) - 'a';
-
-    return digit < 10 ? digit : letter < 6 ? letter + 10 : QRES_NOT_HEX;
-}
 
 #endif

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scalar_text.h"
+
 #define MAGIC_SIZE        6
 #define WRITTEN_HEAD_SIZE 128 /* 67 to 98 bytes, padded to a multiple of 64 */
 
@@ -259,15 +261,7 @@ static uint8_t *put_npy_text(uint8_t *out, const char *text) {
 }
 
 static uint8_t *put_npy_number(uint8_t *out, uint64_t number) {
-    size_t size = 1;
-
-    for (uint64_t rest = number; rest >= 10; rest /= 10) {
-        size++;
-    }
-    for (size_t i = size; i-- > 0; number /= 10) {
-        out[i] = (uint8_t)('0' + number % 10);
-    }
-    return out + size;
+    return out + scalar_put_digits(number, 1, (char *)out);
 }
 
 /* Avoids snprintf, which is slow beside the decoding of a short array. */

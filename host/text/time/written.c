@@ -13,6 +13,7 @@
 
 #include "number.h"
 #include "qres/fix.h"
+#include "scalar_text.h"
 
 #define DAY_SECONDS 86400
 
@@ -225,20 +226,14 @@ static uint8_t *put_name(uint8_t *out, const struct piece *piece,
 
 static uint8_t *put_digits(uint8_t *out, int64_t value, unsigned width,
                            char fill) {
-    uint8_t text[20];
-    unsigned size = 0;
+    char text[SCALAR_TEXT_SIZE];
+    size_t size = scalar_put_digits((uint64_t)value, 1, text);
 
-    do {
-        text[size++] = (uint8_t)('0' + value % 10);
-        value /= 10;
-    } while (value != 0);
-    for (unsigned i = size; i < width && fill != '\0'; i++) {
+    for (size_t i = size; i < width && fill != '\0'; i++) {
         *out++ = (uint8_t)fill;
     }
-    while (size != 0) {
-        *out++ = text[--size];
-    }
-    return out;
+    memcpy(out, text, size);
+    return out + size;
 }
 
 /* All decimals, or with a modifier the mark too, and nothing for zero. */
