@@ -14,10 +14,9 @@
 #include <stdint.h>
 
 #include "fault.h"
+#include "wall_clock.h"
 
 #define CLOCK_PERIODS_MAX 64
-/* Clocks that were never set start in 1970, or in 1980 with GPS and FAT. */
-#define CLOCK_SET_S INT64_C(347155200) /* 1981-01-01 */
 
 struct clock_period {
     int64_t first_s;

@@ -198,7 +198,6 @@ static size_t write_timestamp(const struct batch_type *type, int64_t value,
         take_multiples(&value, (int64_t)qres_number_power(digits)) +
         type->offset_s;
     size_t used = write_date(take_multiples(&seconds, DAY_S), out);
-    int minutes = abs(type->offset_s) / 60;
 
     if (type->logical == QRES_LOGICAL_DATE) {
         return used;
@@ -206,12 +205,8 @@ static size_t write_timestamp(const struct batch_type *type, int64_t value,
     out[used++] = 'T';
     used += write_clock((uint64_t)seconds, (uint64_t)value, digits, decimals,
                         out + used);
-    if (type->offset_s != 0) {
-        used += write_field(type->offset_s < 0 ? '-' : '+', minutes / 60,
-                            out + used);
-        used += write_field(':', minutes % 60, out + used);
-    } else if (type->has_zone) {
-        out[used++] = 'Z';
+    if (type->has_zone) {
+        used += qres_moment_write_zone(type->offset_s, out + used);
     }
     return used;
 }
@@ -251,31 +246,26 @@ size_t batch_text_write(const struct batch_type *type,
 
 /* ---- parsing ------------------------------------------------------------ */
 
-/* ISO 8601, or any other format that has a single reading. */
-static bool read_any_moment(struct qres_cell text, struct qres_moment *moment) {
-    char formats[2][QRES_MOMENT_FORMAT_SIZE];
-
-    return qres_moment_read_iso(text, moment) ||
-           (qres_moment_guess(text, formats, 2) == 1 &&
-            qres_moment_parts(formats[0]) != QRES_MOMENT_CLOCK &&
-            qres_moment_read(formats[0], text, moment));
-}
-
 static bool read_timestamp(struct qres_cell text,
                            const struct batch_type *wanted,
                            struct batch_type *found,
                            struct series_value *value) {
+    struct qres_reading readings[2];
     struct qres_moment moment;
 
+    /* ISO 8601, or any other format that has a single reading. */
+    if (!qres_moment_read_iso(text, &readings[0].moment) &&
+        qres_moment_readings(text, readings, 2) != 1) {
+        return false;
+    }
+    moment = readings[0].moment;
     /* Between local time and a zone, the text would be shifted silently. */
-    if (!read_any_moment(text, &moment) ||
-        (moment.has_zone ? moment.offset_s != 0 && !wanted->has_zone
-                         : wanted->is_local)) {
+    if (moment.has_zone ? moment.offset_s != 0 && !wanted->has_zone
+                        : wanted->is_local) {
         return false;
     }
     value->type = SERIES_INTEGER;
-    if (moment.clock_ns != QRES_MOMENT_FAR &&
-        moment.clock_ns != -QRES_MOMENT_FAR) {
+    if (!qres_moment_is_far(&moment)) {
         found->kind = QRES_TIME;
         value->integer = qres_moment_utc(&moment);
         return true;

@@ -12,6 +12,7 @@
 #include "csv_format.h"
 #include "iql_groups.h"
 #include "json_text.h"
+#include "moment.h"
 #include "query_cell.h"
 
 #define FLUSH_SIZE ((size_t)256 << 10)
@@ -89,27 +90,14 @@ static void put_value(struct iql_output *output, struct series_value value) {
 static void put_timestamp(struct iql_output *output, int64_t time_ns) {
     int32_t offset_s = time_zone_offset(output->table.plan->statement->zone,
                                         series_seconds(time_ns));
-    int minutes = (int)(offset_s / 60);
-    const struct query_cell local = {
-        .is_time = true,
-        .value =
-            value_of_integer(ns_add(time_ns, SERIES_SECOND_NS * 60 * minutes))};
+    struct qres_moment local = {.offset_s = offset_s / 60 * 60,
+                                .has_zone = true};
     const char *quote = format_of(output) == INFLUXQL_CSV ? "" : "\"";
-    char text[BATCH_TEXT_SIZE];
-    char zone[24] = "Z";
-    size_t size = query_cell_print(&local, 0, text) - strlen("Z");
+    char text[QRES_MOMENT_TEXT_SIZE];
 
-    while (time_ns % SERIES_SECOND_NS != 0 && text[size - 1] == '0') {
-        size--;
-    }
-    if (minutes != 0) {
-        (void)snprintf(zone, sizeof zone, "%c%02d:%02d",
-                       minutes < 0 ? '-' : '+', abs(minutes) / 60,
-                       abs(minutes) % 60);
-    }
+    local.clock_ns = ns_add(time_ns, local.offset_s * SERIES_SECOND_NS);
     put(output, quote);
-    put_bytes(output, text, size);
-    put(output, zone);
+    put_bytes(output, text, qres_moment_write_iso(&local, text));
     put(output, quote);
 }
 

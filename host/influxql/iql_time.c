@@ -8,7 +8,7 @@
 #include <math.h>
 
 #include "iql_evaluate.h"
-#include "moment.h"
+#include "row_time.h"
 
 static int64_t offset_ns(const struct time_zone *zone, int64_t time_ns) {
     return zone == NULL ? 0
@@ -18,11 +18,10 @@ static int64_t offset_ns(const struct time_zone *zone, int64_t time_ns) {
 
 /* A local time that occurs twice is the earlier instant. */
 static int64_t to_utc(const struct time_zone *zone, int64_t local_ns) {
-    int64_t local_s = series_seconds(local_ns);
-    int64_t utc_s =
-        time_zone_to_utc(zone, local_s, local_s - DAY_NS / SERIES_SECOND_NS);
+    const struct qres_moment local = {.clock_ns = local_ns};
 
-    return ns_add(local_ns, (utc_s - local_s) * SERIES_SECOND_NS);
+    return row_time_utc(&local, zone,
+                        series_seconds(local_ns) - DAY_NS / SERIES_SECOND_NS);
 }
 
 /* ---- conditions --------------------------------------------------------- */

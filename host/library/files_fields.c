@@ -184,9 +184,7 @@ static int keep_time_type(struct qres_file *file, uint32_t index, bool is_far,
         return QRES_OK;
     }
     if (minutes != 0) {
-        (void)snprintf(zone, sizeof zone, "%c%02d:%02d",
-                       minutes < 0 ? '-' : '+', abs(minutes) / 60 % 100,
-                       abs(minutes) % 60);
+        (void)qres_moment_write_zone(60 * minutes, zone);
     }
     return keep(file, zone, &file->fields[index].zone);
 }

@@ -7,13 +7,14 @@
 
 #include <string.h>
 
+#include "row_time.h"
 #include "series_row.h"
 
-#define GUESS_COUNT 4
 #define MINUTE_AT   14 /* in 2026-12-20T10:00:00 */
 #define FRACTION_AT 19
 /* In an hour that repeats, rows may be 10 minutes late or 50 minutes apart. */
 #define AHEAD_S 1200
+#define NEAR_S  (2 * QUERY_DAY_S) /* from noon of the file's day */
 
 void query_clock_start(struct query_clock *clock, const struct time_zone *zone,
                        int64_t day_s) {
@@ -92,52 +93,24 @@ static void remember_hour(struct query_clock *clock, struct qres_cell cell,
 
 /* ---- any format --------------------------------------------------------- */
 
-/* In seconds, from noon of the file's day. */
-static uint64_t distance(const struct query_clock *clock,
-                         const struct qres_moment *moment) {
-    return qres_abs64(series_seconds(moment->clock_ns) - clock->day_s -
-                      QUERY_DAY_S / 2);
-}
-
-static bool is_near(const struct query_clock *clock,
-                    const struct qres_moment *moment) {
-    return distance(clock, moment) <= (uint64_t)(2 * QUERY_DAY_S);
-}
-
-/* Numbers that the guess rejects, such as those of a clock that is not set. */
-static bool read_epoch(struct query_clock *clock, struct qres_cell cell,
-                       struct qres_moment *moment) {
-    static const char *const formats[] = {"%s", "%3s", "%6s", "%9s"};
-
-    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
-        if (qres_moment_read(formats[i], cell, moment) &&
-            is_near(clock, moment)) {
-            memcpy(clock->format, formats[i], strlen(formats[i]) + 1);
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool guess(struct query_clock *clock, struct qres_cell cell,
                   struct qres_moment *moment) {
-    char formats[GUESS_COUNT][QRES_MOMENT_FORMAT_SIZE];
-    size_t count = qres_moment_guess(cell, formats, GUESS_COUNT);
-    uint64_t nearest = UINT64_MAX;
+    int64_t noon_s = clock->day_s + QUERY_DAY_S / 2;
+    struct qres_reading all[QRES_READINGS_MAX];
+    size_t count = qres_moment_readings(cell, all, QRES_READINGS_MAX);
+    const struct qres_reading *nearest = row_time_nearest(all, count, noon_s);
 
-    for (size_t i = 0; i < count; i++) {
-        struct qres_moment found;
-
-        if (qres_moment_parts(formats[i]) != QRES_MOMENT_CLOCK &&
-            qres_moment_read(formats[i], cell, &found) &&
-            distance(clock, &found) < nearest) {
-            nearest = distance(clock, &found);
-            *moment = found;
-            memcpy(clock->format, formats[i], sizeof clock->format);
-        }
+    if (count == 0 && qres_moment_read_iso(cell, moment)) {
+        return true;
     }
-    return nearest != UINT64_MAX || qres_moment_read_iso(cell, moment) ||
-           read_epoch(clock, cell, moment);
+    /* The guess rejects the Unix times of a clock that is not set. */
+    if (count == 0 &&
+        !qres_moment_read_epoch(cell, noon_s - NEAR_S, noon_s + NEAR_S, all)) {
+        return false;
+    }
+    *moment = nearest->moment;
+    memcpy(clock->format, nearest->format, strlen(nearest->format) + 1);
+    return true;
 }
 
 bool query_clock_parse(struct query_clock *clock, struct qres_cell cell,
@@ -155,7 +128,7 @@ bool query_clock_parse(struct query_clock *clock, struct qres_cell cell,
     /* A format that begins with the year and month has only one reading. */
     if ((clock->format[0] == '\0' ||
          !qres_moment_read(clock->format, cell, moment) ||
-         (!is_near(clock, moment) &&
+         (row_time_distance(moment, clock->day_s + QUERY_DAY_S / 2) > NEAR_S &&
           strncmp(clock->format, "%Y-%m", 5) != 0)) &&
         !guess(clock, cell, moment)) {
         return false;
@@ -169,19 +142,15 @@ struct query_instant query_clock_place(const struct query_clock *clock,
                                        int64_t near_s) {
     const int64_t limit_ns = INT64_MAX - 2 * QUERY_DAY_S * SERIES_SECOND_NS;
     int64_t clock_ns = moment->clock_ns;
-    int64_t offset_s = moment->offset_s;
 
     if (clock_ns > limit_ns || clock_ns < -limit_ns) {
         clock_ns = clock_ns > 0 ? INT64_MAX - 1 : 1 - INT64_MAX;
         return (struct query_instant){clock_ns, clock_ns};
     }
-    if (!moment->has_zone && clock->zone != NULL) {
-        int64_t local_s = series_seconds(clock_ns);
-
-        offset_s = local_s - time_zone_to_utc(clock->zone, local_s, near_s);
-    }
-    return (struct query_instant){clock_ns - offset_s * SERIES_SECOND_NS,
-                                  clock_ns};
+    return (struct query_instant){
+        clock->zone == NULL ? clock_ns - moment->offset_s * SERIES_SECOND_NS
+                            : row_time_utc(moment, clock->zone, near_s),
+        clock_ns};
 }
 
 void query_clock_follow(struct query_clock *clock,

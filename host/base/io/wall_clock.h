@@ -29,6 +29,8 @@
  */
 int wall_clock_set(const char *text);
 
+#define CLOCK_SET_S INT64_C(347155200) /* 1981; unset clocks start earlier */
+
 uint64_t wall_clock_us(void); /* since 1970 */
 int64_t wall_clock_s(void);
 /*

@@ -17,8 +17,7 @@
 static void format_time(int64_t time_ns, char out[QRES_MOMENT_TEXT_SIZE]) {
     const struct qres_moment moment = {.clock_ns = time_ns, .has_zone = true};
 
-    qres_moment_write(&moment, out);
-    out[sizeof "YYYY-MM-DD" - 1] = 'T';
+    (void)qres_moment_write_iso(&moment, out);
 }
 
 static size_t write_datagram(const struct uplink_frame *frame, uint8_t *out) {

@@ -12,13 +12,12 @@
 
 #include "date_order.h"
 #include "number.h"
+#include "row_time.h"
 
-#define EARLIEST_S INT64_C(347155200)  /* 1981; unset clocks start earlier */
-#define LATEST_S   INT64_C(4102444800) /* 2100 */
-#define HOUR_S     3600
-#define DAY_S      86400
-#define WORD_SIZE  32
-#define FORMAT_MAX 4 /* readings of one date */
+#define LATEST_S  INT64_C(4102444800) /* 2100 */
+#define HOUR_S    3600
+#define DAY_S     86400
+#define WORD_SIZE 32
 
 /* ---- names -------------------------------------------------------------- */
 
@@ -117,7 +116,7 @@ static bool is_in_envelope(const struct message_parser *parser,
 /* ---- values ------------------------------------------------------------- */
 
 static bool is_in_range(int64_t time_ns) {
-    return time_ns >= EARLIEST_S * SERIES_SECOND_NS &&
+    return time_ns >= CLOCK_SET_S * SERIES_SECOND_NS &&
            time_ns < LATEST_S * SERIES_SECOND_NS;
 }
 
@@ -147,49 +146,30 @@ static bool read_epoch(const struct qres_number *number, int unit,
 /* 03/04/2026 has two readings, and is accepted only if one is current. */
 static bool read_other_date(struct qres_cell text, uint8_t order, int64_t now_s,
                             struct qres_moment *moment) {
-    char formats[FORMAT_MAX][QRES_MOMENT_FORMAT_SIZE];
-    size_t count = qres_moment_guess(text, formats, FORMAT_MAX);
+    struct qres_reading all[QRES_READINGS_MAX];
+    size_t count = qres_moment_readings(text, all, QRES_READINGS_MAX);
+    const struct qres_reading *nearest = row_time_nearest(all, count, now_s);
     bool is_ambiguous = false;
 
-    if (count == 0 ||
-        (qres_moment_parts(formats[0]) &
-         (QRES_MOMENT_DAY | QRES_MOMENT_EPOCH)) == 0 ||
-        !qres_moment_read(formats[0], text, moment)) {
+    if (count == 0) {
         return false;
     }
-    for (size_t i = 0; i < count && order != QRES_ORDER_NONE; i++) {
-        if (qres_date_order(formats[i]) == order) {
-            return qres_moment_read(formats[i], text, moment);
-        }
-    }
-    if (strncmp(formats[0], "%d.%m.%Y", 8) == 0) { /* 03.04.2026 is day first */
-        return true;
-    }
     for (size_t i = 0; i < count; i++) {
-        struct qres_moment other = *moment;
-
-        (void)qres_moment_read(formats[i], text, &other);
-        if (llabs(series_seconds(other.clock_ns) - now_s) < 7 * DAY_S) {
-            *moment = other;
+        *moment = all[i].moment;
+        if (order != QRES_ORDER_NONE &&
+            qres_date_order(all[i].format) == order) {
             return true;
         }
-        is_ambiguous |= other.clock_ns != moment->clock_ns;
+        is_ambiguous |= moment->clock_ns != all[0].moment.clock_ns;
     }
-    return !is_ambiguous || strncmp(formats[0], "%d.", 3) == 0;
-}
-
-/* In the repeated hour, a backlog continues from its previous row. */
-static int64_t convert_local(const struct message_parser *parser,
-                             int64_t clock_ns, int64_t now_s) {
-    const struct time_zone *zone = parser->options.zone;
-    int64_t local_s = series_seconds(clock_ns);
-    int64_t utc_s = time_zone_to_utc(zone, local_s, now_s);
-
-    if (llabs(utc_s - now_s) > HOUR_S / 2 &&
-        llabs(utc_s - parser->last_time_s) < DAY_S) {
-        utc_s = time_zone_to_utc(zone, local_s, parser->last_time_s);
+    /* 03.04.2026 is day first. */
+    if (strncmp(all[0].format, "%d.%m.%Y", 8) != 0 &&
+        row_time_distance(&nearest->moment, now_s) < 7 * DAY_S) {
+        *moment = nearest->moment;
+        return true;
     }
-    return clock_ns + (utc_s - local_s) * SERIES_SECOND_NS;
+    *moment = all[0].moment;
+    return !is_ambiguous || strncmp(all[0].format, "%d.", 3) == 0;
 }
 
 static bool read_timestamp(const struct message_parser *parser,
@@ -212,8 +192,13 @@ static bool read_timestamp(const struct message_parser *parser,
         !is_in_range(moment.clock_ns)) {
         return false;
     }
-    *time_ns = moment.has_zone ? qres_moment_utc(&moment)
-                               : convert_local(parser, moment.clock_ns, now_s);
+    *time_ns = row_time_utc(&moment, parser->options.zone, now_s);
+    /* In the repeated hour, a backlog continues from its previous row. */
+    if (llabs(series_seconds(*time_ns) - now_s) > HOUR_S / 2 &&
+        llabs(series_seconds(*time_ns) - parser->last_time_s) < DAY_S) {
+        *time_ns =
+            row_time_utc(&moment, parser->options.zone, parser->last_time_s);
+    }
     return true;
 }
 

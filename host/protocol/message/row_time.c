@@ -6,22 +6,19 @@
 #include "row_time.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "column_role.h"
+#include "time_ranges.h"
 
-#define SECOND_NS   INT64_C(1000000000)
-#define DAY_S       INT64_C(86400)
-#define BEHIND_S    (31 * DAY_S) /* a backlog up to this age is ordinary */
-#define AHEAD_S     DAY_S        /* covers every time zone */
-#define YEAR_S      (365 * DAY_S)
-#define CLOCK_SET_S INT64_C(347155200) /* 1981; unset clocks start earlier */
+#define SECOND_NS INT64_C(1000000000)
+#define DAY_S     INT64_C(86400)
+#define BEHIND_S  (31 * DAY_S) /* a backlog up to this age is ordinary */
+#define AHEAD_S   DAY_S        /* covers every time zone */
+#define YEAR_S    (365 * DAY_S)
 
 /* ---- names -------------------------------------------------------------- */
-
-bool row_time_is_named(struct qres_cell name, const char *format) {
-    return qres_column_role(name, strcmp(format, "%s") == 0) == QRES_ROLE_TIME;
-}
 
 /* Not last_seen or boot_time: they may be the time of something else. */
 bool row_time_names_row(struct qres_cell name) {
@@ -46,24 +43,49 @@ bool row_time_names_row(struct qres_cell name) {
 
 /* ---- cells -------------------------------------------------------------- */
 
+int64_t row_time_distance(const struct qres_moment *moment, int64_t time_s) {
+    return llabs(series_seconds(moment->clock_ns) - time_s);
+}
+
+const struct qres_reading *row_time_nearest(const struct qres_reading *readings,
+                                            size_t count, int64_t time_s) {
+    const struct qres_reading *nearest = readings;
+
+    for (size_t i = 1; i < count; i++) {
+        if (row_time_distance(&readings[i].moment, time_s) <
+            row_time_distance(&nearest->moment, time_s)) {
+            nearest = &readings[i];
+        }
+    }
+    return nearest;
+}
+
+int64_t row_time_utc(const struct qres_moment *moment,
+                     const struct time_zone *zone, int64_t near_s) {
+    int64_t local_s = series_seconds(moment->clock_ns);
+
+    return moment->has_zone || zone == NULL
+               ? qres_moment_utc(moment)
+               : ns_add(moment->clock_ns,
+                        (time_zone_to_utc(zone, local_s, near_s) - local_s) *
+                            SECOND_NS);
+}
+
 bool row_time_parse(struct qres_cell cell,
                     char format[QRES_MOMENT_FORMAT_SIZE]) {
-    char formats[1][QRES_MOMENT_FORMAT_SIZE];
+    struct qres_reading first;
 
-    if (cell.size < 10 || qres_moment_guess(cell, formats, 1) == 0 ||
-        (qres_moment_parts(formats[0]) &
-         (QRES_MOMENT_DAY | QRES_MOMENT_EPOCH)) == 0 ||
-        (memchr(cell.text, ':', cell.size) == NULL &&
-         strchr(formats[0], 's') == NULL)) {
+    if (cell.size < 10 || qres_moment_readings(cell, &first, 1) == 0 ||
+        (!qres_cell_has(cell, ':') && strchr(first.format, 's') == NULL)) {
         return false;
     }
-    memcpy(format, formats[0], QRES_MOMENT_FORMAT_SIZE);
+    memcpy(format, first.format, sizeof first.format);
     return true;
 }
 
 /* A count since 1970 fits every unit's format, but only one is plausible. */
 static bool read_moment(const char *format, struct qres_cell cell,
-                        struct qres_moment *moment, bool *is_local) {
+                        struct qres_moment *moment) {
     char other[QRES_MOMENT_FORMAT_SIZE];
     bool is_count = (qres_moment_parts(format) & QRES_MOMENT_EPOCH) != 0;
     bool is_read = format[0] != '\0' && qres_moment_read(format, cell, moment);
@@ -71,10 +93,8 @@ static bool read_moment(const char *format, struct qres_cell cell,
     if ((!is_read || (is_count && (moment->clock_ns < CLOCK_SET_S * SECOND_NS ||
                                    moment->clock_ns == QRES_MOMENT_FAR))) &&
         row_time_parse(cell, other)) {
-        is_count = (qres_moment_parts(other) & QRES_MOMENT_EPOCH) != 0;
         is_read = qres_moment_read(other, cell, moment);
     }
-    *is_local = is_read && !is_count && !moment->has_zone;
     return is_read;
 }
 
@@ -83,19 +103,12 @@ bool row_time_read(const char *format, struct qres_cell cell,
                    int64_t *time_ns) {
     const int64_t limit_ns = QRES_MOMENT_FAR - 2 * DAY_S * SECOND_NS;
     struct qres_moment moment;
-    bool is_local;
 
-    if (!read_moment(format, cell, &moment, &is_local) ||
-        moment.clock_ns > limit_ns || moment.clock_ns < -limit_ns) {
+    if (!read_moment(format, cell, &moment) || moment.clock_ns > limit_ns ||
+        moment.clock_ns < -limit_ns) {
         return false;
     }
-    *time_ns = qres_moment_utc(&moment);
-    if (is_local && zone != NULL) {
-        int64_t local_s = *time_ns / SECOND_NS;
-
-        *time_ns +=
-            (time_zone_to_utc(zone, local_s, near_s) - local_s) * SECOND_NS;
-    }
+    *time_ns = row_time_utc(&moment, zone, near_s);
     return true;
 }
 
@@ -119,7 +132,7 @@ bool row_time_detect(const struct row_clock *clock, struct qres_cell name,
         return false;
     }
     if ((qres_moment_parts(format) & QRES_MOMENT_EPOCH) == 0 ||
-        row_time_is_named(name, format)) {
+        qres_column_role(name, strcmp(format, "%s") == 0) == QRES_ROLE_TIME) {
         return true;
     }
     return qres_moment_read(format, cell, &moment) &&

@@ -12,6 +12,7 @@
 
 #include "moment.h"
 #include "time_zone.h"
+#include "wall_clock.h"
 
 /* Seconds since 1970. */
 struct row_clock {
@@ -33,8 +34,6 @@ bool row_time_detect(const struct row_clock *clock, struct qres_cell name,
 /* The same where the position in the line suggests a timestamp. */
 bool row_time_parse(struct qres_cell cell,
                     char format[QRES_MOMENT_FORMAT_SIZE]);
-/* Whether numbers of this format in a column of this name are timestamps. */
-bool row_time_is_named(struct qres_cell name, const char *format);
 /* Whether a column of this name is the row's timestamp in any position. */
 bool row_time_names_row(struct qres_cell name);
 /*
@@ -44,6 +43,15 @@ bool row_time_names_row(struct qres_cell name);
 bool row_time_read(const char *format, struct qres_cell cell,
                    const struct time_zone *zone, int64_t near_s,
                    int64_t *time_ns);
+
+/* The seconds between the time that a moment shows and another. */
+int64_t row_time_distance(const struct qres_moment *moment, int64_t time_s);
+/* The first of the readings that are nearest to a time. */
+const struct qres_reading *row_time_nearest(const struct qres_reading *readings,
+                                            size_t count, int64_t time_s);
+/* The instant of a moment, with `zone` and `near_s` as above. It saturates. */
+int64_t row_time_utc(const struct qres_moment *moment,
+                     const struct time_zone *zone, int64_t near_s);
 
 /* Zeroed at the start of a stream. */
 struct time_outliers {

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 
 #include "input.h"
+#include "moment.h"
 #include "zone_rule.h"
 
 #define DATABASE      "/usr/share/zoneinfo"
@@ -247,21 +248,16 @@ static int open_local(struct time_zone **zone, struct fault *fault) {
 
 /* +02, +0200 or +02:00 */
 static bool parse_offset(const char *text, int32_t *offset_s) {
-    static const char digits[] = "0123456789";
-    const char *minutes;
+    size_t size = strlen(text);
+    struct qres_moment moment;
 
-    if ((text[0] != '+' && text[0] != '-') || strspn(text + 1, digits) < 2) {
+    if (strspn(text, "+-0123456789:") != size ||
+        !qres_moment_read_whole("%z", qres_cell_of(text), &moment) ||
+        text[size - 2] > '5') {
         return false;
     }
-    minutes = text[3] == '\0' ? "00" : text + 3 + (text[3] == ':');
-    if (strspn(minutes, digits) != 2 || minutes[2] != '\0' ||
-        minutes[0] > '5') {
-        return false;
-    }
-    *offset_s = ((text[1] - '0') * 10 + (text[2] - '0')) * 3600 +
-                ((minutes[0] - '0') * 10 + (minutes[1] - '0')) * 60;
-    *offset_s *= text[0] == '-' ? -1 : 1;
-    return abs(*offset_s) <= 18 * 3600;
+    *offset_s = moment.offset_s;
+    return true;
 }
 
 int time_zone_open(struct time_zone **zone, const char *name,

@@ -10,7 +10,6 @@
 #include "number.h"
 
 #define DATE_FORMAT_SIZE 8 /* "%d/%m/%y" */
-#define GUESS_MAX        4
 
 const uint8_t qres_date_orders[QRES_DATE_ORDER_COUNT] = {
     QRES_ORDER_NONE, QRES_ORDER_DMY, QRES_ORDER_MDY, QRES_ORDER_YMD};
@@ -275,14 +274,15 @@ static bool may_be_related(const char *format, struct qres_cell cell) {
 
 bool qres_moment_read_related(const char *format, struct qres_cell cell,
                               struct qres_moment *moment) {
-    char others[GUESS_MAX][QRES_MOMENT_FORMAT_SIZE];
+    struct qres_reading others[QRES_READINGS_MAX];
     size_t count = may_be_related(format, cell)
-                       ? qres_moment_guess(cell, others, GUESS_MAX)
+                       ? qres_moment_readings(cell, others, QRES_READINGS_MAX)
                        : 0;
 
     for (size_t i = 0; i < count; i++) {
-        if (is_related(format, others[i])) {
-            return qres_moment_read(others[i], cell, moment);
+        if (is_related(format, others[i].format)) {
+            *moment = others[i].moment;
+            return true;
         }
     }
     return false;

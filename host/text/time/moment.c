@@ -5,10 +5,10 @@
  */
 #include "moment.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "number.h"
+#include "scalar_text.h"
 #include "zone_names.h"
 
 #define SECOND_NS   INT64_C(1000000000)
@@ -535,32 +535,44 @@ int64_t qres_moment_utc(const struct qres_moment *moment) {
                : moment->clock_ns - moment->offset_s * SECOND_NS;
 }
 
+size_t qres_moment_write_zone(int32_t offset_s, char *out) {
+    uint64_t minutes = qres_abs64(offset_s) / 60;
+
+    out[0] = (char)(offset_s == 0 ? 'Z' : offset_s < 0 ? '-' : '+');
+    if (offset_s == 0) {
+        return 1;
+    }
+    (void)scalar_put_digits(minutes / 60 % 100, 2, out + 1);
+    out[3] = ':';
+    return 4 + scalar_put_digits(minutes % 60, 2, out + 4);
+}
+
+size_t qres_moment_write_iso(const struct qres_moment *moment,
+                             char out[QRES_MOMENT_TEXT_SIZE]) {
+    static const struct qres_shape seconds = {
+        .layout = {QRES_ORDER_YMD, '-', 'T', ':', 3, false, false, false}};
+    int64_t fraction = moment->clock_ns % SECOND_NS;
+    size_t size = qres_timestamp_write(
+        &seconds, moment->clock_ns / SECOND_NS - (fraction < 0),
+        (uint8_t *)out);
+
+    if (fraction != 0) {
+        out[size++] = '.';
+        size += scalar_put_digits(
+            (uint64_t)((fraction + SECOND_NS) % SECOND_NS), 9, out + size);
+        while (out[size - 1] == '0') {
+            size--;
+        }
+    }
+    if (moment->has_zone) {
+        size += qres_moment_write_zone(moment->offset_s, out + size);
+    }
+    out[size] = '\0';
+    return size;
+}
+
 void qres_moment_write(const struct qres_moment *moment,
                        char out[QRES_MOMENT_TEXT_SIZE]) {
-    /* As a shape writes it: a time in nanoseconds, then zeros go. */
-    struct qres_shape shape = {0};
-    uint8_t text[QRES_SHAPE_CELL_MAX];
-    int minutes = moment->offset_s / 60;
-    size_t size;
-
-    shape.kind = QRES_SHAPE_TIME;
-    shape.scale = 9;
-    shape.layout = (struct qres_layout){QRES_ORDER_YMD, '-',   ' ',  ':', 3,
-                                        false,          false, false};
-    size = qres_timestamp_write(&shape, moment->clock_ns, text);
-    while (size > 0 && text[size - 1] == '0' && size > 19) {
-        size--;
-    }
-    size -= size == 20; /* the point */
-    (void)snprintf(out, QRES_MOMENT_TEXT_SIZE, "%.*s", (int)size,
-                   (const char *)text);
-    if (moment->has_zone && minutes == 0) {
-        (void)snprintf(out + size, QRES_MOMENT_TEXT_SIZE - size, "Z");
-    } else if (moment->has_zone) {
-        char sign = minutes < 0 ? '-' : '+';
-
-        minutes = minutes < 0 ? -minutes : minutes;
-        (void)snprintf(out + size, QRES_MOMENT_TEXT_SIZE - size, "%c%02d:%02d",
-                       sign, minutes / 60 % 100, minutes % 60);
-    }
+    (void)qres_moment_write_iso(moment, out);
+    out[strlen("YYYY-MM-DD")] = ' ';
 }

@@ -66,6 +66,24 @@ bool qres_moment_take(const char *format, struct qres_cell cell,
 size_t qres_moment_guess(struct qres_cell cell,
                          char (*formats)[QRES_MOMENT_FORMAT_SIZE], size_t most);
 
+#define QRES_READINGS_MAX 4
+
+/* One way to read a text as a date or as a Unix time. */
+struct qres_reading {
+    char format[QRES_MOMENT_FORMAT_SIZE];
+    struct qres_moment moment;
+};
+
+/*
+ * Reads a text in up to `most` of those formats, unless it is only a time of
+ * day. Files, streams and queries differ in the reading that they choose.
+ */
+size_t qres_moment_readings(struct qres_cell cell, struct qres_reading *out,
+                            size_t most);
+/* Reads a Unix time in the first unit that puts it in this inclusive range. */
+bool qres_moment_read_epoch(struct qres_cell cell, int64_t first_s,
+                            int64_t last_s, struct qres_reading *out);
+
 static inline bool qres_moment_is_far(const struct qres_moment *moment) {
     return moment->clock_ns == QRES_MOMENT_FAR ||
            moment->clock_ns == -QRES_MOMENT_FAR;
@@ -77,6 +95,11 @@ int64_t qres_moment_utc(const struct qres_moment *moment);
 /* "2025-06-01 00:15:00+02:00"; decimals and zone if there are any. */
 void qres_moment_write(const struct qres_moment *moment,
                        char out[QRES_MOMENT_TEXT_SIZE]);
+/* The same with a T after the date. Returns the length. */
+size_t qres_moment_write_iso(const struct qres_moment *moment,
+                             char out[QRES_MOMENT_TEXT_SIZE]);
+/* Writes "+02:00", or "Z" for 0, without a NUL byte. Returns the size. */
+size_t qres_moment_write_zone(int32_t offset_s, char *out);
 
 /* What a format says, as bits. */
 #define QRES_MOMENT_DAY   1u

@@ -9,6 +9,9 @@
 #include "moment.h"
 #include "number.h"
 
+#define YEAR_1990_S INT64_C(631152000)
+#define YEAR_2100_S INT64_C(4102444800)
+
 /* What a letter stands for; NULL: there is none. */
 static const char *expand(char letter) {
     static const char *const longer[][2] = {
@@ -197,19 +200,22 @@ static void try_date(struct guesses *guesses, const char *date) {
     }
 }
 
-static void try_epochs(struct guesses *guesses) {
-    static const char *const counts[] = {"%s", "%3s", "%6s", "%9s"};
-    struct qres_cell none = {(const uint8_t *)"", 0};
+bool qres_moment_read_epoch(struct qres_cell cell, int64_t first_s,
+                            int64_t last_s, struct qres_reading *out) {
+    static const char units[][4] = {"%s", "%3s", "%6s", "%9s"};
 
-    for (size_t i = 0; i < 4; i++) {
-        struct qres_moment moment;
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        if (qres_moment_read(units[i], cell, &out->moment)) {
+            int64_t time_ns = out->moment.clock_ns;
+            int64_t time_s = time_ns / 1000000000 - (time_ns % 1000000000 < 0);
 
-        if (qres_moment_read_whole(counts[i], guesses->cell, &moment) &&
-            moment.clock_ns >= INT64_C(631152000000000000) &&
-            moment.clock_ns < INT64_C(4102444800000000000)) {
-            (void)try_format(guesses, counts[i], none, "");
+            if (time_s >= first_s && time_s <= last_s) {
+                memcpy(out->format, units[i], sizeof units[i]);
+                return true;
+            }
         }
     }
+    return false;
 }
 
 /* A decimal with fewer digits before its point than any date or epoch has. */
@@ -240,6 +246,7 @@ size_t qres_moment_guess(struct qres_cell cell,
         "%Y-%j",    "%d%b%Y",   "%y.%m.%d"};
     struct qres_cell none = {(const uint8_t *)"", 0};
     struct guesses guesses = {cell, formats, most, 0};
+    struct qres_reading epoch;
 
     if (cell.size < 4 || cell.size >= 2 * QRES_MOMENT_FORMAT_SIZE ||
         is_small_decimal(cell)) {
@@ -251,7 +258,27 @@ size_t qres_moment_guess(struct qres_cell cell,
     (void)try_format(&guesses, "%a %b %d %H:%M:%S %Y", none, "");
     if (guesses.count == 0) {
         try_times(&guesses, "", none);
-        try_epochs(&guesses);
+        if (qres_moment_read_epoch(cell, YEAR_1990_S, YEAR_2100_S - 1,
+                                   &epoch)) {
+            (void)try_format(&guesses, epoch.format, none, "");
+        }
     }
     return guesses.count;
+}
+
+size_t qres_moment_readings(struct qres_cell cell, struct qres_reading *out,
+                            size_t most) {
+    char formats[QRES_READINGS_MAX][QRES_MOMENT_FORMAT_SIZE];
+    size_t count;
+
+    QRES_ASSERT(most <= QRES_READINGS_MAX);
+    count = qres_moment_guess(cell, formats, most);
+    for (size_t i = 0; i < count; i++) {
+        if (qres_moment_parts(formats[i]) == QRES_MOMENT_CLOCK ||
+            !qres_moment_read(formats[i], cell, &out[i].moment)) {
+            return 0;
+        }
+        memcpy(out[i].format, formats[i], sizeof formats[i]);
+    }
+    return count;
 }
