@@ -57,8 +57,8 @@ int archive_make_folder(char *path, struct fault *fault) {
 /* ---- days ---------------------------------------------------------------- */
 
 void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]) {
-    if (wall_clock_format(time_s, WALL_CLOCK_DAY, out, ARCHIVE_DAY_SIZE) !=
-        DAY_LENGTH) {
+    if (strlen(wall_clock_format(time_s, WALL_CLOCK_DAY, out,
+                                 ARCHIVE_DAY_SIZE)) != DAY_LENGTH) {
         memcpy(out, "9999-12-31", ARCHIVE_DAY_SIZE);
     }
 }

@@ -206,19 +206,17 @@ static void refuse_split_hour(const struct stream_deletion *request, char *path,
                                                    &(struct name_table){0}};
     struct series_cursor *cursor = NULL;
     const struct series_run *run;
-    char time[40];
 
     if (segment_reader_open(&reader, path, SEGMENT_LOADED, fault) == QRES_OK) {
         (void)series_cursor_open(&cursor, &selection, fault);
     }
     while ((run = series_cursor_next(cursor)) != NULL) {
         if (is_deleted_key(request, run->key)) {
-            (void)wall_clock_format(series_seconds(hour.first),
-                                    WALL_CLOCK_SECOND, time, sizeof time);
             (void)fault_set(fault, QRES_E_ARG,
                             "only a rollup remains of the hour from %s in "
                             "%.60s; delete the whole hour or none of it",
-                            time, request->stream);
+                            UTC_TEXT(series_seconds(hour.first), SECOND),
+                            request->stream);
         }
     }
     series_cursor_close(cursor);

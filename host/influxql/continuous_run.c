@@ -19,7 +19,7 @@
 #define CATCH_UP_STEPS  1000
 #define CLOCK_IS_SET_NS (INT64_C(1577836800) * SERIES_SECOND_NS) /* 2020 */
 
-#define SHOWN_TIME(time_ns) show_run_time((char[32]){0}, time_ns)
+#define SHOWN_TIME(time_ns) UTC_TEXT(series_seconds(time_ns), SECOND)
 
 struct continuous_pass {
     const struct influxql_request *request;
@@ -33,12 +33,6 @@ struct continuous_pass {
     int64_t for_ns;
     bool has_failed;
 };
-
-static const char *show_run_time(char text[32], int64_t time_ns) {
-    (void)wall_clock_format(series_seconds(time_ns), WALL_CLOCK_SECOND, text,
-                            32);
-    return text;
-}
 
 PRINTF_LIKE(2, 3)
 static void log_about_query(const struct continuous_pass *pass,

@@ -88,20 +88,16 @@ static void formats_times(void **state) {
     char text[40];
 
     (void)state;
-    assert_int_equal(wall_clock_format(-1, WALL_CLOCK_DAY, text, 11), 10);
-    assert_string_equal(text, "1969-12-31");
-    (void)wall_clock_format(1456790399, WALL_CLOCK_MINUTE, text, sizeof text);
-    assert_string_equal(text, "2016-02-29 23:59 UTC");
-    (void)wall_clock_format(1456790399, WALL_CLOCK_SECOND, text, sizeof text);
-    assert_string_equal(text, "2016-02-29T23:59:59Z");
+    assert_string_equal(wall_clock_format(-1, WALL_CLOCK_DAY, text, 11),
+                        "1969-12-31");
+    assert_string_equal(UTC_TEXT(1456790399, MINUTE), "2016-02-29 23:59 UTC");
+    assert_string_equal(UTC_TEXT(1456790399, SECOND), "2016-02-29T23:59:59Z");
     wall_clock_format_us(1009999, 3, text);
     assert_string_equal(text, "1970-01-01T00:00:01.009Z");
     wall_clock_format_us(1009999, 6, text);
     assert_string_equal(text, "1970-01-01T00:00:01.009999Z");
-    assert_int_equal(wall_clock_format(0, WALL_CLOCK_DAY, text, 10), 0);
-    assert_string_equal(text, "");
-    assert_int_equal(
-        wall_clock_format(INT64_MAX, WALL_CLOCK_DAY, text, sizeof text), 0);
+    assert_string_equal(wall_clock_format(0, WALL_CLOCK_DAY, text, 10), "");
+    assert_string_equal(UTC_TEXT(INT64_MAX, DAY), "");
 }
 
 int main(void) {

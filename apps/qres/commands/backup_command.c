@@ -7,12 +7,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
-#include <time.h>
 
 #include "backup.h"
 #include "options.h"
 #include "state_check.h"
 #include "state_folder.h"
+#include "wall_clock.h"
 
 #define SNAPSHOT_FILES_WANTED 65536
 
@@ -49,18 +49,12 @@ static size_t reserve_open_files(void) {
 
 static void print_backup_report(const struct backup_report *report,
                                 const char *target) {
-    time_t time_s = (time_t)report->time_s;
-    char text[40] = "";
-    struct tm date;
-
-    if (gmtime_r(&time_s, &date) != NULL) {
-        (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &date);
-    }
     visible_print(stderr,
                   "%s: state of %s; copied %" PRIu64 " of %" PRIu64
                   " files, %" PRIu64 " of %" PRIu64 " bytes\n",
-                  target, text, report->copied_count, report->file_count,
-                  report->copied_size, report->size);
+                  target, UTC_TEXT(report->time_s, SECOND),
+                  report->copied_count, report->file_count, report->copied_size,
+                  report->size);
 }
 
 static enum exit_code run_backup_request(const struct backup_request *request,

@@ -21,11 +21,6 @@
 #include "swarm_growth.h"
 #include "wall_clock.h"
 
-static void format_expiry(uint64_t time_us, char out[32]) {
-    (void)wall_clock_format((int64_t)(time_us / 1000000), WALL_CLOCK_MINUTE,
-                            out, 32);
-}
-
 static bool is_signed(const struct certificate_file *file,
                       const struct qres_swarm_policy *policy) {
     struct qres_signer verifier = node_keys_signer(NULL);
@@ -104,7 +99,8 @@ static enum exit_code renew_node(struct issuer *issuer, uint64_t number,
     if (swarm_renew(issuer, number, issuance, &is_new, &fault) != QRES_OK) {
         return say_issuer_fault(&fault, issuer->folder);
     }
-    format_expiry(issuance->expires_us, expiry);
+    (void)wall_clock_format((int64_t)(issuance->expires_us / 1000000),
+                            WALL_CLOCK_MINUTE, expiry, sizeof expiry);
     if (!is_new) {
         say("warning: node %" PRIu64 " is already renewed until %s; it can be "
             "renewed again once that certificate is in use",
@@ -228,16 +224,15 @@ enum exit_code renewal_prepare(const char *state, const char *name,
 enum exit_code renewal_install(const struct renewal_target *target,
                                bool is_quiet) {
     struct fault fault = {0};
-    char expiry[32];
 
     if (member_renewals_store(target->directory, &target->file, &fault) !=
         QRES_OK) {
         return fault_say(&fault, target->directory);
     }
-    format_expiry(target->expires_us, expiry);
     if (!is_quiet) {
         printf("node %" PRIu64 " is renewed until %s; no restart is needed\n",
-               node_number(target->file.list[0].serial), expiry);
+               node_number(target->file.list[0].serial),
+               UTC_TEXT((int64_t)(target->expires_us / 1000000), MINUTE));
     }
     return EXIT_CODE_DONE;
 }

@@ -83,17 +83,14 @@ static void remind_of_roster(const struct issuer *issuer) {
 }
 
 static void report_added(const struct swarm_issuance *added, uint64_t model) {
-    char day[16];
-
-    (void)wall_clock_format((int64_t)(added->expires_us / 1000000),
-                            WALL_CLOCK_DAY, day, sizeof day);
     printf("%s: join file for node %" PRIu64 ", ", added->path, added->number);
     if (model != 0) {
         printf("sensor kind of node %" PRIu64, model);
     } else {
         printf("own sensor kind");
     }
-    printf(", expires %s\n", day);
+    printf(", expires %s\n",
+           UTC_TEXT((int64_t)(added->expires_us / 1000000), DAY));
     if (added->number == SWARM_SAFE_NUMBER) {
         printf("lower numbers are skipped: the directory has no complete "
                "record of the numbers in use\n");

@@ -190,18 +190,14 @@ int forecast_report_make(struct forecast_report *report,
 
 static void write_fleet(const struct forecast_report *report,
                         struct json *json) {
-    char time[FORECAST_TIME_SIZE];
-
     if (!report->has_fleet) {
         json_null(json, "fleet");
         return;
     }
-    (void)wall_clock_format(report->fleet.time_s, WALL_CLOCK_SECOND, time,
-                            sizeof time);
     json_open_compact(json, "fleet", '{');
     json_text(json, "swarm", report->fleet.swarm);
     json_count(json, "members", report->fleet.members);
-    json_text(json, "time", time);
+    json_text(json, "time", UTC_TEXT(report->fleet.time_s, SECOND));
     json_text(json, "digest", report->fleet.digest);
     json_bool(json, "same_quantity", is_fleet_column(report));
     json_close(json, '}');

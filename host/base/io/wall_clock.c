@@ -5,11 +5,11 @@
  */
 #include "wall_clock.h"
 
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 #include <sys/time.h>
+
+#include "scalar_text.h"
 
 #define SECOND_US  1000000
 #define LATEST_S   INT64_C(253402300799) /* of the year 9999 */
@@ -23,17 +23,12 @@ static struct {
 
 /* A number of 0 to `most` that ends with `end`; or -1. */
 static int64_t take(const char **text, char end, int64_t most) {
-    char *rest;
-    long long number;
+    uint64_t number;
 
-    errno = 0;
-    number = strtoll(*text, &rest, 10);
-    if (**text < '0' || **text > '9' || *rest != end || errno != 0 ||
-        number > most) {
-        return -1;
-    }
-    *text = rest + (end != '\0');
-    return number;
+    return scalar_scan_digits(text, &number) && number <= (uint64_t)most &&
+                   *(*text)++ == end
+               ? (int64_t)number
+               : -1;
 }
 
 int wall_clock_set(const char *text) {
@@ -106,33 +101,25 @@ uint64_t wall_clock_wait_ms(uint64_t due_us) {
     return wait_us >= SECOND_US ? 1000 : (wait_us + 999) / 1000;
 }
 
-static size_t format_date(const struct tm *date, enum wall_clock_form form,
-                          char *out, size_t size) {
-    size_t length = strftime(out, size,
-                             form == WALL_CLOCK_DAY      ? "%Y-%m-%d"
-                             : form == WALL_CLOCK_MINUTE ? "%Y-%m-%d %H:%M UTC"
-                                                         : "%Y-%m-%dT%H:%M:%SZ",
-                             date);
-
-    out[length] = '\0';
-    return length;
-}
-
-size_t wall_clock_format(int64_t time_s, enum wall_clock_form form, char *out,
-                         size_t size) {
+const char *wall_clock_format(int64_t time_s, enum wall_clock_form form,
+                              char *out, size_t size) {
     time_t seconds = (time_t)time_s;
     struct tm date;
 
-    out[0] = '\0';
-    if (seconds != time_s || gmtime_r(&seconds, &date) == NULL) {
-        return 0;
+    if (seconds != time_s || gmtime_r(&seconds, &date) == NULL ||
+        strftime(out, size,
+                 form == WALL_CLOCK_DAY      ? "%Y-%m-%d"
+                 : form == WALL_CLOCK_MINUTE ? "%Y-%m-%d %H:%M UTC"
+                                             : "%Y-%m-%dT%H:%M:%SZ",
+                 &date) == 0) {
+        out[0] = '\0';
     }
-    return format_date(&date, form, out, size);
+    return out;
 }
 
 void wall_clock_format_us(uint64_t time_us, int decimals, char out[40]) {
-    size_t length = wall_clock_format((int64_t)(time_us / SECOND_US),
-                                      WALL_CLOCK_SECOND, out, 32);
+    size_t length = strlen(wall_clock_format((int64_t)(time_us / SECOND_US),
+                                             WALL_CLOCK_SECOND, out, 32));
     char fraction[8];
 
     (void)snprintf(fraction, sizeof fraction, "%06u",

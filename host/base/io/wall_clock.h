@@ -60,11 +60,14 @@ enum wall_clock_form {
 };
 
 /*
- * Formats seconds since 1970 in UTC. Returns the length; 0, with an empty
- * string, if the time is out of range or `size` is too small.
+ * Formats seconds since 1970 in UTC. Returns `out`, which is empty
+ * if the time is out of range or `size` is too small.
  */
-size_t wall_clock_format(int64_t time_s, enum wall_clock_form form, char *out,
-                         size_t size);
+const char *wall_clock_format(int64_t time_s, enum wall_clock_form form,
+                              char *out, size_t size);
+/* The same, valid until the block ends. `form` is DAY, MINUTE or SECOND. */
+#define UTC_TEXT(time_s, form)                                                 \
+    wall_clock_format(time_s, WALL_CLOCK_##form, (char[32]){0}, 32)
 /* ISO 8601 in UTC, with 1 to 6 decimals of the second, truncated. */
 void wall_clock_format_us(uint64_t time_us, int decimals, char out[40]);
 

@@ -14,7 +14,6 @@
 
 #define TEXT_SIZE     400
 #define DURATION_SIZE 32
-#define TIME_SIZE     40
 
 /* Returns `out`. */
 static const char *format_duration(double duration_ns,
@@ -35,13 +34,6 @@ static const char *format_duration(double duration_ns,
     }
     (void)snprintf(out, DURATION_SIZE, "%.10g %s",
                    round(100 * duration_ns / units[i].ns) / 100, units[i].name);
-    return out;
-}
-
-/* Returns `out`. */
-static const char *format_time(int64_t time_ns, char out[TIME_SIZE]) {
-    (void)wall_clock_format(series_seconds(time_ns), WALL_CLOCK_SECOND, out,
-                            TIME_SIZE);
     return out;
 }
 
@@ -66,8 +58,6 @@ static void report(const struct uplink_receiver *receiver,
 void uplink_notice_doubt(const struct uplink_receiver *receiver,
                          const struct uplink_device *device,
                          const struct uplink_doubt *doubt) {
-    char first[TIME_SIZE];
-    char last[TIME_SIZE];
     char error[DURATION_SIZE];
 
     report(receiver, device, doubt,
@@ -75,8 +65,8 @@ void uplink_notice_doubt(const struct uplink_receiver *receiver,
            "uncertainty of %s; check the link's delays and clocks, or add a "
            "time column to the schema",
            doubt->row_count, doubt->row_count == 1 ? "" : "s",
-           format_time(doubt->first_ns, first),
-           format_time(doubt->last_ns, last),
+           UTC_TEXT(series_seconds(doubt->first_ns), SECOND),
+           UTC_TEXT(series_seconds(doubt->last_ns), SECOND),
            format_duration((double)doubt->uncertainty_ns, error));
 }
 

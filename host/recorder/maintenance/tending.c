@@ -402,7 +402,6 @@ int tend(const struct settings *settings, const char *state) {
 int tending_trust_clock(const char *state) {
     struct retention_clock clock;
     struct fault fault = {0};
-    char time[40];
 
     retention_clock_load(&clock, state, 0, wall_clock_s());
     retention_clock_trust(&clock);
@@ -410,8 +409,8 @@ int tending_trust_clock(const char *state) {
         news("%s: %s", state, fault.reason);
         return fault.result;
     }
-    (void)wall_clock_format(clock.now_s, WALL_CLOCK_MINUTE, time, sizeof time);
-    news("retention now counts all time up to %s", time);
+    news("retention now counts all time up to %s",
+         UTC_TEXT(clock.now_s, MINUTE));
     return QRES_OK;
 }
 

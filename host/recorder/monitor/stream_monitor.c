@@ -135,7 +135,6 @@ static void report_anomaly(const struct row_check *check,
     struct qres_cell name = name_gauge(check, gauge, label);
     char reason[ANOMALY_REASON_SIZE];
     char series[ALERT_TEXT_SIZE];
-    char time[40];
 
     gauge->anomaly->event_count++;
     monitor->anomaly_count++;
@@ -147,13 +146,11 @@ static void report_anomaly(const struct row_check *check,
         check->time_s, reason);
     if (event_limit_admit(&monitor->anomaly_limit, check->hook, EVENT_ANOMALY,
                           check->now_s)) {
-        (void)wall_clock_format(check->time_s, WALL_CLOCK_SECOND, time,
-                                sizeof time);
         hook_tell(check->hook, "anomaly", monitor->store.stream,
                   "%s %.*s at %s: %s (score %.1f)", name_kind(check),
                   (int)utf8_prefix_size(name.text, name.size, EVENT_NAME_MAX),
-                  (const char *)name.text, time, reason,
-                  (double)event->score / QRES_ANOMALY_ONE);
+                  (const char *)name.text, UTC_TEXT(check->time_s, SECOND),
+                  reason, (double)event->score / QRES_ANOMALY_ONE);
     }
 }
 

@@ -154,7 +154,6 @@ void verdicts_add(struct verdicts *verdicts, const struct finding *finding) {
     const char *details = is_device ? "" : finding->details;
     enum watch_kind kind = finding->kind;
     enum verdict_age age;
-    char time[32];
 
     /* A known fault has become part of a larger one, and has not ended. */
     if (verdicts->next != NULL && is_device) {
@@ -175,12 +174,10 @@ void verdicts_add(struct verdicts *verdicts, const struct finding *finding) {
     age = mark_known(verdicts, kind, name) ? VERDICT_OLD : VERDICT_NEW;
     (void)fprintf(verdicts->next, "%s %s\n", kinds[kind], name);
     if (admit_line(verdicts, age, kind)) {
-        (void)wall_clock_format(finding->from_s, WALL_CLOCK_MINUTE, time,
-                                sizeof time);
         (void)printf("%s %s %s: %s%s has been %s since %s%s%s\n", ages[age],
                      kinds[kind], verdicts->stream, noun_of(name), name,
-                     labels[kind], time, details[0] != '\0' ? "; " : "",
-                     details);
+                     labels[kind], UTC_TEXT(finding->from_s, MINUTE),
+                     details[0] != '\0' ? "; " : "", details);
     }
 }
 

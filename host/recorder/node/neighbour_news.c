@@ -29,16 +29,6 @@ const char *neighbour_news_state(unsigned state) {
     return states[state];
 }
 
-/* "2026-12-20T10:00:00Z", as rows have it. */
-static void write_time(int64_t time_s, char out[32]) {
-    (void)wall_clock_format(time_s, WALL_CLOCK_SECOND, out, 32);
-}
-
-/* "2026-12-20 10:00 UTC" */
-static void write_since(int64_t time_s, char out[32]) {
-    (void)wall_clock_format(time_s, WALL_CLOCK_MINUTE, out, 32);
-}
-
 /* "; estimate 17.8 +/- 1.2" */
 static void write_estimate(const struct neighbour_news *own,
                            const struct neighbour_event *event,
@@ -124,11 +114,10 @@ static void tell_event(void *context, const struct neighbour_event *event) {
     const char *column = event->column == NEIGHBOURS_ALL
                              ? ""
                              : own->file->columns[event->column].name;
-    char since[32];
+    const char *since = UTC_TEXT(event->since_s, MINUTE);
     char estimate[TEXT];
 
     update_alerts(own, event, column);
-    write_since(event->since_s, since);
     write_estimate(own, event, estimate);
     if (event->before != 0) {
         hook_tell(own->hook, "replaced", swarm,
@@ -185,7 +174,7 @@ static void take_hour(void *context, int64_t time_s,
     size_t size = 0;
     FILE *row;
 
-    write_time(time_s, time);
+    (void)wall_clock_format(time_s, WALL_CLOCK_SECOND, time, sizeof time);
     row = strcmp(time, own->last) <= 0 ? NULL : open_memstream(&text, &size);
     if (row == NULL) {
         return; /* it was kept before the last start */

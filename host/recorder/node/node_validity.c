@@ -49,13 +49,9 @@ int64_t node_validity_expiry_s(const struct node_host *host) {
 /* Raises the event "the certificate of node N BEFORE EXPIRY AFTER". */
 static void tell(struct node_host *host, const char *kind, const char *before,
                  const char *after) {
-    char expiry[32];
-
-    (void)wall_clock_format(node_validity_expiry_s(host), WALL_CLOCK_MINUTE,
-                            expiry, sizeof expiry);
     hook_tell(host->hook, kind, host->file.name,
               "the certificate of node %" PRIu64 " %s %s%s", host->number,
-              before, expiry, after);
+              before, UTC_TEXT(node_validity_expiry_s(host), MINUTE), after);
 }
 
 /* ---- renewals ----------------------------------------------------------- */
@@ -243,13 +239,9 @@ bool node_validity_can_publish(const struct node_host *host) {
 }
 
 void node_validity_write(const struct node_host *host, struct json *json) {
-    char expiry[32];
-
-    (void)wall_clock_format(node_validity_expiry_s(host), WALL_CLOCK_SECOND,
-                            expiry, sizeof expiry);
     json_open(json, "certificate", '{');
     json_count(json, "serial", current(host)->serial);
-    json_text(json, "expires", expiry);
+    json_text(json, "expires", UTC_TEXT(node_validity_expiry_s(host), SECOND));
     json_close(json, '}');
 }
 

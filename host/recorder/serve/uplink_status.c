@@ -65,11 +65,7 @@ static void list_figures(const struct uplink_device_stats *stats,
 }
 
 static void write_time(struct json *json, const char *key, int64_t time_ns) {
-    char time[40];
-
-    (void)wall_clock_format(series_seconds(time_ns), WALL_CLOCK_SECOND, time,
-                            sizeof time);
-    json_text(json, key, time);
+    json_text(json, key, UTC_TEXT(series_seconds(time_ns), SECOND));
 }
 
 static void write_doubt(const struct uplink_doubt *doubt, struct json *json) {

@@ -151,17 +151,15 @@ static void log_repeat(struct source *source, const struct series_row *row,
     const char *name = source->stream.config.name;
     const struct qres_cell sender =
         row->key.size != 0 ? row->key : qres_cell_of("a row");
-    char time[40];
 
     if (!news_is_due(&source->time.repeat_logged_s[repeat], REPEAT_LOG_S)) {
         return;
     }
-    (void)wall_clock_format(series_seconds(row->time_ns), WALL_CLOCK_SECOND,
-                            time, sizeof time);
     news("%s: warning: %.*s repeats the timestamp %s with other values, %s; if "
          "the timestamps are not those of the readings, set arrival-time",
          name, (int)(sender.size < 100 ? sender.size : 100),
-         (const char *)sender.text, time,
+         (const char *)sender.text,
+         UTC_TEXT(series_seconds(row->time_ns), SECOND),
          repeat == REPEAT_STALE ? "so such rows get their time of arrival"
                                 : "which replace the earlier ones");
 }

@@ -168,11 +168,8 @@ int stream_put_row(struct stream *stream, enum stream_content content,
 
 static void print_first_series(const struct stream *stream,
                                const struct series_row *row) {
-    char time[40];
-
-    (void)wall_clock_format(series_seconds(row->time_ns), WALL_CLOCK_SECOND,
-                            time, sizeof time);
-    (void)printf("%s\ntime: %s%s\n", stream->config.name, time,
+    (void)printf("%s\ntime: %s%s\n", stream->config.name,
+                 UTC_TEXT(series_seconds(row->time_ns), SECOND),
                  row->has_own_time ? "" : " (arrival)");
     if (row->key.size != 0) {
         visible_print(stdout, "tags: %.*s\n", (int)row->key.size,

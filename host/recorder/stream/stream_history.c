@@ -27,12 +27,10 @@ static const char *find_latest(const struct stream *stream,
 bool stream_last_day(const struct stream *stream, int64_t *time_s) {
     struct archive_list days;
     struct qres_moment moment = {0};
-    char today[40];
     const char *path;
     bool is_found = false;
 
-    wall_clock_text(today);
-    path = find_latest(stream, today, &days);
+    path = find_latest(stream, UTC_TEXT(wall_clock_s(), DAY), &days);
     if (path != NULL) {
         struct qres_cell day = {(const uint8_t *)strrchr(path, '/') + 1,
                                 ARCHIVE_DAY_SIZE - 1};
