@@ -171,12 +171,8 @@ int archive_columns_read(struct archive_columns *columns, const char *path,
 void archive_columns_free(struct archive_columns *columns);
 /* The first cell of its last row; false: it has none, or cannot be read. */
 bool archive_last_time(const char *path, struct qres_buffer *cell);
-/*
- * The rows of a file from one on as CSV, in pieces; what `take` returns ends
- * it. A file that is not there has none.
- */
-int archive_text(const char *path, uint64_t first_row,
-                 int (*take)(void *context, const void *bytes, size_t size),
-                 void *context, struct fault *fault);
+/* Appends the rows of a file from one on as CSV. A missing file has none. */
+int archive_text(const char *path, uint64_t first_row, struct qres_buffer *text,
+                 struct fault *fault);
 
 #endif

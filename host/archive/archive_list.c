@@ -148,25 +148,25 @@ void archive_list_free(struct archive_list *list) {
     memset(list, 0, sizeof *list);
 }
 
-int archive_text(const char *path, uint64_t first_row,
-                 int (*take)(void *context, const void *bytes, size_t size),
-                 void *context, struct fault *fault) {
+static int take_some(void *context, const void *bytes, size_t size) {
+    return qres_buffer_put(context, bytes, size);
+}
+
+int archive_text(const char *path, uint64_t first_row, struct qres_buffer *text,
+                 struct fault *fault) {
     const struct qres_selection from = {.first_row = first_row};
     struct qres_error error = {0};
     struct qres_file *file = NULL;
     int result = qres_open(&file, path, NULL, &error);
 
     if (result == QRES_OK && qres_file_info(file)->row_count > first_row) {
-        result = qres_file_export(file, &from, QRES_CSV, take, context, &error);
+        result =
+            qres_file_export(file, &from, QRES_CSV, take_some, text, &error);
     }
     qres_file_close(file);
     return result == QRES_OK || result == QRES_E_FOUND
                ? QRES_OK
                : fault_set(fault, result, "%s", error.text);
-}
-
-static int take_some(void *context, const void *bytes, size_t size) {
-    return qres_buffer_put(context, bytes, size);
 }
 
 static bool has_numbers(const struct file_meanings *meanings, uint32_t column) {

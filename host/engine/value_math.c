@@ -10,11 +10,6 @@
 
 #define ORDER(a, b) (((a) > (b)) - ((a) < (b)))
 
-struct series_value value_of_real(double real) {
-    return isnan(real) ? NULL_VALUE
-                       : (struct series_value){SERIES_FLOAT, {.real = real}};
-}
-
 static bool is_negative(const struct series_value *integer) {
     return integer->type == SERIES_INTEGER && integer->integer < 0;
 }

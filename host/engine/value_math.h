@@ -8,9 +8,6 @@
 
 #include "series_run.h"
 
-/* NaN is null. */
-struct series_value value_of_real(double real);
-
 /* Orders null, then numbers of any type, then Booleans, then strings. */
 int value_compare(const struct series_value *a, const struct series_value *b);
 

@@ -74,8 +74,7 @@ static void put_value(struct iql_output *output, struct series_value value) {
     } else if (value.type == SERIES_STRING) {
         put_string(output, value.text);
     } else {
-        size_t size =
-            query_cell_print(&(struct query_cell){.value = value}, 0, text);
+        size_t size = query_print_value(&value, text);
 
         put_bytes(output, text, size);
         if (output->query->request->marks_floats &&

@@ -12,6 +12,7 @@
 
 #include "row_time.h"
 #include "scalar_text.h"
+#include "series_run.h"
 #include "unique_names.h"
 
 #define STATUS_SUFFIX ".status"
@@ -134,12 +135,6 @@ void predictive_link_close(struct predictive_link *link) {
 
 /* ---- values ------------------------------------------------------------- */
 
-static struct series_value real_value(double real) {
-    return (struct series_value){.type =
-                                     isnan(real) ? SERIES_NULL : SERIES_FLOAT,
-                                 .real = isnan(real) ? 0 : real};
-}
-
 /* A float32 becomes its shortest decimal: 21.3, not 21.299999237060547. */
 static struct series_value narrow_value(uint32_t bits) {
     char text[40];
@@ -147,7 +142,7 @@ static struct series_value narrow_value(uint32_t bits) {
 
     memcpy(&narrow, &bits, sizeof narrow);
     (void)scalar_put_real((double)narrow, 7, text);
-    return real_value(strtod(text, NULL));
+    return value_of_real(strtod(text, NULL));
 }
 
 static struct series_value read_value(const struct qres_column *column,
@@ -162,11 +157,11 @@ static struct series_value read_value(const struct qres_column *column,
     }
     if (type == QRES_TYPE_F64) {
         memcpy(&real, &cell, sizeof real);
-        return real_value(real);
+        return value_of_real(real);
     }
     if (column->scale != 0) {
         real = type == QRES_TYPE_U64 ? (double)(uint64_t)cell : (double)cell;
-        return real_value(real / pow(10, column->scale));
+        return value_of_real(real / pow(10, column->scale));
     }
     return (struct series_value){.type = type == QRES_TYPE_U64 ? SERIES_UNSIGNED
                                                                : SERIES_INTEGER,

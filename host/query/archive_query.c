@@ -13,16 +13,10 @@
 #include "files_door.h"
 #include "query_state.h"
 #include "row_reader.h"
+#include "row_set.h"
 
 /* In the origin of a table row: its time is that of the row before it. */
 #define DAY_ROW_TIMELESS (UINT32_C(1) << 31)
-
-/* In a queued series row. The bytes of a string follow it. */
-struct queued_cell {
-    uint32_t column;
-    uint32_t type;
-    uint64_t bits; /* or the size of the string */
-};
 
 bool query_report_damage(struct archive_query *query,
                          const struct qres_error *error) {
@@ -96,18 +90,14 @@ static int write_series_row(struct archive_query *query, int64_t time_ns,
                             struct qres_cell rest) {
     query->cells.count = 0;
     while (rest.size != 0) {
-        struct queued_cell head;
-        struct query_cell cell;
+        struct packed_value head;
+        struct query_cell cell = {0};
 
         memcpy(&head, rest.text, sizeof head);
         rest = qres_cell_after(rest, sizeof head);
-        cell = (struct query_cell){
-            head.column,
-            head.column == 0,
-            NULL,
-            {(enum series_type)head.type, {.natural = head.bits}}};
+        cell.column = head.field;
+        cell.value = value_unpack(&head, rest.text);
         if (head.type == SERIES_STRING) {
-            cell.value.text = (struct qres_cell){rest.text, (size_t)head.bits};
             rest = qres_cell_after(rest, cell.value.text.size);
         }
         RETURN_IF_ERROR(ARRAY_PUSH(&query->cells, cell));
@@ -204,19 +194,18 @@ static int write_until(struct archive_query *query, int64_t time_ns) {
     return result;
 }
 
+/* The bytes of a string follow its packed value. */
 static int queue_cells(struct archive_query *query, int64_t time_ns) {
     struct queued_row row = {.time_ns = time_ns, .rank = 1};
 
     query->room.size = 0;
     for (size_t i = 0; i < query->cells.count; i++) {
         const struct series_value *value = &query->cells.items[i].value;
-        bool is_string = value->type == SERIES_STRING;
-        const struct queued_cell head = {
-            query->cells.items[i].column, value->type,
-            is_string ? value->text.size : value->natural};
+        const struct packed_value head =
+            value_pack(query->cells.items[i].column, value, 0);
 
         RETURN_IF_ERROR(qres_buffer_put(&query->room, &head, sizeof head));
-        if (is_string) {
+        if (value->type == SERIES_STRING) {
             RETURN_IF_ERROR(qres_buffer_put(&query->room, value->text.text,
                                             value->text.size));
         }
@@ -309,8 +298,6 @@ int archive_query_run(struct archive_query *query, struct query_counts *counts,
 
 bool archive_query_latest(const struct archive_query *query, char *out,
                           size_t size) {
-    const struct query_cell cell = {
-        .is_time = true, .value = value_of_integer(query->last_series_ns)};
     char printed[BATCH_TEXT_SIZE];
     struct query_latest latest;
     struct qres_cell text;
@@ -321,8 +308,9 @@ bool archive_query_latest(const struct archive_query *query, char *out,
     if (query->last_series_ns != INT64_MIN &&
         (latest.format[0] == '\0' ||
          qres_moment_utc(&latest.moment) < query->last_series_ns)) {
-        text = (struct qres_cell){(const uint8_t *)printed,
-                                  query_cell_print(&cell, 0, printed)};
+        text = (struct qres_cell){
+            (const uint8_t *)printed,
+            query_print_time(query->last_series_ns, 0, printed)};
     }
     if (text.size != 0) {
         (void)snprintf(out, size, "%.*s", (int)text.size,

@@ -13,16 +13,14 @@
 #include "number_text.h"
 #include "query_columns.h"
 
-size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
-                        char out[BATCH_TEXT_SIZE]) {
-    const struct series_value *value = &cell->value;
+size_t query_print_time(int64_t time_ns, unsigned digits, char *out) {
+    const struct batch_type type = {.kind = QRES_TIME, .has_zone = true};
+    const struct series_value value = value_of_integer(time_ns);
 
-    QRES_ASSERT(value->type != SERIES_NULL && value->type != SERIES_STRING);
-    if (cell->is_time) {
-        const struct batch_type type = {.kind = QRES_TIME, .has_zone = true};
+    return batch_text_write(&type, &value, digits, out);
+}
 
-        return batch_text_write(&type, value, time_digits, out);
-    }
+size_t query_print_value(const struct series_value *value, char *out) {
     /* Counters and Unix times that arrive as floats get no exponent. */
     if (value->type == SERIES_FLOAT && fabs(value->real) >= 1e15 &&
         fabs(value->real) < 1e19 && value->real == floor(value->real)) {

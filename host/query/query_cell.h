@@ -19,16 +19,23 @@ struct stored_format {
 };
 
 struct query_cell {
-    uint32_t column;
-    bool is_time; /* `value.integer` is in nanoseconds since 1970 */
+    uint32_t column; /* 0: the time, in nanoseconds unless it is stored text */
     /* If set, `value.text` is a cell of CSV, with any quotes. */
     const struct stored_format *format;
     struct series_value value;
 };
 
-/* Formats a number, Boolean or time as in CSV. Returns the size. */
-size_t query_cell_print(const struct query_cell *cell, unsigned time_digits,
-                        char out[BATCH_TEXT_SIZE]);
+/* Both format as in CSV and return the size. `value` is no null or string. */
+size_t query_print_value(const struct series_value *value, char *out);
+size_t query_print_time(int64_t time_ns, unsigned digits, char *out);
+
+static inline size_t query_cell_print(const struct query_cell *cell,
+                                      unsigned time_digits,
+                                      char out[BATCH_TEXT_SIZE]) {
+    return cell->column == 0
+               ? query_print_time(cell->value.integer, time_digits, out)
+               : query_print_value(&cell->value, out);
+}
 
 enum stored_kind { STORED_NULL, STORED_LITERAL, STORED_STRING };
 

@@ -143,8 +143,7 @@ static int add_named_cell(struct archive_query *query,
 int query_series_cells(struct archive_query *query,
                        const struct query_part *part,
                        const struct series_row *row) {
-    const struct query_cell time = {.is_time = true,
-                                    .value = value_of_integer(row->time_ns)};
+    const struct query_cell time = {.value = value_of_integer(row->time_ns)};
     struct series_key_reader reader;
     struct series_tag tag;
 

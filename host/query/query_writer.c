@@ -118,8 +118,9 @@ static void put_json_cell(struct query_writer *writer,
         check(writer, json_put_quoted(&writer->rows.text, cell->value.text));
     } else {
         /* JSON has neither times nor infinities. */
-        size_t quotes = cell->is_time || (cell->value.type == SERIES_FLOAT &&
-                                          !isfinite(cell->value.real));
+        size_t quotes =
+            cell->column == 0 ||
+            (cell->value.type == SERIES_FLOAT && !isfinite(cell->value.real));
 
         put(writer, "\"", quotes);
         put_typed(writer, cell);

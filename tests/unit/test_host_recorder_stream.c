@@ -89,10 +89,6 @@ static void end_recording(struct recording *own) {
     free(own);
 }
 
-static int append_text(void *context, const void *bytes, size_t size) {
-    return qres_buffer_put(context, bytes, size);
-}
-
 static void assert_text(const struct qres_buffer *text, const char *expected) {
     assert_int_equal(text->size, strlen(expected));
     assert_memory_equal(text->data, expected, text->size);
@@ -106,8 +102,7 @@ static void assert_day(const char *state, const char *day,
 
     assert_int_equal(archive_list(&list, state, "x", day, day, &fault), 0);
     assert_int_equal(list.count, 1);
-    assert_int_equal(archive_text(list.paths[0], 0, append_text, &text, &fault),
-                     0);
+    assert_int_equal(archive_text(list.paths[0], 0, &text, &fault), 0);
     assert_text(&text, expected);
     qres_buffer_free(&text);
     archive_list_free(&list);

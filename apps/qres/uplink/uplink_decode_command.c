@@ -43,9 +43,6 @@ static void say_notice(void *context, const char *text) {
 
 static int print_row(struct decoding *decoding, const struct planner_row *row,
                      size_t column_count) {
-    const struct query_cell time = {
-        .is_time = true,
-        .value = {.type = SERIES_INTEGER, .integer = row->time_ns}};
     char text[BATCH_TEXT_SIZE];
     int result;
 
@@ -55,13 +52,12 @@ static int print_row(struct decoding *decoding, const struct planner_row *row,
     if (result != QRES_OK) {
         return result;
     }
-    (void)printf("%.*s,%.*s", (int)query_cell_print(&time, 0, text), text,
-                 (int)decoding->cell.size, decoding->cell.data);
+    (void)printf("%.*s,%.*s", (int)query_print_time(row->time_ns, 0, text),
+                 text, (int)decoding->cell.size, decoding->cell.data);
     for (size_t i = 0; i < column_count; i++) {
-        const struct query_cell cell = {.value = row->values[i]};
-        size_t size = cell.value.type != SERIES_NULL
-                          ? query_cell_print(&cell, 0, text)
-                          : 0;
+        const struct series_value *value = &row->values[i];
+        size_t size =
+            value->type != SERIES_NULL ? query_print_value(value, text) : 0;
 
         (void)printf(",%.*s", (int)size, text);
     }

@@ -37,7 +37,7 @@ static inline unsigned qres_hex_value(uint8_t byte) {
     return digit < 10 ? digit : letter < 6 ? letter + 10 : QRES_NOT_HEX;
 }
 
-/* Decodes up to `max` pairs of hexadecimal digits. Returns how many it found. */
+/* Decodes up to `max` pairs of hexadecimal digits. Returns their count. */
 size_t scalar_read_hex(const char *text, uint8_t *out, size_t max);
 /* Writes 2 * `size` lower-case digits and a NUL byte. Returns `out`. */
 char *scalar_put_hex(const uint8_t *bytes, size_t size, char *out);
@@ -62,8 +62,8 @@ static inline size_t scalar_put_digits(uint64_t value, unsigned least,
 }
 
 /*
- * Prints %g with the lowest precision from `least` on that identifies the value,
- * which is a float32 if `least` is at most 9. Returns the length.
+ * Prints %g with the lowest precision from `least` on that identifies the
+ * value, which is a float32 if `least` is at most 9. Returns the length.
  */
 size_t scalar_put_real(double value, int least, char out[SCALAR_TEXT_SIZE]);
 

@@ -237,7 +237,7 @@ static enum value_verdict screen_value(struct batch *batch,
 static void screen_last_row(struct batch *batch, struct series_row row) {
     const struct row_set *set = &batch->rows.set;
     struct set_row *last = &set->rows.items[set->rows.count - 1];
-    struct set_value *values = &set->values.items[last->first_value];
+    struct packed_value *values = &set->values.items[last->first_value];
     uint32_t counts[VERDICT_COUNT] = {0};
 
     for (uint32_t i = 0; i < last->value_count; i++) {
@@ -312,7 +312,7 @@ static size_t copy_row(struct batch *batch, size_t index) {
          index++) {
         for (uint32_t i = 0; i < rows[index].value_count && result == QRES_OK;
              i++) {
-            const struct set_value *stored =
+            const struct packed_value *stored =
                 &from->set.values.items[rows[index].first_value + i];
             const struct series_value value = row_set_value(&from->set, stored);
 
@@ -371,7 +371,7 @@ static void select_values(struct batch *batch, const struct batch_part *part,
     batch->fields.count = 0;
     for (size_t i = row->first_value; i < row->first_value + row->value_count;
          i++) {
-        const struct set_value *value = &batch->rows.set.values.items[i];
+        const struct packed_value *value = &batch->rows.set.values.items[i];
         uint32_t column = value->field * SERIES_TYPE_COUNT + value->type;
 
         if (batch->fates.items[i] != VALUE_PENDING ||

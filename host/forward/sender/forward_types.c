@@ -140,7 +140,7 @@ static void count_rows(const struct forward_rows *rows, enum forward_kind kind,
         const struct set_row *row = &set->rows.items[i];
 
         for (uint32_t k = 0; k < row->value_count; k++) {
-            const struct set_value *value =
+            const struct packed_value *value =
                 &set->values.items[row->first_value + k];
             const struct series_field field = forward_rows_field(rows, value);
 

@@ -74,7 +74,7 @@ static bool starts_key(const struct set_row *rows, size_t index) {
 }
 
 static uint32_t *number_of(const struct encoder *encoder,
-                           const struct set_value *value) {
+                           const struct packed_value *value) {
     return &encoder->numbers
                 .items[(size_t)value->field * SERIES_TYPE_COUNT + value->type];
 }
@@ -142,7 +142,7 @@ static int fill_row(struct encoder *encoder, size_t index) {
     struct layout *layout = &encoder->layout;
 
     for (uint32_t i = 0; i < row->value_count; i++) {
-        const struct set_value *value =
+        const struct packed_value *value =
             &set->values.items[row->first_value + i];
         uint32_t column = *number_of(encoder, value) - 1;
         int64_t cell = qres_int64(value->bits);

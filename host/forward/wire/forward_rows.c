@@ -125,13 +125,13 @@ int forward_rows_batch(const struct forward_rows *rows, const char *site,
 static size_t bound_plain_fields(const struct forward_rows *rows,
                                  size_t index) {
     const struct set_row *row = &rows->set.rows.items[index];
-    const struct set_value *values = rows->set.values.items;
+    const struct packed_value *values = rows->set.values.items;
     bool is_repeated = index != 0 && row[-1].value_count == row->value_count;
     size_t names_size = 2;
     size_t size = 0;
 
     for (uint32_t i = 0; i < row->value_count; i++) {
-        const struct set_value *value = &values[row->first_value + i];
+        const struct packed_value *value = &values[row->first_value + i];
         const struct series_field field = forward_rows_field(rows, value);
         bool is_long = value->type != SERIES_FLOAT &&
                        qres_zigzag(field.value.integer) >> 56 != 0;

@@ -34,7 +34,7 @@ int forward_rows_add_value(struct forward_rows *rows, struct qres_cell name,
 /* Valid until the rows change. */
 static inline struct series_field
 forward_rows_field(const struct forward_rows *rows,
-                   const struct set_value *value) {
+                   const struct packed_value *value) {
     return (struct series_field){name_table_at(&rows->fields, value->field),
                                  row_set_value(&rows->set, value)};
 }

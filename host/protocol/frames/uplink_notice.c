@@ -10,6 +10,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "fault.h"
 #include "wall_clock.h"
 
 #define TEXT_SIZE     400

@@ -264,17 +264,13 @@ static int read_stored_hour(struct sensor_review *review,
     return hour_track_turn(&sensor->track, 0, &review->budget);
 }
 
-static int collect_day_text(void *context, const void *bytes, size_t size) {
-    return qres_buffer_put(context, bytes, size);
-}
-
 /* Unreadable rows are left out: a damaged day must not end the check. */
 static int read_stored_day(struct sensor_review *review, const char *stream,
                            const char *path) {
     struct qres_buffer text = {0};
     struct fault damage = {0};
     const uint8_t *end;
-    int result = archive_text(path, 0, collect_day_text, &text, &damage);
+    int result = archive_text(path, 0, &text, &damage);
 
     if (result != QRES_OK && result != QRES_E_MEMORY) {
         news("%s: the sensor check skipped unreadable hourly summaries: "

@@ -423,10 +423,6 @@ const struct source_type parts_source = {
 
 /* ---- after a kill ------------------------------------------------------- */
 
-static int take_text(void *context, const void *bytes, size_t size) {
-    return qres_buffer_put(context, bytes, size);
-}
-
 /* Whether one of the part's cells has something. */
 static bool speaks(struct qres_cell names, struct qres_cell row,
                    const char *part) {
@@ -448,7 +444,7 @@ uint64_t parts_count(const struct part *part, const char *path, uint64_t first,
     struct qres_cell names = {NULL, 0};
     uint64_t count = 0;
 
-    if (archive_text(path, first, take_text, &text, fault) == QRES_OK) {
+    if (archive_text(path, first, &text, fault) == QRES_OK) {
         static const struct qres_cut cut = {',', false, true};
         struct qres_row row;
 

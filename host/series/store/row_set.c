@@ -9,7 +9,7 @@
 
 size_t row_set_size(const struct row_set *set) {
     return set->rows.count * sizeof(struct set_row) +
-           set->values.count * sizeof(struct set_value) + set->text.size;
+           set->values.count * sizeof(struct packed_value) + set->text.size;
 }
 
 int row_set_add(struct row_set *set, const struct series_row *row) {
@@ -34,15 +34,13 @@ int row_set_add(struct row_set *set, const struct series_row *row) {
 
 int row_set_add_value(struct row_set *set, uint32_t field,
                       const struct series_value *value) {
-    struct set_value added = {field, (uint8_t)value->type, value->natural};
+    struct packed_value added = value_pack(field, value, set->text.size);
 
-    if (value->type == SERIES_STRING) {
-        added.bits = (uint64_t)set->text.size << 32 | value->text.size;
-        if (set->text.size > INT32_MAX ||
-            qres_buffer_put(&set->text, value->text.text, value->text.size) !=
-                QRES_OK) {
-            return QRES_E_MEMORY;
-        }
+    if (value->type == SERIES_STRING &&
+        (set->text.size > INT32_MAX ||
+         qres_buffer_put(&set->text, value->text.text, value->text.size) !=
+             QRES_OK)) {
+        return QRES_E_MEMORY;
     }
     RETURN_IF_ERROR(ARRAY_PUSH(&set->values, added));
     set->rows.items[set->rows.count - 1].value_count++;
@@ -63,7 +61,7 @@ void row_set_filter(struct row_set *set,
                     bool (*keeps)(void *context, const struct series_row *head),
                     void *context) {
     struct set_row *rows = set->rows.items;
-    struct set_value *values = set->values.items;
+    struct packed_value *values = set->values.items;
     size_t row_count = 0;
     size_t value_count = 0;
     size_t text_size = 0;
@@ -78,7 +76,7 @@ void row_set_filter(struct row_set *set,
         rows[row_count] = row;
         rows[row_count++].first_value = (uint32_t)value_count;
         for (uint32_t k = 0; k < row.value_count; k++) {
-            struct set_value value = values[row.first_value + k];
+            struct packed_value value = values[row.first_value + k];
             uint32_t size = (uint32_t)value.bits;
 
             if (value.type == SERIES_STRING && size != 0) {

@@ -9,11 +9,36 @@
 #include "name_table.h"
 #include "series_row.h"
 
-struct set_value {
+/* A series_value and the number of its field in 16 bytes, without pointers. */
+struct packed_value {
     uint32_t field;
-    uint8_t type;  /* enum series_type, never SERIES_NULL */
+    uint32_t type; /* enum series_type; in a set never SERIES_NULL */
     uint64_t bits; /* of a string: its offset << 32 | its size */
 };
+
+/* The caller copies a string to that offset of the text. */
+static inline struct packed_value
+value_pack(uint32_t field, const struct series_value *value, size_t offset) {
+    return (struct packed_value){field, value->type,
+                                 value->type == SERIES_STRING
+                                     ? (uint64_t)offset << 32 | value->text.size
+                                     : value->natural};
+}
+
+static inline struct series_value value_unpack(const struct packed_value *value,
+                                               const uint8_t *text) {
+    struct series_value out = {.type = (enum series_type)value->type};
+
+    if (value->type != SERIES_STRING) {
+        out.natural = value->bits;
+    } else if ((uint32_t)value->bits == 0) {
+        out.text = (struct qres_cell){(const uint8_t *)"", 0};
+    } else {
+        out.text = (struct qres_cell){text + (value->bits >> 32),
+                                      (uint32_t)value->bits};
+    }
+    return out;
+}
 
 struct set_row {
     int64_t time_ns;
@@ -29,7 +54,7 @@ struct set_row {
 /* Zeroed is empty. Functions that return int return 0 or QRES_E_MEMORY. */
 struct row_set {
     ARRAY(struct set_row) rows;
-    ARRAY(struct set_value) values;
+    ARRAY(struct packed_value) values;
     struct qres_buffer text;
     struct name_table keys;
 };
@@ -42,19 +67,9 @@ int row_set_add(struct row_set *set, const struct series_row *row);
 int row_set_add_value(struct row_set *set, uint32_t field,
                       const struct series_value *value);
 /* A string is valid until the set changes. */
-static inline struct series_value row_set_value(const struct row_set *set,
-                                                const struct set_value *value) {
-    struct series_value out = {.type = (enum series_type)value->type};
-
-    if (value->type != SERIES_STRING) {
-        out.natural = value->bits;
-    } else if ((uint32_t)value->bits == 0) {
-        out.text = (struct qres_cell){(const uint8_t *)"", 0};
-    } else {
-        out.text = (struct qres_cell){set->text.data + (value->bits >> 32),
-                                      (uint32_t)value->bits};
-    }
-    return out;
+static inline struct series_value
+row_set_value(const struct row_set *set, const struct packed_value *value) {
+    return value_unpack(value, set->text.data);
 }
 
 /* The same for a key; `fields` stays NULL. */

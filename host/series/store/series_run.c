@@ -5,6 +5,8 @@
  */
 #include "series_run.h"
 
+#include <math.h>
+
 #include "batch_text.h"
 
 #define RUN_ROWS_MAX  1024
@@ -165,4 +167,9 @@ size_t value_format(const struct series_value *value, char *out) {
     static const struct batch_type plain = {.kind = QRES_F64};
 
     return batch_text_write(&plain, value, 0, out);
+}
+
+struct series_value value_of_real(double real) {
+    return isnan(real) ? NULL_VALUE
+                       : (struct series_value){SERIES_FLOAT, {.real = real}};
 }

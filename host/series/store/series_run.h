@@ -14,6 +14,8 @@
 /* The revisions of an untagged point count down from here. */
 #define RUN_UNTAGGED_POINT (-2)
 
+/* NaN is null. */
+struct series_value value_of_real(double real);
 /* Formats a number or Boolean in BATCH_TEXT_SIZE bytes. Returns the size. */
 size_t value_format(const struct series_value *value, char *out);
 

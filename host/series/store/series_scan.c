@@ -218,7 +218,7 @@ int series_scan_next(struct series_scan *scan, const struct series_row **row,
     RETURN_IF_ERROR(
         fault_code(fault, ARRAY_RESIZE(&scan->fields, stored->value_count)));
     for (uint32_t i = 0; i < stored->value_count; i++) {
-        const struct set_value *value =
+        const struct packed_value *value =
             &set->values.items[stored->first_value + i];
 
         /* An update after the scan began may have another type. */

@@ -19,7 +19,7 @@ enum { TEXT_MAX = 4096 };
 
 /* ---- hexadecimal digits -------------------------------------------------- */
 
-/* Only lower-case digits are valid. Returns the count of bytes, at most `max`. */
+/* Only lower-case digits are valid. Returns the size, at most `max`. */
 static size_t read_hex(const char *text, uint8_t *out, size_t max) {
     size_t size = strspn(text, "0123456789abcdef") / 2;
 
