@@ -18,54 +18,37 @@
 /* A million: what is behind says little more. */
 #define BITS_MAX ((size_t)1 << 20)
 
-/* Cells of all columns of a group. */
-static int make_room(struct fleet *fleet, uint32_t columns, uint32_t rows,
-                     struct fault *fault) {
-    size_t cells = (size_t)columns * rows;
-
-    if (cells > fleet->cell_room) {
-        free(fleet->cells);
-        fleet->cells = malloc(cells * sizeof *fleet->cells);
-        fleet->cell_room = fleet->cells != NULL ? cells : 0;
-    }
-    if (columns > fleet->column_room) {
-        free(fleet->starts);
-        fleet->starts = malloc(columns * sizeof *fleet->starts);
-        fleet->column_room = fleet->starts != NULL ? columns : 0;
-    }
-    return cells <= fleet->cell_room && columns <= fleet->column_room
-               ? QRES_OK
-               : fault_set(fault, QRES_E_MEMORY, "out of memory");
-}
-
 static int learn_group(struct fleet *fleet, struct file_reader *reader,
                        const struct file_chunk *chunk, struct fault *fault) {
     const struct qres_schema *schema = &reader->schema;
     struct file_group group;
-    uint32_t rows = 0;
-    int result = file_reader_group(reader, chunk, &group, fault);
+    uint32_t rows;
+    int result;
 
-    if (result == QRES_OK) {
-        rows = group.view.row_count;
-        result = make_room(fleet, schema->column_count, rows, fault);
+    RETURN_IF_ERROR(file_reader_group(reader, chunk, &group, fault));
+    rows = group.view.row_count;
+    if (ARRAY_RESIZE(&fleet->cells, (size_t)schema->column_count * rows) !=
+            QRES_OK ||
+        ARRAY_RESIZE(&fleet->starts, schema->column_count) != QRES_OK) {
+        return fault_memory(fault);
     }
-    for (uint32_t i = 0; result == QRES_OK && i < schema->column_count; i++) {
-        int64_t *cells = fleet->cells + (size_t)i * rows;
+    for (uint32_t i = 0; i < schema->column_count; i++) {
+        int64_t *cells = fleet->cells.items + (size_t)i * rows;
         struct file_page page;
 
         file_group_page(&group, &page);
-        fleet->starts[i] = NULL;
+        fleet->starts.items[i] = NULL;
         if (schema->columns[i].type != QRES_TYPE_BYTES) {
-            fleet->starts[i] = cells;
-            result = file_reader_decode(reader, &group, i, &page, cells, fault);
+            fleet->starts.items[i] = cells;
+            RETURN_IF_ERROR(
+                file_reader_decode(reader, &group, i, &page, cells, fault));
         }
     }
-    if (result == QRES_OK) {
-        result = qres_trainer_learn(fleet->trainer, schema->columns,
-                                    fleet->starts, schema->column_count, rows);
-        (void)fault_set(fault, result, "training failed: %s",
-                        qres_result_text(result));
-    }
+    result =
+        qres_trainer_learn(fleet->trainer, schema->columns, fleet->starts.items,
+                           schema->column_count, rows);
+    (void)fault_set(fault, result, "training failed: %s",
+                    qres_result_text(result));
     fleet->rows += result == QRES_OK ? rows : 0;
     return result;
 }
@@ -180,6 +163,6 @@ int fleet_fit(const struct fleet *fleet, uint8_t prior[QRES_PRIOR_SIZE],
 
 void fleet_free(struct fleet *fleet) {
     qres_trainer_close(fleet->trainer);
-    free(fleet->cells);
-    free(fleet->starts);
+    ARRAY_FREE(&fleet->cells);
+    ARRAY_FREE(&fleet->starts);
 }

@@ -14,11 +14,9 @@ struct fleet {
     const struct qres_prior *known; /* of .qres files that name it, or NULL */
     struct input_choice input;      /* how other files are read */
     struct qres_trainer *trainer;
-    uint64_t rows;  /* learned from */
-    int64_t *cells; /* of a group, column after column */
-    size_t cell_room;
-    const int64_t **starts; /* of the columns */
-    uint32_t column_room;
+    uint64_t rows;                 /* learned from */
+    ARRAY(int64_t) cells;          /* of a group, column after column */
+    ARRAY(const int64_t *) starts; /* of the columns */
 };
 
 /*

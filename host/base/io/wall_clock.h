@@ -60,8 +60,8 @@ enum wall_clock_form {
 };
 
 /*
- * Formats seconds since 1970 in UTC. Returns `out`, which is empty
- * if the time is out of range or `size` is too small.
+ * Formats seconds since 1970 in UTC. Returns `out`, which is empty if the time
+ * is out of range or `size` is too small.
  */
 const char *wall_clock_format(int64_t time_s, enum wall_clock_form form,
                               char *out, size_t size);

@@ -101,21 +101,15 @@ static bool take_word(struct dictionary *dictionary, const char *word) {
 }
 
 static bool take_number(struct dictionary *dictionary, uint64_t *number) {
-    bool any = false;
+    struct qres_cell rest;
+    bool is_valid;
 
     skip_blanks(dictionary);
-    *number = 0;
-    while (dictionary->text < dictionary->end && *dictionary->text >= '0' &&
-           *dictionary->text <= '9') {
-        unsigned digit = (unsigned)(*dictionary->text++ - '0');
-
-        if (*number > (UINT64_MAX - digit) / 10) {
-            return false;
-        }
-        *number = *number * 10 + digit;
-        any = true;
-    }
-    return any;
+    rest = (struct qres_cell){(const uint8_t *)dictionary->text,
+                              (size_t)(dictionary->end - dictionary->text)};
+    is_valid = scalar_take_digits(&rest, number);
+    dictionary->text = is_valid ? (const char *)rest.text : dictionary->text;
+    return is_valid;
 }
 
 /* "(rows,)" or "(rows, channels)"; false also for other shapes. */
