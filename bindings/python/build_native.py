@@ -86,6 +86,7 @@ struct dataset_preset dataset_preset_of(const struct qres_dataset *);
 int dataset_open_preset(struct qres_dataset **, const struct qres_dataset_plan *,
                         const struct qres_options *, const struct dataset_preset *,
                         struct qres_error *);
+void dataset_schema_narrow(struct qres_dataset *);
 struct dataset_member {
     void *context;
     uint64_t row_count;

@@ -44,6 +44,16 @@ struct column_conflict {
     const char *text; /* NULL: none */
 };
 
+/* The least that a type needs to hold the values of all files. 0: none. */
+struct column_needs {
+    uint8_t integer_bits; /* without the sign */
+    bool is_signed;
+    uint8_t float_bits;   /* of the significand */
+    uint8_t whole_digits; /* of decimals */
+    uint8_t scale;
+    uint8_t time_unit; /* of timestamps; UINT8_MAX: some have none */
+};
+
 /* What the files so far have shown of a column. */
 struct column_traits {
     const char *values; /* such as "numbers"; NULL: all were null */
@@ -53,6 +63,7 @@ struct column_traits {
     uint8_t cell_unit;  /* written in the cells; 0: none */
     char decimal_mark;  /* of the first text table with fractions; or 0 */
     struct qres_meaning_counts cells; /* only numbers, words and others */
+    struct column_needs needs;
     struct column_conflict type;
     struct column_conflict spelling;
     struct column_conflict format; /* unit, decimal mark or time zone */
@@ -143,6 +154,11 @@ int dataset_schema_append(struct dataset_schema *schema,
                           const struct qres_logical *type);
 /* Decides the types that depend on all files. */
 void dataset_schema_finish(struct dataset_schema *schema);
+/*
+ * Gives mixed types the narrowest type that holds them instead of 64 bits, as
+ * the Python package promises. Call it before the first scan.
+ */
+void dataset_schema_narrow(struct qres_dataset *dataset);
 void dataset_schema_report(const struct qres_dataset *dataset);
 /* Makes a file read words as null where the dataset has numbers. */
 void dataset_schema_apply(const struct dataset_schema *schema,

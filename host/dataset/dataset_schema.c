@@ -80,6 +80,74 @@ static void widen_column_type(struct merged_column column, uint64_t kind,
     *column.type = common;
 }
 
+static void raise_need(uint8_t *need, uint64_t least) {
+    *need = (uint8_t)LARGER(*need, least);
+}
+
+static void add_column_needs(struct column_needs *needs, uint64_t kind,
+                             const struct qres_logical *type) {
+    if (batch_is_real(kind)) {
+        raise_need(&needs->float_bits, type->type == QRES_LOGICAL_FLOAT16 ? 11
+                                       : kind == QRES_F32                 ? 24
+                                                                          : 53);
+    } else if (type->type == QRES_LOGICAL_DECIMAL) {
+        raise_need(&needs->scale, type->scale);
+        raise_need(&needs->whole_digits, type->precision > type->scale
+                                             ? type->precision - type->scale
+                                             : 38);
+    } else if (kind < QRES_TEXT && type->type != QRES_LOGICAL_BOOLEAN) {
+        needs->is_signed |= kind < QRES_U8;
+        raise_need(&needs->integer_bits,
+                   8 * batch_width(kind) - (kind < QRES_U8));
+    } else if (batch_is_time(kind) && type->type != QRES_LOGICAL_DATE) {
+        raise_need(&needs->time_unit,
+                   type->time_unit != 0 ? type->time_unit : UINT8_MAX);
+    }
+}
+
+static void narrow_column_type(struct column_needs needs, uint64_t *kind,
+                               struct qres_logical *type) {
+    unsigned bits = LARGER(needs.integer_bits, needs.float_bits);
+
+    if (batch_is_time(*kind) && needs.time_unit != UINT8_MAX) {
+        type->time_unit = LARGER(type->time_unit, needs.time_unit);
+    } else if (needs.whole_digits != 0) {
+        unsigned digits = needs.whole_digits + needs.scale;
+        bool fits = digits < 38 && bits * 3 / 10 < needs.whole_digits;
+
+        /* A larger scale would leave less than 32 bits for integers. */
+        if (*kind < QRES_TEXT && type->precision == 0 &&
+            needs.float_bits == 0 && needs.scale <= 9) {
+            *kind = QRES_I64;
+            *type = (struct qres_logical){.type = QRES_LOGICAL_DECIMAL,
+                                          .precision = fits ? digits : 0,
+                                          .scale = needs.scale};
+        }
+    } else if (*kind == QRES_F64 && needs.float_bits != 0 && bits <= 24) {
+        *kind = QRES_F32;
+        type->type = bits <= 11 ? QRES_LOGICAL_FLOAT16 : QRES_LOGICAL_PLAIN;
+    } else if (*kind == QRES_I64 && needs.is_signed && bits < 32) {
+        *kind = bits < 8 ? QRES_I8 : bits < 16 ? QRES_I16 : QRES_I32;
+    }
+}
+
+void dataset_schema_narrow(struct qres_dataset *dataset) {
+    struct dataset_schema *schema = &dataset->schema;
+
+    for (uint32_t i = 0; i < schema->names.count; i++) {
+        bool is_key = false; /* its values already have the wide type */
+
+        for (size_t k = 0; k < dataset->path_columns.count; k++) {
+            is_key |= dataset->path_columns.items[k].field == i;
+        }
+        if (!is_key) {
+            narrow_column_type(schema->traits.items[i].needs,
+                               &schema->fields.items[i].kind,
+                               &schema->types.items[i]);
+        }
+    }
+}
+
 /* ---- words among numbers ------------------------------------------------ */
 
 /* A schema record may lack the counts, so that the cells must be read. */
@@ -365,6 +433,10 @@ static void merge_column(struct merged_column column, uint32_t index,
     pooled[COUNT_NUMBER] += has_values && counts.count[COUNT_NUMBER] == 0
                                 ? file->info.row_count
                                 : counts.count[COUNT_NUMBER];
+    if (has_values) {
+        add_column_needs(&column.traits->needs, field.kind,
+                         &file->types[index]);
+    }
     if (has_values || !column.traits->has_type) {
         merge_column_type(column, &field, &file->types[index],
                           has_values ? meaning : NULL);

@@ -99,6 +99,7 @@ class Dataset(Reader):
         self.open_ended: set[str] = set()
         self.zoned: Optional[Field] = None
         self.handle = self.open()
+        lib.dataset_schema_narrow(self.handle)
         self.describe(self.list_members())
         for one in recipe.inputs:
             if isinstance(one.data, Source):

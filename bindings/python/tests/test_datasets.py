@@ -8,6 +8,7 @@ import os
 import pickle
 import sys
 import warnings
+from decimal import Decimal
 from pathlib import Path
 from unittest import TestCase, mock
 
@@ -64,6 +65,21 @@ def test_two_files_have_the_types_of_one(directory):
         for found in both.to_polars(), qres.scan_polars(both).collect():
             assert_frame_equal(found, pl.concat([one.to_polars()] * 2),
                                check_exact=True)
+
+
+def test_mixed_types_are_those_of_release_0_4(directory):
+    samples = [np.array([False, True]), *(np.array([0.1, -9], one) for one in "efd"), *(
+        np.array([np.iinfo(one).min, np.iinfo(one).max], one) for one in "bBhHiI")]
+    pairs = {f"{a.dtype} {b.dtype}": (a, b) for a in samples for b in samples}
+    pairs["time"] = np.array([1, 2], "M8[D]"), np.array([1, 2], "M8[ms]")
+    pairs["decimal"] = [Decimal("0.5")] * 2, [1, 2]
+    write_all(directory, *(dict(zip(pairs, part)) for part in zip(*pairs.values())))
+    for found in qres.open(directory).read(), qres.scan_polars(directory).collect():
+        for name, pair in pairs.items():
+            np.testing.assert_array_equal(
+                np.asarray(found[name]), np.concatenate(pair), name, strict=True)
+    assert qres.connect_duckdb().sql(f"FROM '{directory}/*.qres'").select(
+        '"int8 uint8", "float32 int16"').types == ["BIGINT", "DOUBLE"]
 
 
 def test_categories_of_all_files(directory):
