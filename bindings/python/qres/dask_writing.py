@@ -28,6 +28,7 @@ NULL_KEY = "__HIVE_DEFAULT_PARTITION__"
 # Relative to the directory. The token keeps concurrent writers apart.
 PART = re.compile(
     r"(?P<keys>([^./][^/]*=[^/]*/)*)part-(?P<number>\d+)-[0-9a-f]{8}\.qres")
+SKIPPED = re.compile(r"(^|/)(\.|_[^/=]*/)")
 
 
 def key_directory(name: str, value: Any) -> str:
@@ -57,7 +58,8 @@ class DirectoryWriter:
         return f".qres-{self.token}.tmp"
 
     def locate(self, name: str = "") -> tuple[Any, str]:
-        system, root = resolve_url(self.url, self.storage_options)
+        system, root = (resolve_url(self.url, self.storage_options) if is_url(self.url)
+                        else (resolve_url("/", None)[0], self.url))  # it may have "::"
         return system, posixpath.join(root, name)
 
     def make_parent(self, name: str) -> str:
@@ -67,12 +69,17 @@ class DirectoryWriter:
                 system.makedirs(posixpath.dirname(path), exist_ok=True)
         return path
 
-    def list_parts(self) -> list[re.Match[str]]:
+    def list_tables(self) -> list[str]:
+        """The .qres files that readers would combine with the new ones."""
         system, root = self.locate()
         system.invalidate_cache()
         with remote_errors(display_name(self.url), "list"):
-            return [found for path in system.find(root)
-                    if (found := PART.fullmatch(path[len(root):]))]
+            if system.isfile(root.rstrip("/")):
+                raise FileTakenError(f"{display_name(self.url)}: is a file; to_qres "
+                                     "writes a directory, and qres.write one file")
+            names = [path[len(root):] for path in system.find(root)]
+        return [name for name in names
+                if name.lower().endswith(".qres") and not SKIPPED.search(name)]
 
     def stage(self, frame: Any, directory: str, number: int) -> str:
         name = f"{directory}part-{number:06}-{self.token}.qres"
@@ -100,13 +107,19 @@ class DirectoryWriter:
         with remote_errors(display_name(self.url), "write"):
             self.publish(names)
             for name in old:
-                system.rm_file(root + name)
+                with contextlib.suppress(FileNotFoundError):
+                    system.rm_file(root + name)
+        if "file" in protocols(system):
+            for directory in filter(None, set(map(posixpath.dirname, old))):
+                with contextlib.suppress(OSError):  # it still has files
+                    os.removedirs(root + directory)
         self.discard()
         return [f"{self.url}/{name}" for name in names]
 
     def publish(self, names: list[str]) -> None:
         system, root = self.locate()
-        system.invalidate_cache()
+        # Dask repeats the task if its worker dies, even after the old files are gone.
+        names = sorted(set(names) - set(self.list_tables()))
         # `mv` would expand wildcards in the path of an object.
         move = system.cp_file if protocols(system) & OBJECT_STORES else system.mv
         try:
@@ -179,13 +192,16 @@ def to_qres(frame: Any, path: PathLike, *,
     Raises:
         UsageError: An argument is invalid, or a column has an unsupported type.
         ColumnError: A column of `partition_on` does not exist.
-        FileTakenError: The directory has files of an earlier call, and neither
-            `append` nor `overwrite` is set.
+        FileTakenError: `append` is not set, and the directory has .qres files that
+            would remain.
         FileError: A file cannot be written.
     """
     if not is_dask(frame):
         raise UsageError(f"invalid frame of type {type(frame).__name__}: expected a "
                          "Dask data frame; use qres.write for other tables")
+    if not isinstance(path, (str, os.PathLike)):
+        raise UsageError(f"invalid path of type {type(path).__name__}: expected the "
+                         "path or URL of a directory; use qres.write for one file")
     if append and overwrite:
         raise UsageError("append and overwrite exclude each other; set only one")
     frame = frame.to_frame() if frame.ndim == 1 else frame
@@ -196,7 +212,12 @@ def to_qres(frame: Any, path: PathLike, *,
         url, storage_options, keys,
         not has_row_numbers(frame) if write_index is None else write_index,
         {"max_error": max_error, "level": level, "threads": 1}, uuid.uuid4().hex[:8])
-    parts = writer.list_parts()
+    tables = {name: PART.fullmatch(name) for name in writer.list_tables()}
+    parts = [part for part in tables.values() if part]
+    if not append and (others := [name for name in tables if not tables[name]]):
+        raise FileTakenError(f"{display_name(url)}: readers would add the rows of "
+                             f"{others[0]}, which to_qres did not write and never "
+                             "deletes; use another directory or append=True")
     if parts and not (append or overwrite):
         raise FileTakenError(f"{display_name(url)}: the directory already contains a "
                              "table; use append=True or overwrite=True")

@@ -5,14 +5,18 @@ import itertools
 from collections.abc import Iterable, Iterator
 from typing import Any, Optional
 
+import numpy as np
+
 from .arrow import Producer, require
 from .arrow_writing import Source, batch_reader, is_arrow, is_polars
 from .errors import UsageError
 from .frames import is_pandas
 
+DECIMAL_DIGITS = 18  # the most that always fit into 64 bits
+
 
 def is_dask(frame: Any) -> bool:
-    return hasattr(type(frame), "map_partitions") and hasattr(type(frame), "loc")
+    return hasattr(type(frame), "map_partitions") and hasattr(type(frame), "nlargest")
 
 
 def has_row_numbers(frame: Any) -> bool:
@@ -25,7 +29,9 @@ def to_table(frame: Any) -> Any:
     if is_pandas(frame):
         return pyarrow.Table.from_pandas(frame.to_frame() if frame.ndim == 1 else frame,
                                          preserve_index=not has_row_numbers(frame))
-    if not (is_arrow(frame) or isinstance(frame, dict)):
+    if is_polars(frame) and hasattr(frame, "collect"):
+        frame = frame.collect()
+    if not (hasattr(type(frame), "__arrow_c_stream__") or isinstance(frame, dict)):
         raise TypeError(f"expected a data frame, but got {type(frame).__name__}")
     return pyarrow.table(frame if isinstance(frame, dict)
                          else Producer(Source(frame).capsule))
@@ -38,6 +44,8 @@ def type_class(data_type: Any) -> Optional[str]:
         return type_class(data_type.value_type)
     if types.is_integer(data_type) or types.is_floating(data_type):
         return "number"
+    if types.is_decimal(data_type):
+        return "decimal"
     if types.is_timestamp(data_type):
         return "instant" if data_type.tz else "local time"
     return "string" if "string" in str(data_type) else None
@@ -52,18 +60,27 @@ def fit_column(column: Any, field: Any) -> Any:
         if type_class(field.type) == (type_class(column.type) or "other"):
             cast = column.cast(field.type)
             # A safe cast still rounds to narrower floats.
-            if str(field.type) not in ("float", "halffloat") or cast.cast(
-                    column.type).equals(column):
+            if str(field.type) not in ("float", "halffloat") or np.array_equal(
+                    cast, column, equal_nan=True):
                 return cast
     raise ValueError(f'column "{field.name}" has type {column.type}, whose values do '
-                     f"not fit the earlier type {field.type}; give it one type")
+                     f"not fit the earlier type {field.type}; give it one type in all "
+                     "frames, for example with dtype= of read_csv")
+
+
+def file_type(first: Any) -> Any:
+    """Leaves room for later frames where Arrow derives a type from the values."""
+    pyarrow = require("pyarrow")
+    if pyarrow.types.is_dictionary(first):
+        return pyarrow.dictionary(pyarrow.int32(), first.value_type, first.ordered)
+    if pyarrow.types.is_decimal(first) and first.precision < DECIMAL_DIGITS:
+        return pyarrow.decimal128(DECIMAL_DIGITS, first.scale)
+    return pyarrow.string() if first == "null" else first  # as Dask assumes for objects
 
 
 def file_schema(first: Any) -> Any:
-    """A column of only None becomes strings, as Dask assumes for objects."""
-    pyarrow = require("pyarrow")
-    return pyarrow.schema([field.with_type(pyarrow.string()) if field.type == "null"
-                           else field for field in first], first.metadata)
+    return require("pyarrow").schema(
+        [field.with_type(file_type(field.type)) for field in first], first.metadata)
 
 
 def fit_table(table: Any, schema: Any) -> Any:

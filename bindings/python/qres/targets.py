@@ -156,6 +156,9 @@ def object_output(file: Any) -> Iterator[str]:
     except (TypeError, ValueError, OSError) as error:
         raise UsageError(f'cannot write to the file object ({error}); open it with "wb"'
                          ) from error
+    if "a" in str(getattr(file, "mode", "")) and file.seekable() and file.tell():
+        raise UsageError("the file object appends to other data, where readers would "
+                         'not find the rows; open it with "wb", or use qres.append')
     with temporary_path("file object") as path:
         yield path
         with open(path, "rb") as finished, remote_errors("file object", "write"):
@@ -165,6 +168,8 @@ def object_output(file: Any) -> Iterator[str]:
                     if not written:
                         raise BlockingIOError("the file object does not block")
                     finished.seek(written - len(data), io.SEEK_CUR)
+            if hasattr(file, "flush"):
+                file.flush()
 
 
 @contextlib.contextmanager

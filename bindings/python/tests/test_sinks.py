@@ -12,6 +12,8 @@ import os
 import subprocess
 import sys
 import unittest
+from decimal import Decimal
+from unittest import mock
 
 import dask.dataframe as dd
 import fsspec
@@ -22,6 +24,7 @@ import qres
 from frame_checks import rejected, run_module
 from moto.server import ThreadedMotoServer
 from polars.testing import assert_frame_equal
+from qres.dask_writing import DirectoryWriter
 from scan_samples import weather
 
 raises = unittest.TestCase().assertRaisesRegex
@@ -102,6 +105,37 @@ def test_iterator_of_frames(directory):
     assert len(read(path)) == 7
 
 
+def test_later_frames_with_more_digits_and_categories(directory):
+    def frame(count, real):
+        return pd.DataFrame({"site": pd.Categorical(map(str, range(count))),
+                             "sum": Decimal(f"{count}.5"), "v": real})
+
+    qres.write(path := directory / "a.qres", frame(1, 0.5))
+    qres.write(path, iter([frame(1, np.float32(1)), qres.open(path), pl.from_pandas(
+        frame(300, 0.0)).lazy().with_columns(v=np.nan)]))
+    assert read(path).fill_nan(7).row(301) == ("299", Decimal("300.5"), 7)
+
+
+def test_dask_does_not_hide_other_tables(directory):
+    frame = dd.from_pandas(SITES, npartitions=1)
+    qres.write(directory / "day.qres", SITES)
+    for path, words in ((directory, "add the rows of day.qres"),
+                        (directory / "day.qres", "is a file"), (io.BytesIO(), "URL")):
+        with rejected(directory, words):
+            qres.to_qres(frame, path, overwrite=True)
+    qres.to_qres(frame, directory, append=True)
+    assert len(read(directory)) == 1200
+
+
+def test_dask_may_repeat_its_last_task(directory):
+    frame, commit = dd.from_pandas(SITES, npartitions=1), DirectoryWriter.commit
+    qres.to_qres(frame, path := directory / "a::b", partition_on="year")
+    with mock.patch.object(DirectoryWriter, "commit",
+                           lambda *given: commit(*given) and commit(*given)):
+        qres.to_qres(frame, path, overwrite=True)
+    assert len(read(path)) == 600 and len(os.listdir(path)) == 1
+
+
 def test_dask_frame_keeps_its_index(directory):
     expected = FRAME.to_pandas().set_index("time")[["temp"]]
     frame = dd.from_pandas(expected, npartitions=12)
@@ -169,6 +203,11 @@ def test_file_objects(directory):
         qres.write(file, SMALL.lazy())
     assert raw.data == gzip.decompress((directory / "a.gz").read_bytes())
     assert_frame_equal(read(raw.data), SMALL)
+    with open(directory / "a.qres", "ab") as file:
+        qres.write(file, SMALL[:3])
+        assert len(read(file.name)) == 3
+        with rejected(directory, "use qres.append"):
+            qres.write(file, SMALL)
     for unusable in (io.StringIO(), file):
         with rejected(directory, 'open it with "wb"'):
             qres.write(unusable, SMALL)
