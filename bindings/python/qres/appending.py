@@ -145,7 +145,7 @@ def fit_text_column(column: Column, target: Target, has: str, gets: str) -> None
         fit_times(column, target)
     elif has == gets != "strings":
         fit_numbers(column, target)
-        if target.file.cell_units[target.place]:
+        if target.file.numbers(target.place).unit:
             add_unit(column, target)
 
 
@@ -215,7 +215,7 @@ def takes_new_type(column: Column, target: Target) -> bool:
     has = class_of(target.dtype, field.logical)
     gets = class_of(column.dtype, column.logical)
     if not file.is_typed:  # its types are inferred from the cells
-        return file.is_null[target.place] and has != gets and not target.spec
+        return file.numbers(target.place).is_null and has != gets and not target.spec
     if is_untyped(file, target.place):
         differs = has != gets or column.logical.type != "plain" or bool(column.zone)
     else:

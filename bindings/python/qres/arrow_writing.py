@@ -12,10 +12,10 @@ from .arrow import ArrowField, list_fields, require, stream_in
 from .arrow_pandas import index_names
 from .bounds import Bound, bound_sizes, general_bound, join_bounds
 from .calls import Calls, Progress
-from .errors import DataError, QresError, UsageError
+from .errors import QresError, UsageError
 from .listing import PathLike
 from .names import stored_names
-from .table_files import File
+from .table_files import File, append_target
 from .tables import Rows, Table
 
 # Formats by the classes of appending.py.
@@ -138,20 +138,13 @@ def append_directly(path: PathLike, source: Source, level: Optional[str],
                     max_error: Bound, threads: Optional[int],
                     progress: Optional[Progress]) -> bool:
     """Does nothing and returns False unless a typed table matches the stream."""
-    try:
-        file = File(path, None, None, {"only_qres": True})
-    except DataError:
-        return False
-    try:
-        if not (lib.qres_file_info(file.file).field_count
-                and lib.files_is_typed(file.file)):
+    with append_target(path) as file:
+        if not (file and lib.files_is_typed(file.file)):
             return False
         file.look("kept")
         if not all(matches(*pair, file) for pair in zip(source.names, source.fields)):
             return False
         check_index(file, source.names)
         bounds = source.bounds(max_error, file)
-    finally:
-        ffi.release(file.file)
     source.write(path, lib.QRES_APPEND, level, bounds, threads, progress)
     return True

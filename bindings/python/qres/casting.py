@@ -6,6 +6,8 @@ from typing import Any, Optional, Union
 import numpy as np
 from numpy.typing import NDArray
 
+from .errors import DataError
+
 Array = NDArray[Any]
 TICKS = {("s", 1): 10 ** 9, ("ms", 1): 10 ** 6, ("us", 1): 1000, ("ns", 1): 1}
 
@@ -50,6 +52,44 @@ def cast_exactly(values: Array, dtype: Union[str, "np.dtype[Any]"]) -> Optional[
                     same &= other.astype("f8") != end
         same |= (values != values) & (cast != cast)
     return cast if same.all() else None
+
+
+def masked_nulls(count: int, dtype: "np.dtype[Any]") -> Array:
+    return np.ma.MaskedArray(null_array(count, dtype), True)
+
+
+def cast_masked(array: Array, dtype: "np.dtype[Any]") -> Optional[Array]:
+    """`cast_exactly` for a column that may have nulls. Objects hold any value."""
+    if array.dtype == dtype:
+        return array
+    plain, mask = np.ma.getdata(array), np.ma.getmaskarray(array)
+    if (mask if plain.dtype.kind == dtype.kind else null_mask(array)).all():
+        return masked_nulls(len(array), dtype)
+    if dtype.kind == "O":  # astype would turn nanoseconds into integers
+        return np.ma.MaskedArray(list(plain) if plain.dtype.kind in "mM" else plain,
+                                 mask, object)
+    if (values := cast_exactly(plain, dtype)) is None:
+        return None
+    if dtype.kind == "f":
+        values[mask] = np.nan
+    return np.ma.MaskedArray(values, mask)
+
+
+def concatenate(name: str, arrays: list[Array]) -> Array:
+    """For values that no type of the library holds: tries each type that might."""
+    own = list(dict.fromkeys(one.dtype for one in [
+        one for one in arrays if not null_mask(one).all()] or arrays))
+    kinds = {dtype.kind for dtype in own}
+    last = np.dtype(f"{own[0].kind}8[us]" if kinds in ({"M"}, {"m"}) else "O")
+    is_alike = len(kinds) == 1 or kinds <= set("biuf")
+    for dtype in (np.result_type(*own), *own, last) if is_alike else (last,):
+        cast = [new for one in arrays if (new := cast_masked(one, dtype)) is not None]
+        if len(cast) == len(arrays):
+            values = np.concatenate(list(map(np.ma.getdata, cast)))
+            mask = np.concatenate(list(map(np.ma.getmaskarray, cast)))
+            return np.ma.MaskedArray(values, mask) if mask.any() else values
+    raise DataError(f"column {name}: no time unit covers both the range and the "
+                    "precision of all files; read the files separately")
 
 
 def cast_times(values: Array, dtype: "np.dtype[Any]") -> Optional[Array]:

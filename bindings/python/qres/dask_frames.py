@@ -143,7 +143,7 @@ def read_dask(source: Any, columns: Union[str, Sequence[str], None] = None, *,
     reader = PartitionReader(types, stored_index(dataset), filters or [])
     choice = Choice([], time_text(start), time_text(stop),
                     clauses=reader.filters.clauses)
-    check_range(dataset.path, dataset.zoned_time_field(), choice.start, choice.stop)
+    check_range(dataset.path, dataset.zoned, choice.start, choice.stop)
     frame = make_frame(reader, split_dataset(dataset, choice, partition_rows), columns)
     if not (filters or choice.start or choice.stop):
         with contextlib.suppress(ImportError, AttributeError):  # another Dask version

@@ -6,13 +6,10 @@ from dataclasses import dataclass, replace
 from dataclasses import field as attribute
 from typing import Any
 
-import numpy as np
-
-from .casting import Array, cast_exactly, null_array, null_mask
+from .casting import Array, cast_masked, masked_nulls, null_mask
 from .datasets import Dataset
 from .errors import DataError
 from .fields import Field
-from .joining import as_objects
 from .labels import Traits
 from .pandas_frames import to_column
 from .table_files import Choice
@@ -29,23 +26,14 @@ class ColumnType:
     traits: Traits = attribute(default_factory=dict)
 
     def nulls(self, count: int) -> Array:
-        return np.ma.MaskedArray(null_array(count, self.field.dtype), True)
+        return masked_nulls(count, self.field.dtype)
 
     def cast(self, array: Array, path: str) -> Array:
-        if array.dtype == self.field.dtype:
-            return array
-        dtype, mask = self.field.dtype, np.ma.getmaskarray(array)
-        if mask.all():
-            return self.nulls(len(array))
-        values = (as_objects(array) if dtype.kind == "O"
-                  else cast_exactly(np.ma.getdata(array), dtype))
-        if values is None:
+        if (values := cast_masked(array, dtype := self.field.dtype)) is None:
             raise DataError(f"{path}: column \"{self.field.name}\" has a value that "
                             f"does not fit {dtype}, the common type of all files; read "
                             "this file separately")
-        if dtype.kind == "f":
-            values[mask] = np.nan
-        return np.ma.MaskedArray(values, mask)
+        return values
 
     def to_series(self, array: Array) -> Any:
         import pandas

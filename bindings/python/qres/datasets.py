@@ -11,17 +11,16 @@ import threading
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from types import SimpleNamespace
-from typing import Any, NamedTuple, Optional, Union
+from typing import Any, NamedTuple, Optional
 
 import numpy as np
 
 from ._native import ffi, lib
 from .calls import Calls, Progress
-from .casting import Array
-from .columns import DTYPES, Column, Lent
+from .casting import Array, concatenate, masked_nulls
+from .columns import Column, Lent
 from .errors import DataError
-from .fields import Field, read_categories, read_field, with_dtype
-from .joining import join, unify
+from .fields import Field, read_categories, with_dtype
 from .logical import Logical, read_logical
 from .notes import Note
 from .sources import Source
@@ -95,9 +94,6 @@ class Dataset(Reader):
         self.schema: list[tuple[bytes, int, Logical]] = []  # as the library has it
         self.counts: list[int] = []  # the rows of each file
         self.headers: list[tuple[int, int]] = []  # its column count and checksum
-        self.separate: set[str] = set()
-        self.open_ended: set[str] = set()
-        self.zoned: Optional[Field] = None
         self.handle = self.open()
         lib.dataset_schema_narrow(self.handle)
         self.describe(self.list_members())
@@ -215,7 +211,6 @@ class Dataset(Reader):
         for index in members:
             file = self.open_member(index)
             types = lib.qres_file_logical(file.file)
-            has_grown = lib.dataset_may_have_grown(file.file)
             places = [lib.qres_dataset_column(self.handle, index, i)
                       for i in range(len(found))]
             for columns, place in zip(found, places):
@@ -224,7 +219,7 @@ class Dataset(Reader):
                     kind = file.kinds[field.name]
                     columns.append(FileColumn(
                         field, kind, read_categories(kind, types[place], file.note),
-                        file.note, place, has_grown))
+                        file.note, place, bool(file.open_ended)))
             if index == members[0]:
                 count = file.note.index
                 self.note = replace(
@@ -234,7 +229,7 @@ class Dataset(Reader):
                 self.is_typed = True
             self.note.is_python |= file.note.is_python
             if not file.is_typed:  # for typed tables, the library warns of the zone
-                self.is_typed, self.zoned = False, self.zoned or file.zoned_time_field()
+                self.is_typed, self.zoned = False, self.zoned or file.zoned
         return found
 
     def add_note(self, columns: list[FileColumn]) -> None:
@@ -275,8 +270,9 @@ class Dataset(Reader):
         if any(one.noted_type() for one in columns) and not (is_uniform and all(
                 one.noted_type() == first.noted_type() for one in columns)):
             self.separate.add(name)
-            dtype = unify(name, [np.empty(0, one.field.dtype)
-                                 for one in columns])[0].dtype
+            self.open_ended.add(name)
+            dtype = concatenate(name, [np.empty(0, one.field.dtype)
+                                       for one in columns]).dtype
             return with_dtype(replace(first.field, name=name), dtype)
         if is_uniform:
             return self.declare(field, columns)
@@ -292,22 +288,11 @@ class Dataset(Reader):
         found = self.survey(members)
         for columns in found:
             self.add_note(columns)
-        for i, name in enumerate(self.list_names([one[0] for one in self.schema])):
-            self.kinds[name] = info.fields[i].kind
-            field = read_field(name, info.fields[i], info.types[i], self.note, i)
-            self.fields.append(self.refine(field, found[i]) if found[i] else field)
+        self.read_fields(info, info.types)
+        for i, field in enumerate(self.fields):
+            self.fields[i] = self.refine(field, found[i]) if found[i] else field
             for one in found[i]:  # its name may differ in case
                 self.places.setdefault(one.field.name, i)
-
-    def has_noted_type(self, name: str) -> bool:
-        return name in self.separate or bool(self.note.specs[self.places[name]]) and (
-            self.field(name).dtype != DTYPES[self.kinds[name]])
-
-    def may_exceed_type(self, name: str) -> bool:
-        return name in self.open_ended or name in self.separate
-
-    def zoned_time_field(self) -> Optional[Field]:
-        return self.zoned
 
     # ---- the rows -----------------------------------------------------------
 
@@ -351,8 +336,8 @@ class Dataset(Reader):
     def read_apart(self, choice: Choice, separate: set[str]) -> dict[str, Array]:
         """Reads the `separate` columns file by file, and the others in one scan."""
         names = dict.fromkeys(choice.names)
-        parts: dict[str, list[Union[Array, int]]] = {
-            name: [] for name in names if name in separate}
+        parts = {name: [np.empty(0, self.field(name).dtype)]
+                 for name in names if name in separate}
         choice = replace(choice, clauses=() if parts else choice.clauses,
                          names=[name for name in names if name not in parts])
         arrays = super().read(choice)
@@ -369,10 +354,10 @@ class Dataset(Reader):
             found = file.read(replace(choice, names=list(own.values()),
                                       first=first - start, end=end - start))
             for name, part in parts.items():
-                part.append(found[own[name]] if name in own else
-                            self.count(replace(choice, first=first, end=end)))
-        return {name: join(name, [np.empty(0, self.field(name).dtype), *parts[name]])
-                if name in parts else arrays[name] for name in names}
+                part.append(found[own[name]] if name in own else masked_nulls(
+                    self.count(replace(choice, first=first, end=end)), part[0].dtype))
+        return {name: concatenate(name, parts[name]) if name in parts else arrays[name]
+                for name in names}
 
 
 def as_dataset(files: Sequence[Reader]) -> Dataset:

@@ -57,7 +57,7 @@ def table_schema(polars: Any, reader: Reader) -> dict[str, Any]:
         schema.update(read_eagerly(reader, Choice(others, end=0)).schema)
     for name in others:
         if isinstance(schema[name], (polars.Enum, polars.Null)) and (
-                reader.may_exceed_type(name)):
+                name in reader.open_ended):
             schema[name] = read_eagerly(reader, Choice([name])).dtypes[0]
     return schema
 

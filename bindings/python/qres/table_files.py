@@ -1,6 +1,7 @@
 """table_files.py: reads chosen columns and rows of a table, and opens one file."""
 
 import abc
+import contextlib
 import os
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -39,23 +40,6 @@ class Choice:
     as_text: bool = False
     clauses: tuple[Clause, ...] = ()  # see pushdown.py
 
-    def lend(self, keep: list[Any]) -> Any:
-        """For the library; `keep` holds what it points to."""
-        def text(value: Optional[str]) -> Any:
-            if value is None:
-                return ffi.NULL
-            keep.append(ffi.new("char[]", value.encode("utf-8",
-                                                       "surrogateescape")))
-            return keep[-1]
-
-        keep.append(ffi.new("char *[]", [*map(text, self.names), ffi.NULL]))
-        keep.append(ffi.new("struct qres_selection *", {
-            "names": keep[-1], "start": text(self.start),
-            "stop": text(self.stop), "first_row": self.first,
-            "end_row": self.end or 0,
-            "as": lib.QRES_AS_TEXT if self.as_text else lib.QRES_AS_IS}))
-        return keep[-1]
-
 
 def is_null_marker(text: str) -> bool:
     """Whether a cell is empty or a word such as NA, which causes no warning."""
@@ -70,7 +54,12 @@ class RowGroup(NamedTuple):
 
 
 class Reader(abc.ABC):
-    """The columns of a file or a dataset, and their decoding. Threads may share it."""
+    """The columns of a file or a dataset, and their decoding. Threads may share it.
+
+    Attributes:
+        open_ended: Columns that may have values which their categories do not list.
+        zoned: The column that a time range applies to, if it has a named zone.
+    """
 
     def __init__(self, path: PathLike, progress: Optional[Progress],
                  options: dict[str, Any]) -> None:
@@ -85,7 +74,10 @@ class Reader(abc.ABC):
         self.arrow_index: list[str] = []  # see arrow_pandas.py
         self.row_count = -1
         self.is_typed = False  # a typed table, not a text table or an array
-        # Only a dataset has the next two; see datasets.py.
+        self.open_ended: set[str] = set()
+        self.zoned: Optional[Field] = None
+        # Only a dataset has the next three; see datasets.py.
+        self.separate: set[str] = set()
         self.declared: dict[str, Column] = {}
         self.widened: set[str] = set()
 
@@ -97,21 +89,14 @@ class Reader(abc.ABC):
     def files(self) -> Iterator["File"]:
         """Each file, with its own columns and types."""
 
-    @abc.abstractmethod
     def has_noted_type(self, name: str) -> bool:
         """Whether the library returns the column in another type than its field's."""
-
-    @abc.abstractmethod
-    def may_exceed_type(self, name: str) -> bool:
-        """Whether rows may have values that the field's categories do not list."""
+        return name in self.separate or bool(self.note.specs[self.places[name]]) and (
+            self.field(name).dtype != DTYPES[self.kinds[name]])
 
     @abc.abstractmethod
     def row_groups(self, choice: Choice) -> list[RowGroup]:
         """The row groups that statistics cannot rule out."""
-
-    @abc.abstractmethod
-    def zoned_time_field(self) -> Optional[Field]:
-        """The column that a time range applies to, if it has a named zone."""
 
     def look(self) -> "Reader":
         return self
@@ -123,7 +108,10 @@ class Reader(abc.ABC):
         """The name itself, unless it is only the substitute in a header row."""
         return self.field(name).name if name in self.places else name
 
-    def list_names(self, stored: list[bytes]) -> list[str]:
+    def read_fields(self, info: Any, types: Any) -> None:
+        """From a struct qres_info or qres_dataset_info, once the note is known."""
+        fields = list(info.fields[0:info.field_count])
+        stored = [ffi.string(field.name) for field in fields]
         names = listed_names(stored, self.note.names)
         self.stored = [name.decode("utf-8", "surrogateescape") for name in stored]
         self.places = {name: i for listed in (self.stored, names)
@@ -133,14 +121,26 @@ class Reader(abc.ABC):
                 notify(f"{self.path}: column names are not valid UTF-8 and are "
                        f"decoded as Windows-1252, such as \"{name}\"")
                 break
-        return names
+        self.kinds = {name: field.kind for name, field in zip(names, fields)}
+        self.fields = [read_field(name, fields[i], types[i], self.note, i)
+                       for i, name in enumerate(names)]
 
     def lend(self, choice: Choice, keep: list[Any]) -> Any:
-        """The choice with stored names. To the library, end 0 means all rows."""
-        names = [self.stored[self.places[name]] for name in choice.names]
-        if choice.end is not None and choice.end <= choice.first:
-            choice = replace(choice, first=self.row_count, end=self.row_count)
-        selection = replace(choice, names=names).lend(keep)
+        """A struct qres_selection; `keep` holds what it points to."""
+        def text(value: Optional[str]) -> Any:
+            keep.append(ffi.NULL if value is None else
+                        ffi.new("char[]", value.encode("utf-8", "surrogateescape")))
+            return keep[-1]
+
+        first, end = choice.first, choice.end
+        if end is not None and end <= first:  # to the library, end 0 means all rows
+            first = end = self.row_count
+        names = [text(self.stored[self.places[name]]) for name in choice.names]
+        keep.append(ffi.new("char *[]", [*names, ffi.NULL]))
+        keep.append(selection := ffi.new("struct qres_selection *", {
+            "names": keep[-1], "start": text(choice.start), "stop": text(choice.stop),
+            "first_row": first, "end_row": end or 0,
+            "as": lib.QRES_AS_TEXT if choice.as_text else lib.QRES_AS_IS}))
         if choice.clauses:
             lend_filters(self, choice.clauses, selection, keep)
         return selection
@@ -219,8 +219,6 @@ class File(Reader):
         self.data = data
         self.source = os.path.abspath(path) if data is None else self.path  # to reopen
         self.file = self.open() if handle is None else handle
-        self.cell_units: list[int] = []
-        self.is_null: list[bool] = []
 
     def encoding(self) -> str:
         """Empty unless the file was made from text."""
@@ -285,17 +283,13 @@ class File(Reader):
             lib.qres_rows_close(place[0])
         self.note_text = ffi.string(info.note) if info.note else b""
         self.note = read_note(text_of(info.note), info.field_count)
-        fields = info.fields[0:info.field_count]
         types = lib.qres_file_logical(self.file)
         self.read_arrow_schema(info, types)
-        names = self.list_names([ffi.string(field.name) for field in fields])
-        self.kinds = {name: field.kind for name, field in zip(names, fields)}
-        self.fields = [read_field(name, fields[i], types[i], self.note, i)
-                       for i, name in enumerate(names)]
-        numbers = [lib.files_numbers_of(self.file, i) for i in range(len(names))]
-        self.cell_units = [one.unit for one in numbers]
-        self.is_null = [one.is_null for one in numbers]
+        self.read_fields(info, types)
         self.is_typed = bool(lib.files_is_typed(self.file))
+        self.zoned = self.zoned_time_field()
+        if lib.dataset_may_have_grown(self.file):
+            self.open_ended = set(self.kinds)
         self.row_count = info.row_count
         damage = self.look_behind() if self.fields and fate else None
         if damage is not None:
@@ -317,12 +311,6 @@ class File(Reader):
 
     def files(self) -> Iterator["File"]:
         yield self
-
-    def has_noted_type(self, name: str) -> bool:
-        return not self.is_typed and self.field(name).dtype != DTYPES[self.kinds[name]]
-
-    def may_exceed_type(self, name: str) -> bool:
-        return bool(lib.dataset_may_have_grown(self.file))
 
     def row_groups(self, choice: Choice) -> list[RowGroup]:
         keep: list[Any] = []
@@ -346,26 +334,33 @@ class File(Reader):
         key = lib.dataset_time_field(self.file)
         return zoned.get(key - lib.qres_file_info(self.file).fields) if key else None
 
+    def numbers(self, place: int) -> Any:
+        """The struct files_numbers of a column."""
+        return lib.files_numbers_of(self.file, place)
+
     def has_values(self, name: str) -> bool:
         """False if all rows are null. Decodes one row group at most."""
-        return not self.is_null[self.places[name]] and self.may_have(name, "not null")
+        return (not self.numbers(self.places[name]).is_null
+                and self.may_have(name, "not null"))
 
     def look_behind(self) -> Optional[DataError]:
         """A file that was cut or damaged has fewer rows than were written."""
-        if lib.files_is_complete(self.file):
-            return None
-        keep: list[Any] = []
-        place = ffi.new("struct qres_rows **")
-        batch = ffi.new("const struct qres_batch **")
-        behind = Choice([self.fields[0].name], first=self.row_count)
         try:
-            rows = self.calls.create(place, lib.qres_rows_close, lib.qres_file_read,
-                                     self.file, self.lend(behind, keep), place)
-            self.calls.run(lib.qres_rows_next, rows, batch)
-            ffi.release(rows)
+            if not lib.files_is_complete(self.file):
+                self.gather(Choice([self.fields[0].name], first=self.row_count), [])
         except DataError as error:
             return error
         return None
+
+
+@contextlib.contextmanager
+def append_target(path: PathLike) -> Iterator[Optional[File]]:
+    """Yields the open file, or None if it is unreadable, which appending reports."""
+    file = None
+    with contextlib.suppress(DataError):
+        file = File(path, None, None, {"only_qres": True})
+    with file.file if file else contextlib.nullcontext():
+        yield file
 
 
 def portable_options(options: dict[str, Any]) -> dict[str, Any]:

@@ -18,12 +18,12 @@ import numpy as np
 from .arrow_pandas import restore_index
 from .arrow_reading import Selection
 from .calls import Progress
+from .casting import concatenate
 from .column_types import ColumnTypes, format_types, read_timestamps
 from .columns import Column
 from .datasets import Dataset, Input, Recipe, combine_files
 from .errors import ColumnError, MissingFileError, UsageError
 from .fields import Field, from_field, with_dtype
-from .joining import join
 from .listing import PathLike, is_single, table_path
 from .names import stored_names
 from .notes import Note
@@ -337,7 +337,7 @@ class Table:
             raise UsageError(f"invalid rows {rows!r}: the step must be 1")
         start, stop = time_text(start), time_text(stop)
         if start or stop:
-            check_range(reader.path, reader.zoned_time_field(), start, stop)
+            check_range(reader.path, reader.zoned, start, stop)
         return Rows(reader, Choice(wanted, start, stop, first, end))
 
     def text(self, name: str) -> np.ndarray:
@@ -368,7 +368,7 @@ class Table:
             DataError: The columns are corrupt.
         """
         is_empty = not len(self)
-        return join("timestamps", [
+        return concatenate("timestamps", [
             read_timestamps(file) for file in self._reader.files()
             if file.row_count or is_empty])
 

@@ -21,7 +21,7 @@ from .names import listed_names
 from .notes import Note
 from .retyping import NewTypes, changed_copy, describe_types
 from .sources import display_name
-from .table_files import File
+from .table_files import File, append_target
 from .tables import Rows, Table
 from .targets import StorageOptions, Target, local_output
 from .time_warnings import check_appended
@@ -239,31 +239,21 @@ def sink_polars(frame: Any, path: Target, **options: Any) -> None:
 
 
 def count_rows(path: PathLike) -> int:
-    try:
-        file = File(path, None, None, {"only_qres": True})
-    except DataError:
-        return 0  # appending reports the reason
-    try:
-        return int(lib.qres_file_info(file.file).row_count)
-    finally:
-        ffi.release(file.file)
+    with append_target(path) as file:
+        return int(lib.qres_file_info(file.file).row_count) if file else 0
 
 
 def is_placeholder(path: PathLike, frame: Any) -> bool:
     """Whether a file without rows has the frame's column names, but no types."""
-    try:
-        file = File(path, None, None, {"only_qres": True})
-    except DataError:
-        return False
-    try:
+    with append_target(path) as file:
+        if file is None:
+            return False
         fields = file.look("kept").fields
         names = frame if isinstance(frame, dict) else getattr(
             frame, "column_names", getattr(frame, "columns", ()))
         return (file.is_typed
                 and all(flavor.startswith("object") for flavor in file.note.flavors)
                 and {one.name for one in fields} == set(map(str, names)))
-    finally:
-        ffi.release(file.file)
 
 
 def append(path: PathLike, frame: Any, *, add_columns: bool = False,

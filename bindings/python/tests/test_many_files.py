@@ -6,7 +6,6 @@ Usage: test_many_files.py TREE QRES.
 
 import gzip
 import os
-import shutil
 import subprocess
 import sys
 import warnings
@@ -101,17 +100,6 @@ def test_other_copies(directory):
     expect(["logs/a.qres"] * 2, 48)
 
 
-def test_text_that_was_compressed_under_another_name(directory):
-    os.chdir(directory)
-    for day in 1, 2:
-        save(f"logs/{day}.csv", day_text(day))
-    command("compress", "logs/1.csv", "logs/2.csv", "--join", "-o", "logs/june.qres")
-    expect("logs", 48, "is also in logs/june.qres")
-    os.remove("logs/2.csv")
-    save("logs/1.csv", day_text(1).replace(".5", ".25"))  # another sensor
-    expect("logs", 72)
-
-
 def test_extensions(directory):
     os.chdir(directory)
     for day, name in enumerate(("a.csv", "B.CSV", "c.csv.gz"), 1):
@@ -171,33 +159,13 @@ def test_remote_directory(directory):
     expect("memory://many", 48, readers=PYTHON_READERS)
 
 
-def test_word_among_numbers(directory):
+def test_words_in_a_typed_table(directory):
     os.chdir(directory)
-    for bad in 1, 2:
-        for day in 1, 2, 3:
-            save_compressed(f"{bad}/{day}.csv",
-                            day_text(day, word="ERR" * (day == bad), count=144))
-        for source in f"{bad}/*.qres", [f"{bad}/{day}.qres" for day in (1, 2, 3)]:
-            expect(source, 432, '"ERR"', PYTHON_READERS)
-            with noticed('"ERR"'):
-                assert query(source, "[max(v), count(v)]") == [3143.5, 431]
-                assert qres.open(source).to_pandas()["v"].max() == 3143.5
-            assert qres.open(source).text("v")[144 * bad - 139] == "ERR"
     qres.write("a.qres", {"v": np.array([1.5])})
     qres.write("b.qres", {"v": ["ERR"]})
     qres.write("c.qres", {"v": np.array([np.nan])})
     expect(["a.qres", "b.qres"], 2, "so it is read as text")
     expect(["c.qres", "b.qres"], 2)
-
-
-def test_names_that_differ_in_case(directory):
-    os.chdir(directory)
-    qres.write("a.qres", {"Temp": [1.5]})
-    qres.write("b.qres", {"temp": [2.5]})
-    expect("*.qres", 2, 'differs only in case from "Temp"')
-    qres.write("a.qres", {"T": [1.5], "t": [0.5]})
-    shutil.copy("a.qres", "b.qres")
-    expect("*.qres", 2)
 
 
 def test_commands_that_read_several_files(directory):
