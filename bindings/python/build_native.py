@@ -44,6 +44,7 @@ struct ArrowArrayStream {
 };
 struct ArrowArrayStream *arrow_stream_new(void);
 void *arrow_capsule_end(void);
+int arrow_stream_take(struct ArrowArrayStream *, int count, struct ArrowArrayStream *);
 void arrow_stream_hold(struct ArrowArrayStream *, uintptr_t object);
 const struct qres_error *files_arrow_error(const struct ArrowArrayStream *);
 struct arrow_request {
@@ -274,6 +275,66 @@ static void arrow_stream_hold(struct ArrowArrayStream *stream, uintptr_t object)
     Py_IncRef((PyObject *)object);
     PyGILState_Release(state);
     files_arrow_on_release(stream, drop_object, (void *)object);
+}
+
+/* Decoded batches of another stream, which must outlive them. */
+struct taken_batches {
+    struct ArrowArrayStream *source;
+    int count;
+    int next;
+    struct ArrowArray items[];
+};
+
+static int get_taken_schema(struct ArrowArrayStream *stream, struct ArrowSchema *out) {
+    struct taken_batches *taken = stream->private_data;
+
+    return taken->source->get_schema(taken->source, out);
+}
+
+static int get_taken_batch(struct ArrowArrayStream *stream, struct ArrowArray *out) {
+    struct taken_batches *taken = stream->private_data;
+
+    *out = taken->next < taken->count ? taken->items[taken->next++]
+                                      : (struct ArrowArray){0};
+    return 0;
+}
+
+static const char *get_taken_error(struct ArrowArrayStream *stream) {
+    (void)stream;
+    return "out of memory";
+}
+
+static void release_taken(struct ArrowArrayStream *stream) {
+    struct taken_batches *taken = stream->private_data;
+
+    for (int i = taken->next; i < taken->count; i++) {
+        taken->items[i].release(&taken->items[i]);
+    }
+    free(taken);
+    stream->release = NULL;
+}
+
+/*
+ * Decodes up to `count` batches without the GIL, so that polars imports them in one
+ * call. Returns their number, or -1 without memory. Fewer mean the end or an error.
+ */
+static int arrow_stream_take(struct ArrowArrayStream *source, int count,
+                             struct ArrowArrayStream *out) {
+    struct taken_batches *taken =
+        calloc(1, sizeof *taken + (size_t)count * sizeof *taken->items);
+
+    if (taken == NULL) {
+        return -1;
+    }
+    taken->source = source;
+    *out = (struct ArrowArrayStream){get_taken_schema, get_taken_batch,
+                                     get_taken_error, release_taken, taken};
+    while (taken->count < count &&
+           source->get_next(source, &taken->items[taken->count]) == 0 &&
+           taken->items[taken->count].release != NULL) {
+        taken->count++;
+    }
+    return taken->count;
 }
 
 /* Who took the stream out of the capsule has set its `release` to NULL. */

@@ -9,7 +9,7 @@ import importlib
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any, Callable, Optional
+from typing import Any, Optional
 from urllib.parse import unquote
 
 from ._native import ffi, lib
@@ -17,7 +17,6 @@ from .calls import Calls, text_of
 from .errors import make_error
 
 NAME = b"arrow_array_stream"  # a capsule does not copy its name
-BATCH_NAMES = (b"arrow_schema", b"arrow_array")
 VERSIONS_MIN = {"pyarrow": (15, 0), "polars": (1, 3)}
 
 _new_capsule = ctypes.PYFUNCTYPE(
@@ -39,15 +38,14 @@ def require(library: str) -> Any:
     return module
 
 
-def make_capsule(fill: Callable[[Any], None]) -> Any:
-    """Calls `fill` with an empty stream. The capsule releases an unused stream."""
+def make_capsule() -> tuple[Any, Any]:
+    """A capsule and its empty stream. The capsule releases an unused stream."""
     stream = lib.arrow_stream_new()
     if not stream:
         raise MemoryError
     capsule = _new_capsule(int(ffi.cast("uintptr_t", stream)), NAME,
                            int(ffi.cast("uintptr_t", lib.arrow_capsule_end())))
-    fill(stream)
-    return capsule
+    return capsule, stream
 
 
 def stream_in(capsule: Any) -> Any:
@@ -65,37 +63,19 @@ class Producer:
         return self.capsule
 
 
-class Batch:
-    """One record batch. Its capsules are valid as long as this object."""
-
-    def __init__(self) -> None:
-        self.schema = ffi.new("struct ArrowSchema *")
-        self.array = ffi.new("struct ArrowArray *")
-
-    def __arrow_c_array__(self, requested_schema: Any = None) -> Any:
-        return tuple(_new_capsule(int(ffi.cast("uintptr_t", part)), name, None)
-                     for part, name in zip((self.schema, self.array), BATCH_NAMES))
-
-    def __del__(self) -> None:
-        for part in (self.schema, self.array):
-            if part.release:
-                part.release(part)
-
-
-def read_batches(capsule: Any, calls: Calls) -> Iterator[Batch]:
-    """The batches of a stream of the library, whose errors keep their types."""
-    stream = stream_in(capsule)
-    while True:
-        batch = Batch()
+def read_batches(capsule: Any, calls: Calls, count: int) -> Iterator[Producer]:
+    """A stream of the library in parts of `count` batches. Errors keep their types."""
+    stream, taken = stream_in(capsule), count
+    while taken == count:
+        part, out = make_capsule()
         with calls.raising():
-            if stream.get_next(stream, batch.array) != 0:
-                error = lib.files_arrow_error(stream)
-                raise make_error(error.code, text_of(error.text))
-        if not batch.array.release:
-            return
-        if stream.get_schema(stream, batch.schema) != 0:
+            taken = lib.arrow_stream_take(stream, count, out)
+        if taken < 0:
             raise MemoryError
-        yield batch
+        if taken:
+            yield Producer(part)
+    if (error := lib.files_arrow_error(stream)).code:
+        raise make_error(error.code, text_of(error.text))
 
 
 @dataclass(frozen=True)
@@ -121,6 +101,8 @@ def list_fields(stream: Any) -> list[ArrowField]:
 
 def origin_item(origin: Optional[str], key: str) -> Optional[str]:
     """One item of an origin or a note; the keys of metadata start with "@"."""
-    tag, *items = (origin or "").split(";")
+    if not origin:
+        return None
+    tag, *items = origin.split(";")
     pairs = (item.partition("=") for item in items if tag == "arrow")
     return next((unquote(value) for name, _, value in pairs if name == key), None)

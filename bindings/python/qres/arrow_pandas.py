@@ -24,7 +24,8 @@ def index_names(metadata: Any) -> list[str]:
 def stored_index(note: str) -> list[str]:
     """The index columns of a file with this note."""
     with contextlib.suppress(ValueError):
-        return index_names(json.loads(origin_item(note, "@pandas") or "{}"))
+        if metadata := origin_item(note, "@pandas"):
+            return index_names(json.loads(metadata))
     return []
 
 

@@ -11,7 +11,7 @@ from typing import Any, Callable, Optional
 import numpy as np
 
 from ._native import ffi, lib
-from .arrow import Producer, make_capsule, origin_item, stream_in
+from .arrow import Producer, make_capsule, origin_item
 from .casting import Array
 from .columns import Lent
 from .fields import Field
@@ -40,10 +40,10 @@ def export(reader: Reader, choice: Choice, requests: list[Request]) -> Any:
         struct.is_for_polars, struct.is_plain = request.is_for_polars, request.is_plain
         if name in reader.declared:
             struct.type = lent.types([reader.declared[name]])
-    capsule = make_capsule(lambda stream: reader.calls.run(
-        lib.files_arrow, reader.lend_source(choice), reader.lend(choice, keep), structs,
-        note, stream))
-    lib.arrow_stream_hold(stream_in(capsule), id(keep))
+    capsule, stream = make_capsule()
+    reader.calls.run(lib.files_arrow, reader.lend_source(choice),
+                     reader.lend(choice, keep), structs, note, stream)
+    lib.arrow_stream_hold(stream, id(keep))
     return capsule
 
 

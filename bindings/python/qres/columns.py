@@ -33,7 +33,7 @@ NUMPY_UNIT = re.compile(
 def flavored_dtype(stored: "np.dtype[Any]", logical: Logical,
                    flavor: str) -> "np.dtype[Any]":
     """The NumPy type of a column, in the unit that it was written from."""
-    unit = NUMPY_UNIT.fullmatch(flavor)
+    unit = NUMPY_UNIT.fullmatch(flavor) if flavor else None
     if unit and stored.kind in "iM":
         return np.dtype(unit[1])
     return logical_dtype(stored, logical)

@@ -5,6 +5,7 @@ into what a column's logical type means: Booleans, dates, durations or decimals.
 """
 
 import decimal
+import functools
 from dataclasses import dataclass
 from typing import Any, Optional
 
@@ -53,13 +54,16 @@ class Logical:
     origin: Optional[str] = None
 
 
+make_logical = functools.lru_cache(maxsize=256)(Logical)  # most columns are alike
+
+
 def read_logical(source: Any) -> Logical:
     """From a struct qres_logical."""
     origin = ffi.string(source.origin) if source.origin else None
-    return Logical(TYPES.get(source.type, "plain"), TIME_UNITS.get(source.time_unit),
-                   source.precision, source.scale, bool(source.has_nan),
-                   bool(source.is_ordered),
-                   None if origin is None else origin.decode("utf-8", "replace"))
+    return make_logical(
+        TYPES.get(source.type, "plain"), TIME_UNITS.get(source.time_unit),
+        source.precision, source.scale, bool(source.has_nan), bool(source.is_ordered),
+        None if origin is None else origin.decode("utf-8", "replace"))
 
 
 def fill_logical(target: Any, logical: Logical) -> None:

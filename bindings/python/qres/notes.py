@@ -15,6 +15,7 @@ A text table has no logical types. Its note has version 1 and lists each column'
 dtype, called its spec, from which `restore` converts the values.
 """
 
+import contextlib
 import itertools
 import json
 from dataclasses import dataclass, field
@@ -88,10 +89,10 @@ def parse_note(found: Any, column_count: int) -> Note:
 
 def read_note(text: str, column_count: int) -> Note:
     """An empty note if another program wrote it, or if it does not fit the file."""
-    try:
-        return parse_note(json.loads(text or "{}"), column_count)
-    except (ValueError, KeyError, TypeError):
-        return Note([""] * column_count, specs=[""] * column_count)
+    if '"python"' in text:
+        with contextlib.suppress(ValueError, KeyError, TypeError):
+            return parse_note(json.loads(text), column_count)
+    return Note([""] * column_count, specs=[""] * column_count)
 
 
 def make_note(columns: list[Column], labels: list[Any], index: int) -> Note:

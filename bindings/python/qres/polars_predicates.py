@@ -4,9 +4,10 @@ polars exposes the structure of an expression only as JSON, which may change bet
 versions. Anything that is not recognised gives no condition, and so prunes nothing.
 """
 
+import functools
 import json
 import math
-from typing import Any, Optional
+from typing import Any, Callable, Optional
 
 from .pushdown import (
     ALTERNATIVES_MAX,
@@ -22,26 +23,41 @@ OPERATORS = {"Eq": "==", "NotEq": "!=", "Lt": "<", "LtEq": "<=", "Gt": ">",
              "GtEq": ">="}
 MIRRORED = str.maketrans("<>", "><")
 DAY_NS = 86400 * 10 ** 9
+UNITS = {"Milliseconds": "ms", "Microseconds": "us", "Nanoseconds": "ns"}
+# JSON has the exact value of these types, unlike that of a Float32.
+EXACT: dict[str, Any] = {"Float64": float, "String": str, **{
+    f"{sign}Int{bits}": int for sign in ("", "U") for bits in (8, 16, 32, 64)}}
+
+Constant = tuple[Value, Any]  # with its polars type
+
+
+def parse(expression: Any) -> Any:
+    return json.loads(expression.meta.serialize(format="json"))
 
 
 class Node:
     """An expression with its kind, such as "Column", and the body of its JSON."""
 
-    def __init__(self, expression: Any) -> None:
-        self.expression = expression
-        self.tree = json.loads(expression.meta.serialize(format="json"))
+    def __init__(self, tree: Any, expression: Callable[[], Any]) -> None:
+        self.tree, self.expression = tree, expression  # most nodes need only the tree
         self.body: Any
         self.kind, self.body = (next(iter(self.tree.items()))
                                 if isinstance(self.tree, dict) else (self.tree, None))
         self.function = self.body["function"] if self.kind == "Function" else {}
 
+    @functools.cached_property
+    def operands(self) -> list[tuple[Any, Any]]:
+        return [(parse(one), one) for one in self.expression().meta.pop()]
+
+    def find_operand(self, tree: Any) -> Any:
+        """`pop` does not promise an order."""
+        return self.operands[[own for own, _ in self.operands].index(tree)][1]
+
     def inputs(self) -> list["Node"]:
-        """The operands in their order, which `pop` does not promise."""
-        found = [Node(one) for one in self.expression.meta.pop()]
         trees = ([self.body["left"], self.body["right"]] if self.kind == "BinaryExpr"
                  else [self.body["expr"]] if self.kind == "Cast"
                  else self.body["input"])
-        return [found[[one.tree for one in found].index(tree)] for tree in trees]
+        return [Node(one, functools.partial(self.find_operand, one)) for one in trees]
 
     def is_constant(self) -> bool:
         if self.kind == "Literal":
@@ -74,8 +90,8 @@ class Translator:
             return []
         if left.is_constant():
             return self.compare(right, OPERATORS[operator].translate(MIRRORED),
-                                self.evaluate(left))
-        return self.compare(left, OPERATORS[operator], self.evaluate(right))
+                                self.constant(left))
+        return self.compare(left, OPERATORS[operator], self.constant(right))
 
     def test(self, test: Any, first: Node, *others: Node) -> list[Clause]:
         if isinstance(test, str):
@@ -85,9 +101,9 @@ class Translator:
         if "IsBetween" in test:
             closed = test["IsBetween"]["closed"]
             return (self.compare(first, ">" if closed in ("Right", "None") else ">=",
-                                 self.evaluate(others[0]))
+                                 self.constant(others[0]))
                     + self.compare(first, "<" if closed in ("Left", "None") else "<=",
-                                   self.evaluate(others[1])))
+                                   self.constant(others[1])))
         return self.member(first, self.evaluate(others[0])) if "IsIn" in test else []
 
     def member(self, column: Node, constant: Any) -> list[Clause]:
@@ -96,16 +112,30 @@ class Translator:
             return []
         found: list[Clause] = [()]
         for i in range(len(values)):
-            found = either(found, self.compare(column, "==", values.slice(i, 1)))
+            value = self.value(values.slice(i, 1))
+            found = either(found, self.compare(column, "==", (value, values.dtype)))
         return found
 
     def evaluate(self, node: Node) -> Any:
         """A series with the value of a constant, or None."""
-        return (self.polars.select(node.expression).to_series() if node.is_constant()
+        return (self.polars.select(node.expression()).to_series() if node.is_constant()
                 else None)
 
-    def compare(self, column: Node, comparison: str, constant: Any) -> list[Clause]:
-        value = None if constant is None else self.value(constant)
+    def constant(self, node: Node) -> Constant:
+        """Reads common literals from the JSON, since `evaluate` runs a query."""
+        scalar = node.body.get("Scalar", {}) if node.kind == "Literal" else {}
+        for name, value in scalar.items():
+            if type(value) is EXACT.get(name):
+                return value, getattr(self.polars, name)
+            if name == "Datetime" and value[2] is None:
+                unit = UNITS[value[1]]
+                return Time(value[0] * NANOSECONDS[unit]), self.polars.Datetime(unit)
+        series = self.evaluate(node)
+        return (None, None) if series is None else (self.value(series), series.dtype)
+
+    def compare(self, column: Node, comparison: str,
+                constant: Constant) -> list[Clause]:
+        value, value_type = constant
         if value is None:
             return []
         if column.kind != "Column":
@@ -114,7 +144,7 @@ class Translator:
         if dtype in (polars.Categorical, polars.Enum):  # they have their own order
             is_exact = comparison in ("==", "!=")
         else:
-            is_exact = dtype == constant.dtype
+            is_exact = dtype == value_type
         return [(Condition(column.body, comparison, value),)] if is_exact else []
 
     def compare_rounded(self, node: Node, comparison: str,
@@ -153,7 +183,8 @@ class Translator:
 def extract_clauses(polars: Any, predicate: Any,
                     schema: dict[str, Any]) -> tuple[Clause, ...]:
     try:
-        return tuple(Translator(polars, schema).clauses(Node(predicate)))
+        root = Node(parse(predicate), lambda: predicate)
+        return tuple(Translator(polars, schema).clauses(root))
     except (AttributeError, LookupError, RecursionError, TypeError, ValueError,
             polars.exceptions.PolarsError):
         return ()

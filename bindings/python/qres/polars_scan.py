@@ -9,6 +9,8 @@ import weakref
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, Optional
 
+import numpy as np
+
 from .arrow import origin_item, read_batches, require
 from .arrow_reading import Request, Selection, export
 from .errors import DataError
@@ -22,6 +24,7 @@ from .tables import Table, open_table
 if TYPE_CHECKING:
     import polars
 
+COLUMN_BATCHES_MAX = 8  # per frame, which costs about as much as decoding one
 RUNNING: "weakref.WeakSet[Any]" = weakref.WeakSet()  # generators that polars holds
 register_once = functools.cache(atexit.register)
 
@@ -40,19 +43,30 @@ def read_eagerly(reader: Reader, choice: Choice) -> Any:
     return to_polars(Selection(reader, choice))
 
 
-def plain_dtype(polars: Any, field: Field) -> Any:
-    """The type of ordinary floats and timestamps, without asking the library."""
+@functools.cache
+def plain_types(polars: Any) -> dict[Any, Any]:
+    """By NumPy type."""
+    names = ["Float32", "Float64", *(f"{sign}Int{bits}" for sign in ("", "U")
+                                     for bits in (8, 16, 32, 64))]
+    return {np.dtype(name.lower()): getattr(polars, name)() for name in names} | {
+        np.dtype(object): polars.String()}
+
+
+def plain_dtype(polars: Any, reader: Reader, field: Field) -> Any:
+    """The type of an ordinary column, without asking the library; or else None."""
     if (field.logical.type != "plain" or field.categories is not None
-            or origin_item(field.logical.origin, "type")):
+            or origin_item(field.logical.origin, "type") not in (None, "u", "U", "vu")
+            or reader.has_noted_type(field.name)):
         return None
-    if field.dtype.kind == "f":
-        return {4: polars.Float32, 8: polars.Float64}.get(field.dtype.itemsize)
-    return next((polars.Datetime(unit, polars_zone(polars, field.zone))
-                 for unit in ("ns", "us", "ms") if field.dtype == f"M8[{unit}]"), None)
+    if field.dtype.kind != "M":
+        return plain_types(polars).get(field.dtype)
+    unit, step = np.datetime_data(field.dtype)
+    return (polars.Datetime(unit, polars_zone(polars, field.zone))
+            if unit in ("ns", "us", "ms") and step == 1 else None)
 
 
 def table_schema(polars: Any, reader: Reader) -> dict[str, Any]:
-    schema = {field.name: plain_dtype(polars, field) for field in reader.fields}
+    schema = {field.name: plain_dtype(polars, reader, field) for field in reader.fields}
     if others := [name for name, dtype in schema.items() if dtype is None]:
         schema.update(read_eagerly(reader, Choice(others, end=0)).schema)
     for name in others:
@@ -79,7 +93,7 @@ class Scan:
 
     def __init__(self, reader: Reader) -> None:
         self.reader = reader
-        self.schema = table_schema(require("polars"), reader)
+        self.schema = table_schema(importlib.import_module("polars"), reader)
 
     def __call__(self, columns: Optional[list[str]], predicate: Any,
                  row_limit: Optional[int], batch_size: Optional[int]) -> Iterator[Any]:
@@ -89,7 +103,7 @@ class Scan:
 
     def run(self, columns: Optional[list[str]], predicate: Any,
             row_limit: Optional[int]) -> Iterator[Any]:
-        polars = require("polars")
+        polars = importlib.import_module("polars")
         wanted = list(self.schema) if columns is None else columns
         tested: list[str] = []
         clauses: tuple[Clause, ...] = ()
@@ -99,8 +113,10 @@ class Scan:
                 clauses = extract_clauses(polars, predicate, self.schema)
         names = list(dict.fromkeys([*wanted, *tested])) or list(self.schema)[:1]
         dtypes = [self.schema[name] for name in names]
+        count = 1 if row_limit is not None or not names else max(
+            COLUMN_BATCHES_MAX // len(names), 1)
         for frame in read_groups(polars, self.reader, Choice(
-                names, end=self.reader.row_count, clauses=clauses)):
+                names, end=self.reader.row_count, clauses=clauses), count):
             if frame.dtypes != dtypes:
                 frame = polars.DataFrame({
                     name: cast_column(polars, self.reader.path, frame[name], dtype)
@@ -115,7 +131,8 @@ class Scan:
                 return
 
 
-def read_groups(polars: Any, reader: Reader, choice: Choice) -> Iterator[Any]:
+def read_groups(polars: Any, reader: Reader, choice: Choice,
+                batch_count: int) -> Iterator[Any]:
     if any(map(reader.has_noted_type, choice.names)):
         for _, first, end in reader.row_groups(choice):
             yield read_eagerly(reader, Choice(choice.names, first=first, end=end))
@@ -123,7 +140,8 @@ def read_groups(polars: Any, reader: Reader, choice: Choice) -> Iterator[Any]:
     requests = [Request(str(i), polars_zone(polars, reader.field(name).zone),
                         is_for_polars=True, is_plain=True)
                 for i, name in enumerate(choice.names)]
-    for batch in read_batches(export(reader, choice, requests), reader.calls):
+    for batch in read_batches(export(reader, choice, requests), reader.calls,
+                              batch_count):
         frame = polars.DataFrame(batch)
         frame.columns = choice.names
         yield frame

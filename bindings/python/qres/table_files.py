@@ -112,15 +112,17 @@ class Reader(abc.ABC):
         """From a struct qres_info or qres_dataset_info, once the note is known."""
         fields = list(info.fields[0:info.field_count])
         stored = [ffi.string(field.name) for field in fields]
-        names = listed_names(stored, self.note.names)
-        self.stored = [name.decode("utf-8", "surrogateescape") for name in stored]
-        self.places = {name: i for listed in (self.stored, names)
-                       for i, name in enumerate(listed)}
-        for raw, name in zip(stored, names):
-            if decode(raw).encode() != raw:
-                notify(f"{self.path}: column names are not valid UTF-8 and are "
-                       f"decoded as Windows-1252, such as \"{name}\"")
-                break
+        names = self.stored = [one.decode("utf-8", "surrogateescape") for one in stored]
+        self.places = {name: i for i, name in enumerate(names)}
+        if self.note.names or len(self.places) < len(names) or not (
+                "".join(names).isprintable()):  # surrogates are not
+            names = listed_names(stored, self.note.names)
+            self.places.update({name: i for i, name in enumerate(names)})
+            for raw, name in zip(stored, names):
+                if decode(raw).encode() != raw:
+                    notify(f"{self.path}: column names are not valid UTF-8 and are "
+                           f"decoded as Windows-1252, such as \"{name}\"")
+                    break
         self.kinds = {name: field.kind for name, field in zip(names, fields)}
         self.fields = [read_field(name, fields[i], types[i], self.note, i)
                        for i, name in enumerate(names)]

@@ -211,6 +211,13 @@ def test_appended_categories_and_malformed_rows(directory):
         assert len(qres.scan_polars(text).collect()) == 40
 
 
+def test_more_row_groups_than_one_frame_has(directory):
+    qres.write(path := directory / "a.qres", {"a": np.arange(9000)}, level="quick")
+    for count in 7, 8, 17:
+        found = qres.scan_polars([path] * count).collect()["a"]
+        assert np.array_equal(found, np.tile(np.arange(9000), count))
+
+
 def test_a_damaged_page_names_its_file_and_column(directory):
     path = directory / "broken.qres"
     for rows in (500, 60_000):  # without and with a page directory
