@@ -9,92 +9,16 @@
  * bit. Each decision mixes the statistics of several contexts in the logistic
  * domain (Mahoney, Adaptive weighing of context models, 2005).
  */
-#include "sequence.h"
+#include "symbol_coder.h"
+#include "symbol_simd.h"
 
 #include <string.h>
-
-/* 0 in the WebAssembly decoder, which never passes an encoder. */
-#ifndef WITH_ENCODER
-#define WITH_ENCODER 1
-#endif
 
 #ifdef __GNUC__
 #define PREFETCH_COUNTER(address) __builtin_prefetch(address)
 #else
 #define PREFETCH_COUNTER(address) ((void)0)
 #endif
-
-#define CONTEXT_COUNT     8
-#define OWN_CONTEXT_COUNT 5 /* without operands */
-#define GUESSER_COUNT     5
-#define OWN_GUESSER_COUNT 3
-#define INPUT_COUNT       (2 * CONTEXT_COUNT)
-#define COUNTER_BITS_MAX  17
-#define SEEN_MAX          63
-#define RUN_MAX           64
-#define SETTLED_RATE      400 /* of a counter at SEEN_MAX */
-#define SHARED_RATE       512
-#define RELIABILITY_RATE  1024
-#define RELIABILITY_MIN   16384 /* 3/4: a guess that is offered */
-#define WEIGHT_START      600   /* Q12 */
-#define EARLY_DECISIONS   4096  /* in which weights learn faster */
-
-/* Each kind of decision has its own weights. */
-enum decision {
-    DECISION_GUESS,
-    DECISION_SAME,
-    DECISION_SIGN,
-    DECISION_LENGTH,
-    DECISION_LEADING,
-    DECISION_TRAILING,
-    DECISION_COUNT
-};
-
-/* The statistics of one decision in one context. */
-struct counter {
-    int16_t chance; /* of a 1 in units of 2^-16, less one half */
-    uint16_t state; /* hash check << 10 | bits seen << 4 | the last four */
-};
-
-struct guess {
-    uint16_t index;  /* of the value that last followed the context */
-    uint8_t history; /* a leading 1, then up to four results; 0: unused */
-    uint8_t check;
-};
-
-struct symbol_coder {
-    struct qres_range_encoder *out;
-    struct qres_range_decoder *in;
-    const struct sequence *sequence;
-    const int64_t *parameters;
-    size_t decisions;
-    unsigned context_count;
-    unsigned guesser_count;
-    unsigned table_bits;
-    int64_t last;
-    int64_t last_change;  /* the last difference that was not 0 */
-    uint32_t values[2];   /* hashes of the previous values */
-    uint32_t steps[2];    /* and of the previous differences */
-    uint32_t value_trail; /* rolling hashes of more of them */
-    uint32_t step_trail;
-    uint32_t run;      /* values since the last change */
-    uint32_t activity; /* 16 times the mean bit length of differences */
-    uint32_t contexts[CONTEXT_COUNT];
-    uint32_t guess_contexts[GUESSER_COUNT];
-    struct guess *guessers[GUESSER_COUNT];
-    int64_t guessed[GUESSER_COUNT];
-    struct counter *selected[CONTEXT_COUNT];
-    int16_t *shared[CONTEXT_COUNT];
-    int16_t inputs[INPUT_COUNT];
-    uint16_t rates[SEEN_MAX + 1];
-    int16_t reliability[GUESSER_COUNT][32];
-    int16_t by_history[DECISION_COUNT][CONTEXT_COUNT][7 * 16];
-    int32_t weights[DECISION_COUNT][CONTEXT_COUNT + 1][INPUT_COUNT];
-    struct counter counters[1 << COUNTER_BITS_MAX];
-    struct guess guesses[1 << COUNTER_BITS_MAX];
-};
-
-_Static_assert(sizeof(struct symbol_coder) <= QRES_DIRECT_WORK_SIZE, "size");
 
 static uint32_t combine(uint32_t hash, uint64_t value) {
     value = (value ^ value >> 32) + (uint64_t)hash * 0x2545f491u + 1;
@@ -141,12 +65,12 @@ static unsigned find_inputs(struct symbol_coder *coder, unsigned decision,
         counter->state = (uint16_t)state;
         counter->chance = (int16_t)(counter->chance & kept);
         coder->shared[i] = shared;
-        coder->inputs[2 * i] = counter->chance;
+        coder->inputs[i] = counter->chance;
         known += seen != 0;
     }
     for (size_t i = 0; i < count; i++) {
-        coder->inputs[2 * i] = stretch(coder->inputs[2 * i]);
-        coder->inputs[2 * i + 1] = stretch(*coder->shared[i]);
+        coder->inputs[i] = stretch(coder->inputs[i]);
+        coder->inputs[CONTEXT_COUNT + i] = stretch(*coder->shared[i]);
     }
     return known;
 }
@@ -165,34 +89,41 @@ static void update_counters(struct symbol_coder *coder, unsigned bit) {
     }
 }
 
-/* Encodes `bit`, or ignores it and decodes one. Returns the bit. */
-static unsigned code_bit(struct symbol_coder *coder, unsigned decision,
-                         uint64_t node, unsigned bit) {
-    unsigned known = find_inputs(coder, decision, combine(decision, node));
+static unsigned decide_in_order(struct symbol_coder *coder, unsigned decision,
+                                uint32_t node, unsigned bit) {
+    unsigned known = find_inputs(coder, decision, node);
     int32_t *weights = coder->weights[decision][known];
     int32_t sum = 0;
-    uint32_t chance;
     int16_t error;
 
     for (unsigned i = 0; i < INPUT_COUNT; i++) {
         sum += (int16_t)(qres_asr32(weights[i], 16) + WEIGHT_START) *
                coder->inputs[i];
     }
-    chance = qres_logistic_squash(qres_asr32(sum, 12));
-    if (WITH_ENCODER && coder->out != NULL) {
-        qres_range_put_even_at(coder->out, chance, bit);
-    } else {
-        bit = qres_range_get_even_at(coder->in, chance);
-    }
-    error = (int16_t)(((int32_t)(bit << 12) - (int32_t)chance) *
-                      (coder->decisions < EARLY_DECISIONS ? 6 : 2));
+    error = code_mixed(coder, sum, &bit);
     for (unsigned i = 0; i < INPUT_COUNT; i++) {
         weights[i] = qres_int32((uint32_t)weights[i] +
                                 (uint32_t)(error * coder->inputs[i]));
     }
     update_counters(coder, bit);
-    coder->decisions++;
     return bit;
+}
+
+/* Encodes `bit`, or ignores it and decodes one. Returns the bit. */
+static unsigned code_bit(struct symbol_coder *coder, unsigned decision,
+                         uint64_t node, unsigned bit) {
+    uint32_t hash = combine(decision, node);
+
+#ifdef QRES_AVX2
+    if (coder->has_vectors) {
+        unsigned coded = decide_at_once(coder, decision, hash, bit);
+
+        if (coded != COUNTERS_COLLIDE) {
+            return coded;
+        }
+    }
+#endif
+    return decide_in_order(coder, decision, hash, bit);
 }
 
 /* Codes the low `count` bits of `bits`. Returns them after a leading 1. */
@@ -425,11 +356,14 @@ void qres_symbols_begin(const struct sequence *sequence,
     coder->sequence = sequence;
     coder->parameters = step->parameters;
     coder->table_bits = bits;
+#ifdef QRES_AVX2
+    coder->has_vectors = simd_is_available();
+#endif
     coder->context_count = has_operands ? CONTEXT_COUNT : OWN_CONTEXT_COUNT;
     coder->guesser_count = has_operands ? GUESSER_COUNT : OWN_GUESSER_COUNT;
     coder->last = step->parameters[SYMBOL_ORIGIN];
     for (unsigned seen = 0; seen <= SEEN_MAX; seen++) {
-        coder->rates[seen] = (uint16_t)(65536 / (2 * seen + 3));
+        coder->rates[seen] = (int32_t)(65536 / (2 * seen + 3));
     }
     coder->rates[SEEN_MAX] = SETTLED_RATE;
 }
