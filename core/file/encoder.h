@@ -40,6 +40,7 @@ struct slot {
     const uint8_t *page; /* in `memory`, or a blob */
     size_t size;
     size_t saving;           /* bytes, by a transformed page */
+    uint64_t cost;           /* of a transformed page alone */
     struct qres_front front; /* of the page */
     struct qres_index_column measured;
     uint32_t escapes;
@@ -56,6 +57,12 @@ struct gathered {
     uint8_t *blobs;     /* [blob_max] */
     uint32_t row_count;
     uint8_t schema_due; /* SCHEMA must precede it */
+};
+
+/* In the units of qres_transform_cost, for a page and all that it reads. */
+struct read_rules {
+    uint32_t limit; /* never exceeded */
+    uint32_t scale; /* the cost that is worth as much as the page's bytes */
 };
 
 #define PAGE_TRIAL_SIZE 512
@@ -142,16 +149,28 @@ int qres_encoder_repeats(const int64_t *cells, size_t count);
 /* Adds keys and formulas to the references in encoder->schema. */
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group);
-/* Replaces a column's page and signal, and returns 1, if a transformed page is
- * smaller. It may be larger by the bytes that are `saved` in the schema. */
+/* Replaces a column's page and signal, and returns 1, if another page is
+ * better. It may be larger by the bytes that are `saved` in the schema.
+ * slot->cost must hold qres_encoder_ordinary_cost. */
 int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
                            const struct workbench *bench);
-/* The bytes that each further page which a reader must decode has to save in a
- * page of `size` bytes; 0 if columns are not expected to be read singly. */
-size_t qres_encoder_reference_price(const struct qres_encoder *encoder,
-                                    const struct gathered *group, size_t size);
+/* Whether a row group is small enough for the slow search. */
+uint8_t qres_encoder_is_thorough(const struct qres_encoder *encoder,
+                                 const struct gathered *group);
+/* The rules for a column's page; zeroed unless columns are read singly. */
+struct read_rules qres_encoder_read_rules(const struct qres_encoder *encoder,
+                                          const struct gathered *group,
+                                          uint32_t index);
+/* The cost of the other pages that a reader decodes for a column's `page`. */
+uint64_t qres_encoder_sources_cost(const struct qres_encoder *encoder,
+                                   const struct gathered *group, uint32_t index,
+                                   const uint8_t *page, size_t size);
+/* The cost of reading a column whose slot holds an ordinary page. */
+uint64_t qres_encoder_ordinary_cost(const struct qres_encoder *encoder,
+                                    const struct gathered *group,
+                                    uint32_t index);
 /* After the row group that made the plans, drops those that saved little. */
 void qres_encoder_prune(struct qres_encoder *encoder,
                         const struct gathered *group);

@@ -196,6 +196,8 @@ static void foresee(void *context, uint32_t index, uint32_t worker) {
         code_slot(encoder, &group->slots[index], &input,
                   &encoder->benches[worker]);
         if (encoder->plans != NULL) {
+            group->slots[index].cost =
+                qres_encoder_ordinary_cost(encoder, group, index);
             (void)qres_encoder_transform(encoder, group, index, &input, 0,
                                          &encoder->benches[worker]);
         }
@@ -305,6 +307,7 @@ static void transform_slot(const struct coding *coding, uint32_t index,
         qres_alphabet_pack(column->front.alphabet, column->front.alphabet_count,
                            &dictionary);
     }
+    slot->cost = qres_encoder_ordinary_cost(encoder, group, index);
     if (encoder->is_relinked) {
         plan->signal_count = column->reference_count;
         column->reference_count =

@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+/* In a large table, each further page to decode must save this share. */
+#define REFERENCE_SHARE 24
+
 void qres_encoder_gather(struct qres_encoder *encoder) {
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         encoder->schema.columns[i] = encoder->streams[i].column;
@@ -105,27 +108,36 @@ static unsigned count_last_pages(const struct qres_encoder *encoder,
     return pages;
 }
 
-/* The weakest predictor is last. The page grows by two prices at most. */
+/* The weakest predictor is last. Shares add up to two at most. */
 int qres_encoder_unlink(const struct qres_encoder *encoder,
                         const struct gathered *group, uint32_t index,
                         struct qres_page_input *input,
                         const struct workbench *bench) {
     struct qres_column *column = &encoder->streams[index].column;
     const struct slot *slot = &group->slots[index];
-    size_t price = qres_encoder_reference_price(encoder, group, slot->size);
+    struct read_rules rules = qres_encoder_read_rules(encoder, group, index);
+    size_t price = 1 + (qres_encoder_is_thorough(encoder, group)
+                            ? 0
+                            : slot->size / REFERENCE_SHARE);
     size_t size_max = slot->size + 2 * price;
     struct qres_page_summary tried = {.size = slot->size};
     uint8_t count = column->reference_count;
     int16_t *signal = input->links.signal;
 
     input->links.signal = NULL;
-    while (price != 0 && column->reference_count != 0) {
+    while (rules.limit != 0 && column->reference_count != 0) {
         size_t limit = tried.size + price * count_last_pages(encoder, column);
+        uint64_t cost = qres_encoder_ordinary_cost(encoder, group, index);
+        uint64_t score = tried.size * (rules.scale + cost);
 
         column->reference_count--;
         if (qres_page_encode(input, bench->work, bench->trial,
                              encoder->page_max, &tried) != QRES_OK ||
-            tried.size > limit || tried.size > size_max) {
+            ((tried.size > limit || tried.size > size_max) &&
+             cost <= rules.limit &&
+             tried.size * (rules.scale +
+                           qres_encoder_ordinary_cost(encoder, group, index)) >
+                 score)) {
             column->reference_count++;
             break;
         }

@@ -12,10 +12,11 @@
 #define REPEATED_ROWS  64 /* equal rows that are no coincidence */
 #define SAVING_MIN     12 /* bytes: less is not worth a newer format */
 
-/* The shares of a page that slower reading must save in a table. */
-#define REFERENCE_SHARE       24
-#define SMALL_REFERENCE_SHARE 128
-#define SLOW_STEP_SHARE       12
+/* The share of a page that slow steps must save in a large table. */
+#define SLOW_STEP_SHARE 12
+
+/* A cost above this share of the scale is worth another search. */
+#define RETRY_SHARE 32
 
 /* Kept in the workbench, because stack frames are small. */
 struct page_trial {
@@ -25,6 +26,14 @@ struct page_trial {
     size_t size;
     size_t saved;     /* bytes of the schema that only an ordinary page needs */
     size_t best_size; /* of the slot's page, including those bytes */
+    const struct qres_encoder *encoder;
+    const struct gathered *group;
+    struct read_rules rules;
+    uint64_t cost;         /* of the page last found, without its sources */
+    uint64_t sources_cost; /* of those */
+    uint64_t best_cost;    /* of the slot's page, with its sources */
+    uint32_t price;        /* for qres_transform_encode_priced */
+    uint32_t index;        /* of the column */
 };
 
 _Static_assert(sizeof(struct page_trial) <= PAGE_TRIAL_SIZE, "workbench");
@@ -33,8 +42,8 @@ _Static_assert(sizeof(struct page_trial) <= PAGE_TRIAL_SIZE, "workbench");
  * Slow pages are confined to small tables, which are quick to read anyway. A
  * full row group is taken to be followed by more.
  */
-static uint8_t is_thorough(const struct qres_encoder *encoder,
-                           const struct gathered *group) {
+uint8_t qres_encoder_is_thorough(const struct qres_encoder *encoder,
+                                 const struct gathered *group) {
     uint64_t groups = encoder->group_count + (uint64_t)(group - encoder->ring) +
                       (group->row_count == encoder->rows ? 4 : 1);
 
@@ -42,21 +51,6 @@ static uint8_t is_thorough(const struct qres_encoder *encoder,
            (encoder->transforms == QRES_TRANSFORMS_THOROUGH &&
             groups * group->row_count * encoder->schema.column_count <=
                 THOROUGH_CELLS);
-}
-
-/* Tables at the default level are queried, a few columns at a time. */
-static int is_queried(const struct qres_encoder *encoder) {
-    return encoder->level == QRES_LEVEL_ARCHIVE &&
-           encoder->transforms == QRES_TRANSFORMS_THOROUGH;
-}
-
-size_t qres_encoder_reference_price(const struct qres_encoder *encoder,
-                                    const struct gathered *group, size_t size) {
-    if (!is_queried(encoder)) {
-        return 0;
-    }
-    return 1 + size / (is_thorough(encoder, group) ? SMALL_REFERENCE_SHARE
-                                                   : REFERENCE_SHARE);
 }
 
 static int may_transform(const struct qres_encoder *encoder,
@@ -106,14 +100,15 @@ void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group) {
     uint32_t count = encoder->schema.column_count;
     const int64_t **cells = encoder->benches[0].work;
-    struct qres_transform_table table = {encoder->schema.columns,
-                                         encoder->plans,
-                                         cells,
-                                         count,
-                                         group->row_count,
-                                         is_thorough(encoder, group),
-                                         encoder->blob_max == 0,
-                                         encoder->level == QRES_LEVEL_ARCHIVE};
+    struct qres_transform_table table = {
+        encoder->schema.columns,
+        encoder->plans,
+        cells,
+        count,
+        group->row_count,
+        qres_encoder_is_thorough(encoder, group),
+        encoder->blob_max == 0,
+        encoder->level == QRES_LEVEL_ARCHIVE};
     uint32_t size_min =
         table.is_brief && !table.is_thorough && table.keeps_predictors
             ? estimate_page_size(encoder, group) / 3
@@ -152,11 +147,16 @@ static int is_restored(struct page_trial *trial,
                   page->count * sizeof *page->cells) == 0;
 }
 
+static size_t raw_size(const struct page_trial *trial) {
+    const struct qres_page_input *page = &trial->input.page;
+
+    return page->count * qres_type_width((enum qres_type)page->column->type);
+}
+
 /* Transformed pages decode more slowly, so they must save a share. */
 static size_t size_limit(const struct page_trial *trial) {
     const struct qres_transform_input *input = &trial->input;
-    size_t raw = input->page.count *
-                 qres_type_width((enum qres_type)input->page.column->type);
+    size_t raw = raw_size(trial);
     size_t limit = input->rival_size + trial->saved;
     size_t margin =
         SAVING_MIN + limit / (input->is_thorough                     ? 128
@@ -168,27 +168,125 @@ static size_t size_limit(const struct page_trial *trial) {
     return limit < raw ? limit : raw;
 }
 
-/* Returns 1 if a search finds a smaller page, which replaces the slot's. */
-static int improve_slot(struct page_trial *trial,
-                        const struct workbench *bench) {
-    struct slot *slot = trial->slot;
+static int exceeds_limit(const struct page_trial *trial, uint64_t cost) {
+    return trial->rules.limit != 0 && cost > trial->rules.limit;
+}
 
-    if (qres_transform_encode(&trial->input, bench->trial, size_limit(trial),
-                              &trial->size) != QRES_OK ||
-        trial->size >= trial->best_size) {
+/* Whether the page last found is better than the slot's, in size and time. */
+static int is_preferred(const struct page_trial *trial) {
+    uint64_t cost = trial->cost + trial->sources_cost;
+    uint64_t scale = trial->rules.scale;
+
+    return !exceeds_limit(trial, cost) &&
+           (scale == 0 || exceeds_limit(trial, trial->best_cost) ||
+            trial->size * (scale + cost) <
+                trial->best_size * (scale + trial->best_cost));
+}
+
+/* Returns 1 if a search finds a better page, which replaces the slot's. */
+static int improve_within(struct page_trial *trial,
+                          const struct workbench *bench, size_t limit) {
+    struct slot *slot = trial->slot;
+    size_t rival_size = trial->input.rival_size + trial->saved;
+
+    if (qres_transform_encode_priced(&trial->input, trial->price, bench->trial,
+                                     limit, &trial->size) != QRES_OK ||
+        (trial->rules.scale == 0 && trial->size >= trial->best_size)) {
         return 0;
     }
     if (!is_restored(trial, bench)) {
         slot->mended = 1;
         return 0;
     }
+    trial->cost = qres_transform_cost(&trial->input.context);
+    trial->sources_cost = qres_encoder_sources_cost(
+        trial->encoder, trial->group, trial->index, bench->trial, trial->size);
+    if (!is_preferred(trial)) {
+        return 0;
+    }
     memcpy(slot->memory, bench->trial, trial->size);
     memcpy(slot->signal, bench->signal,
            trial->input.page.count * sizeof *slot->signal);
-    slot->saving = trial->input.rival_size + trial->saved - trial->size;
+    slot->saving = rival_size > trial->size ? rival_size - trial->size : 0;
     slot->size = trial->size;
+    slot->cost = trial->cost;
     trial->best_size = trial->size;
+    trial->best_cost = trial->cost + trial->sources_cost;
     return 1;
+}
+
+static int improve_slot(struct page_trial *trial,
+                        const struct workbench *bench) {
+    return improve_within(trial, bench, size_limit(trial));
+}
+
+/* Searches with a price on time, which rises while pages exceed the limit. */
+static int improve_priced(struct page_trial *trial,
+                          const struct workbench *bench) {
+    uint64_t price =
+        1 + ((uint64_t)trial->size << 20) /
+                (trial->rules.scale + trial->cost + trial->sources_cost);
+    int is_improved = 0;
+
+    for (unsigned round = 0; round < 3; round++, price *= 4) {
+        uint64_t limit = trial->best_size + trial->best_size / 4 +
+                         (trial->best_cost * price >> 20);
+
+        trial->price = (uint32_t)price;
+        trial->cost = 0;
+        is_improved |= improve_within(
+            trial, bench,
+            limit < raw_size(trial) ? (size_t)limit : raw_size(trial));
+        if (trial->cost == 0 ||
+            !exceeds_limit(trial, trial->cost + trial->sources_cost)) {
+            break;
+        }
+    }
+    return is_improved;
+}
+
+/* Looks for a faster page if the one last found is slow or has slow sources. */
+static int improve_speed(struct page_trial *trial,
+                         const struct workbench *bench) {
+    uint64_t slow = trial->rules.scale / RETRY_SHARE;
+    int is_improved = 0;
+
+    if (trial->cost > slow ||
+        exceeds_limit(trial, trial->cost + trial->sources_cost)) {
+        is_improved = improve_priced(trial, bench);
+    }
+    if (trial->sources_cost > slow &&
+        qres_transform_operands(bench->trial, trial->size) != 0) {
+        struct qres_transform_plan plan = trial->input.plan;
+
+        trial->input.plan = (struct qres_transform_plan){
+            .signal_count = plan.signal_count, .is_promising = 1};
+        is_improved |= improve_priced(trial, bench);
+        trial->input.plan = plan;
+    }
+    trial->price = 0;
+    return is_improved;
+}
+
+/*
+ * An ordinary page reads all its references, which may have become slow since
+ * they were chosen. Replaces it by a page that reads none, raw if necessary.
+ */
+static void detach_slot(struct page_trial *trial,
+                        const struct workbench *bench) {
+    const struct qres_page_input *page = &trial->input.page;
+    enum qres_type type = (enum qres_type)page->column->type;
+    struct slot *slot = trial->slot;
+
+    trial->input.plan = (struct qres_transform_plan){.is_promising = 1};
+    trial->input.skipped_steps = 1 << QRES_TRANSFORM_SYMBOLS;
+    if (!improve_within(trial, bench, raw_size(trial))) {
+        slot->memory[0] = QRES_METHOD_RAW;
+        slot->size = 1 + raw_size(trial);
+        qres_type_store(type, page->cells, page->count, slot->memory + 1,
+                        qres_type_width(type));
+        memset(slot->signal, 0, page->count * sizeof *slot->signal);
+    }
 }
 
 /*
@@ -260,6 +358,27 @@ static void avoid_slow_steps(struct page_trial *trial,
     }
 }
 
+static int search_slot(struct page_trial *trial,
+                       const struct workbench *bench) {
+    const struct qres_encoder *encoder = trial->encoder;
+    const struct stream_column *stream = &encoder->streams[trial->index];
+    int is_improved = stream->steps != 0
+                          ? improve_as_before(stream, trial, bench)
+                          : improve_slot(trial, bench);
+
+    if (encoder->level == QRES_LEVEL_BEST) {
+        is_improved |= improve_as_archive(encoder, trial, bench);
+    }
+    if (trial->rules.limit != 0) {
+        is_improved |= improve_speed(trial, bench);
+    }
+    if (is_improved && encoder->is_relinked && trial->rules.limit != 0 &&
+        !trial->input.is_thorough) {
+        avoid_slow_steps(trial, bench);
+    }
+    return is_improved;
+}
+
 int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
@@ -271,17 +390,20 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
     const struct stream_column *stream = &encoder->streams[index];
     int is_improved;
 
-    if (!may_transform(encoder, group) ||
-        slot->size + saved <= SAVING_MIN + 1 ||
-        slot->size + saved < stream->size_min || slot->error != QRES_OK) {
+    if (!may_transform(encoder, group) || slot->error != QRES_OK) {
         return 0;
     }
     memset(trial, 0, sizeof *trial);
     trial->slot = slot;
     trial->saved = saved;
+    trial->encoder = encoder;
+    trial->group = group;
+    trial->index = index;
+    trial->rules = qres_encoder_read_rules(encoder, group, index);
+    trial->best_cost = slot->cost;
     trial->best_size = slot->size + saved;
     input->page = *page;
-    input->is_thorough = is_thorough(encoder, group);
+    input->is_thorough = qres_encoder_is_thorough(encoder, group);
     input->plan = encoder->plans[index];
     input->rival_size = slot->size;
     input->skipped_steps = stream->slow_steps;
@@ -292,14 +414,12 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
         input->context.types[i] =
             encoder->schema.columns[column->references[i]].type;
     }
-    is_improved = stream->steps != 0 ? improve_as_before(stream, trial, bench)
-                                     : improve_slot(trial, bench);
-    if (encoder->level == QRES_LEVEL_BEST) {
-        is_improved |= improve_as_archive(encoder, trial, bench);
-    }
-    if (is_improved && encoder->is_relinked && is_queried(encoder) &&
-        !input->is_thorough) {
-        avoid_slow_steps(trial, bench);
+    is_improved = trial->best_size > SAVING_MIN + 1 &&
+                  trial->best_size >= stream->size_min &&
+                  search_slot(trial, bench);
+    if (exceeds_limit(trial, trial->best_cost)) {
+        detach_slot(trial, bench);
+        return 1;
     }
     return is_improved;
 }
@@ -336,7 +456,8 @@ void qres_encoder_prune(struct qres_encoder *encoder,
     size_t allowance = 0;
     size_t most;
 
-    if (encoder->level != QRES_LEVEL_ARCHIVE || is_thorough(encoder, group)) {
+    if (encoder->level != QRES_LEVEL_ARCHIVE ||
+        qres_encoder_is_thorough(encoder, group)) {
         return;
     }
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {

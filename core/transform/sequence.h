@@ -135,6 +135,13 @@ void qres_sequence_from_cells(const struct sequence *sequence);
 void qres_sequence_from_decimals(const struct sequence *sequence,
                                  unsigned places);
 
+/* ---- step_cost.c --------------------------------------------------------- */
+
+#define DECISION_COST 80 /* of the symbol coder */
+
+/* The cost of a step without its children, page or decisions. */
+uint32_t qres_step_cost(unsigned kind, const struct sequence *sequence);
+
 /* ---- formula.c ----------------------------------------------------------- */
 
 /* How a factor uses its operand. */

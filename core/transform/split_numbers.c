@@ -78,6 +78,7 @@ int qres_detect_decimal(struct step_search *search,
         if (bits + places * probe.count * 10 / 3 < least) {
             least = bits + places * probe.count * 10 / 3;
             candidate->step.parameters[0] = places;
+            candidate->hints[0] = bits > 4 * probe.count; /* mostly inexact */
         }
     }
     return 1;

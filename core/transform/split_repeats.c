@@ -55,6 +55,19 @@ int qres_detect_dictionary(struct step_search *search,
            adjacent < (count - 1) * 3 / 4;
 }
 
+/*
+ * Floats that are only near decimals, such as widened float32, would need
+ * a correction in every row. A dictionary that comes first needs one per entry.
+ */
+int qres_detect_float_dictionary(struct step_search *search,
+                                 const struct sequence *sequence,
+                                 struct candidate *candidate) {
+    return is_brief(search) && search->input->plan.is_promising &&
+           qres_detect_decimal(search, sequence, candidate) &&
+           candidate->hints[0] != 0 &&
+           qres_detect_dictionary(search, sequence, candidate);
+}
+
 /* Numbers the distinct values in order of appearance. Returns 0 if there are
  * more than entries->count, or if the hash function fails on them. */
 static int collect_entries(struct scratch scratch,

@@ -53,6 +53,7 @@ int qres_step_decode(struct step_decoder *decoder,
         !qres_step_inverses[step->kind](decoder, step, &copy)) {
         return 0;
     }
+    decoder->cost += qres_step_cost(step->kind, sequence);
     /* The innermost main sequence is complete first. */
     if (sequence->is_main && decoder->needs_signal) {
         write_signal(&decoder->frame, sequence);

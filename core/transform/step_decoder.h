@@ -10,6 +10,7 @@
 
 struct step_decoder {
     struct page_frame frame;
+    uint64_t cost;         /* of the steps so far */
     struct qres_reader in; /* its error is that of the page */
     unsigned step_count;
     uint8_t level_end;

@@ -96,6 +96,8 @@ static int restore_page(struct step_decoder *decoder,
     if (decoder->in.error != QRES_OK) {
         return 0;
     }
+    decoder->cost += qres_transform_leaf_cost(page, sequence->count,
+                                              frame->leaf.reference_count);
     qres_sequence_from_cells(sequence);
     return 1;
 }
@@ -115,7 +117,9 @@ static int restore_symbols(struct step_decoder *decoder,
     }
     qres_range_decoder_init(&in, coded, (size_t)parameters[SYMBOL_SIZE]);
     qres_symbols_begin(sequence, step, decoder->frame.page_work, NULL, &in);
-    (void)qres_symbols_code(decoder->frame.page_work, 0, sequence->count);
+    decoder->cost +=
+        (uint64_t)DECISION_COST *
+        qres_symbols_code(decoder->frame.page_work, 0, sequence->count);
     return qres_range_decoder_is_done(&in);
 }
 

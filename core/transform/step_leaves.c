@@ -109,7 +109,10 @@ static size_t try_page_within(struct leaf *leaf, unsigned level, size_t room) {
     qres_sequence_to_cells(sequence);
     if (qres_page_encode(&input, frame->page_work, leaf->payload, room,
                          &summary) == QRES_OK) {
-        offer_leaf(leaf, summary.size, 0);
+        offer_leaf(leaf, summary.size,
+                   price_cost(leaf->search,
+                              qres_transform_leaf_cost(
+                                  leaf->payload, sequence->count, signals)));
     } else {
         summary.size = SIZE_MAX;
     }
@@ -131,13 +134,20 @@ static size_t lanes_size_max(size_t size) {
 static size_t price_of(const struct leaf *leaf, size_t decisions, size_t size) {
     const struct qres_transform_input *input = leaf->search->input;
 
+    if (leaf->search->price != 0) {
+        return price_cost(
+                   leaf->search,
+                   (uint64_t)decisions * DECISION_COST +
+                       qres_step_cost(QRES_TRANSFORM_SYMBOLS, leaf->sequence)) +
+               (input->is_thorough ? 0 : decisions / 32);
+    }
     if (input->page.level == QRES_LEVEL_BEST) {
         return 0;
     }
     if (!input->is_thorough) {
         return decisions / 32;
     }
-    return decisions / 512 +
+    return decisions / (input->page.level == QRES_LEVEL_ARCHIVE ? 4096 : 512) +
            (size_t)((uint64_t)decisions *
                     (input->page.level == QRES_LEVEL_ARCHIVE ? size : 0) /
                     DECISION_SHARE / input->page.count);

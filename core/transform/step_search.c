@@ -30,6 +30,7 @@ struct transform {
 static const struct transform transforms[] = {
     ENTRY(nulls, partition, PARTITION, TRANSFORM_CERTAIN),
     ENTRY(keyed_series, series, KEY, TRANSFORM_WHOLE),
+    ENTRY(float_dictionary, dictionary, DICTIONARY, TRANSFORM_WHOLE),
     ENTRY(decimal, decimal, DECIMAL, 0),
     ENTRY(multiples, divide, DIVIDE, TRANSFORM_CERTAIN),
     ENTRY(key, series, KEY, TRANSFORM_WHOLE),
@@ -133,6 +134,11 @@ static void encode_children(struct step_search *search, const struct node *node,
         return;
     }
     trial.operands = candidate->operands;
+    trial.cost += price_cost(
+        search, qres_step_cost(candidate->step.kind, &node->sequence));
+    if (trial.cost >= node->best->cost) {
+        return;
+    }
     for (unsigned i = 0; i < candidate->child_count; i++) {
         const struct sequence *child = &candidate->children[i];
         struct encoding part = {.bytes = trial.bytes + trial.size,
@@ -437,6 +443,12 @@ static int begin_search(struct step_search *search,
 
 int qres_transform_encode(const struct qres_transform_input *input,
                           uint8_t *page, size_t size, size_t *written) {
+    return qres_transform_encode_priced(input, 0, page, size, written);
+}
+
+int qres_transform_encode_priced(const struct qres_transform_input *input,
+                                 uint32_t price, uint8_t *page, size_t size,
+                                 size_t *written) {
     struct step_search *search = input->context.work;
     size_t bound = QRES_PAGE_BOUND(input->page.count, 8);
     struct encoding best = {0};
@@ -449,6 +461,7 @@ int qres_transform_encode(const struct qres_transform_input *input,
         begin_search(search, input) != QRES_OK) {
         return QRES_E_ARG;
     }
+    search->price = price;
     best.bytes = scratch_take(&search->frame.scratch, 3 * bound);
     search->end = best.bytes + 3 * bound;
     if (size > 2 && survey(search, size)) {

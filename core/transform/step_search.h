@@ -23,6 +23,7 @@ struct step_search {
     const struct qres_transform_input *input;
     uint8_t *end;        /* of the output buffer */
     int64_t budget;      /* values that may still be split */
+    uint32_t price;      /* bytes per 2^20 units of decoding cost */
     uint32_t page_ratio; /* Q8: actual size of the rival page / its estimate */
     uint32_t
         noise_ratio; /* Q8: likewise of a symbol leaf of noise; 0: unknown */
@@ -81,7 +82,8 @@ transform_detect qres_detect_formula, qres_detect_sum;
 transform_split qres_split_formula;
 
 /* split_repeats.c */
-transform_detect qres_detect_dictionary, qres_detect_runs, qres_detect_matches;
+transform_detect qres_detect_dictionary, qres_detect_float_dictionary,
+    qres_detect_runs, qres_detect_matches;
 transform_split qres_split_dictionary, qres_split_runs, qres_split_matches;
 
 /* ---- step_search.c ------------------------------------------------------- */
@@ -100,6 +102,14 @@ static inline int is_brief(const struct step_search *search) {
 /* Whether the search is for large gains only, at the default level. */
 static inline int is_hasty(const struct step_search *search) {
     return is_brief(search) && !search->input->is_thorough;
+}
+
+/* The bytes that a decoding cost counts as; at most more than any page has. */
+static inline size_t price_cost(const struct step_search *search,
+                                uint64_t cost) {
+    uint64_t price = cost * search->price >> 20;
+
+    return price < 1 << 24 ? (size_t)price : 1 << 24;
 }
 
 static inline int is_skipped(const struct step_search *search, unsigned kind) {

@@ -85,6 +85,16 @@ qres_transform_decode(const struct qres_page_output *output,
                       const struct qres_transform_context *context,
                       const uint8_t *page, size_t size);
 
+/* Estimates the time to decode a page of `rows` that is not transformed and
+ * reads so many `signals`. The unit is about a nanosecond at 2 GHz, but the
+ * result is the same on every machine. It may change between releases. */
+QRES_API uint64_t qres_transform_leaf_cost(const uint8_t *page, size_t rows,
+                                           unsigned signals);
+
+/* The same for the transformed page that was just decoded with `context`. */
+QRES_API uint64_t
+qres_transform_cost(const struct qres_transform_context *context);
+
 /* ---- writing ------------------------------------------------------------- */
 
 #define QRES_CONTEXTS_MAX 3
@@ -142,6 +152,12 @@ struct qres_transform_input {
 QRES_MUST_CHECK QRES_API int
 qres_transform_encode(const struct qres_transform_input *input, uint8_t *page,
                       size_t size, size_t *written);
+
+/* The same, but 2^20 units of qres_transform_cost count as `price` bytes. */
+QRES_MUST_CHECK QRES_API int
+qres_transform_encode_priced(const struct qres_transform_input *input,
+                             uint32_t price, uint8_t *page, size_t size,
+                             size_t *written);
 
 /* ---- sequences outside a table ------------------------------------------- */
 

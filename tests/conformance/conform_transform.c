@@ -5,6 +5,7 @@
  */
 #include "conform.h"
 #include "../support/drawn_steps.h"
+#include "qres/file.h"
 #include "scratch.h"
 
 #define COUNT          1024
@@ -167,6 +168,41 @@ static void fold_sequence(struct conform *c, struct buffers *b) {
     fold_result(c, b, out.position);
 }
 
+/* Whether a table's pages pass the encoder's check and halve its size. */
+static int encodes_table(unsigned shape) {
+    enum { ROWS = COUNT / 2 };
+    const struct qres_column columns[] = {{.type = QRES_TYPE_I64},
+                                          {.type = QRES_TYPE_I64}};
+    const struct qres_encoder_config config = {.columns = columns,
+                                               .column_count = 2,
+                                               .rows = ROWS,
+                                               .level = QRES_LEVEL_EDGE,
+                                               .transforms =
+                                                   QRES_TRANSFORMS_THOROUGH};
+    struct qres_encoder *encoder;
+    uint8_t bytes[64];
+    size_t size = 0;
+
+    if (qres_encoder_init(&encoder, &config, conform_scratch, SCRATCH_SIZE) !=
+        QRES_OK) {
+        return 0;
+    }
+    qres_encoder_check(encoder);
+    for (size_t i = 0; i < ROWS; i++) {
+        qres_encoder_cells(encoder, 0)[i] = qres_int64(steps_cell(shape, 1, i));
+        qres_encoder_cells(encoder, 1)[i] =
+            qres_int64(steps_operand(shape, 1, i));
+    }
+    if (qres_encoder_commit(encoder, ROWS) != QRES_OK) {
+        return 0;
+    }
+    while (qres_encoder_waits(encoder)) {
+        size += qres_encoder_pull(encoder, bytes, sizeof bytes);
+    }
+    return qres_encoder_mended(encoder) == 0 && size != 0 &&
+           size < ROWS * sizeof(int64_t);
+}
+
 void conform_transform(struct conform *c) {
     struct buffers *b = (void *)conform_scratch;
 
@@ -180,4 +216,7 @@ void conform_transform(struct conform *c) {
     fold_relations(c, b, QRES_TRANSFORM_FORMULA);
     fold_sequence(c, b);
     check_references(c, b);
+    if (!encodes_table(QRES_TRANSFORM_FORMULA)) {
+        conform_u32(c, 0);
+    }
 }

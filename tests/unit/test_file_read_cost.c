@@ -7,12 +7,14 @@
 #include "rows.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-#define COLUMNS    5
-#define SMALL_ROWS 8192
-#define SYMBOLS    (1u << QRES_TRANSFORM_SYMBOLS)
+#define COLUMNS     5
+#define SMALL_ROWS  8192
+#define LARGE_LIMIT (1u << 25)
+#define SYMBOLS     (1u << QRES_TRANSFORM_SYMBOLS)
 
-/* Fills the first two columns. The others are constant. */
+/* Columns that `fill` leaves alone are constant. */
 struct table {
     void (*fill)(int64_t *first, int64_t *second, size_t rows,
                  unsigned setting);
@@ -27,12 +29,75 @@ struct outcome {
     unsigned references;
     unsigned steps; /* of the first column */
     size_t size;
+    uint64_t cost; /* the highest of reading one column, in any row group */
+};
+
+/* A decoded page. */
+struct reading {
+    int64_t cells[QRES_ROWS_MAX];
+    int16_t signal[QRES_ROWS_MAX];
+    uint64_t cost;
+    unsigned pages; /* bits of the columns that it needs, including its own */
 };
 
 static struct qres_rng rng;
+static struct reading readings[COLUMNS];
+static struct qres_encoder *encoder;
+static unsigned groups_written;
 
 static int64_t draw(unsigned bound) {
     return (int64_t)qres_rng_below(&rng, bound);
+}
+
+static void read_page(const struct qres_group_view *group,
+                      const struct qres_column *columns, unsigned index) {
+    static uint64_t page_work[QRES_PAGE_WORK_SIZE(QRES_ROWS_MAX) / 8 + 1];
+    static uint64_t work[QRES_TRANSFORM_DECODE_SIZE(QRES_ROWS_MAX) / 8];
+    struct reading *own = &readings[index];
+    struct qres_transform_context context = {.page_work = page_work,
+                                             .work = work};
+    struct qres_page_output output = {.column = columns + index,
+                                      .cells = own->cells,
+                                      .count = group->row_count,
+                                      .links.signal = own->signal};
+    size_t size;
+    const uint8_t *page = qres_group_page(group, index, &size);
+    unsigned used = qres_transform_signals(page, size) |
+                    qres_transform_operands(page, size);
+
+    own->pages = 1u << index;
+    for (unsigned i = 0; i < output.column->reference_count; i++) {
+        unsigned source = output.column->references[i];
+
+        output.links.references[i] = readings[source].signal;
+        context.cells[i] = readings[source].cells;
+        context.types[i] = columns[source].type;
+        own->pages |= used >> i & 1 ? readings[source].pages : 0;
+    }
+    assert_int_equal(qres_transform_decode(&output, &context, page, size),
+                     QRES_OK);
+    own->cost = page[0] == QRES_METHOD_TRANSFORMED
+                    ? qres_transform_cost(&context)
+                    : qres_transform_leaf_cost(page, output.count,
+                                               output.column->reference_count);
+}
+
+/* Decodes a row group, and raises *highest to the cost of each column. */
+static void read_group(const struct qres_group_view *group,
+                       const struct qres_schema *schema, uint64_t *highest) {
+    for (unsigned i = 0; i < COLUMNS * (QRES_DEPTH_MAX + 1); i++) {
+        if (qres_schema_depth(schema, i % COLUMNS) == i / COLUMNS) {
+            read_page(group, schema->columns, i % COLUMNS);
+        }
+    }
+    for (unsigned i = 0; i < COLUMNS; i++) {
+        uint64_t cost = 0;
+
+        for (unsigned j = 0; j < COLUMNS; j++) {
+            cost += readings[i].pages >> j & 1 ? readings[j].cost : 0;
+        }
+        *highest = cost > *highest ? cost : *highest;
+    }
 }
 
 static struct outcome inspect(const uint8_t *file, size_t size) {
@@ -41,11 +106,11 @@ static struct outcome inspect(const uint8_t *file, size_t size) {
     const struct qres_schema_space space = {columns, COLUMNS, alphabets,
                                             COLUMNS * QRES_ALPHABET_MAX};
     struct outcome outcome = {0};
+    struct qres_schema schema = {0};
     struct qres_chunk_view chunk;
 
     for (size_t at = QRES_MAGIC_SIZE; at < size; at += chunk.size) {
         struct qres_group_view group;
-        struct qres_schema schema;
         const uint8_t *page;
 
         assert_int_equal(qres_chunk_unpack(file + at, size - at, size, &chunk),
@@ -63,6 +128,7 @@ static struct outcome inspect(const uint8_t *file, size_t size) {
             page = qres_group_page(&group, 0, &outcome.size);
             outcome.steps = qres_transform_steps(page, outcome.size);
             outcome.size = chunk.size;
+            read_group(&group, &schema, &outcome.cost);
         }
     }
     return outcome;
@@ -70,15 +136,18 @@ static struct outcome inspect(const uint8_t *file, size_t size) {
 
 static struct outcome write_table(struct table table, uint8_t transforms) {
     static uint8_t file[1 << 21];
+    static int64_t cells[COLUMNS][QRES_ROWS_MAX];
     const struct qres_column columns[COLUMNS] = {{.type = table.type},
-                                                 {.type = table.type}};
+                                                 {.type = table.type},
+                                                 {.type = QRES_TYPE_I64},
+                                                 {.type = QRES_TYPE_I64}};
     const struct qres_encoder_config config = {.columns = columns,
                                                .column_count = COLUMNS,
                                                .rows = table.rows,
                                                .level = QRES_LEVEL_ARCHIVE,
                                                .blob_max = 1,
                                                .transforms = transforms};
-    struct qres_encoder *encoder;
+    struct outcome outcome;
     size_t written = 0;
     size_t size;
     void *memory;
@@ -89,9 +158,13 @@ static struct outcome write_table(struct table table, uint8_t transforms) {
     assert_int_equal(qres_encoder_init(&encoder, &config, memory, size),
                      QRES_OK);
     qres_encoder_check(encoder);
-    for (unsigned group = 0; group < 2; group++) {
+    for (groups_written = 0; groups_written < 2; groups_written++) {
         table.fill(qres_encoder_cells(encoder, 0),
                    qres_encoder_cells(encoder, 1), table.rows, table.setting);
+        for (unsigned i = 0; i < COLUMNS; i++) {
+            memcpy(cells[i], qres_encoder_cells(encoder, i),
+                   table.rows * sizeof **cells);
+        }
         assert_int_equal(qres_encoder_commit(encoder, table.rows), QRES_OK);
         while (qres_encoder_waits(encoder)) {
             written += qres_encoder_pull(encoder, file + written,
@@ -100,7 +173,12 @@ static struct outcome write_table(struct table table, uint8_t transforms) {
     }
     assert_int_equal(qres_encoder_mended(encoder), 0);
     free(memory);
-    return inspect(file, written);
+    outcome = inspect(file, written);
+    for (unsigned i = 0; i < COLUMNS; i++) {
+        assert_memory_equal(readings[i].cells, cells[i],
+                            table.rows * sizeof **cells);
+    }
+    return outcome;
 }
 
 /* Random walks whose steps share a part of size `common`. */
@@ -194,6 +272,84 @@ static void grids_yield_to_faster_steps(void **state) {
     assert_in_range(priced.size, 1, unpriced.size * 13 / 12);
 }
 
+/* Each value has four successors, which only the symbol coder learns. */
+static void fill_states(int64_t *first, int64_t *second, size_t rows,
+                        unsigned range) {
+    first[0] = second[0] = 0;
+    for (size_t i = 1; i < rows; i++) {
+        first[i] = (first[i - 1] * 37 + draw(4) * 29 + 3) % range;
+    }
+}
+
+static void no_saving_lifts_the_limit(void **state) {
+    struct table table = {fill_states, 127, QRES_ROWS_MAX, QRES_TYPE_I64};
+    struct outcome unlimited = write_table(table, QRES_TRANSFORMS_FAST);
+    struct outcome limited = write_table(table, QRES_TRANSFORMS_THOROUGH);
+
+    (void)state;
+    assert_in_range(unlimited.cost, LARGE_LIMIT + 1, UINT32_MAX);
+    assert_in_range(limited.cost, 1, LARGE_LIMIT);
+    assert_in_range(limited.size, 2 * unlimited.size, UINT32_MAX);
+}
+
+/*
+ * Two repeating walks predict a third column. In the next row group, they turn
+ * into symbols, and the third into noise.
+ */
+static void fill_change(int64_t *first, int64_t *second, size_t rows,
+                        unsigned bits) {
+    int64_t *sum = qres_encoder_cells(encoder, 2);
+
+    fill_walks(first, second, rows, 0);
+    for (size_t i = 1; i < rows; i++) {
+        first[i] = first[i % 20011];
+        second[i] = second[i % 20011];
+        sum[i] = sum[i - 1] + first[i] - first[i - 1] + second[i] -
+                 second[i - 1] + draw(41) - 20;
+    }
+    for (size_t i = 1; groups_written != 0 && i < rows; i++) {
+        first[i] = (first[i - 1] * 5 + draw(2) * 6 + 3) % 13;
+        second[i] = (second[i - 1] * 5 + draw(2) * 6 + 3) % 13;
+        sum[i] = draw(1u << bits);
+    }
+}
+
+static void the_limit_includes_references_that_become_slow(void **state) {
+    struct table table = {fill_change, 10, QRES_ROWS_MAX, QRES_TYPE_I64};
+    struct outcome unlimited = write_table(table, QRES_TRANSFORMS_FAST);
+    struct outcome limited = write_table(table, QRES_TRANSFORMS_THOROUGH);
+
+    (void)state;
+    assert_in_range(unlimited.cost, LARGE_LIMIT + 1, UINT32_MAX);
+    assert_in_range(limited.cost, 1, LARGE_LIMIT);
+    assert_true(readings[0].cost + readings[1].cost > LARGE_LIMIT);
+    assert_in_range(limited.size, 1, unlimited.size * 33 / 32);
+}
+
+/* Decimals that passed through float32, and were then printed imprecisely. */
+static void fill_widened(int64_t *first, int64_t *second, size_t rows,
+                         unsigned period) {
+    for (size_t i = 0; i < rows; i++) {
+        int64_t level = draw(500);
+        double value =
+            (double)(float)((double)(level * 66982 / 1000 + 1) / 1000);
+
+        memcpy(&first[i], &value, sizeof value);
+        first[i] =
+            i >= period ? first[i - period] : first[i] + (level % 7 == 0);
+        second[i] = 0;
+    }
+}
+
+static void widened_floats_are_quick_to_read(void **state) {
+    struct table table = {fill_widened, 20011, QRES_ROWS_MAX, QRES_TYPE_F64};
+    struct outcome outcome = write_table(table, QRES_TRANSFORMS_THOROUGH);
+
+    (void)state;
+    assert_in_range(outcome.cost, 1, 16 * QRES_ROWS_MAX);
+    assert_in_range(outcome.size, 1, 20011 * 10 / 8);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -201,5 +357,8 @@ int main(void) {
     ROWS_TEST(&rows, symbols_must_save_a_share);
     ROWS_TEST(&rows, repeated_floats_are_matched);
     ROWS_TEST(&rows, grids_yield_to_faster_steps);
+    ROWS_TEST(&rows, no_saving_lifts_the_limit);
+    ROWS_TEST(&rows, the_limit_includes_references_that_become_slow);
+    ROWS_TEST(&rows, widened_floats_are_quick_to_read);
     return rows_run("read cost", &rows);
 }
