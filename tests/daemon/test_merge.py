@@ -370,7 +370,9 @@ def a_rewriting_append_continues_an_interrupted_one(root):
         (root / "cut.qres").write_bytes(whole)
         qres(root, "append cut.qres - --join", input=(HEAD + rows([30, 31])).encode())
         os.truncate(root / "cut.qres", len(whole) + 9)
-        qres(root, f"append cut.qres {line}", input=(root / "c.csv").read_bytes())
+        done = qres(root, f"append --json cut.qres {line}",
+                    input=(root / "c.csv").read_bytes())
+        assert json.loads(done.stdout)["dropped_bytes"] == 9, line
         notes = [row["note"] for row in records(root, "cut")]
         assert notes == [None] * len(records(root, name)) + ["ok"] * 4, line
 

@@ -22,6 +22,12 @@
 #include "say_counts.h"
 #include "typed_append.h"
 
+/* What the attempts of one append share. */
+struct append_attempts {
+    struct typed_retry retry;
+    uint64_t dropped_size; /* a rewritten copy no longer has these bytes */
+};
+
 struct appending {
     const struct options *options;
     struct input file;
@@ -34,7 +40,7 @@ struct appending {
     struct merging *merging; /* has the copy to append to; or NULL */
     const char *blamed;
     int lock;
-    struct typed_retry *retry;
+    struct append_attempts *attempts;
 };
 
 static int open_file(struct appending *task, const char *path,
@@ -59,7 +65,7 @@ static int open_file(struct appending *task, const char *path,
 static int open_new_rows(struct appending *task, const char *path,
                          struct fault *fault) {
     const struct options *options = task->options;
-    const struct qres_buffer *kept = &task->retry->text;
+    const struct qres_buffer *kept = &task->attempts->retry.text;
     int result;
 
     if (kept->size != 0) {
@@ -70,7 +76,7 @@ static int open_new_rows(struct appending *task, const char *path,
         }
         return QRES_OK;
     }
-    task->job.retry = task->retry;
+    task->job.retry = &task->attempts->retry;
     result = options->join ? joining_follow(&task->joined, options, &task->job,
                                             &task->in, fault)
                            : input_open(&task->in, path, fault);
@@ -127,8 +133,7 @@ static void report(const struct appending *task,
         json_text(&json, "input", task->in.name);
         json_count(&json, "rows_before", task->job.index.rows);
         json_count(&json, "rows_added", counts->rows);
-        json_count(&json, "dropped_bytes",
-                   task->file.size - task->job.index.end);
+        json_count(&json, "dropped_bytes", task->attempts->dropped_size);
         json_count(&json, "bytes", task->out.size);
         json_count(&json, "mended", counts->mended);
         json_count(&json, "left_out_lines", task->job.head.follow.lines);
@@ -156,10 +161,10 @@ static void warn_of_rows(const struct appending *task, const char *path,
 
     dataset_check_append(path, task->options->prior, task->job.index.rows,
                          &warnings);
-    for (uint32_t i = 0; i < task->retry->columns.count; i++) {
+    for (uint32_t i = 0; i < task->attempts->retry.columns.count; i++) {
         say("%s: rewrote the file, because column \"%s\" had no values and "
             "now has another type",
-            path, task->retry->columns.fields[i].name);
+            path, task->attempts->retry.columns.fields[i].name);
     }
     if (warnings.timeless[0] != '\0') {
         say("%s: warning: %s", path, warnings.timeless);
@@ -187,6 +192,7 @@ static int append_and_report(struct appending *task, struct fault *fault) {
     RETURN_IF_ERROR(
         open_file(task, merge != NULL ? merge_copy_path(merge) : path, fault));
     task->file.name = path;
+    task->attempts->dropped_size += task->file.size - task->job.index.end;
     if (task->job.index.end != task->file.size && !options->quiet) {
         say("%s: file was truncated; discarded %" PRIu64
             " bytes of an incomplete chunk at byte %" PRIu64,
@@ -221,14 +227,15 @@ static int append_and_report(struct appending *task, struct fault *fault) {
 static const char *try_append(const struct options *options,
                               const struct qres_prior *prior,
                               struct merging *merging,
-                              struct typed_retry *retry, struct fault *fault) {
+                              struct append_attempts *attempts,
+                              struct fault *fault) {
     struct appending task = {.options = options,
                              .file = {.fd = -1},
                              .in = {.fd = -1},
                              .out = {.fd = -1},
                              .prior = prior,
                              .merging = merging,
-                             .retry = retry,
+                             .attempts = attempts,
                              .blamed = options->operands[0],
                              .lock = -1};
 
@@ -248,7 +255,8 @@ static const char *try_append(const struct options *options,
 
 enum exit_code run_append(const struct options *options) {
     struct merging merging = {0};
-    struct typed_retry retry = {0};
+    struct append_attempts attempts = {0};
+    struct typed_retry *retry = &attempts.retry;
     struct prior_file prior;
     struct fault fault = {0};
     const char *blamed;
@@ -266,27 +274,27 @@ enum exit_code run_append(const struct options *options) {
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    blamed = try_append(options, &prior.prior, NULL, &retry, &fault);
+    blamed = try_append(options, &prior.prior, NULL, &attempts, &fault);
     if (fault.result == QRES_E_DATA && options->add_columns &&
-        merging_open(&merging, options, 2, &retry.columns) == EXIT_CODE_DONE &&
+        merging_open(&merging, options, 2, &retry->columns) == EXIT_CODE_DONE &&
         merge_copy_path(merging.merge) != NULL) {
         fault = (struct fault){0};
-        blamed = try_append(options, &prior.prior, &merging, &retry, &fault);
+        blamed = try_append(options, &prior.prior, &merging, &attempts, &fault);
     }
-    if (retry.text.size != 0) {
+    if (retry->text.size != 0) {
         size_t operand_count = merging.merge != NULL ? 2 : 1;
 
         merge_close(merging.merge);
         fault = (struct fault){0};
-        if (merging_open(&merging, options, operand_count, &retry.columns) ==
+        if (merging_open(&merging, options, operand_count, &retry->columns) ==
             EXIT_CODE_DONE) {
             blamed =
-                try_append(options, &prior.prior, &merging, &retry, &fault);
+                try_append(options, &prior.prior, &merging, &attempts, &fault);
         }
     }
     merge_close(merging.merge);
-    batch_schema_free(&retry.columns);
-    qres_buffer_free(&retry.text);
+    batch_schema_free(&retry->columns);
+    qres_buffer_free(&retry->text);
     return merging.code != EXIT_CODE_DONE || fault.result == QRES_OK
                ? merging.code
                : fault_say(&fault, blamed);
