@@ -198,13 +198,19 @@ static void tell_conversions(const struct joined *joined) {
     }
 }
 
-static void warn_truncated(const struct joined *joined) {
+static void warn_dropped_lines(const struct joined *joined) {
     for (size_t i = 0; i < joined->count; i++) {
         const struct joined_part *part = &joined->parts[i];
 
         if (part->is_joined && part->table.is_truncated) {
             say("%s: warning: dropped the last line, which ends in mid-row; if "
                 "the row is complete, add a line ending",
+                part->path);
+        }
+        if (part->is_joined && part->table.drops_notes) {
+            say("%s: warning: dropped lines next to a repeated header row as "
+                "titles, comments or units; keep the input file if you need "
+                "those lines",
                 part->path);
         }
     }
@@ -227,7 +233,7 @@ static enum exit_code settle(struct joined *joined,
             "you need time order",
             joined->early->path, joined->behind->path);
     }
-    warn_truncated(joined);
+    warn_dropped_lines(joined);
     if (!options->quiet) {
         tell_titles(joined);
         tell_conversions(joined);
@@ -312,7 +318,7 @@ int joining_follow(struct joined **joined, const struct options *options,
                            problem.reason);
     }
     if (result == QRES_OK) {
-        warn_truncated(*joined);
+        warn_dropped_lines(*joined);
         result = joined_input(*joined, input);
         input->name = options->operands[1];
     }

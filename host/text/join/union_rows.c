@@ -191,7 +191,9 @@ static bool is_new_note(const struct union_rows *rows) {
     return !qres_layout_is_filler(&rows->dialect, text) &&
            !qres_cell_same(text, qres_buffer_view(&tracker->names)) &&
            !(tracker->columns.has_units &&
-             qres_cell_same(text, qres_buffer_view(&tracker->units)));
+             qres_cell_same(text, qres_buffer_view(&tracker->units)) &&
+             qres_line_count_if(qres_line_at(text, 0), rows->dialect.separator,
+                                qres_cell_describes_column) != 0);
 }
 
 /* A header that had to stay among the rows stays only once. */

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "fault.h"
 #include "text_line.h"
 
 #define HELD_SIZE_MAX ((size_t)1 << 20)
@@ -67,20 +68,27 @@ bool qres_layout_is_filler(const struct qres_dialect *dialect,
            find_in_head(dialect, trim_line(line), false);
 }
 
+/* Whether a line of the first preamble has the same first cell. */
+static bool has_preamble_key(const struct qres_layout_tracker *tracker) {
+    const struct qres_split_line *line = &tracker->line;
+    struct qres_cell key = line->text;
+
+    if (line->row.cells < 2 || form_at(line, 0) != QRES_CELL_WORD) {
+        return false;
+    }
+    key.size = line->spans.items[0].size + 1;
+    return find_in_head(tracker->columns.dialect, trim_line(key), true);
+}
+
 /* A comment, or a line of the first preamble with any values after its key. */
 static bool is_preamble(const struct qres_layout_tracker *tracker) {
     const struct qres_split_line *line = &tracker->line;
-    const struct qres_span *spans = line->spans.items;
-    const struct qres_dialect *dialect = tracker->columns.dialect;
-    struct qres_cell key = {line->text.text, 0};
 
-    if (line->row.cells > 1 && form_at(line, 0) == QRES_CELL_WORD &&
-        qres_form_is_value(column_at(tracker, 0)->form)) {
-        key.size = spans[0].size + 1;
-    }
     return qres_line_has_hash(line->text) ||
-           find_in_head(dialect, trim_line(line->text), false) ||
-           (key.size != 0 && find_in_head(dialect, trim_line(key), true));
+           find_in_head(tracker->columns.dialect, trim_line(line->text),
+                        false) ||
+           (qres_form_is_value(column_at(tracker, 0)->form) &&
+            has_preamble_key(tracker));
 }
 
 /* ---- data rows ------------------------------------------------------- */
@@ -448,6 +456,61 @@ static bool is_first_row(const struct qres_layout_tracker *tracker) {
            (values != 0 && (tracker->is_certain || line->filled > 2));
 }
 
+/* The usual form at a position, which a held header row may have moved. */
+static unsigned expected_form(const struct qres_layout_tracker *tracker,
+                              uint32_t position) {
+    uint32_t index =
+        tracker->names.size == 0
+            ? tracker->order.items[position]
+            : qres_layout_columns_find(
+                  &tracker->columns,
+                  qres_split_name(&tracker->split_names, position));
+
+    return index != COLUMN_NONE ? tracker->columns.list.items[index].form
+                                : (unsigned)QRES_CELL_EMPTY;
+}
+
+/*
+ * Whether a line without values is a row, such as "pump,ERR" or "NaN,NaN". If
+ * it were held, it would count as the title or units of an adjacent header row.
+ */
+static bool is_text_row(const struct qres_layout_tracker *tracker,
+                        const struct evidence *seen) {
+    const struct qres_split_line *line = &tracker->line;
+    bool has_names = tracker->names.size != 0;
+    uint32_t count =
+        has_names ? tracker->split_names.filled : order_count(tracker);
+    bool has_data = false;
+
+    if (line->row.cells < count || line->filled > count ||
+        (has_names ? !tracker->is_certain
+                   : line->filled < 2 || is_possible(tracker, seen)) ||
+        is_preamble(tracker) ||
+        (tracker->columns.has_values &&
+         (seen->known != 0 || has_preamble_key(tracker)))) {
+        return false;
+    }
+    /* Units may be any words, and the first column often has none. */
+    if (has_names && tracker->columns.has_units &&
+        qres_split_cell(line, 0).size == 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < line->filled; i++) {
+        struct qres_cell cell = qres_split_cell(line, i);
+        unsigned own = expected_form(tracker, i);
+
+        if (form_at(line, i) == QRES_CELL_EMPTY) {
+            has_data |= cell.size > 1 && !qres_cell_has_only(cell, "-");
+        } else if (own >= QRES_CELL_MIXED) {
+            has_data = true;
+        } else if ((i == 0 && !has_names) || own == QRES_CELL_TIME ||
+                   qres_cell_describes_column(cell)) {
+            return false;
+        }
+    }
+    return has_data;
+}
+
 /*
  * Where a file without a final line ending was concatenated with another, a
  * header row continues the last row. Returns its offset in the line, or 0.
@@ -550,8 +613,11 @@ int qres_layout_tracker_put(struct qres_layout_tracker *tracker,
         return put_row(tracker);
     }
     seen = weigh(tracker, line);
+    RETURN_IF_ERROR(split(tracker, &tracker->split_names,
+                          qres_buffer_view(&tracker->names)));
     return !is_certain(tracker, &seen) &&
-                   (has_names ? is_first_row(tracker) : is_data(tracker))
+                   ((has_names ? is_first_row(tracker) : is_data(tracker)) ||
+                    is_text_row(tracker, &seen))
                ? put_row(tracker)
                : hold(tracker, &seen);
 }
