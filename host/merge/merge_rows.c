@@ -301,8 +301,8 @@ static int check_span_ends(struct merge_job *merge) {
                    ? fault_set(&merge->fault, QRES_E_ARG,
                                "would replace whole days by parts of them, "
                                "because the time of day is a separate column; "
-                               "supply all rows of these days, or specify the "
-                               "days as the time range")
+                               "name both columns with --time, or supply all "
+                               "rows of these days")
                    : merge_notice(
                          merge,
                          "had more rows at the first or last timestamp of "

@@ -207,6 +207,22 @@ def test_replacing_does_not_silently_take_whole_days(directory):
     same(read("a.qres"), frame)
 
 
+def test_a_date_at_midnight_combines_with_a_clock(directory):
+    os.chdir(directory)
+    frame = stack(day(1, w=1.5), day(2, w=1.5))
+    frame = frame.assign(time=frame.time.dt.normalize(), clock=frame.time.dt.time)
+    qres.write("a.qres", frame)
+    printed = subprocess.check_output([
+        sys.argv[2], "cat", "a.qres", "--time", "time,clock", "--columns", "clock",
+        "--from", f"{frame.time[24].date()} 22:00"])
+    assert printed.split() == [b"clock", b"22:00:00", b"23:00:00"]
+    frame.loc[18:29, "w"] = 2.5
+    qres.write("b.qres", stack(frame[18:30]))
+    merged = qres.merge("a.qres", "b.qres", replace_range=True, time="time,clock")
+    assert merged.deleted_rows == 12
+    same(read("a.qres"), frame)
+
+
 def test_directories_and_urls_keep_their_keys(directory):
     os.chdir(directory)
     for top in ("", "memory://"):

@@ -568,6 +568,10 @@ static void try_formats(struct finder *finder, const struct time_key *key) {
                 try_clocks(finder, key, day->formats[i]);
             }
         }
+        /* time_cells_read takes an ISO timestamp at midnight for its date. */
+        if (finder->times->is_given && !is_day(day)) {
+            try_clocks(finder, key, "%Y-%m-%d");
+        }
     }
 }
 
