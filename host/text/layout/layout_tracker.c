@@ -481,6 +481,7 @@ static bool is_text_row(const struct qres_layout_tracker *tracker,
     uint32_t count =
         has_names ? tracker->split_names.filled : order_count(tracker);
     bool has_data = false;
+    bool has_label = false; /* so "pump,<5 mA>" is not a units row */
 
     if (line->row.cells < count || line->filled > count ||
         (has_names ? !tracker->is_certain
@@ -503,8 +504,9 @@ static bool is_text_row(const struct qres_layout_tracker *tracker,
             has_data |= cell.size > 1 && !qres_cell_has_only(cell, "-");
         } else if (own >= QRES_CELL_MIXED) {
             has_data = true;
+            has_label |= i == 0 && !qres_cell_describes_column(cell);
         } else if ((i == 0 && !has_names) || own == QRES_CELL_TIME ||
-                   qres_cell_describes_column(cell)) {
+                   (!has_label && qres_cell_describes_column(cell))) {
             return false;
         }
     }
