@@ -1,1 +1,0 @@
-import{Ft as e}from"./index-BbEYJ8wk.js";e();

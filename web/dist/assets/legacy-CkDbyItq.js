@@ -1,0 +1,1 @@
+import{Ft as e}from"./index-Bg0tIBP8.js";e();
