@@ -1,0 +1,1 @@
+import{Ft as e}from"./index-Dxc5KVr-.js";e();

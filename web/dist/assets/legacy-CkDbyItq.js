@@ -1,1 +1,0 @@
-import{Ft as e}from"./index-Bg0tIBP8.js";e();
