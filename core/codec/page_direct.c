@@ -43,7 +43,7 @@ _Static_assert(sizeof(struct direct_coder) <= QRES_DIRECT_WORK_SIZE,
                "work size");
 
 /* One binary decision. */
-struct decision {
+struct direct_bit {
     struct qres_bit_model *alone;
     struct qres_bit_model *after;
     int32_t *weights;
@@ -93,7 +93,7 @@ static inline void expect_after(struct direct_coder *coder, uint32_t before,
 
 /* The decision at `node`, 1 and the bits so far, `left` bits before the end. */
 static inline void direct_decide(struct direct_coder *coder,
-                                 struct decision *decision, uint32_t before,
+                                 struct direct_bit *decision, uint32_t before,
                                  uint32_t node, unsigned left) {
     struct qres_bit_model *after = find_after(coder, before, node);
     uint32_t seen =
@@ -113,7 +113,8 @@ static inline void direct_decide(struct direct_coder *coder,
     decision->p = qres_logistic_squash(qres_asr64(sum, 16));
 }
 
-static inline void direct_learn(const struct decision *decision, unsigned bit) {
+static inline void direct_learn(const struct direct_bit *decision,
+                                unsigned bit) {
     int32_t error = (int32_t)(bit << 12) - (int32_t)decision->p;
 
     for (unsigned i = 0; i < 2; i++) {
@@ -183,7 +184,7 @@ int qres_page_direct_encode(struct page *page, const int64_t *cells,
         }
         for (unsigned left = coder->bits; left-- > 0;) {
             unsigned bit = rank >> left & 1;
-            struct decision decision;
+            struct direct_bit decision;
 
             direct_decide(coder, &decision, before, node, left);
             qres_range_put_at(&range, decision.p, bit);
@@ -217,7 +218,7 @@ int qres_page_direct_decode(struct page *page, int64_t *cells, unsigned flags,
             continue;
         }
         for (unsigned left = coder->bits; left-- > 0;) {
-            struct decision decision;
+            struct direct_bit decision;
             unsigned bit;
 
             direct_decide(coder, &decision, before, node, left);
