@@ -209,8 +209,8 @@ def stamp(time_s):
     return datetime.fromtimestamp(time_s, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def clock(time_s):
-    return f"{int(time.time())},{time_s},1"
+def clock(time_s, speed=1):
+    return f"{int(time.time())},{time_s},{speed}"
 
 
 def trust_clock(node: Node, time_s: int) -> None:

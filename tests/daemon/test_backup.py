@@ -13,7 +13,6 @@ import resource
 import shutil
 import sys
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 from command_faults import sweep
@@ -21,7 +20,9 @@ from harness import (
     COUNT,
     DAY_S,
     INSTANT_SYNC,
+    NOON,
     Node,
+    clock,
     compile_library,
     main,
     preload_variables,
@@ -146,7 +147,6 @@ def contains_acknowledged_rows_under_load(node):
     for name in "fk":
         (node.folder / name).write_text("time,id,v\n")
         follows[:0] = ["--follow", f"{name}={node.folder / name}"]
-    now = int(time.time())
     server = Influx(
         node,
         "--post",
@@ -154,7 +154,7 @@ def contains_acknowledged_rows_under_load(node):
         *follows,
         "--watch-days",
         "0",
-        QRES_CLOCK=f"{now},{now},7200",
+        QRES_CLOCK=clock(NOON, 7200),
     )
     acknowledged = dict.fromkeys("mutf", 0)
     stops = threading.Event()

@@ -33,6 +33,7 @@ from harness import (
     FOREVER,
     HANG_LIMIT_S,
     NAMES,
+    NOON,
     NORMAL_PRIORITY,
     FaultyDisk,
     Recorder,
@@ -233,7 +234,7 @@ def is_checkpointed(run, count):
 def line_protocol(run):
     """A fast clock makes checkpoints frequent, so the log's space is reused."""
     words = ("--influx", "yes", "--http", "0")
-    clock = f"{int(time.time())},{int(time.time())},36000"
+    clock = f"{int(time.time())},{NOON},36000"
     acknowledged = []
 
     def restart_if_crashed():
@@ -268,7 +269,7 @@ def line_protocol(run):
 def table_checkpoints(run):
     """Logged table rows move to their tail while the recorder runs."""
     words = ("--post", "x", "--http", "0")
-    clock = f"{int(time.time())},{int(time.time())},3600"
+    clock = f"{int(time.time())},{NOON},3600"
     tail = run.state / "archive/x/2026-03-01.qres-tail"
     acknowledged, unanswered = [], []
 
@@ -278,6 +279,12 @@ def table_checkpoints(run):
         run.start(*words, clock=clock)
         return True
 
+    def has_left_log(row):
+        try:
+            return row in tail.read_text()
+        except FileNotFoundError:  # the day has ended, and its file is complete
+            return row in run_program("qres", "cat", tail.with_suffix(".qres")).stdout
+
     run.arm()
     run.start(*words, clock=clock)
     for number, row in enumerate(rows(1, 0, 6)):
@@ -286,7 +293,7 @@ def table_checkpoints(run):
         (acknowledged if is_safe else unanswered).append(row)
         check(run.read_durable(), acknowledged, unanswered)
         if number == 2 and is_safe:
-            wait_until(lambda row=row: has_restarted() or row in tail.read_text())
+            wait_until(lambda row=row: has_restarted() or has_left_log(row))
     run.cut_power()
     check(run.read(), acknowledged, unanswered)
 
