@@ -65,6 +65,9 @@ struct read_rules {
     uint32_t scale; /* the cost that is worth as much as the page's bytes */
 };
 
+/* A cost above this share of the scale is worth a search for a faster page. */
+#define SLOW_COST_SHARE 32
+
 #define PAGE_TRIAL_SIZE 512
 
 /* What a thread needs to code a page. */

@@ -13,7 +13,7 @@
 #define READ_SCALE 2048
 
 /* Short pages are quick to read in any form, so their size matters more. */
-#define SMALL_GROUP_SCALE (1 << 25)
+#define SMALL_GROUP_SCALE (1 << 27)
 
 /* The columns that a page depends on, each once. */
 struct source_list {
@@ -38,7 +38,7 @@ struct read_rules qres_encoder_read_rules(const struct qres_encoder *encoder,
     /* The columns that read this one pay its cost too. */
     if (encoder->streams[index].is_source) {
         rules.limit -= rules.limit / 8;
-        rules.scale /= 2;
+        rules.scale /= is_small ? 1 : 2;
     }
     return rules;
 }

@@ -116,9 +116,8 @@ int qres_encoder_unlink(const struct qres_encoder *encoder,
     struct qres_column *column = &encoder->streams[index].column;
     const struct slot *slot = &group->slots[index];
     struct read_rules rules = qres_encoder_read_rules(encoder, group, index);
-    size_t price = 1 + (qres_encoder_is_thorough(encoder, group)
-                            ? 0
-                            : slot->size / REFERENCE_SHARE);
+    int is_small = qres_encoder_is_thorough(encoder, group);
+    size_t price = 1 + (is_small ? 0 : slot->size / REFERENCE_SHARE);
     size_t size_max = slot->size + 2 * price;
     struct qres_page_summary tried = {.size = slot->size};
     uint8_t count = column->reference_count;
@@ -130,6 +129,10 @@ int qres_encoder_unlink(const struct qres_encoder *encoder,
         uint64_t cost = qres_encoder_ordinary_cost(encoder, group, index);
         uint64_t score = tried.size * (rules.scale + cost);
 
+        /* A transformed page may gain where the ordinary one does not. */
+        if (is_small && cost <= rules.scale / SLOW_COST_SHARE) {
+            break;
+        }
         column->reference_count--;
         if (qres_page_encode(input, bench->work, bench->trial,
                              encoder->page_max, &tried) != QRES_OK ||

@@ -15,9 +15,6 @@
 /* The share of a page that slow steps must save in a large table. */
 #define SLOW_STEP_SHARE 12
 
-/* A cost above this share of the scale is worth another search. */
-#define RETRY_SHARE 32
-
 /* Kept in the workbench, because stack frames are small. */
 struct page_trial {
     struct qres_transform_input input;
@@ -248,7 +245,7 @@ static int improve_priced(struct page_trial *trial,
 /* Looks for a faster page if the one last found is slow or has slow sources. */
 static int improve_speed(struct page_trial *trial,
                          const struct workbench *bench) {
-    uint64_t slow = trial->rules.scale / RETRY_SHARE;
+    uint64_t slow = trial->rules.scale / SLOW_COST_SHARE;
     int is_improved = 0;
 
     if (trial->cost > slow ||

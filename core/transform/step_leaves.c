@@ -14,7 +14,7 @@
 #define NOISE_PRECISION 3
 
 /* At the default level, a decision per row must save this share of a leaf. */
-#define DECISION_SHARE 192
+#define DECISION_SHARE 512
 
 /* Limits of a brief search. */
 #define LANES_OVERHEAD 64   /* bytes of tables and states, roughly */

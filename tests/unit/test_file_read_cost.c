@@ -207,6 +207,28 @@ static void references_must_save_a_share(void **state) {
                      1);
 }
 
+/* Two meters that rise together, in counts scaled by a large odd factor. */
+static void fill_meters(int64_t *first, int64_t *second, size_t rows,
+                        unsigned common) {
+    int64_t level = 0;
+
+    for (size_t i = 0; i < rows; i++) {
+        level += draw(common);
+        first[i] = (5000 + level + draw(2)) * 66982317 / 100;
+        second[i] = (6000 + level + draw(2)) * 66982317 / 100;
+    }
+}
+
+static void small_tables_keep_references_for_transforms(void **state) {
+    struct table table = {fill_meters, 24, 2000, QRES_TYPE_I64};
+    struct outcome unpriced = write_table(table, QRES_TRANSFORMS_FAST);
+    struct outcome priced = write_table(table, QRES_TRANSFORMS_THOROUGH);
+
+    (void)state;
+    assert_int_equal(priced.references, 1);
+    assert_in_range(priced.size, 1, unpriced.size);
+}
+
 /* Noise in which `percent` of the values follow from their predecessor. */
 static void fill_chain(int64_t *first, int64_t *second, size_t rows,
                        unsigned percent) {
@@ -218,7 +240,7 @@ static void fill_chain(int64_t *first, int64_t *second, size_t rows,
 }
 
 static void symbols_must_save_a_share(void **state) {
-    struct table table = {fill_chain, 16, SMALL_ROWS, QRES_TYPE_I64};
+    struct table table = {fill_chain, 8, SMALL_ROWS, QRES_TYPE_I64};
 
     (void)state;
     assert_int_equal(
@@ -354,6 +376,7 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, references_must_save_a_share);
+    ROWS_TEST(&rows, small_tables_keep_references_for_transforms);
     ROWS_TEST(&rows, symbols_must_save_a_share);
     ROWS_TEST(&rows, repeated_floats_are_matched);
     ROWS_TEST(&rows, grids_yield_to_faster_steps);
