@@ -1,1 +1,0 @@
-import{Ft as e}from"./index-Dxc5KVr-.js";e();

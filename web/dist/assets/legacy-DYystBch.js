@@ -1,0 +1,1 @@
+import{Ft as e}from"./index-BkYVUOY3.js";e();
