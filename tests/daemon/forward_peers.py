@@ -16,7 +16,8 @@ from urllib.parse import quote
 from harness import Node, free_ports, wait_until
 from influx_recorder import Influx, table
 
-T0 = int(time.time()) // 60 * 60 - 86400
+# A whole hour: InfluxDB keeps field types per shard, and shards end at midnight.
+T0 = int(time.time()) // 3600 * 3600 - 86400
 os.environ["no_proxy"] = "*"
 
 
