@@ -152,6 +152,7 @@ static void place_slots(struct qres_encoder *encoder, struct slot *slots,
         int64_t *values = carve(carver, alphabet, sizeof *values);
 
         if (carver->base != NULL) {
+            memset(&slots[i], 0, sizeof slots[i]);
             slots[i].cells = cells;
             slots[i].memory = memory;
             slots[i].signal = signal;
@@ -253,6 +254,7 @@ static int place(struct qres_encoder *encoder,
         int64_t *values = carve(carver, alphabet, sizeof *values);
 
         if (carver->base != NULL) {
+            memset(&encoder->streams[i], 0, sizeof encoder->streams[i]);
             encoder->streams[i].alphabet = values;
         }
     }
@@ -352,12 +354,6 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
         take_front(stream, encoder->level);
         stream->column.reference_count = 0;
         stream->column.prior = config->prior.bytes;
-        stream->blob = NULL;
-        stream->blob_size = 0;
-        stream->escapes_q16 = 0;
-        stream->fresh = 0;
-        stream->steps = 0;
-        stream->size_min = 0;
         keep_column(encoder, &stream->column);
         encoder->row_size +=
             qres_type_width((enum qres_type)config->columns[i].type);

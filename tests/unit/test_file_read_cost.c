@@ -372,6 +372,44 @@ static void widened_floats_are_quick_to_read(void **state) {
     assert_in_range(outcome.size, 1, 20011 * 10 / 8);
 }
 
+/* The size of two row groups of one column, which is never linked. */
+static size_t write_array(uint8_t memory_fill) {
+    static uint8_t file[1 << 16];
+    static int64_t unused[SMALL_ROWS];
+    const struct qres_column column = {.type = QRES_TYPE_I64};
+    const struct qres_encoder_config config = {.columns = &column,
+                                               .column_count = 1,
+                                               .rows = SMALL_ROWS,
+                                               .level = QRES_LEVEL_ARCHIVE,
+                                               .transforms =
+                                                   QRES_TRANSFORMS_FAST};
+    size_t written = 0;
+    size_t size;
+    void *memory;
+
+    qres_rng_init(&rng, 1, 0);
+    assert_int_equal(qres_encoder_size(&config, &size), QRES_OK);
+    memory = malloc(size);
+    assert_non_null(memory);
+    memset(memory, memory_fill, size);
+    assert_int_equal(qres_encoder_init(&encoder, &config, memory, size),
+                     QRES_OK);
+    for (unsigned i = 0; i < 2; i++) {
+        fill_grid(qres_encoder_cells(encoder, 0), unused, SMALL_ROWS, 2000);
+        assert_int_equal(qres_encoder_commit(encoder, SMALL_ROWS), QRES_OK);
+        while (qres_encoder_waits(encoder)) {
+            written += qres_encoder_pull(encoder, file, sizeof file);
+        }
+    }
+    free(memory);
+    return written;
+}
+
+static void old_memory_contents_skip_no_steps(void **state) {
+    (void)state;
+    assert_int_equal(write_array(0xFF), write_array(0));
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -383,5 +421,6 @@ int main(void) {
     ROWS_TEST(&rows, no_saving_lifts_the_limit);
     ROWS_TEST(&rows, the_limit_includes_references_that_become_slow);
     ROWS_TEST(&rows, widened_floats_are_quick_to_read);
+    ROWS_TEST(&rows, old_memory_contents_skip_no_steps);
     return rows_run("read cost", &rows);
 }
