@@ -13,6 +13,8 @@
 #include "tasks.h"
 #include "index.h"
 
+#define READER_COUNT_MAX 4
+
 /* A column and what the encoder knows of it. */
 struct stream_column {
     struct qres_column column; /* with the front end in force */
@@ -23,7 +25,7 @@ struct stream_column {
     uint8_t known;        /* there is a front end */
     uint8_t given;        /* by the caller: it stays */
     uint8_t fresh;        /* in the group that is coded now */
-    uint8_t is_source;    /* another column refers to it */
+    uint8_t reader_count; /* columns that refer to it, up to READER_COUNT_MAX */
     /* From the row group that made the plans; zeroed: search afresh. */
     uint16_t steps;      /* of its transformed page, as bits */
     uint16_t share_q8;   /* size of that page / size of the ordinary page */
@@ -63,10 +65,8 @@ struct gathered {
 struct read_rules {
     uint32_t limit; /* never exceeded */
     uint32_t scale; /* the cost that is worth as much as the page's bytes */
+    uint32_t slow;  /* a higher cost is worth a search for a faster page */
 };
-
-/* A cost above this share of the scale is worth a search for a faster page. */
-#define SLOW_COST_SHARE 32
 
 #define PAGE_TRIAL_SIZE 512
 

@@ -167,7 +167,7 @@ static void fill_input(const struct qres_encoder *encoder,
     for (unsigned i = 0; i < column->reference_count; i++) {
         input->links.references[i] = group->slots[column->references[i]].signal;
     }
-    if (encoder->streams[index].is_source) {
+    if (encoder->streams[index].reader_count != 0) {
         input->links.signal = group->slots[index].signal;
     }
 }

@@ -13,7 +13,7 @@
 #define READ_SCALE 2048
 
 /* Short pages are quick to read in any form, so their size matters more. */
-#define SMALL_GROUP_SCALE (1 << 27)
+#define SMALL_GROUP_SCALE (1 << 28)
 
 /* The columns that a page depends on, each once. */
 struct source_list {
@@ -27,7 +27,8 @@ struct read_rules qres_encoder_read_rules(const struct qres_encoder *encoder,
                                           const struct gathered *group,
                                           uint32_t index) {
     int is_small = qres_encoder_is_thorough(encoder, group);
-    struct read_rules rules = {0, 0};
+    unsigned reader_count = encoder->streams[index].reader_count;
+    struct read_rules rules = {0, 0, 0};
 
     if (encoder->level == QRES_LEVEL_ARCHIVE &&
         encoder->transforms == QRES_TRANSFORMS_THOROUGH) {
@@ -36,10 +37,11 @@ struct read_rules qres_encoder_read_rules(const struct qres_encoder *encoder,
             group->row_count * READ_SCALE + (is_small ? SMALL_GROUP_SCALE : 0);
     }
     /* The columns that read this one pay its cost too. */
-    if (encoder->streams[index].is_source) {
+    if (reader_count != 0) {
         rules.limit -= rules.limit / 8;
-        rules.scale /= is_small ? 1 : 2;
+        rules.scale /= is_small ? reader_count : 2;
     }
+    rules.slow = rules.scale / (is_small ? 64 : 32);
     return rules;
 }
 

@@ -13,13 +13,18 @@
 void qres_encoder_gather(struct qres_encoder *encoder) {
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         encoder->schema.columns[i] = encoder->streams[i].column;
-        encoder->streams[i].is_source = 0;
+        encoder->streams[i].reader_count = 0;
     }
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         const struct qres_column *column = &encoder->streams[i].column;
 
         for (unsigned r = 0; r < column->reference_count; r++) {
-            encoder->streams[column->references[r]].is_source = 1;
+            struct stream_column *source =
+                &encoder->streams[column->references[r]];
+
+            if (source->reader_count < READER_COUNT_MAX) {
+                source->reader_count++;
+            }
         }
     }
 }
@@ -130,7 +135,7 @@ int qres_encoder_unlink(const struct qres_encoder *encoder,
         uint64_t score = tried.size * (rules.scale + cost);
 
         /* A transformed page may gain where the ordinary one does not. */
-        if (is_small && cost <= rules.scale / SLOW_COST_SHARE) {
+        if (is_small && cost <= rules.slow) {
             break;
         }
         column->reference_count--;

@@ -245,7 +245,7 @@ static int improve_priced(struct page_trial *trial,
 /* Looks for a faster page if the one last found is slow or has slow sources. */
 static int improve_speed(struct page_trial *trial,
                          const struct workbench *bench) {
-    uint64_t slow = trial->rules.scale / SLOW_COST_SHARE;
+    uint64_t slow = trial->rules.slow;
     int is_improved = 0;
 
     if (trial->cost > slow ||

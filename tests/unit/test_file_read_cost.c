@@ -240,7 +240,7 @@ static void fill_chain(int64_t *first, int64_t *second, size_t rows,
 }
 
 static void symbols_must_save_a_share(void **state) {
-    struct table table = {fill_chain, 8, SMALL_ROWS, QRES_TYPE_I64};
+    struct table table = {fill_chain, 6, SMALL_ROWS, QRES_TYPE_I64};
 
     (void)state;
     assert_int_equal(
