@@ -1,0 +1,1 @@
+import{Ft as e}from"./index-HmY5iXO8.js";e();

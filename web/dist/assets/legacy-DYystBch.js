@@ -1,1 +1,0 @@
-import{Ft as e}from"./index-BkYVUOY3.js";e();
