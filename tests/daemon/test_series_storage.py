@@ -5,6 +5,7 @@ Usage: test_series_storage.py BUILD [CASE...]. Prints TAP.
 """
 
 import fcntl
+import os
 import shutil
 import sys
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -136,11 +137,13 @@ def unwritable_table_fails_alone(node):
         server.process.write("v\n" * (i == 0) + f"{i}\n")
         node.wait_for(lambda i=i: node.has_safe("bad", i + 1))
     (tail,) = node.state.glob("archive/bad/*-tail")
-    content = tail.read_bytes()
-    tail.write_bytes(b"?" + content)  # permissions would not stop root
-    fill_log(server, 0, 30)
-    assert "cannot checkpoint the write-ahead log: bad/" in node.log, node.log
-    tail.write_bytes(content)
+    # No truncation: to a running checkpoint, an empty tail cancels the logged rows.
+    with tail.open("r+b", buffering=0) as file:
+        first = os.pread(file.fileno(), 1, 0)
+        os.pwrite(file.fileno(), b"?", 0)  # permissions would not stop root
+        fill_log(server, 0, 30)
+        assert "cannot checkpoint the write-ahead log: bad/" in node.log, node.log
+        os.pwrite(file.fileno(), first, 0)
     assert column(node, "bad", "v") == ["0", "1"]
     server.process.write("2\n")
     node.wait_for(lambda: node.has_safe("bad", 3))
