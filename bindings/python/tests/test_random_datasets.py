@@ -105,7 +105,8 @@ def random_places(draw, keys):
 class Sample:
     """The two trees, the rows that they hold, and the columns that need a warning."""
 
-    def __init__(self, draw, directory):
+    def __init__(self, draw, directory, complete_file):
+        self.complete_file = complete_file  # the files before it lack a column
         self.root, self.parquet = directory / "qres", directory / "parquet"
         self.keys = {key: KEYS[key] for key in draw.permutation(list(KEYS))[
             :draw.integers(4)].tolist()}
@@ -122,7 +123,9 @@ class Sample:
         form = pick(draw, FORMS if number else FORMS[:5])
         count = pick(draw, [24, 144, 144, 300, 9000]) if number else 4000
         frame = random_rows(draw, len(self.rows), count)
-        written = frame = change_schema(draw, frame) if number else frame
+        if number > self.complete_file:
+            frame = change_schema(draw, frame)
+        written = frame = frame.drop("hum") if number < self.complete_file else frame
         name = pick(draw, ["temp", "count"])
         if form in FORMS[:5] and name in frame and draw.random() < 0.5:
             row = int(draw.integers(3, count))
@@ -329,7 +332,7 @@ def check_ranges(draw, sample):
 
 def check_seed(seed, directory):
     draw = np.random.default_rng(seed)
-    sample = Sample(draw, directory)
+    sample = Sample(draw, directory, complete_file=seed % 2)
     check_tables(sample)
     with collected_warnings():
         check_queries(draw, sample)
