@@ -61,7 +61,8 @@ struct qres_merged {
 /*
  * Writes the rows of several tables to one .qres file, like `qres merge`.
  * Columns are matched by name. The first input determines the metadata, and
- * whether the result is a text table or a typed table. No value is rounded.
+ * whether the result is a text table or a typed table. Lossy values are not
+ * rounded again. For a typed result, text with decimals is read as float64.
  *
  *   paths    in   NULL-terminated: .qres files, text tables, and directories
  *                 or patterns as for qres_dataset_open

@@ -62,9 +62,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "and new ones are added. Without IN, repacks a file that has grown by "
          "appends.\n"
          "After an error or a crash, the file has either its old or its new "
-         "content. No value is rounded. A message reports if decompress will "
-         "no longer restore the original text. Rows that do not fit into "
-         "memory are kept in TMPDIR.",
+         "content. Lossy values are not rounded again. A message reports if "
+         "decompress will no longer restore the original text. Rows that do "
+         "not fit into memory are kept in TMPDIR.",
          1, SIZE_MAX,
          "# Repack in place\n"
          "qres merge weather.qres\n"
