@@ -72,7 +72,7 @@ static inline struct dice dice_part(struct dice *dice, size_t limit) {
 }
 
 static inline void *fuzz_memory(size_t size) {
-    void *memory = malloc(size != 0 ? size : 1);
+    void *memory = size != 0 ? malloc(size) : calloc(1, 1);
 
     FUZZ_REQUIRE(memory != NULL);
     return memory;
