@@ -59,6 +59,7 @@ struct qres_signer {
 #define QRES_POLICY_MEAN         4u  /* or by QRES_RULE_MEAN */
 #define QRES_POLICY_FRESHNESS    8u  /* with either: old updates weigh less */
 #define QRES_POLICY_FORECAST     16u /* the vector holds forecast weights */
+#define QRES_POLICY_COMMITTEE    32u /* a committee swarm: qres/committee.h */
 #define QRES_POLICY_LENGTH_SHIFT 16  /* bits 16 to 31: length of the vector */
 
 #define QRES_LENGTH_MAX 8192 /* weights of a vector swarm */
@@ -172,7 +173,11 @@ qres_policy_read(struct qres_swarm_policy *policy,
 
 /* ---- certificates ------------------------------------------------------- */
 
-enum qres_role { QRES_ROLE_MEMBER = 1, QRES_ROLE_GATEWAY = 2 };
+enum qres_role {
+    QRES_ROLE_MEMBER = 1,
+    QRES_ROLE_GATEWAY = 2,
+    QRES_ROLE_AGGREGATOR = 4 /* holds a seat in a committee swarm */
+};
 
 /*
  * The hardware identifier, padded with zeros, of nodes that evaluate each other

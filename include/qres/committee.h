@@ -1,0 +1,199 @@
+/*
+ * qres/committee.h: a member of a swarm that trains through rotating
+ * aggregators.
+ *
+ * Module: swarm. Spec: spec/committee.md.
+ *
+ * The member lives in one block of the caller's memory and does not allocate.
+ * It is not thread-safe. Times are microseconds since 1970. After each call
+ * that changes the member, ask qres_committee_due() for the next tick.
+ */
+#ifndef QRES_COMMITTEE_H
+#define QRES_COMMITTEE_H
+
+#include "qres/change.h"
+#include "qres/swarm.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define QRES_COMMITTEE_CONTACTS_MAX 4
+
+struct qres_committee;
+
+/* The host's services. No callback may call the member. */
+struct qres_committee_port {
+    /* Sends a datagram over an authenticated link (spec/link.md). */
+    void (*send)(void *context, const struct qres_address *to,
+                 const uint8_t *bytes, size_t size);
+    /* The peer may have restarted: renews the link's keys. Optional. */
+    void (*reconnect)(void *context, const struct qres_address *to);
+    /*
+     * Starts to store `next_vote` durably. The host reports success with
+     * qres_committee_stored(); until then the member does not vote.
+     */
+    void (*store)(void *context, uint32_t next_vote);
+    /* Returns 1 if the node with this number is revoked. Optional. */
+    int (*is_revoked)(void *context, uint32_t number);
+    void *context;
+};
+
+struct qres_committee_config {
+    struct qres_swarm_policy policy;
+    struct qres_training training;
+    struct qres_certificate certificate;
+    struct qres_signer signer;
+    struct qres_committee_port port;
+    struct qres_address contacts[QRES_COMMITTEE_CONTACTS_MAX];
+    uint32_t contact_count;
+    /*
+     * Members for which there is memory, from policy.fleet to
+     * QRES_TRAINING_MEMBERS_MAX; 0 means the latter. A member cannot vote in a
+     * step with more contributors.
+     */
+    uint32_t capacity;
+    uint32_t next_vote; /* the last value stored through the port, or 0 */
+    uint64_t seed;      /* random, for rounding and for choosing peers */
+};
+
+/* Functions that advance the member return a set of these. */
+enum qres_committee_event {
+    QRES_COMMITTEE_MODEL = 1,    /* there is a newer certified model */
+    QRES_COMMITTEE_INCLUDED = 2, /* that model includes the submission */
+    QRES_COMMITTEE_UNSAVED = 4   /* qres_committee_save() has new content */
+};
+
+/* Returns the bytes of memory that a member requires. */
+QRES_API size_t qres_committee_size(const struct qres_committee_config *config);
+
+/*
+ * Creates a member in `memory`, which has qres_committee_size() bytes and is
+ * aligned for uint64_t. Copies the configuration, whose policies and
+ * certificate must have been verified. Sends nothing before the first tick.
+ */
+QRES_API struct qres_committee *
+qres_committee_init(void *memory, const struct qres_committee_config *config,
+                    uint64_t now_us);
+
+/* Continues under a renewal of the member's certificate. */
+QRES_API void qres_committee_renew(struct qres_committee *member,
+                                   const struct qres_certificate *certificate);
+
+/* Returns the time of the next tick, which may be in the past. */
+QRES_API uint64_t qres_committee_due(const struct qres_committee *member);
+
+/* Performs the work that is due. An early tick is harmless. */
+QRES_API unsigned qres_committee_tick(struct qres_committee *member,
+                                      uint64_t now_us);
+
+/* Returns 1 if a datagram belongs to this protocol, otherwise 0. */
+QRES_API int qres_committee_is_datagram(const uint8_t *bytes, size_t size);
+
+/*
+ * Processes a datagram. `sender` is the certificate that the link verified.
+ * Malformed datagrams are ignored.
+ */
+QRES_API unsigned qres_committee_receive(struct qres_committee *member,
+                                         uint64_t now_us,
+                                         const struct qres_address *from,
+                                         const struct qres_certificate *sender,
+                                         const uint8_t *bytes, size_t size);
+
+/* Reports that `next_vote` is durable. */
+QRES_API void qres_committee_stored(struct qres_committee *member,
+                                    uint32_t next_vote);
+
+/*
+ * Submits a change, replacing any earlier submission. It enters the current
+ * step if less than half of that has passed and the member has sent no update
+ * in it. It is sent again in each step until a certified model includes it.
+ *
+ *   change  in  [K]  in the units of the training policy
+ *   error   in       of the member's model, Q0.16; UINT16_MAX if unknown
+ *
+ * Returns 0, or QRES_E_RANGE, with the member unchanged, if the norm of the
+ * change exceeds the limit.
+ */
+QRES_MUST_CHECK QRES_API int
+qres_committee_submit(struct qres_committee *member, const int32_t *change,
+                      uint16_t error);
+
+struct qres_committee_model {
+    const int32_t *coefficients; /* [K]; valid until the member changes */
+    uint8_t digest[QRES_BLAKE3_SIZE];
+    uint32_t step;
+    uint32_t contributors; /* their number */
+    uint16_t error;        /* their median, Q0.16; UINT16_MAX if unknown */
+};
+
+/*
+ * Reads the newest certified model and returns 1. If there is none, it returns
+ * 0, and all coefficients are 0.
+ */
+QRES_API int qres_committee_get_model(const struct qres_committee *member,
+                                      struct qres_committee_model *model);
+
+/* Returns the node number of a contributor of that model, ascending. */
+QRES_API uint32_t
+qres_committee_contributor(const struct qres_committee *member, uint32_t index);
+
+struct qres_committee_status {
+    uint32_t step;          /* by the member's clock */
+    uint32_t peer_step;     /* in the latest datagram from a peer */
+    uint32_t peers;         /* that sent a datagram in this step or the last */
+    uint32_t aggregators;   /* of this step among them, or the member itself */
+    uint32_t acknowledged;  /* aggregators that hold its update of this step */
+    uint32_t updates;       /* most that an aggregator last reported holding */
+    uint32_t rejected;      /* invalid messages since the start */
+    uint8_t is_aggregator;  /* in this step */
+    uint8_t has_submission; /* that no certified model includes yet */
+    uint8_t is_current;     /* a peer has responded; no newer model is known */
+};
+
+QRES_API void qres_committee_get_status(const struct qres_committee *member,
+                                        struct qres_committee_status *status);
+
+/*
+ * Writes the addresses of up to `limit` peers that sent a datagram in this step
+ * or the last, starting with aggregators, and returns their number. `numbers`
+ * receives their node numbers and may be NULL.
+ */
+QRES_API size_t qres_committee_peers(const struct qres_committee *member,
+                                     struct qres_address *addresses,
+                                     uint32_t *numbers, size_t limit);
+
+/*
+ * Looks up the address of any node for another protocol, and returns 1 if one
+ * is known. If none is, or `is_silent` reports that the last one did not
+ * respond, the member asks its peers; call again later. One lookup runs at a
+ * time. The address may be wrong, so the link must confirm the node.
+ */
+QRES_API int qres_committee_locate(struct qres_committee *member,
+                                   uint32_t number, int is_silent,
+                                   struct qres_address *address);
+
+/* Returns the seat, from 0, of a step's aggregator. Rank 0 proposes first. */
+QRES_API uint32_t qres_committee_seat(const struct qres_swarm_policy *policy,
+                                      uint32_t step, uint32_t rank);
+
+/* Returns the most bytes that qres_committee_save() writes. */
+QRES_API size_t qres_committee_save_bound(const struct qres_committee *member);
+
+/* Writes the certified model and the known peers, and returns their size. */
+QRES_API size_t qres_committee_save(const struct qres_committee *member,
+                                    uint8_t *out);
+
+/*
+ * Restores them into a new member. Returns 0, or QRES_E_DATA, QRES_E_VERSION or
+ * QRES_E_CHECKSUM; the member then obtains the model from its peers.
+ */
+QRES_MUST_CHECK QRES_API int
+qres_committee_restore(struct qres_committee *member, const uint8_t *in,
+                       size_t size);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

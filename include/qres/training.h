@@ -1,0 +1,68 @@
+/*
+ * qres/training.h: the training policy of a committee swarm.
+ *
+ * Module: trust. Spec: spec/committee.md 1.
+ *
+ * No function allocates, and all are thread-safe if the signer is.
+ */
+#ifndef QRES_TRAINING_H
+#define QRES_TRAINING_H
+
+#include "qres/trust.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define QRES_TRAINING_SIZE         160 /* bytes of a signed training policy */
+#define QRES_TRAINING_MEMBERS_MAX  256
+#define QRES_TRAINING_FAULTS_MAX   10
+#define QRES_TRAINING_DATAGRAM_MIN 256 /* lower limit of policy.datagram */
+
+/* How the coefficients relate to the weights: spec/projection.md. */
+enum qres_projection_kind {
+    QRES_PROJECTION_NONE,  /* they are the weights, which start at 0 */
+    QRES_PROJECTION_FIXED, /* seeded buckets and signs */
+    QRES_PROJECTION_SCALED /* the same, with a scale per layer */
+};
+
+/* The model and the parameters of training. The authority signs it. */
+struct qres_training {
+    uint8_t initial[32];   /* digest of the initial weights and their layout */
+    uint8_t seed[16];      /* of the projection */
+    uint32_t weights;      /* n, at least K */
+    uint32_t gain;         /* applied when projecting a change, Q24.8 */
+    uint32_t norm;         /* limit on the L2 norm of a change, in units */
+    uint16_t coefficients; /* K, 1 to QRES_LENGTH_MAX */
+    uint8_t projection;    /* enum qres_projection_kind */
+    uint8_t fraction_bits; /* a unit is 2^-fraction_bits; 8 to 30 */
+    uint8_t change_bits;   /* per coefficient of an update, 2 to 8 */
+    uint8_t momentum;      /* Q0.8 */
+    uint8_t rule;          /* enum qres_rule; unused if is_masked */
+    uint8_t faults;        /* f, at least 1, with 3 f + 1 <= policy.fleet */
+    uint8_t is_masked;     /* 1: updates are means from secure aggregation */
+};
+
+/*
+ * Signs a training policy for the swarm of `policy`, which has the option
+ * QRES_POLICY_COMMITTEE. Returns 0, or QRES_E_RANGE for a field out of range.
+ */
+QRES_MUST_CHECK QRES_API int
+qres_training_sign(const struct qres_training *training,
+                   const struct qres_swarm_policy *policy,
+                   const struct qres_signer *authority,
+                   uint8_t out[QRES_TRAINING_SIZE]);
+
+/*
+ * Parses and verifies a training policy. Returns 0, QRES_E_DATA, QRES_E_VERSION
+ * or QRES_E_CHECKSUM. On error `training` is unchanged.
+ */
+QRES_MUST_CHECK QRES_API int qres_training_read(
+    struct qres_training *training, const struct qres_swarm_policy *policy,
+    const struct qres_signer *signer, const uint8_t in[QRES_TRAINING_SIZE]);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
