@@ -88,7 +88,7 @@ static int begin(void) {
     get(bytes, QRES_POLICY_SIZE);
     result = qres_policy_read(policy, &signer, bytes);
     get(bytes, QRES_CERTIFICATE_SIZE);
-    if (result != QRES_OK ||
+    if (result != QRES_OK || (policy->reserved & QRES_POLICY_COMMITTEE) != 0 ||
         qres_window_small_size(policy) > sizeof own.window ||
         policy->dimension != MEMBER_DIMENSION ||
         policy->datagram != MEMBER_DATAGRAM ||

@@ -17,8 +17,13 @@ enum {
 
 /* What a certificate may say, for who signs and who reads. */
 static int fits(unsigned roles, uint64_t first_epoch, uint64_t last_epoch) {
-    return roles != 0 && roles <= (QRES_ROLE_MEMBER | QRES_ROLE_GATEWAY) &&
-           first_epoch <= last_epoch && last_epoch >> EPOCH_BITS == 0;
+    unsigned allowed =
+        (roles & QRES_ROLE_MEMBER) != 0
+            ? QRES_ROLE_MEMBER | QRES_ROLE_GATEWAY | QRES_ROLE_AGGREGATOR
+            : QRES_ROLE_GATEWAY;
+
+    return roles != 0 && (roles & ~allowed) == 0 && first_epoch <= last_epoch &&
+           last_epoch >> EPOCH_BITS == 0;
 }
 
 static void pack_unsigned(const struct qres_certificate *certificate,

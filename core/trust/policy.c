@@ -3,7 +3,7 @@
  *
  * Room: trust. Spec: spec/protocol.md 1.
  */
-#include "qres/trust.h"
+#include "qres/training.h"
 
 #include <string.h>
 
@@ -95,6 +95,12 @@ static int has_valid_options(const struct qres_swarm_policy *policy) {
     uint32_t options = policy->reserved & UINT16_MAX;
     uint32_t rule = options & (QRES_POLICY_CLIPPED | QRES_POLICY_MEAN);
 
+    if (qres_policy_is_committee(policy)) {
+        return policy->reserved == QRES_POLICY_COMMITTEE &&
+               fits(policy->fleet, QRES_TRAINING_SEATS_MIN,
+                    QRES_TRAINING_MEMBERS_MAX) &&
+               policy->datagram >= QRES_TRAINING_DATAGRAM_MIN;
+    }
     if (options >= 2 * QRES_POLICY_FORECAST ||
         rule == (QRES_POLICY_CLIPPED | QRES_POLICY_MEAN) ||
         (rule == 0 && (options & QRES_POLICY_FRESHNESS) != 0)) {
@@ -124,10 +130,16 @@ static int is_in_range(const struct qres_swarm_policy *policy) {
            has_valid_options(policy);
 }
 
+/* Earlier releases report version 2 as unsupported rather than as corrupt. */
+static uint8_t policy_version(const struct qres_swarm_policy *policy) {
+    return policy->reserved == QRES_POLICY_COMMITTEE ? 2 : 1;
+}
+
 static void pack(const struct qres_swarm_policy *policy, uint8_t *out) {
     uint8_t *numbers = out + AT_NUMBERS;
 
     memcpy(out, "QRP1\1\0\0", AT_SWARM);
+    out[4] = policy_version(policy);
     memcpy(out + AT_SWARM, policy->swarm, QRES_SWARM_ID_SIZE);
     memcpy(out + AT_AUTHORITY, policy->authority, QRES_KEY_SIZE);
     qres_store64(numbers, policy->start_us);
@@ -197,10 +209,10 @@ int qres_policy_read(struct qres_swarm_policy *policy,
     if (memcmp(in, "QRP1", 4) != 0) {
         return QRES_E_DATA;
     }
-    if (qres_load16(in + 4) != 1) {
-        return QRES_E_VERSION;
-    }
     unpack(&read, in);
+    if (qres_load16(in + 4) != policy_version(&read)) {
+        return qres_load16(in + 4) == 1 ? QRES_E_DATA : QRES_E_VERSION;
+    }
     make_signed(in, message);
     if (qres_load16(in + 6) != 0 || !is_in_range(&read) ||
         memcmp(message + CONTEXT_SIZE, read.swarm, sizeof read.swarm) != 0) {

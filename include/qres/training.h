@@ -1,7 +1,7 @@
 /*
  * qres/training.h: the training policy of a committee swarm.
  *
- * Module: trust. Spec: spec/committee.md 1.
+ * Module: trust. Spec: spec/protocol.md 1.1.
  *
  * No function allocates, and all are thread-safe if the signer is.
  */
@@ -15,6 +15,7 @@ extern "C" {
 #endif
 
 #define QRES_TRAINING_SIZE         160 /* bytes of a signed training policy */
+#define QRES_TRAINING_SEATS_MIN    4   /* lower limit of policy.fleet */
 #define QRES_TRAINING_MEMBERS_MAX  256
 #define QRES_TRAINING_FAULTS_MAX   10
 #define QRES_TRAINING_DATAGRAM_MIN 256 /* lower limit of policy.datagram */
@@ -42,6 +43,12 @@ struct qres_training {
     uint8_t faults;        /* f, at least 1, with 3 f + 1 <= policy.fleet */
     uint8_t is_masked;     /* 1: updates are means from secure aggregation */
 };
+
+/* Returns 1 if members run qres/committee.h instead of qres_node. */
+static inline int
+qres_policy_is_committee(const struct qres_swarm_policy *policy) {
+    return (policy->reserved & QRES_POLICY_COMMITTEE) != 0;
+}
 
 /*
  * Signs a training policy for the swarm of `policy`, which has the option

@@ -69,7 +69,7 @@ static void policy_fields_have_ranges(void **state) {
     wrong[count++].dimension = QRES_DIMENSION_MAX + 1;
     wrong[count++].datagram = 99;
     wrong[count++].datagram = 1201;
-    wrong[count++].reserved = 2 * QRES_POLICY_FORECAST;
+    wrong[count++].reserved = 2 * QRES_POLICY_COMMITTEE;
     wrong[count].datagram = 100; /* four pieces of it hold no two slots */
     wrong[count++].dimension = 40;
     for (size_t i = 0; i < count; i++) {
@@ -87,7 +87,9 @@ static void certificate_faults_are_named(void **state) {
         int result;
     } rows[] = {{3, 1, QRES_E_DATA},   {5, 1, QRES_E_VERSION},
                 {6, 1, QRES_E_DATA},   /* no role */
-                {6, 4, QRES_E_DATA},   /* an unknown one */
+                {6, 8, QRES_E_DATA},   /* an unknown one */
+                {6, 5, QRES_E_DATA},   /* an aggregator that is not a member */
+                {6, 4, QRES_OK},       /* a member and aggregator */
                 {114, 1, QRES_E_DATA}, /* begins behind its end */
                 {127, 2, QRES_E_DATA}, /* ends never */
                 {127, 1, QRES_OK},     {159, 1, QRES_OK}};

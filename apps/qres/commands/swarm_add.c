@@ -152,12 +152,7 @@ static int read_replaced(const char *file, struct qres_certificate *certificate,
         return fault_system(fault, "cannot read");
     }
     if (result != QRES_OK) {
-        return fault_set(fault, result,
-                         result == QRES_E_STATE
-                             ? "other users can access this secret file; run "
-                               "chmod 600 on it"
-                             : "corrupt, or not a join file from `qres swarm "
-                               "init`");
+        return fault_set(fault, result, "%s", join_file_problem(result));
     }
     *certificate = join.certificate;
     sodium_memzero(&join, sizeof join);

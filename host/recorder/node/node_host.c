@@ -428,13 +428,7 @@ static bool read_file(struct node_host *host, const char *path) {
         host->number = node_number(host->file.certificate.serial);
         return lock_file(host, path);
     }
-    news("%s: %s", path,
-         result == QRES_E_STATE
-             ? "other users can access this secret file; run chmod 600 on it"
-         : result == QRES_E_FOUND || result == QRES_E_IO
-             ? strerror(errno)
-             : "corrupt, or not a join file from `qres swarm init`; copy this "
-               "node's .join file again");
+    news("%s: %s", path, join_file_problem(result));
     return false;
 }
 

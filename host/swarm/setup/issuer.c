@@ -86,7 +86,8 @@ int issuer_certify(struct issuer *issuer, uint64_t serial, uint32_t replaces) {
     node_keys_random(issuer->join.secret, sizeof issuer->join.secret);
     node_keys_derive(&keys, issuer->join.secret);
     *certificate = (struct qres_certificate){
-        .roles = QRES_ROLE_MEMBER,
+        .roles = issuer->has_seat ? QRES_ROLE_MEMBER | QRES_ROLE_AGGREGATOR
+                                  : QRES_ROLE_MEMBER,
         .serial = serial,
         .last_epoch = certificate_epoch(&issuer->policy, issuer->expiry_us)};
     memcpy(certificate->swarm, issuer->policy.swarm, QRES_SWARM_ID_SIZE);

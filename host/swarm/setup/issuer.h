@@ -19,6 +19,7 @@ struct issuer {
     struct join_file join; /* of the next node */
     struct qres_swarm_policy policy;
     uint8_t hardware[32]; /* sensor kind of the next node */
+    bool has_seat;        /* it is an aggregator of a committee swarm */
     uint64_t expiry_us;   /* its certificate is valid at least until then */
     int digits;           /* of node numbers in file names */
     struct ledger ledger;

@@ -5,6 +5,7 @@
  */
 #include "join_file.h"
 
+#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,7 +22,14 @@ enum {
     CONTACTS = NAME + JOIN_NAME_SIZE
 };
 
+enum { VERSION_PLAIN = 1, VERSION_COLUMNS, VERSION_TRAINING };
+
+/* Files of later versions may be larger, and must be recognised as such. */
+enum { READ_SIZE_MAX = 8192 };
+
 _Static_assert(CONTACTS == 472, "spec/join_file.md");
+_Static_assert(QRES_TRAINING_SIZE <= JOIN_COLUMN_SIZE * JOIN_COLUMNS,
+               "a training policy takes the place of the columns");
 
 static size_t size_of(unsigned contacts, unsigned columns) {
     return CONTACTS + (size_t)contacts * QRES_ADDRESS_SIZE +
@@ -50,7 +58,7 @@ size_t join_file_pack(const struct join_file *join,
                 join->column_count <= JOIN_COLUMNS);
     memset(bytes, 0, size);
     memcpy(bytes, magic, sizeof magic);
-    bytes[4] = join->column_count == 0 ? 1 : 2;
+    bytes[4] = join->column_count == 0 ? VERSION_PLAIN : VERSION_COLUMNS;
     bytes[6] = join->contact_count;
     bytes[7] = join->column_count;
     memcpy(bytes + SECRET, join->secret, QRES_KEY_SIZE);
@@ -61,6 +69,12 @@ size_t join_file_pack(const struct join_file *join,
            (size_t)join->contact_count * QRES_ADDRESS_SIZE);
     for (unsigned i = 0; i < join->column_count; i++) {
         pack_column(&join->columns[i], columns + (size_t)i * JOIN_COLUMN_SIZE);
+    }
+    if (join->training.coefficients != 0) {
+        QRES_ASSERT(join->column_count == 0);
+        bytes[4] = VERSION_TRAINING;
+        memcpy(columns, join->training_bytes, QRES_TRAINING_SIZE);
+        size += QRES_TRAINING_SIZE;
     }
     qres_store32(bytes + size - 4, qres_crc32c(0, bytes, size - 4));
     return size;
@@ -82,12 +96,13 @@ static int check_form(const uint8_t *bytes, size_t size) {
         return QRES_E_DATA;
     }
     version = qres_load16(bytes + 4);
-    if (version != 1 && version != 2) {
+    if (version < VERSION_PLAIN || version > VERSION_TRAINING) {
         return QRES_E_VERSION;
     }
     if (bytes[6] > JOIN_CONTACTS || bytes[7] > JOIN_COLUMNS ||
-        (bytes[7] == 0) != (version == 1) ||
-        size != size_of(bytes[6], bytes[7])) {
+        (bytes[7] != 0) != (version == VERSION_COLUMNS) ||
+        size != size_of(bytes[6], bytes[7]) +
+                    (version == VERSION_TRAINING ? QRES_TRAINING_SIZE : 0)) {
         return QRES_E_DATA;
     }
     return qres_load32(bytes + size - 4) == qres_crc32c(0, bytes, size - 4)
@@ -110,7 +125,7 @@ static int check_columns(const struct join_file *join,
             policy->dimension == join->column_count * (hours < 1 ? 1 : hours));
 }
 
-static int check_public(const struct join_file *join,
+static int check_public(struct join_file *join, unsigned version,
                         struct qres_swarm_policy *policy) {
     struct qres_signer verifier = node_keys_signer(NULL);
     int result = qres_policy_read(policy, &verifier, join->policy);
@@ -120,6 +135,10 @@ static int check_public(const struct join_file *join,
     }
     if (!qres_certificate_check(&join->certificate, policy, &verifier)) {
         return QRES_E_CHECKSUM;
+    }
+    if (version == VERSION_TRAINING || qres_policy_is_committee(policy)) {
+        return qres_training_read(&join->training, policy, &verifier,
+                                  join->training_bytes);
     }
     return check_columns(join, policy) ? QRES_OK : QRES_E_DATA;
 }
@@ -152,6 +171,9 @@ static int unpack(struct join_file *join, const uint8_t *bytes) {
         unpack_column(&join->columns[i],
                       columns + (size_t)i * JOIN_COLUMN_SIZE);
     }
+    if (bytes[4] == VERSION_TRAINING) {
+        memcpy(join->training_bytes, columns, QRES_TRAINING_SIZE);
+    }
     return qres_certificate_unpack(&join->certificate, bytes + CERTIFICATE);
 }
 
@@ -163,12 +185,12 @@ int join_file_parse_public(struct join_file *join,
     if (result == QRES_OK) {
         result = unpack(join, bytes);
     }
-    return result == QRES_OK ? check_public(join, policy) : result;
+    return result == QRES_OK ? check_public(join, bytes[4], policy) : result;
 }
 
 int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,
                    const char *path) {
-    uint8_t bytes[JOIN_FILE_SIZE_MAX];
+    uint8_t bytes[READ_SIZE_MAX];
     struct qres_swarm_policy rules;
     struct join_file found;
     size_t size;
@@ -187,6 +209,22 @@ int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,
     sodium_memzero(bytes, sizeof bytes);
     sodium_memzero(&found, sizeof found);
     return result;
+}
+
+const char *join_file_problem(int result) {
+    switch (result) {
+    case QRES_E_FOUND:
+    case QRES_E_IO:
+        return strerror(errno);
+    case QRES_E_STATE:
+        return "other users can access this secret file; run chmod 600 on it";
+    case QRES_E_VERSION:
+        return "unsupported version of the join file or of its policy; "
+               "upgrade QRES to the release that created the swarm";
+    default:
+        return "corrupt, or not a join file from `qres swarm init`; copy this "
+               "node's .join file again";
+    }
 }
 
 void join_file_each(const char *directory,

@@ -10,6 +10,7 @@
 
 #include "node_keys.h"
 #include "qres/swarm.h"
+#include "qres/training.h"
 
 enum {
     JOIN_NAME_SIZE = 32, /* of a swarm's name, bytes */
@@ -36,6 +37,8 @@ struct join_file {
     struct qres_address contacts[JOIN_CONTACTS]; /* where to begin */
     uint8_t column_count; /* of a neighbourhood; 0: the swarm shares weights */
     struct join_column columns[JOIN_COLUMNS];
+    struct qres_training training; /* zeroed unless it is a committee swarm */
+    uint8_t training_bytes[QRES_TRAINING_SIZE];
 };
 
 /* Returns the size. */
@@ -58,6 +61,9 @@ QRES_MUST_CHECK int join_file_write(const struct join_file *join,
 QRES_MUST_CHECK int join_file_read(struct join_file *join,
                                    struct qres_swarm_policy *policy,
                                    const char *path);
+
+/* Describes an error of join_file_read() and its remedy. Uses errno. */
+const char *join_file_problem(int result);
 
 /*
  * Calls `take` for each valid *.join in a directory, until it returns false.

@@ -34,13 +34,20 @@ static int found_policy(const struct swarm_founding *founding,
     nursery->expiry_us =
         founding->start_us + nursery->ledger.validity_s * 1000000;
     memcpy(policy->authority, nursery->authority.sign_public, QRES_KEY_SIZE);
-    return qres_policy_sign(policy, &signer, nursery->join.policy);
+    result = qres_policy_sign(policy, &signer, nursery->join.policy);
+    if (result != QRES_OK || !qres_policy_is_committee(policy)) {
+        return result;
+    }
+    nursery->has_seat = true;
+    nursery->join.training = founding->training;
+    return qres_training_sign(&founding->training, policy, &signer,
+                              nursery->join.training_bytes);
 }
 
 /* Only nodes that share the built-in model evaluate each other. */
 static bool has_unspecified_kind(const struct swarm_founding *founding) {
     return founding->kinds[0] == 0 && founding->length == 0 &&
-           founding->column_count == 0;
+           founding->column_count == 0 && founding->training.coefficients == 0;
 }
 
 static int fill(const struct swarm_founding *founding, struct issuer *nursery) {
@@ -98,6 +105,13 @@ static void clear(const struct swarm_founding *founding,
     (void)snprintf(path, sizeof path, "%s/" LEDGER_NAME, nursery->folder);
     (void)unlink(path);
     (void)rmdir(nursery->folder);
+}
+
+void swarm_founding_undo(const struct swarm_founding *founding) {
+    struct issuer issuer = {.digits = swarm_founding_digits(founding->nodes)};
+
+    (void)snprintf(issuer.folder, sizeof issuer.folder, "%s", founding->name);
+    clear(founding, &issuer);
 }
 
 int swarm_found(const struct swarm_founding *founding, struct fault *fault) {

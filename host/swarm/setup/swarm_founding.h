@@ -22,6 +22,8 @@ enum {
     SWARM_NODES_MAX = 1000,
     SWARM_ALL_NODES_MAX = 2 * QRES_SPEAKERS_MAX, /* if all publish */
     SWARM_PERIOD_S = 5,
+    SWARM_STEP_S = 10, /* default round of a committee swarm */
+    SWARM_STEP_MAX_S = 365 * 86400,
     SWARM_HOUR_S = 3600, /* neighbours speak each hour, or after some */
     SWARM_KINDS = 16
 };
@@ -58,6 +60,11 @@ struct swarm_founding {
      * SWARM_PUBLISHERS_ALL; 0: the default.
      */
     uint32_t publishers;
+    /*
+     * With coefficients, this is a committee swarm, to which `network` and the
+     * fields from `length` to `publishers` do not apply.
+     */
+    struct qres_training training;
 };
 
 /*
@@ -83,5 +90,7 @@ int swarm_founding_digits(uint32_t nodes);
  */
 QRES_MUST_CHECK int swarm_found(const struct swarm_founding *founding,
                                 struct fault *fault);
+/* Deletes the files that swarm_found() has just created. */
+void swarm_founding_undo(const struct swarm_founding *founding);
 
 #endif

@@ -120,6 +120,14 @@ int swarm_plan_growth(const struct issuer *issuer, uint32_t count,
                          "revoke unused nodes, or create a larger swarm",
                          active, (unsigned)policy->authors, count);
     }
+    if (qres_policy_is_committee(policy) &&
+        active + count > QRES_TRAINING_MEMBERS_MAX) {
+        return fault_set(fault, QRES_E_CANCEL,
+                         "this swarm has %" PRIu32 " of at most %d nodes, so "
+                         "%" PRIu32 " more cannot be added; revoke unused "
+                         "nodes first",
+                         active, QRES_TRAINING_MEMBERS_MAX, count);
+    }
     if (like != 0 && ledger_newest(&issuer->ledger, like) == NULL) {
         return fault_set(fault, QRES_E_CANCEL,
                          "the sensor kind of node %" PRIu64 " is unknown; "
@@ -155,6 +163,7 @@ int swarm_add(struct issuer *issuer, uint64_t model,
     while (issuer_is_revoked(issuer, number)) { /* by `revoke --force` */
         number++;
     }
+    issuer->has_seat = false;
     if (like != NULL) {
         memcpy(issuer->hardware, like->certificate.hardware,
                sizeof issuer->hardware);
@@ -205,6 +214,8 @@ int swarm_replace(struct issuer *issuer, const struct qres_certificate *old,
     if (issuer->join.column_count != 0 && newest != NULL) {
         serial += newest->certificate.serial - last;
     }
+    /* Equal numbers modulo the fleet denote the same seat. */
+    issuer->has_seat = (old->roles & QRES_ROLE_AGGREGATOR) != 0;
     memcpy(issuer->hardware, old->hardware, sizeof issuer->hardware);
     return issue_join_file(issuer, serial, (uint32_t)last, issuance, fault);
 }

@@ -1,0 +1,128 @@
+/*
+ * training.c: signs and verifies the training policy of a committee swarm.
+ *
+ * Module: trust. Spec: spec/protocol.md 1.1.
+ */
+#include "qres/training.h"
+
+#include <string.h>
+
+#define TRAINING_CONTEXT "qres/1/training"
+
+enum {
+    TRAINING_UNSIGNED_SIZE = QRES_TRAINING_SIZE - QRES_SIGNATURE_SIZE,
+    TRAINING_AT_SWARM = sizeof TRAINING_CONTEXT - 1,
+    TRAINING_AT_FIELDS = TRAINING_AT_SWARM + QRES_SWARM_ID_SIZE,
+    TRAINING_MESSAGE_SIZE = TRAINING_AT_FIELDS + TRAINING_UNSIGNED_SIZE
+};
+
+static int has_valid_projection(const struct qres_training *training) {
+    if (training->coefficients == 0 ||
+        training->coefficients > QRES_LENGTH_MAX || training->gain == 0) {
+        return 0;
+    }
+    return training->projection == QRES_PROJECTION_NONE
+               ? training->weights == training->coefficients
+               : training->projection <= QRES_PROJECTION_SCALED &&
+                     training->weights >= training->coefficients;
+}
+
+static int has_valid_encoding(const struct qres_training *training) {
+    return training->norm >= 1 && training->norm <= INT32_MAX &&
+           training->fraction_bits >= 8 && training->fraction_bits <= 30 &&
+           training->change_bits >= 2 && training->change_bits <= 8;
+}
+
+static int is_valid_training(const struct qres_training *training,
+                             const struct qres_swarm_policy *policy) {
+    return qres_policy_is_committee(policy) && has_valid_projection(training) &&
+           has_valid_encoding(training) && training->rule <= QRES_RULE_MEAN &&
+           training->is_masked <= 1 && training->faults >= 1 &&
+           training->faults <= QRES_TRAINING_FAULTS_MAX &&
+           3u * training->faults + 1 <= policy->fleet;
+}
+
+/* The message that the authority signs. It ends with the packed fields. */
+static void pack_training(const struct qres_training *training,
+                          const struct qres_swarm_policy *policy,
+                          uint8_t message[TRAINING_MESSAGE_SIZE]) {
+    uint8_t *out = message + TRAINING_AT_FIELDS;
+
+    memcpy(message, TRAINING_CONTEXT, TRAINING_AT_SWARM);
+    memcpy(message + TRAINING_AT_SWARM, policy->swarm, QRES_SWARM_ID_SIZE);
+    memset(out, 0, TRAINING_UNSIGNED_SIZE);
+    memcpy(out, "QRT1\1", 6);
+    memcpy(out + 8, training->initial, sizeof training->initial);
+    memcpy(out + 40, training->seed, sizeof training->seed);
+    qres_store32(out + 56, training->weights);
+    qres_store32(out + 60, training->gain);
+    qres_store32(out + 64, training->norm);
+    qres_store16(out + 68, training->coefficients);
+    out[70] = training->projection;
+    out[71] = training->fraction_bits;
+    out[72] = training->change_bits;
+    out[73] = training->momentum;
+    out[74] = training->rule;
+    out[75] = training->faults;
+    out[76] = training->is_masked;
+}
+
+static void unpack_training(struct qres_training *training, const uint8_t *in) {
+    memset(training, 0, sizeof *training);
+    memcpy(training->initial, in + 8, sizeof training->initial);
+    memcpy(training->seed, in + 40, sizeof training->seed);
+    training->weights = qres_load32(in + 56);
+    training->gain = qres_load32(in + 60);
+    training->norm = qres_load32(in + 64);
+    training->coefficients = qres_load16(in + 68);
+    training->projection = in[70];
+    training->fraction_bits = in[71];
+    training->change_bits = in[72];
+    training->momentum = in[73];
+    training->rule = in[74];
+    training->faults = in[75];
+    training->is_masked = in[76];
+}
+
+int qres_training_sign(const struct qres_training *training,
+                       const struct qres_swarm_policy *policy,
+                       const struct qres_signer *authority,
+                       uint8_t out[QRES_TRAINING_SIZE]) {
+    uint8_t message[TRAINING_MESSAGE_SIZE];
+
+    if (!is_valid_training(training, policy)) {
+        return QRES_E_RANGE;
+    }
+    pack_training(training, policy, message);
+    memcpy(out, message + TRAINING_AT_FIELDS, TRAINING_UNSIGNED_SIZE);
+    authority->sign(authority->context, message, sizeof message,
+                    out + TRAINING_UNSIGNED_SIZE);
+    return QRES_OK;
+}
+
+int qres_training_read(struct qres_training *training,
+                       const struct qres_swarm_policy *policy,
+                       const struct qres_signer *signer,
+                       const uint8_t in[QRES_TRAINING_SIZE]) {
+    uint8_t message[TRAINING_MESSAGE_SIZE];
+    struct qres_training read;
+
+    if (memcmp(in, "QRT1", 4) != 0) {
+        return QRES_E_DATA;
+    }
+    if (qres_load16(in + 4) != 1) {
+        return QRES_E_VERSION;
+    }
+    unpack_training(&read, in);
+    pack_training(&read, policy, message); /* with zeros as reserved bytes */
+    if (memcmp(in, message + TRAINING_AT_FIELDS, TRAINING_UNSIGNED_SIZE) != 0 ||
+        !is_valid_training(&read, policy)) {
+        return QRES_E_DATA;
+    }
+    if (!signer->verify(signer->context, policy->authority, message,
+                        sizeof message, in + TRAINING_UNSIGNED_SIZE)) {
+        return QRES_E_CHECKSUM;
+    }
+    *training = read;
+    return QRES_OK;
+}
