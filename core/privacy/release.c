@@ -18,7 +18,7 @@ int qres_release_make(const struct qres_release *release, int32_t *values,
                       const struct qres_random *random) {
     struct noise_source source = {.error = QRES_E_ARG};
 
-    QRES_ASSERT(count >= 1 && count <= QRES_DIMENSION_MAX);
+    QRES_ASSERT(count >= 1 && count <= QRES_LENGTH_MAX);
     if (release->bound != 0 && release->variance != 0 &&
         release->variance <= QRES_GAUSSIAN_VARIANCE_MAX) {
         qres_noise_open(&source, random);

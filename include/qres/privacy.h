@@ -68,7 +68,7 @@ struct qres_release {
  *   values   inout [count]  its own model, Q16.16; then the release. On error
  *                           all are 0, as half a release is none
  *   common   in    [count]  what all know already
- *   count    in             1..QRES_DIMENSION_MAX
+ *   count    in             1..QRES_LENGTH_MAX
  *   random   in
  *
  * Returns 0, or an error of qres_gaussian_draw(); QRES_E_ARG also for a bound
