@@ -110,7 +110,14 @@ struct options {
     uint32_t aggregation;    /* enum swarm_aggregation */
     const char *publishers;  /* per round, or "all"; NULL: the default */
     const char *daily_bytes; /* traffic budget of a node; NULL: none */
-    const char *url;         /* of a recorder; NULL: the default */
+    const char *model;       /* .npz file with the initial weights */
+    const char *gain;
+    const char *momentum;
+    uint32_t coefficients;
+    uint32_t bits;   /* per coefficient of a change */
+    uint32_t faults; /* faulty aggregators to tolerate */
+    bool masked;
+    const char *url; /* of a recorder; NULL: the default */
     const char *token_file;
     const char *timeout;
     const char *error;    /* of a submitted model; NULL: unknown */

@@ -21,12 +21,13 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(accept_loss), KNOWN_BY(CHECK), 0, OPTION_FLAG},
     {"nodes", "N", NULL,
      "for init: number of nodes, from 1 to 1000, or from 3 to 16 with "
-     "--neighbours (required). With --vector or --forecast, at most 64 "
-     "(default: 16). For add: number of new nodes (default: 1)",
+     "--neighbours (required). At most 256 with --model or --vector, and 64 "
+     "with --forecast (default: 16). For add: number of new nodes (default: 1)",
      FIELD(nodes), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"contacts", "LIST", NULL,
      "for init: up to 4 bootstrap addresses, as ADDRESS:PORT,... (default with "
-     "--vector or --forecast: 127.0.0.1:7300, for a trial on one machine)",
+     "--model, --vector or --forecast: 127.0.0.1:7300, for a trial on one "
+     "machine)",
      FIELD(contacts), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"network", "KIND", "wifi=1 radio=2 bad=3",
      "for init: packet loss to tolerate: wifi (up to 50 %, default), radio (70 "
@@ -34,9 +35,10 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(network), KNOWN_BY(SWARM), 0, OPTION_CHOICE},
     {"round", "SECONDS", NULL,
      "length of a round, at most 86400. For init, the default is 5, or 3600 "
-     "with --forecast or --neighbours; the latter requires whole hours. For "
-     "roster, it is the "
-     "interval between secure aggregations, at least 4 (default: 86400)",
+     "with --forecast or --neighbours; the latter requires whole hours. With "
+     "rotating aggregators, a round is a training step of up to 365 days "
+     "(default: 10). For roster, it is the interval between secure "
+     "aggregations, at least 4 (default: 86400)",
      FIELD(round), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"kinds", "LIST", NULL,
      "for init: numbers of consecutive nodes with the same kind of sensor, "
@@ -53,18 +55,51 @@ static const struct cli_option swarm_option_table[] = {
      "for init: create a vector swarm, which averages N weights of your own "
      "model, from 1 to 8192",
      FIELD(vector), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"model", "FILE", NULL,
+     "for init: create a swarm with rotating aggregators that trains the model "
+     "whose initial weights are in this .npz file",
+     FIELD(model), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"coefficients", "K", NULL,
+     "for init with --model: number of values that nodes exchange instead of "
+     "the weights, from 1 to 8192; a smaller model has one per weight "
+     "(default: 512)",
+     FIELD(coefficients), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"gain", "X", NULL,
+     "for init with --model: factor applied to each projected change; lower it "
+     "if training diverges (default: weights per coefficient)",
+     FIELD(gain), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"momentum", "X", NULL,
+     "for init: share of the previous step that is added to the next, from 0 "
+     "to 0.99 (default: 0.7, or 0 with --vector or --epsilon). With --vector, "
+     "this and the next three options select rotating aggregators",
+     FIELD(momentum), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"bits", "N", NULL,
+     "for init: bits per value of a change, from 2 to 8 (default: 4, or 8 with "
+     "--vector)",
+     FIELD(bits), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"faults", "F", NULL,
+     "for init: number of offline or malicious nodes to tolerate among the "
+     "3F+1 aggregators of a step, from 1 to 10 (default: 3, or less with fewer "
+     "than 10 nodes)",
+     FIELD(faults), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"masked", NULL, NULL,
+     "for init with --model or --vector: share changes only through secure "
+     "aggregation, and write the roster. The options of roster then apply to "
+     "init; --epsilon implies --masked",
+     FIELD(masked), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"forecast", NULL, NULL,
      "for init: create a vector swarm whose recorders share the weights for "
      "`qres forecast`",
      FIELD(forecast), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"norm", "X", NULL,
      "for init with --vector: reject weights whose Euclidean norm exceeds X, "
-     "from 0.001 to 32767 (default: 1000)",
+     "from 0.001 to 32767 (default: 1000). With rotating aggregators, X limits "
+     "the change per step",
      FIELD(norm), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"aggregation", "RULE", "clipped=2 trimmed=1 mean=3",
      "for init: how updates are combined: clipped (mean of clipped offsets "
-     "around the median; default with --vector), trimmed (trimmed mean; "
-     "default otherwise) or mean (not robust)",
+     "around the median; default with --model and --vector), trimmed (trimmed "
+     "mean; default otherwise) or mean (not robust)",
      FIELD(aggregation), KNOWN_BY(SWARM), 0, OPTION_CHOICE},
     {"no-freshness", NULL, NULL,
      "for init: give old updates the same weight as new ones, as the trimmed "
@@ -81,7 +116,8 @@ static const struct cli_option swarm_option_table[] = {
     {"daily-bytes", "SIZE", NULL,
      "for init: choose the round length and the publishers so that each node "
      "sends at most SIZE bytes on a calm day, as in 8000 or 1M. Tolerates 5 % "
-     "packet loss unless --network is given",
+     "packet loss unless --network is given. With rotating aggregators, which "
+     "--vector uses if necessary, SIZE limits the mean per day",
      FIELD(daily_bytes), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"url", "URL", NULL,
      "for average and model: HTTP address of the recorder (default: "

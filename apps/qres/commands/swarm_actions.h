@@ -15,6 +15,12 @@ enum exit_code run_swarm_model(const struct options *options);
 enum exit_code run_swarm_init(const struct options *options);
 enum exit_code run_swarm_add(const struct options *options);
 enum exit_code run_swarm_replace(const struct options *options);
+enum exit_code run_swarm_roster(const struct options *options);
+
+/* True if --epsilon has a value other than off. */
+bool has_shared_noise(const struct options *options);
+/* True if init also creates a roster. */
+bool is_masked_init(const struct options *options);
 
 /* Parses --validity of `command`; sets 0 seconds if it is not given. */
 enum exit_code read_validity(const char *command, const struct options *options,

@@ -70,7 +70,7 @@ static void print_noise(const struct roster_summary *summary, bool is_quiet) {
     }
 }
 
-static enum exit_code make_roster(const struct options *options) {
+enum exit_code run_swarm_roster(const struct options *options) {
     struct roster_founding founding = {
         .folder = options->operands[1],
         .period_s = options->round != 0 ? options->round : ROSTER_PERIOD_S,
@@ -128,9 +128,18 @@ struct action {
     command_run *run;    /* NULL: not in this build */
 };
 
+bool has_shared_noise(const struct options *options) {
+    return options->epsilon != NULL && strcmp(options->epsilon, "off") != 0;
+}
+
+bool is_masked_init(const struct options *options) {
+    return options->masked || has_shared_noise(options);
+}
+
 /* Reports an option that the action would ignore. */
 static enum exit_code check_options(const struct options *options,
                                     const struct action *action) {
+    unsigned masking = is_masked_init(options) ? INIT | ROSTER : ROSTER;
     const struct {
         const char *name;
         bool is_given;
@@ -151,13 +160,20 @@ static enum exit_code check_options(const struct options *options,
         {"short-storms", options->short_storms, INIT, false},
         {"publishers", options->publishers != NULL, INIT, false},
         {"daily-bytes", options->daily_bytes != NULL, INIT, false},
-        {"audit", options->audit != 0, ROSTER, true},
-        {"epsilon", options->epsilon != NULL, ROSTER, false},
-        {"delta", options->delta != NULL, ROSTER, false},
-        {"releases", options->releases != 0, ROSTER, false},
-        {"bound", options->bound != NULL, ROSTER, false},
-        {"days", options->days != NULL, ROSTER, false},
-        {"group", options->group != 0, ROSTER, false},
+        {"model", options->model != NULL, INIT, false},
+        {"coefficients", options->coefficients != 0, INIT, false},
+        {"gain", options->gain != NULL, INIT, false},
+        {"momentum", options->momentum != NULL, INIT, false},
+        {"bits", options->bits != 0, INIT, false},
+        {"faults", options->faults != 0, INIT, false},
+        {"masked", options->masked, INIT, false},
+        {"audit", options->audit != 0, masking, true},
+        {"epsilon", options->epsilon != NULL, masking, false},
+        {"delta", options->delta != NULL, masking, false},
+        {"releases", options->releases != 0, masking, false},
+        {"bound", options->bound != NULL, masking, false},
+        {"days", options->days != NULL, masking, false},
+        {"group", options->group != 0, masking, false},
         {"url", options->url != NULL, AVERAGE | MODEL, false},
         {"token-file", options->token_file != NULL, AVERAGE | MODEL, false},
         {"json", options->json, AVERAGE | MODEL, false},
@@ -211,7 +227,7 @@ enum exit_code run_swarm(const struct options *options) {
         {"init", INIT, "NAME", WITH_SODIUM(run_swarm_init)},
         {"add", ADD, "FOLDER", WITH_SODIUM(run_swarm_add)},
         {"replace", REPLACE, "FILE", WITH_SODIUM(run_swarm_replace)},
-        {"roster", ROSTER, "FOLDER", WITH_SODIUM(make_roster)},
+        {"roster", ROSTER, "FOLDER", WITH_SODIUM(run_swarm_roster)},
         {"average", AVERAGE, NULL, run_swarm_average},
         {"model", MODEL, NULL, run_swarm_model},
     };

@@ -19,6 +19,7 @@
 #include "qres/neighbourhood.h"
 #include "swarm_founding.h"
 #include "swarm_traffic.h"
+#include "swarm_training.h"
 #include "wall_clock.h"
 
 #define STEP_USUAL 100000 /* millionths */
@@ -212,17 +213,19 @@ static enum exit_code check_model_options(const struct swarm_founding *founding,
     if (founding->length == 0) {
         return options->norm == NULL
                    ? EXIT_CODE_DONE
-                   : say_usage("swarm", "--norm requires --vector N");
+                   : say_usage("swarm",
+                               "--norm requires --vector N or --model FILE");
     }
     if (founding->length > QRES_LENGTH_MAX) {
-        return say_usage(
-            "swarm", "invalid --vector value '%u': expected 1 to %d weights",
-            (unsigned)founding->length, QRES_LENGTH_MAX);
+        return say_usage("swarm",
+                         "invalid --vector value '%u': expected 1 to %d "
+                         "weights; use --model for more",
+                         (unsigned)founding->length, QRES_LENGTH_MAX);
     }
     if (founding->nodes > QRES_SPEAKERS_MAX) {
         return say_usage(
             "swarm",
-            "invalid --nodes value '%u': a vector swarm has at most %d nodes",
+            "invalid --nodes value '%u': --forecast supports at most %d nodes",
             (unsigned)founding->nodes, QRES_SPEAKERS_MAX);
     }
     return options->kinds == NULL
@@ -264,11 +267,35 @@ static void report_columns(const struct swarm_founding *founding) {
     }
 }
 
+static const char *const rules[] = {[QRES_RULE_TRIMMED] = "trimmed mean",
+                                    [QRES_RULE_CLIPPED] = "clipped mean",
+                                    [QRES_RULE_MEAN] = "plain mean"};
+
+static void warn_of_plain_mean(void) {
+    printf("warning: the plain mean is not robust: one faulty or malicious "
+           "node controls the global model; use --aggregation clipped "
+           "unless you trust every node\n");
+}
+
+static void report_committee(const struct swarm_founding *founding) {
+    const struct qres_training *training = &founding->training;
+
+    printf("created swarm %s: %u nodes, training steps of %u s\n",
+           founding->name, (unsigned)founding->nodes,
+           (unsigned)founding->period_s);
+    report_training(founding);
+    printf("aggregation: %s\n", training->is_masked
+                                    ? "secure, with the plain mean"
+                                    : rules[training->rule]);
+    printf("nodes that run QRES 0.4 or earlier cannot join this swarm; they "
+           "report its join files as corrupt\n");
+    if (training->rule == QRES_RULE_MEAN && !training->is_masked) {
+        warn_of_plain_mean();
+    }
+}
+
 static void report_model(const struct swarm_founding *founding,
                          const struct qres_swarm_policy *policy) {
-    static const char *const rules[] = {[QRES_RULE_TRIMMED] = "trimmed mean",
-                                        [QRES_RULE_CLIPPED] = "clipped mean",
-                                        [QRES_RULE_MEAN] = "plain mean"};
     unsigned rounds = qres_policy_step_rounds(policy);
     unsigned shards = qres_policy_shards(policy);
 
@@ -294,17 +321,12 @@ static void report_model(const struct swarm_founding *founding,
         printf("nodes that run QRES 0.3 or earlier cannot join this swarm\n");
     }
     if (qres_policy_rule(policy) == QRES_RULE_MEAN) {
-        printf("warning: the plain mean is not robust: one faulty or malicious "
-               "node controls the global model; use --aggregation clipped "
-               "unless you trust every node\n");
+        warn_of_plain_mean();
     }
 }
 
-static void report(const struct swarm_founding *founding,
-                   const struct qres_swarm_policy *policy,
-                   const struct options *options, bool has_default_contact) {
-    int digits = swarm_founding_digits(founding->nodes);
-
+static void report_gossip(const struct swarm_founding *founding,
+                          const struct qres_swarm_policy *policy) {
     if (founding->column_count != 0) {
         printf("created neighbourhood %s: %u nodes, rounds of %u h; fault "
                "detection starts after %d days\n",
@@ -323,12 +345,25 @@ static void report(const struct swarm_founding *founding,
         report_model(founding, policy);
     }
     report_traffic(founding, policy);
+}
+
+static void report(const struct swarm_founding *founding,
+                   const struct qres_swarm_policy *policy,
+                   const struct options *options, bool has_default_contact) {
+    int digits = swarm_founding_digits(founding->nodes);
+
+    if (qres_policy_is_committee(policy)) {
+        report_committee(founding);
+    } else {
+        report_gossip(founding, policy);
+    }
     if (options->network != 0) {
         printf("warning: the traffic figures assume no packet loss; at %s "
                "loss, nodes can send twice as much or more\n",
                losses[founding->network]);
     }
-    if (founding->column_count == 0 && founding->nodes < 5) {
+    if (founding->column_count == 0 && founding->nodes < 5 &&
+        !qres_policy_is_committee(policy)) {
         printf("warning: a global model requires at least 5 nodes; create the "
                "swarm with --nodes 5 or more to get one\n");
     }
@@ -378,8 +413,45 @@ static void warn_if_keys_exposed(const char *directory) {
     say_if_exposed(path, "all private keys of the swarm");
 }
 
+static enum exit_code read_gossip(struct swarm_founding *founding,
+                                  const struct options *options) {
+    if (check_model_options(founding, options) != EXIT_CODE_DONE ||
+        read_neighbours(founding, options->neighbours) != EXIT_CODE_DONE ||
+        check_rounds(founding) != EXIT_CODE_DONE) {
+        return EXIT_CODE_USAGE;
+    }
+    return read_kinds(founding, options->kinds);
+}
+
+/* --vector keeps gossip where that suffices, so that release 0.4 can join. */
+static bool requires_committee(const struct swarm_founding *founding,
+                               const struct options *options) {
+    return find_training_option(options) != NULL ||
+           (options->vector != 0 && founding->nodes > QRES_SPEAKERS_MAX);
+}
+
+/* A masked swarm cannot run without its roster, so both are made or neither. */
+static enum exit_code create_files(const struct swarm_founding *founding,
+                                   const struct options *options) {
+    struct options roster = *options;
+    struct fault fault = {0};
+    enum exit_code code;
+
+    if (swarm_found(founding, &fault) != QRES_OK) {
+        return fault_say(&fault, founding->name);
+    }
+    roster.round = 0;
+    code = founding->training.is_masked ? run_swarm_roster(&roster)
+                                        : EXIT_CODE_DONE;
+    if (code != EXIT_CODE_DONE) {
+        swarm_founding_undo(founding);
+    }
+    return code;
+}
+
 enum exit_code run_swarm_init(const struct options *options) {
-    bool is_vector = options->forecast || options->vector != 0;
+    bool is_vector =
+        options->forecast || options->vector != 0 || options->model != NULL;
     bool has_default_contact = is_vector && options->contacts == NULL;
     struct swarm_founding founding = {
         .nodes =
@@ -396,14 +468,10 @@ enum exit_code run_swarm_init(const struct options *options) {
         .no_freshness = options->no_freshness,
         .short_storms = options->short_storms};
     struct qres_swarm_policy policy;
-    struct fault fault = {0};
     enum exit_code code;
 
     founding.name = options->operands[1];
     code = check_name_and_size(&founding);
-    if (code == EXIT_CODE_DONE) {
-        code = check_model_options(&founding, options);
-    }
     if (code == EXIT_CODE_DONE) {
         code = read_validity("swarm", options, &founding.validity_s);
     }
@@ -411,27 +479,23 @@ enum exit_code run_swarm_init(const struct options *options) {
         code = read_norm(&founding, options->norm);
     }
     if (code == EXIT_CODE_DONE) {
-        code = read_neighbours(&founding, options->neighbours);
-    }
-    if (code == EXIT_CODE_DONE) {
-        code = check_rounds(&founding);
+        code = requires_committee(&founding, options)
+                   ? read_training(&founding, options)
+                   : read_gossip(&founding, options);
     }
     if (code == EXIT_CODE_DONE) {
         code = read_traffic_options(&founding, options);
-    }
-    if (code == EXIT_CODE_DONE) {
-        code = read_kinds(&founding, options->kinds);
     }
     if (code == EXIT_CODE_DONE) {
         code =
             read_contacts(&founding, has_default_contact ? VECTOR_CONTACT
                                                          : options->contacts);
     }
+    if (code == EXIT_CODE_DONE) {
+        code = create_files(&founding, options);
+    }
     if (code != EXIT_CODE_DONE) {
         return code;
-    }
-    if (swarm_found(&founding, &fault) != QRES_OK) {
-        return fault_say(&fault, founding.name);
     }
     warn_if_keys_exposed(founding.name);
     if (!options->quiet &&
