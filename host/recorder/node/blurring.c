@@ -11,6 +11,7 @@
 #include "blurring.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -22,6 +23,34 @@
 
 /* ---- terms --------------------------------------------------------------- */
 
+static void take_settings(struct blurring *blurring,
+                          const struct settings *settings,
+                          const struct join_file *file, uv_loop_t *loop) {
+    memcpy(blurring->name, file->certificate.swarm, 8);
+    qres_store64(blurring->name + 8, file->certificate.serial);
+    blurring->own = settings->privacy;
+    privacy_terms_complete(&blurring->own);
+    blurring->own.dimension = QRES_LAG_COUNT;
+    blurring->loop = loop;
+    blurring->work.data = blurring;
+}
+
+void blurring_open_committee(struct blurring *blurring,
+                             const struct settings *settings,
+                             const struct join_file *file,
+                             const struct qres_swarm_policy *policy,
+                             uv_loop_t *loop) {
+    take_settings(blurring, settings, file, loop);
+    blurring->own.standing_s = policy->period_us / 1000000;
+    blurring->policy = policy;
+    blurring->training = &file->training;
+    blurring->is_masked = file->training.is_masked != 0;
+    if (settings->privacy.standing_s != 0) {
+        news("warning: `privacy-days` has no effect in this swarm, where each "
+             "submission is one noised update");
+    }
+}
+
 void blurring_open(struct blurring *blurring, const struct settings *settings,
                    struct member *member, const struct join_file *file,
                    uv_loop_t *loop) {
@@ -32,18 +61,18 @@ void blurring_open(struct blurring *blurring, const struct settings *settings,
         }
         return;
     }
-    memcpy(blurring->name, file->certificate.swarm, 8);
-    qres_store64(blurring->name + 8, file->certificate.serial);
-    blurring->own = settings->privacy;
-    privacy_terms_complete(&blurring->own);
-    blurring->own.dimension = QRES_LAG_COUNT;
+    take_settings(blurring, settings, file, loop);
     blurring->policy = &member_inside(member).config->policy;
     blurring->member = member;
-    blurring->loop = loop;
-    blurring->work.data = blurring;
     if (blurring->own.epsilon > 0) {
         member_blur(member);
     }
+}
+
+static struct privacy_price find_shared_price(const struct blurring *blurring) {
+    return blurring->training != NULL
+               ? noise_rules_even_price(&blurring->group.noise)
+               : noise_rules_price(&blurring->group.noise);
 }
 
 /* A node whose own budget is smaller than the roster's stays out. */
@@ -53,12 +82,20 @@ static enum blurring_mode choose_mode(const struct blurring *blurring) {
     struct privacy_price own;
 
     if (!noise_is_shared(&group->noise)) {
+        if (blurring->training != NULL && blurring->is_masked &&
+            blurring->own.epsilon > 0) {
+            news("warning: `privacy` is set, but the roster adds no noise, so "
+                 "the node submits no model updates; create a roster with "
+                 "`qres swarm roster DIR --epsilon %g`",
+                 fmin(blurring->own.epsilon, NOISE_EPSILON_MAX));
+            return BLURRING_SUSPENDED;
+        }
         return BLURRING_ALONE;
     }
     terms = noise_rules_terms(&group->noise, QRES_LAG_COUNT);
     if (blurring->own.epsilon > 0 &&
         (privacy_price(&own, &blurring->own) != QRES_OK ||
-         own.allowed < noise_rules_price(&group->noise).allowed)) {
+         own.allowed < find_shared_price(blurring).allowed)) {
         news("warning: the roster's privacy budget (epsilon %g, delta %g) "
              "exceeds this node's (epsilon %g, delta %g), so the node submits "
              "no model updates; relax `privacy` and `privacy-delta`, or create "
@@ -85,7 +122,7 @@ static bool read_budget(struct blurring *blurring) {
 
     if (blurring->mode == BLURRING_SHARED) {
         budget.terms = noise_rules_terms(noise, QRES_LAG_COUNT);
-        budget.price = noise_rules_price(noise);
+        budget.price = find_shared_price(blurring);
         memcpy(budget.member, blurring->name, sizeof budget.member);
         result = privacy_budget_read(&budget, wall_clock_speed(), &fault);
     } else {
@@ -97,7 +134,14 @@ static bool read_budget(struct blurring *blurring) {
         news("%s: %s", blurring->path, fault.reason);
         return false;
     }
-    if (budget.missing != 0) {
+    if (budget.missing != 0 && blurring->training != NULL &&
+        !blurring->is_masked) {
+        /* A client may have submitted any number of changes per step. */
+        budget.spent += privacy_budget_left(&budget) * budget.price.loss;
+        news("%s: the privacy budget file is an old copy, so the whole budget "
+             "counts as spent",
+             blurring->path);
+    } else if (budget.missing != 0) {
         news("%s: the privacy budget file is an old copy; counting %" PRIu64
              " noised updates that may have been published since as spent; no "
              "action is needed",
@@ -134,6 +178,19 @@ static void warn_if_useless(struct blurring *blurring) {
     }
 }
 
+static bool check_length(const struct blurring *blurring) {
+    if (blurring->training != NULL &&
+        blurring->training->coefficients > CHANGE_LANES_MAX) {
+        news("`privacy` supports at most %d coefficients, but this swarm has "
+             "%u; create one with `qres swarm init DIR --model FILE "
+             "--coefficients %d`",
+             CHANGE_LANES_MAX, blurring->training->coefficients,
+             CHANGE_LANES_MAX);
+        return false;
+    }
+    return true;
+}
+
 static bool is_same(const struct blurring_group *left,
                     const struct blurring_group *right) {
     return noise_rules_equal(&left->noise, &right->noise) &&
@@ -143,7 +200,7 @@ static bool is_same(const struct blurring_group *left,
 
 bool blurring_apply(struct blurring *blurring,
                     const struct blurring_group *group) {
-    if (blurring->member == NULL ||
+    if (blurring->policy == NULL ||
         (group != NULL && is_same(group, &blurring->group))) {
         return true;
     }
@@ -163,7 +220,7 @@ bool blurring_apply(struct blurring *blurring,
         }
         return true;
     }
-    if (!read_budget(blurring)) {
+    if (!check_length(blurring) || !read_budget(blurring)) {
         blurring->mode = BLURRING_SUSPENDED;
         blurring->is_on = blurring->own.epsilon > 0;
         return false;
@@ -211,7 +268,12 @@ static void is_kept(uv_work_t *work, int status) {
     if (!has_failed) {
         blurring->budget = blurring->next;
         blurring->is_durable = true;
-        if (!blurring->has_ended) {
+        if (blurring->has_ended) {
+            return;
+        }
+        if (blurring->training != NULL) {
+            blurring->on_change(blurring->context, blurring->noised);
+        } else {
             say(blurring, blurring->budget.said);
         }
     }
@@ -240,7 +302,7 @@ void blurring_tend(struct blurring *blurring, uint64_t now_us) {
     int32_t common[QRES_LAG_COUNT];
 
     if (!blurring->is_on || blurring->mode != BLURRING_ALONE ||
-        blurring->is_busy) {
+        blurring->is_busy || blurring->training != NULL) {
         return;
     }
     if (privacy_budget_stands(&blurring->budget, now_us)) {
@@ -273,6 +335,57 @@ const int32_t *blurring_release(const struct blurring *blurring,
                : NULL;
 }
 
+/* ---- changes of a user's model ------------------------------------------- */
+
+const char *blurring_refusal(struct blurring *blurring) {
+    if (blurring->mode == BLURRING_SUSPENDED) {
+        return "the node submits no updates, because the roster does not "
+               "satisfy its `privacy` setting or its privacy state is "
+               "unreadable; see the recorder's log";
+    }
+    if (blurring->is_on && !blurring_can_spend(blurring)) {
+        return blurring->mode == BLURRING_SHARED
+                   ? "the privacy budget is spent; stop training and keep the "
+                     "current model, or raise the roster's epsilon"
+                   : "the privacy budget is spent; stop training and keep the "
+                     "current model, or raise `privacy`";
+    }
+    return NULL;
+}
+
+static void charge(uv_work_t *work) {
+    struct blurring *blurring = work->data;
+    struct fault fault = {0};
+
+    blurring->result = privacy_budget_charge(&blurring->next, &fault);
+}
+
+void blurring_submit(struct blurring *blurring, const int32_t *change) {
+    const struct qres_random random = {privacy_random, NULL};
+    const struct qres_training *training = blurring->training;
+    double clip = ldexp(blurring->own.bound, training->fraction_bits);
+    const struct change_lanes lanes = change_lanes_alone(
+        &blurring->budget.price, (uint32_t)fmax(1, fmin(clip, training->norm)),
+        training->coefficients);
+    int32_t update[CHANGE_LANES_MAX];
+
+    QRES_ASSERT(blurring->is_on && !blurring->is_masked);
+    if (change_lanes_draw(&lanes, change, update, &random) != QRES_OK) {
+        news("the system's random number generator failed, so the submitted "
+             "change was discarded; no privacy budget was spent");
+        return;
+    }
+    change_lanes_mean(&lanes, update, 1, training->norm, blurring->noised);
+    /* A change that is replaced here has not left, so one charge suffices. */
+    if (!blurring->is_busy) {
+        blurring->next = blurring->budget;
+        blurring->is_busy = uv_queue_work(blurring->loop, &blurring->work,
+                                          charge, is_kept) == 0;
+    }
+}
+
+/* ---- shutdown and status ------------------------------------------------- */
+
 void blurring_end(struct blurring *blurring) {
     blurring->has_ended = true;
     blurring->is_on = false;
@@ -287,6 +400,16 @@ double blurring_epsilon(const struct blurring *blurring) {
 
     return (double)qres_loss_epsilon(budget->spent, budget->price.odds) /
            (double)QRES_LOSS_ONE;
+}
+
+static bool is_publishing(const struct blurring *blurring) {
+    if (blurring->training != NULL) {
+        return blurring->mode != BLURRING_SUSPENDED && !blurring->is_failing &&
+               privacy_budget_left(&blurring->budget) != 0;
+    }
+    return blurring->mode == BLURRING_SHARED
+               ? blurring->has_sum
+               : blurring_release(blurring, link_udp_now()) != NULL;
 }
 
 static void write_shared(const struct blurring *blurring, struct json *json) {
@@ -317,10 +440,7 @@ void blurring_write(const struct blurring *blurring, struct json *json,
     json_real(json, "spent_epsilon", blurring_epsilon(blurring), 6);
     json_count(json, "releases", budget->made);
     json_count(json, "releases_left", privacy_budget_left(budget));
-    json_bool(json, "speaks",
-              blurring->mode == BLURRING_SHARED
-                  ? blurring->has_sum
-                  : blurring_release(blurring, link_udp_now()) != NULL);
+    json_bool(json, "speaks", is_publishing(blurring));
     json_text(json, "warning",
               blurring->warning[0] != '\0' ? blurring->warning : NULL);
     write_shared(blurring, json);

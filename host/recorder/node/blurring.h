@@ -8,6 +8,7 @@
 
 #include <uv.h>
 
+#include "change_lanes.h"
 #include "member.h"
 #include "privacy_plan.h"
 #include "settings.h"
@@ -50,12 +51,25 @@ struct blurring {
     bool is_spent;   /* the same */
     bool has_sum;    /* the node publishes the mean of its group */
     bool has_ended;
+
+    /* In a committee swarm; otherwise `training` is NULL. */
+    const struct qres_training *training;
+    int32_t noised[CHANGE_LANES_MAX]; /* waits for its charge to be durable */
+    /* Set by the owner: receives the result of blurring_submit(). */
+    void (*on_change)(void *context, const int32_t *noised);
+    void *context;
 };
 
 /* Takes the settings; `path` was set. blurring_apply() must follow. */
 void blurring_open(struct blurring *blurring, const struct settings *settings,
                    struct member *member, const struct join_file *file,
                    uv_loop_t *loop);
+/* The same in a committee swarm. `file` and `policy` outlive `blurring`. */
+void blurring_open_committee(struct blurring *blurring,
+                             const struct settings *settings,
+                             const struct join_file *file,
+                             const struct qres_swarm_policy *policy,
+                             uv_loop_t *loop);
 /*
  * Reads the budget under the terms of the settings and of the roster, before
  * the member starts and whenever there may be a new roster. `group` is NULL
@@ -73,6 +87,14 @@ void blurring_tend(struct blurring *blurring, uint64_t now_us);
 /* The release that stands; NULL: there is none. */
 const int32_t *blurring_release(const struct blurring *blurring,
                                 uint64_t now_us);
+/* Explains why the node accepts no change from its client, or returns NULL. */
+const char *blurring_refusal(struct blurring *blurring);
+/*
+ * Clips a change of K values, adds the full noise and charges the budget. Calls
+ * on_change() once the charge is durable. A failure is logged, and nothing is
+ * published. Requires `is_on`, no masks and no refusal.
+ */
+void blurring_submit(struct blurring *blurring, const int32_t *change);
 void blurring_end(struct blurring *blurring);
 void blurring_free(struct blurring *blurring);
 

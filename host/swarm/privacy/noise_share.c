@@ -117,6 +117,14 @@ struct privacy_price noise_rules_price(const struct noise_rules *rules) {
     return price;
 }
 
+struct privacy_price noise_rules_even_price(const struct noise_rules *rules) {
+    struct privacy_price price = noise_rules_price(rules);
+
+    price.loss = find_allowed(rules) / rules->releases;
+    price.allowed = price.loss * rules->releases;
+    return price;
+}
+
 /* ---- shares -------------------------------------------------------------- */
 
 uint64_t noise_share_variance(const struct noise_rules *rules,

@@ -70,6 +70,11 @@ struct noise_rules noise_rules_load(const uint8_t bytes[NOISE_RULES_SIZE]);
 struct privacy_terms noise_rules_terms(const struct noise_rules *rules,
                                        uint32_t dimension);
 struct privacy_price noise_rules_price(const struct noise_rules *rules);
+/*
+ * Rounds the loss of a sum up to its even part of the budget. A new roster with
+ * the same terms and another C then leaves the same number of sums.
+ */
+struct privacy_price noise_rules_even_price(const struct noise_rules *rules);
 
 /* The variance that one member adds. */
 uint64_t noise_share_variance(const struct noise_rules *rules, uint32_t honest);
