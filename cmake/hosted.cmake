@@ -131,7 +131,8 @@ foreach(line ${host_layers})
   endforeach()
   list(REMOVE_DUPLICATES host_closure_${module})
 
-  if(module MATCHES "^(census|link|masking|member|proof|setup)$" AND NOT sodium)
+  if(module MATCHES "^(census|link|masking|member|proof|setup|weights)$"
+     AND NOT sodium)
     continue()
   endif()
   if(path MATCHES "^recorder" AND
@@ -188,7 +189,7 @@ qres_embed_file(qres_host_frames uplink_formatter_script
 
 if(sodium)
   target_compile_definitions(qres_host_crypto PUBLIC QRES_HAVE_SODIUM=1)
-  foreach(room crypto link masking setup member)
+  foreach(room crypto link masking setup member weights)
     target_include_directories(qres_host_${room} SYSTEM
       PRIVATE ${SODIUM_INCLUDE_DIR})
     target_link_libraries(qres_host_${room} PUBLIC ${SODIUM_LIBRARY})
@@ -250,6 +251,11 @@ if(ZLIB_INCLUDE_DIR AND ZLIB_LIBRARY)
   target_compile_definitions(qres_host_io PRIVATE QRES_HAVE_ZLIB=1)
   target_include_directories(qres_host_io SYSTEM PRIVATE ${ZLIB_INCLUDE_DIR})
   target_link_libraries(qres_host_io PUBLIC ${ZLIB_LIBRARY})
+  if(TARGET qres_host_weights)
+    target_compile_definitions(qres_host_weights PRIVATE QRES_HAVE_ZLIB=1)
+    target_include_directories(qres_host_weights SYSTEM PRIVATE
+      ${ZLIB_INCLUDE_DIR})
+  endif()
   set(zlib ${ZLIB_LIBRARY})
   set(zlib_flag -lz)
 else()

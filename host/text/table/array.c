@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "npy_header.h"
 #include "scalar_text.h"
 
 #define MAGIC_SIZE        6
@@ -112,23 +113,21 @@ static bool take_number(struct dictionary *dictionary, uint64_t *number) {
     return is_valid;
 }
 
-/* "(rows,)" or "(rows, channels)"; false also for other shapes. */
+/* A tuple of numbers. One number requires a trailing comma. */
 static bool take_shape(struct dictionary *dictionary,
-                       struct qres_array *array) {
-    uint64_t channels = 1;
+                       struct npy_header *header) {
+    bool has_comma = true;
 
-    if (!take(dictionary, '(') || !take_number(dictionary, &array->rows) ||
-        !take(dictionary, ',')) {
+    if (!take(dictionary, '(')) {
         return false;
     }
-    array->flat = !take_number(dictionary, &channels);
-    if (array->flat) {
-        channels = 1;
+    header->rank = 0;
+    while (has_comma && header->rank < NPY_RANK_MAX &&
+           take_number(dictionary, &header->shape[header->rank])) {
+        header->rank++;
+        has_comma = take(dictionary, ',');
     }
-    (void)take(dictionary, ',');
-    array->channels =
-        channels <= QRES_COLUMNS_MAX ? (uint32_t)channels : UINT32_MAX;
-    return take(dictionary, ')');
+    return (has_comma || header->rank > 1) && take(dictionary, ')');
 }
 
 static int fail(const char **problem, int result, const char *sentence) {
@@ -139,12 +138,11 @@ static int fail(const char **problem, int result, const char *sentence) {
 }
 
 /* The dictionary's three entries; bit 0 descr, 1 fortran_order, 2 shape. */
-static int read_dictionary(struct qres_array *array,
+static int read_dictionary(struct npy_header *header,
                            struct dictionary *dictionary,
                            const char **problem) {
     unsigned seen = 0;
     char key[16];
-    char descr[16];
 
     if (!take(dictionary, '{')) {
         return fail(problem, QRES_E_DATA,
@@ -159,21 +157,21 @@ static int read_dictionary(struct qres_array *array,
                         "array again with numpy.save");
         }
         if (strcmp(key, "descr") == 0) {
-            if (!take_string(dictionary, descr, sizeof descr)) {
+            if (!take_string(dictionary, header->descr, sizeof header->descr)) {
                 return fail(problem, QRES_E_RANGE,
                             "structured NumPy arrays are not supported; save a "
                             "plain numeric array or a CSV file");
             }
             seen |= 1u;
         } else if (strcmp(key, "fortran_order") == 0) {
-            array->is_fortran = take_word(dictionary, "True");
+            header->is_fortran = take_word(dictionary, "True");
             seen |=
-                array->is_fortran || take_word(dictionary, "False") ? 2u : 0u;
+                header->is_fortran || take_word(dictionary, "False") ? 2u : 0u;
         } else if (strcmp(key, "shape") == 0) {
-            if (!take_shape(dictionary, array)) {
+            if (!take_shape(dictionary, header)) {
                 return fail(problem, QRES_E_RANGE,
-                            "only one- and two-dimensional NumPy arrays are "
-                            "supported; reshape the array to rows and columns");
+                            "the NumPy header has an invalid shape; save the "
+                            "array again with numpy.save");
             }
             seen |= 4u;
         }
@@ -184,6 +182,11 @@ static int read_dictionary(struct qres_array *array,
                     "the NumPy header lacks descr, fortran_order or shape; "
                     "save the array again with numpy.save");
     }
+    return QRES_OK;
+}
+
+static int read_npy_type(struct qres_array *array, const char *descr,
+                         const char **problem) {
     for (unsigned i = 0; i < QRES_TYPE_BYTES; i++) {
         /* One byte has no order: |i1 and <i1 are the same. */
         if ((descr[0] == '<' || descr[0] == '>' ||
@@ -199,15 +202,13 @@ static int read_dictionary(struct qres_array *array,
                 "float32 or float64");
 }
 
-int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
-                        size_t size, const char **problem) {
-    struct qres_array found;
+int npy_header_read(struct npy_header *header, const uint8_t *data, size_t size,
+                    const char **problem) {
     struct dictionary dictionary;
     size_t from = 10;
     size_t head;
-    int result;
 
-    memset(&found, 0, sizeof found);
+    memset(header, 0, sizeof *header);
     if (size < 12 || memcmp(data, magic, MAGIC_SIZE) != 0) {
         return fail(problem, QRES_E_DATA, "not a NumPy file");
     }
@@ -227,16 +228,41 @@ int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
     }
     dictionary.text = (const char *)data + from;
     dictionary.end = dictionary.text + head;
-    result = read_dictionary(&found, &dictionary, problem);
+    header->size = from + head;
+    return read_dictionary(header, &dictionary, problem);
+}
+
+int qres_array_read_npy(struct qres_array *array, const uint8_t *data,
+                        size_t size, const char **problem) {
+    struct qres_array found;
+    struct npy_header header;
+    uint64_t channels;
+    int result = npy_header_read(&header, data, size, problem);
+
     if (result != QRES_OK) {
         return result;
     }
-    if (found.channels == 0 || found.channels > QRES_COLUMNS_MAX) {
+    if (header.rank < 1 || header.rank > 2) {
+        return fail(problem, QRES_E_RANGE,
+                    "only one- and two-dimensional NumPy arrays are "
+                    "supported; reshape the array to rows and columns");
+    }
+    memset(&found, 0, sizeof found);
+    channels = header.rank == 1 ? 1 : header.shape[1];
+    found.rows = header.shape[0];
+    found.channels = (uint32_t)channels;
+    found.flat = header.rank == 1;
+    found.is_fortran = header.is_fortran;
+    result = read_npy_type(&found, header.descr, problem);
+    if (result != QRES_OK) {
+        return result;
+    }
+    if (channels == 0 || channels > QRES_COLUMNS_MAX) {
         return fail(problem, QRES_E_RANGE,
                     "the NumPy array has no columns or exceeds the limit of "
                     "4,096; reshape it to 1 to 4,096 columns");
     }
-    result = qres_buffer_put(&found.head, data, from + head);
+    result = qres_buffer_put(&found.head, data, header.size);
     if (result != QRES_OK) {
         return fail(problem, result, "out of memory");
     }
