@@ -16,6 +16,11 @@ enum {
     TRAINING_MESSAGE_SIZE = TRAINING_AT_FIELDS + TRAINING_UNSIGNED_SIZE
 };
 
+static int has_known_methods(const struct qres_training *training) {
+    return training->projection <= QRES_PROJECTION_SCALED &&
+           training->rule <= QRES_RULE_MEAN;
+}
+
 static int has_valid_projection(const struct qres_training *training) {
     if (training->coefficients == 0 ||
         training->coefficients > QRES_LENGTH_MAX || training->gain == 0) {
@@ -23,8 +28,7 @@ static int has_valid_projection(const struct qres_training *training) {
     }
     return training->projection == QRES_PROJECTION_NONE
                ? training->weights == training->coefficients
-               : training->projection <= QRES_PROJECTION_SCALED &&
-                     training->weights >= training->coefficients;
+               : training->weights >= training->coefficients;
 }
 
 static int has_valid_encoding(const struct qres_training *training) {
@@ -36,7 +40,7 @@ static int has_valid_encoding(const struct qres_training *training) {
 static int is_valid_training(const struct qres_training *training,
                              const struct qres_swarm_policy *policy) {
     return qres_policy_is_committee(policy) && has_valid_projection(training) &&
-           has_valid_encoding(training) && training->rule <= QRES_RULE_MEAN &&
+           has_valid_encoding(training) && has_known_methods(training) &&
            training->is_masked <= 1 && training->faults >= 1 &&
            training->faults <= QRES_TRAINING_FAULTS_MAX &&
            3u * training->faults + 1 <= policy->fleet;
@@ -110,10 +114,10 @@ int qres_training_read(struct qres_training *training,
     if (memcmp(in, "QRT1", 4) != 0) {
         return QRES_E_DATA;
     }
-    if (qres_load16(in + 4) != 1) {
+    unpack_training(&read, in);
+    if (qres_load16(in + 4) != 1 || !has_known_methods(&read)) {
         return QRES_E_VERSION;
     }
-    unpack_training(&read, in);
     pack_training(&read, policy, message); /* with zeros as reserved bytes */
     if (memcmp(in, message + TRAINING_AT_FIELDS, TRAINING_UNSIGNED_SIZE) != 0 ||
         !is_valid_training(&read, policy)) {

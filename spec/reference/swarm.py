@@ -34,16 +34,17 @@ class Policy:
         rules = key + b"".join(le(getattr(self, name), size)
                                for name, size in FIELDS)
         self.swarm = blake3(b"qres/1/swarm" + rules)
-        self.bytes = b"QRP1" + le(1, 2) + le(0, 2) + self.swarm + rules + \
+        version = 2 if self.reserved == 32 else 1  # 32: a committee swarm
+        self.bytes = b"QRP1" + le(version, 2) + le(0, 2) + self.swarm + rules + \
             ed25519.sign(seed, b"qres/1/policy" + self.swarm)
 
 
 class Member:
-    def __init__(self, policy, serial, first=0, last=9):
+    def __init__(self, policy, serial, first=0, last=9, roles=1):
         self.policy, self.serial = policy, serial
         self.first, self.last = first, last
         self.seed = le(serial, 32)
-        body = b"QRC1" + le(1, 2) + le(1, 2) + policy.swarm + \
+        body = b"QRC1" + le(1, 2) + le(roles, 2) + policy.swarm + \
             ed25519.public_key(self.seed) + bytes(32) + le(serial, 8) + \
             le(first, 8) + le(last, 8) + bytes(32)
         self.bytes = body + ed25519.sign(policy.seed, b"qres/1/mcert" + body)

@@ -7,6 +7,7 @@
  * must stay in order.
  */
 #include "fuzz.h"
+#include "qres/training.h"
 #include "qres/window.h"
 
 /* Every signature is good: what is behind it is to be reached. */
@@ -30,6 +31,22 @@ static void sign(void *context, const uint8_t *message, size_t size,
 
 static const struct qres_signer signer = {accept, sign, NULL};
 
+static void read_training(const uint8_t bytes[QRES_TRAINING_SIZE]) {
+    const struct qres_swarm_policy policy = {.fleet = 16,
+                                             .reserved = QRES_POLICY_COMMITTEE};
+    struct qres_training training;
+    uint8_t again[QRES_TRAINING_SIZE];
+
+    if (qres_training_read(&training, &policy, &signer, bytes) == QRES_OK) {
+        FUZZ_REQUIRE(training.coefficients <= training.weights &&
+                     training.faults <= 5);
+        FUZZ_REQUIRE(qres_training_sign(&training, &policy, &signer, again) ==
+                     QRES_OK);
+        FUZZ_REQUIRE(memcmp(bytes, again, sizeof again - QRES_SIGNATURE_SIZE) ==
+                     0);
+    }
+}
+
 static void read_papers(struct dice dice) {
     uint8_t bytes[QRES_CERTIFICATE_SIZE] = {0};
     uint8_t again[QRES_CERTIFICATE_SIZE];
@@ -38,6 +55,7 @@ static void read_papers(struct dice dice) {
 
     memcpy(bytes, dice.data,
            dice.size < sizeof bytes ? dice.size : sizeof bytes);
+    read_training(bytes);
     if (qres_certificate_unpack(&certificate, bytes) == QRES_OK) {
         qres_certificate_pack(&certificate, again);
         FUZZ_REQUIRE(memcmp(bytes, again, sizeof bytes) == 0);

@@ -36,6 +36,8 @@ qres_test(golden.genes GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/gene.py --check)
 qres_test(golden.swarm GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/swarm.py --check)
+qres_test(golden.training GROUP extended LABELS golden check
+  COMMAND ${Python3_EXECUTABLE} spec/reference/training.py --check)
 qres_test(golden.storms GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/swarm.py --storms --check)
 qres_test(golden.vector GROUP extended LABELS golden check

@@ -1,0 +1,154 @@
+/*
+ * test_trust_training.c: the policy and training policy of a committee swarm.
+ *
+ * Tests: module trust. Spec: spec/protocol.md 1.1.
+ */
+#include "rows.h"
+
+#include "made_swarm.h"
+#include "qres/training.h"
+
+static const struct qres_training example = {.initial = {1},
+                                             .seed = {2},
+                                             .weights = 0x10000,
+                                             .gain = 256,
+                                             .norm = 1 << 24,
+                                             .coefficients = 512,
+                                             .projection =
+                                                 QRES_PROJECTION_FIXED,
+                                             .fraction_bits = 20,
+                                             .change_bits = 4,
+                                             .momentum = 179,
+                                             .rule = QRES_RULE_CLIPPED,
+                                             .faults = 3};
+
+static struct made_swarm swarm;
+static struct qres_signer signer;
+static uint8_t policy_bytes[QRES_POLICY_SIZE];
+
+static int sign_policy(uint32_t fleet, uint32_t options, uint16_t datagram) {
+    swarm = made_swarm();
+    signer = modelled_signer_port(&swarm.authority);
+    swarm.policy.fleet = fleet;
+    swarm.policy.reserved = options;
+    swarm.policy.datagram = datagram;
+    return qres_policy_sign(&swarm.policy, &signer, policy_bytes);
+}
+
+static void committee_policy_has_limits(void **state) {
+    (void)state;
+    assert_int_equal(sign_policy(4, QRES_POLICY_COMMITTEE, 256), QRES_OK);
+    assert_int_equal(sign_policy(256, QRES_POLICY_COMMITTEE, 1200), QRES_OK);
+    assert_int_equal(sign_policy(3, QRES_POLICY_COMMITTEE, 1200), QRES_E_RANGE);
+    assert_int_equal(sign_policy(257, QRES_POLICY_COMMITTEE, 1200),
+                     QRES_E_RANGE);
+    assert_int_equal(sign_policy(4, QRES_POLICY_COMMITTEE, 255), QRES_E_RANGE);
+    for (uint32_t option = 1; option != 0; option <<= 1) {
+        assert_int_equal(sign_policy(4, QRES_POLICY_COMMITTEE | option, 1200),
+                         option == QRES_POLICY_COMMITTEE ? QRES_OK
+                                                         : QRES_E_RANGE);
+    }
+}
+
+static void committee_policy_has_version_2(void **state) {
+    struct qres_swarm_policy read;
+
+    (void)state;
+    assert_int_equal(sign_policy(4, QRES_POLICY_COMMITTEE, 1200), QRES_OK);
+    assert_int_equal(policy_bytes[4], 2);
+    assert_int_equal(qres_policy_read(&read, &signer, policy_bytes), QRES_OK);
+    assert_true(qres_policy_is_committee(&read));
+    policy_bytes[4] = 1;
+    assert_int_equal(qres_policy_read(&read, &signer, policy_bytes),
+                     QRES_E_DATA);
+    policy_bytes[4] = 2;
+    policy_bytes[108] |= 64; /* an option of a later release */
+    assert_int_equal(qres_policy_read(&read, &signer, policy_bytes),
+                     QRES_E_VERSION);
+}
+
+/* A changed value that is in range fails only the signature. */
+static const struct edit {
+    const char *name;
+    size_t at;
+    uint8_t value;
+    int result;
+} edits[] = {{"another magic", 2, 'P', QRES_E_DATA},
+             {"version 2", 4, 2, QRES_E_VERSION},
+             {"first reserved byte", 6, 1, QRES_E_DATA},
+             {"another digest", 39, 1, QRES_E_CHECKSUM},
+             {"another seed", 55, 1, QRES_E_CHECKSUM},
+             {"fewer weights than coefficients", 58, 0, QRES_E_DATA},
+             {"gain 0", 61, 0, QRES_E_DATA},
+             {"norm 0", 67, 0, QRES_E_DATA},
+             {"norm below 2^31", 67, 127, QRES_E_CHECKSUM},
+             {"norm 2^31", 67, 128, QRES_E_DATA},
+             {"no coefficients", 69, 0, QRES_E_DATA},
+             {"8192 coefficients", 69, 32, QRES_E_CHECKSUM},
+             {"8448 coefficients", 69, 33, QRES_E_DATA},
+             {"no projection, but more weights", 70, 0, QRES_E_DATA},
+             {"unknown projection", 70, 9, QRES_E_VERSION},
+             {"7 fraction bits", 71, 7, QRES_E_DATA},
+             {"8 fraction bits", 71, 8, QRES_E_CHECKSUM},
+             {"30 fraction bits", 71, 30, QRES_E_CHECKSUM},
+             {"31 fraction bits", 71, 31, QRES_E_DATA},
+             {"changes of 1 bit", 72, 1, QRES_E_DATA},
+             {"changes of 2 bits", 72, 2, QRES_E_CHECKSUM},
+             {"changes of 8 bits", 72, 8, QRES_E_CHECKSUM},
+             {"changes of 9 bits", 72, 9, QRES_E_DATA},
+             {"greatest momentum", 73, 255, QRES_E_CHECKSUM},
+             {"plain mean", 74, 2, QRES_E_CHECKSUM},
+             {"unknown rule", 74, 3, QRES_E_VERSION},
+             {"no faults", 75, 0, QRES_E_DATA},
+             {"10 faults", 75, 10, QRES_E_CHECKSUM},
+             {"11 faults", 75, 11, QRES_E_DATA},
+             {"masked", 76, 1, QRES_E_CHECKSUM},
+             {"masked is not a flag", 76, 2, QRES_E_DATA},
+             {"last reserved byte", 95, 1, QRES_E_DATA}};
+
+static void edit_is_refused(void **state) {
+    const struct edit *row = *state;
+    struct qres_training read;
+    uint8_t bytes[QRES_TRAINING_SIZE];
+
+    assert_int_equal(sign_policy(64, QRES_POLICY_COMMITTEE, 1200), QRES_OK);
+    assert_int_equal(
+        qres_training_sign(&example, &swarm.policy, &signer, bytes), QRES_OK);
+    assert_int_equal(qres_training_read(&read, &swarm.policy, &signer, bytes),
+                     QRES_OK);
+    bytes[row->at] = row->value;
+    assert_int_equal(qres_training_read(&read, &swarm.policy, &signer, bytes),
+                     row->result);
+    assert_memory_equal(&read, &example,
+                        offsetof(struct qres_training, is_masked) + 1);
+}
+
+static void training_belongs_to_one_swarm(void **state) {
+    struct qres_training read;
+    uint8_t bytes[QRES_TRAINING_SIZE];
+
+    (void)state;
+    assert_int_equal(sign_policy(9, QRES_POLICY_COMMITTEE, 1200), QRES_OK);
+    assert_int_equal(
+        qres_training_sign(&example, &swarm.policy, &signer, bytes),
+        QRES_E_RANGE);
+    assert_int_equal(sign_policy(10, QRES_POLICY_COMMITTEE, 1200), QRES_OK);
+    assert_int_equal(
+        qres_training_sign(&example, &swarm.policy, &signer, bytes), QRES_OK);
+    assert_int_equal(sign_policy(11, QRES_POLICY_COMMITTEE, 1200), QRES_OK);
+    assert_int_equal(qres_training_read(&read, &swarm.policy, &signer, bytes),
+                     QRES_E_CHECKSUM);
+    assert_int_equal(sign_policy(10, 0, 1200), QRES_OK);
+    assert_int_equal(qres_training_read(&read, &swarm.policy, &signer, bytes),
+                     QRES_E_DATA);
+}
+
+int main(void) {
+    static struct rows rows;
+
+    ROWS_TEST(&rows, committee_policy_has_limits);
+    ROWS_TEST(&rows, committee_policy_has_version_2);
+    ROWS_TABLE(&rows, edit_is_refused, edits);
+    ROWS_TEST(&rows, training_belongs_to_one_swarm);
+    return rows_run("training", &rows);
+}
