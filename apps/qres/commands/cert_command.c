@@ -80,6 +80,21 @@ static enum exit_code check_issued(const char *folder,
     return code;
 }
 
+static void warn_if_seat_is_vacant(const struct issuer *issuer,
+                                   const struct qres_certificate *revoked) {
+    uint64_t number = node_number(revoked->serial);
+    char path[ISSUER_PATH_SIZE];
+
+    if ((revoked->roles & QRES_ROLE_AGGREGATOR) != 0 &&
+        issuer_successor(issuer, number) == 0) {
+        issuer_path(issuer, (uint32_t)number, path);
+        say("warning: node %" PRIu64
+            " now counts as an offline aggregator, of which a step tolerates "
+            "%u; give its seat to another device with `qres swarm replace %s`",
+            number, (unsigned)issuer->join.training.faults, path);
+    }
+}
+
 /*
  * The revocation files may leave the directory, so the ledger records them too.
  * A directory without records can still revoke.
@@ -96,6 +111,7 @@ static void record_revoked(const char *folder, const char *const *numbers,
 
         if (entry != NULL) {
             entry->is_revoked = true;
+            warn_if_seat_is_vacant(&issuer, &entry->certificate);
         }
     }
     if (result == QRES_OK) {

@@ -82,9 +82,12 @@ static void remind_of_roster(const struct issuer *issuer) {
     }
 }
 
-static void report_added(const struct swarm_issuance *added, uint64_t model) {
+static void report_added(const struct issuer *issuer,
+                         const struct swarm_issuance *added, uint64_t model) {
     printf("%s: join file for node %" PRIu64 ", ", added->path, added->number);
-    if (model != 0) {
+    if (qres_policy_is_committee(&issuer->policy)) {
+        printf("no aggregator seat");
+    } else if (model != 0) {
         printf("sensor kind of node %" PRIu64, model);
     } else {
         printf("own sensor kind");
@@ -106,7 +109,7 @@ static int add_nodes(struct issuer *issuer, const struct options *options,
     for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
         result = swarm_add(issuer, model, issuance, fault);
         if (result == QRES_OK && !options->quiet) {
-            report_added(issuance, model);
+            report_added(issuer, issuance, model);
         }
     }
     if (result == QRES_OK && !options->quiet) {
@@ -159,6 +162,43 @@ static int read_replaced(const char *file, struct qres_certificate *certificate,
     return QRES_OK;
 }
 
+/*
+ * A committee must be able to fill a seat whose join file was lost with its
+ * device. Finds the certificate of a missing join file in the ledger.
+ */
+static bool find_lost(const char *folder, const char *name,
+                      struct qres_certificate *certificate) {
+    struct issuer issuer = {0};
+    struct fault fault = {0};
+    char path[ISSUER_PATH_SIZE];
+    bool is_found = false;
+    bool is_committee = issuer_open(&issuer, folder, &fault) == QRES_OK &&
+                        qres_policy_is_committee(&issuer.policy);
+
+    for (size_t i = 0;
+         is_committee && !is_found && i < issuer.ledger.entries.count; i++) {
+        *certificate = issuer.ledger.entries.items[i].certificate;
+        issuer_path(&issuer, (uint32_t)node_number(certificate->serial), path);
+        is_found = strcmp(path + strlen(folder) + 1, name) == 0;
+    }
+    issuer_close(&issuer);
+    return is_found;
+}
+
+/* Two running holders of one seat could vote for different results. */
+static void report_seat(const struct issuer *issuer, uint64_t replaced) {
+    if (!qres_policy_is_committee(&issuer->policy)) {
+        return;
+    }
+    puts(issuer->has_seat ? "it inherits the aggregator seat"
+                          : "like its predecessor, it has no aggregator seat");
+    if (!issuer_is_revoked(issuer, replaced)) {
+        printf("before you start it, stop the old node and run `qres cert "
+               "revoke %s %" PRIu64 "`\n",
+               issuer->folder, replaced);
+    }
+}
+
 enum exit_code run_swarm_replace(const struct options *options) {
     const char *file = options->operands[1];
     const char *slash = strrchr(file, '/');
@@ -169,6 +209,7 @@ enum exit_code run_swarm_replace(const struct options *options) {
     struct fault fault = {0};
     char folder[ISSUER_PATH_SIZE];
     uint64_t replaced = 0;
+    bool is_lost;
 
     if (code != EXIT_CODE_DONE) {
         return code;
@@ -176,7 +217,9 @@ enum exit_code run_swarm_replace(const struct options *options) {
     (void)snprintf(folder, sizeof folder, "%.*s",
                    slash == NULL ? 1 : (int)(slash - file),
                    slash == NULL ? "." : file);
-    if (read_replaced(file, &old, &fault) != QRES_OK ||
+    is_lost = access(file, F_OK) != 0 &&
+              find_lost(folder, slash == NULL ? file : slash + 1, &old);
+    if ((!is_lost && read_replaced(file, &old, &fault) != QRES_OK) ||
         issuer_open(&issuer, folder, &fault) != QRES_OK ||
         swarm_replace(&issuer, &old, options->force, &replaced, &issuance,
                       &fault) != QRES_OK) {
@@ -187,6 +230,7 @@ enum exit_code run_swarm_replace(const struct options *options) {
         if (options->force) {
             printf("it replaces node %" PRIu64 "\n", replaced);
         }
+        report_seat(&issuer, replaced);
         remind_of_roster(&issuer);
     }
     issuer_close(&issuer);

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "archive.h"
+#include "certificate_file.h"
 #include "forecaster.h"
 #include "issuer.h"
 #include "link_address.h"
@@ -277,7 +278,20 @@ static void warn_of_plain_mean(void) {
            "unless you trust every node\n");
 }
 
-static void report_committee(const struct swarm_founding *founding) {
+/* With long steps, an epoch can far exceed the requested validity. */
+static void report_expiry(const struct swarm_founding *founding,
+                          const struct qres_swarm_policy *policy) {
+    uint64_t last = certificate_epoch(
+        policy, policy->start_us + founding->validity_s * 1000000);
+    uint64_t end_s = certificate_epoch_start_us(policy, last + 1) / 1000000;
+
+    printf("certificates expire %s: --validity is rounded up to a multiple of "
+           "%d steps\n",
+           UTC_TEXT((int64_t)end_s, DAY), QRES_EPOCH_ROUNDS);
+}
+
+static void report_committee(const struct swarm_founding *founding,
+                             const struct qres_swarm_policy *policy) {
     const struct qres_training *training = &founding->training;
 
     printf("created swarm %s: %u nodes, training steps of %u s\n",
@@ -291,6 +305,9 @@ static void report_committee(const struct swarm_founding *founding) {
            "report its join files as corrupt\n");
     if (training->rule == QRES_RULE_MEAN && !training->is_masked) {
         warn_of_plain_mean();
+    }
+    if (founding->validity_s != 0) {
+        report_expiry(founding, policy);
     }
 }
 
@@ -353,7 +370,7 @@ static void report(const struct swarm_founding *founding,
     int digits = swarm_founding_digits(founding->nodes);
 
     if (qres_policy_is_committee(policy)) {
-        report_committee(founding);
+        report_committee(founding, policy);
     } else {
         report_gossip(founding, policy);
     }

@@ -62,6 +62,21 @@ static int check_number(uint64_t number, struct fault *fault) {
                            "all node numbers are used; create a new swarm");
 }
 
+static int check_capacity(const struct issuer *issuer, uint32_t count,
+                          struct fault *fault) {
+    uint32_t active = swarm_active_nodes(issuer);
+
+    if (qres_policy_is_committee(&issuer->policy) &&
+        active + count > QRES_TRAINING_MEMBERS_MAX) {
+        return fault_set(fault, QRES_E_CANCEL,
+                         "this swarm has %" PRIu32 " of at most %d nodes, so "
+                         "%" PRIu32 " more cannot be added; revoke unused "
+                         "nodes first",
+                         active, QRES_TRAINING_MEMBERS_MAX, count);
+    }
+    return QRES_OK;
+}
+
 /* ---- add ---------------------------------------------------------------- */
 
 /* The first node of the most common kind, or 0 if all kinds differ. */
@@ -120,14 +135,7 @@ int swarm_plan_growth(const struct issuer *issuer, uint32_t count,
                          "revoke unused nodes, or create a larger swarm",
                          active, (unsigned)policy->authors, count);
     }
-    if (qres_policy_is_committee(policy) &&
-        active + count > QRES_TRAINING_MEMBERS_MAX) {
-        return fault_set(fault, QRES_E_CANCEL,
-                         "this swarm has %" PRIu32 " of at most %d nodes, so "
-                         "%" PRIu32 " more cannot be added; revoke unused "
-                         "nodes first",
-                         active, QRES_TRAINING_MEMBERS_MAX, count);
-    }
+    RETURN_IF_ERROR(check_capacity(issuer, count, fault));
     if (like != 0 && ledger_newest(&issuer->ledger, like) == NULL) {
         return fault_set(fault, QRES_E_CANCEL,
                          "the sensor kind of node %" PRIu64 " is unknown; "
@@ -199,6 +207,9 @@ int swarm_replace(struct issuer *issuer, const struct qres_certificate *old,
                          "already replaced by node %" PRIu64 "; use the join "
                          "file of that node, or add --force to replace it too",
                          last);
+    }
+    if (issuer_is_revoked(issuer, last)) { /* its place may have been filled */
+        RETURN_IF_ERROR(check_capacity(issuer, 1, fault));
     }
     *replaced = last;
     serial = last;
