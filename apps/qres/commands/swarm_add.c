@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "mask_roster_file.h"
+#include "node_number.h"
 #include "query_time.h"
 #include "swarm_founding.h"
 #include "swarm_growth.h"

@@ -11,6 +11,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "model_file.h"
 #include "scalar_text.h"
 
 enum {
@@ -125,6 +126,7 @@ static enum exit_code read_model(struct qres_training *training,
     uint32_t count = options->coefficients != 0 ? options->coefficients
                                                 : DEFAULT_COEFFICIENTS;
     struct fault fault = {0};
+    struct model_file model;
 
     if (options->model == NULL) {
         training->projection = QRES_PROJECTION_NONE;
@@ -132,9 +134,12 @@ static enum exit_code read_model(struct qres_training *training,
         training->coefficients = (uint16_t)options->vector;
         return EXIT_CODE_DONE;
     }
-    if (fault_set(&fault, QRES_E_DATA, "cannot read .npz files") != QRES_OK) {
+    if (model_file_read(&model, options->model, &fault) != QRES_OK) {
         return fault_say(&fault, options->model);
     }
+    model_file_digest(&model, training->initial);
+    training->weights = model.weights;
+    model_file_free(&model);
     training->projection = QRES_PROJECTION_FIXED;
     training->coefficients =
         (uint16_t)(count < training->weights ? count : training->weights);
@@ -220,8 +225,9 @@ enum exit_code read_training(struct swarm_founding *founding,
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    founding->period_s = options->round != 0 ? options->round : SWARM_STEP_S;
     training->is_masked = is_masked_init(options);
+    founding->period_s =
+        options->round != 0 ? options->round : swarm_default_step_s(training);
     choose_units(training, founding->norm);
     set_defaults(training, options, founding->nodes);
     return override_defaults(training, options);

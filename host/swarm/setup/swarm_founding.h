@@ -80,6 +80,9 @@ QRES_MUST_CHECK int swarm_founding_policy(const struct swarm_founding *founding,
  */
 uint32_t swarm_policy_nodes(const struct qres_swarm_policy *policy);
 
+/* The default step of a committee swarm, which leaves time for norm proofs. */
+uint32_t swarm_default_step_s(const struct qres_training *training);
+
 /* Digits of a machine's number in the names of files, 2 or more. */
 int swarm_founding_digits(uint32_t nodes);
 

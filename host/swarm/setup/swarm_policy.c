@@ -92,6 +92,12 @@ static int set_publishers(const struct swarm_founding *founding,
     return QRES_OK;
 }
 
+uint32_t swarm_default_step_s(const struct qres_training *training) {
+    uint32_t proving_s = training->is_masked ? training->coefficients / 2u : 0;
+
+    return proving_s > SWARM_STEP_S ? proving_s : SWARM_STEP_S;
+}
+
 uint32_t swarm_policy_nodes(const struct qres_swarm_policy *policy) {
     bool is_size_in_authors = policy->speakers == QRES_SPEAKERS_MAX &&
                               policy->fleet == QRES_SPEAKERS_MAX &&
