@@ -41,7 +41,7 @@ trap 'exit 130' INT TERM
 # Without the installed package, use the tree's qres.Swarm, which is plain Python.
 if ! "$python" -c 'from qres import Swarm' 2>/dev/null; then
     mkdir "$work/qres"
-    for module in swarm_client weights errors; do
+    for module in swarm_client projection weights errors; do
         cp "$here/../../bindings/python/qres/$module.py" "$work/qres"
     done
     echo 'from .swarm_client import Swarm' >"$work/qres/__init__.py"

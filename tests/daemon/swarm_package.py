@@ -24,8 +24,9 @@ def install(directory: Path, addition: str = "") -> None:
     """Creates the package `qres` in `directory`; `addition` runs on import."""
     package = directory / "qres"
     package.mkdir(parents=True)
-    for module in "swarm_client", "weights", "errors":
+    for module in "swarm_client", "projection", "weights", "errors":
         shutil.copy(ROOT / "bindings" / "python" / "qres" / f"{module}.py", package)
     (package / "__init__.py").write_text(
         "from .errors import *\n"
-        f"from .swarm_client import Swarm, SwarmModel\n{addition}")
+        "from .weights import load_weights, save_weights\n"
+        f"from .swarm_client import Swarm, SwarmModel, SwarmPolicy\n{addition}")

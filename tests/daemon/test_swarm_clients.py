@@ -85,7 +85,8 @@ def raises(kind: type[Exception], message: str, call, *arguments, **keywords) ->
 
 def python_keeps_the_structure(_: Swarm) -> None:
     grid = np.arange(6.0).reshape(2, 3) / 7
-    state = OrderedDict(b=grid.astype("f4").T, a=[np.float16(0.5), (np.ones(()),)])
+    state = OrderedDict(b=grid.astype("f4").T, a=[np.float16(0.5), (np.ones(()),)],
+                        count=np.array(2**62 + 1), mask=grid > 0.5, frozen=True)
     for weights in ([0.1, -2.5], grid, grid.astype(">f4"), np.asfortranarray(grid),
                     [grid, np.zeros((0, 2)), grid[0].astype(np.float16)], state):
         script()
@@ -107,7 +108,8 @@ def python_rejects_bad_arguments(_: Swarm) -> None:
             ([10 ** 400], "weights[0] is inf"),
             ({"w": np.array([[0, -np.inf]])}, "weights['w'][0, 1] is -inf"),
             (np.ma.masked_equal([1.0, 2.0], 2), "weights[1] is nan"),
-            ({"n": np.array(3)}, "weights['n'] has dtype int64"),
+            ({"n": np.array(3)}, "integer arrays stay local"),
+            ({"n": np.array(3j)}, "weights['n'] has dtype complex128"),
             (["1"], "has type str"), (None, "has type NoneType"),
             ([], "got 0 weights"), (np.zeros(8193), "got 8193 weights")):
         raises(ValueError, message, average, weights)

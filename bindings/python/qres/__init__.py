@@ -32,10 +32,11 @@ from .errors import (
 from .fields import Field
 from .merging import Merged, merge
 from .polars_scan import scan_polars
-from .swarm_client import Swarm, SwarmModel
+from .swarm_client import Swarm, SwarmModel, SwarmPolicy
 from .tables import Rows, Table
 from .tables import open_table as open
 from .watching import Event, Watched, watch
+from .weights import load_weights, save_weights
 from .writing import append, sink_polars, write
 
 __version__: str = _ffi.string(_lib.QRES_VERSION_TEXT).decode()
@@ -48,7 +49,8 @@ __all__ = [
     "Anomaly", "ColumnError", "Converted", "DataError", "Event", "Field", "FileError",
     "FileTakenError", "Merged", "MissingFileError", "Notice", "QresError", "Rows",
     "SpaceError", "Swarm", "SwarmAccessError", "SwarmConnectionError", "SwarmModel",
-    "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies", "append",
-    "compress", "compress_adaptive", "connect_duckdb", "convert", "decompress",
-    "decompress_adaptive", "duckdb_extension", "merge", "open", "read_dask",
-    "scan_polars", "sink_polars", "to_qres", "watch", "write"]
+    "SwarmPolicy", "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies",
+    "append", "compress", "compress_adaptive", "connect_duckdb", "convert",
+    "decompress", "decompress_adaptive", "duckdb_extension", "load_weights", "merge",
+    "open", "read_dask", "save_weights", "scan_polars", "sink_polars", "to_qres",
+    "watch", "write"]

@@ -1,6 +1,6 @@
 """swarm_client.py: federated averaging through a recorder's HTTP API.
 
-This module, weights.py and errors.py do not need the compiled extension.
+This module and those that it imports do not need the compiled extension.
 """
 
 from __future__ import annotations
@@ -8,12 +8,13 @@ from __future__ import annotations
 import http.client
 import json
 import math
+import os
 import re
 import socket
 import ssl
 import time
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, TypeVar, cast
 from urllib.parse import urlsplit
 
@@ -24,8 +25,10 @@ from .errors import (
     SwarmConnectionError,
     SwarmTimeoutError,
     UsageError,
+    notify,
 )
-from .weights import Vector, flatten, unflatten
+from .projection import COEFFICIENT_MAX, Projection, digest
+from .weights import Array, SharedArrays, Vector, concatenate, flatten, unflatten
 
 Weights = TypeVar("Weights")
 
@@ -33,8 +36,47 @@ LENGTH_MAX = 8192  # QRES_LENGTH_MAX
 TIMEOUT_MAX_S = 1e8  # the most that the recorder accepts
 RESPONSE_S = 30.0  # allowed for a response that is due
 RESTART_S = 60.0  # allowed for a restart if the call has no timeout
+CATCH_UP_S = 10.0  # allowed for the recorder to obtain its peers' model
+TIMEOUT_STEPS = 8  # the recorder's default timeout
 RETRY_INTERVAL_S = 0.25
+RETRY_INTERVAL_MAX_S = 5.0
 RESPONSE_SIZE_MAX = 1 << 20
+START_FIRST = "in a swarm created with --model, call start(initial_weights) first"
+
+
+@dataclass(frozen=True)
+class SwarmPolicy:
+    """The parameters of a swarm, and the state of this member.
+
+    Attributes:
+        swarm: The name of the swarm.
+        protocol: "committee" for rotating aggregators, or "gossip".
+        weights: The number of weights in the model.
+        coefficients: The number of values that members exchange in their place.
+        projection: "fixed", or "none" if the coefficients are the weights.
+        seed: The seed of the projection, in hexadecimal.
+        initial: The digest of the initial weights, in hexadecimal.
+        gain: The factor by which a projected change is multiplied.
+        fraction_bits: Coefficients are multiples of 2**-fraction_bits.
+        masked: Whether the swarm uses secure aggregation.
+        step_seconds: The duration of a training step.
+        current: Whether the recorder has caught up with its peers.
+        sent_bytes: The bytes that it has sent to them, including all headers.
+    """
+
+    swarm: str
+    protocol: str
+    weights: int
+    coefficients: int
+    projection: str
+    seed: str | None
+    initial: str | None
+    gain: float
+    fraction_bits: int
+    masked: bool
+    step_seconds: float
+    current: bool = field(compare=False)
+    sent_bytes: int = field(compare=False)
 
 
 @dataclass(frozen=True, eq=False)
@@ -49,12 +91,14 @@ class SwarmModel:
         contributors: Their node numbers.
         digest: 64 hexadecimal digits. Global models with equal digests have equal
             weights. None for an estimate.
-        error: The trimmed mean of the errors that the members reported, or None.
+        error: A robust average of the errors that the members reported, or None.
         converged: Whether that error is below 0.01.
         estimate: Whether this is only a joining node's first estimate, which is
             approximate and unverified. `Swarm.average` never returns one.
         weights: The weights, as a one-dimensional float64 array.
         peer: The number of the node that sent an estimate, or None.
+        certified: Whether a quorum of aggregators signed the model. It is false in a
+            gossip swarm, where a network partition can produce two models.
     """
 
     swarm: str
@@ -68,18 +112,79 @@ class SwarmModel:
     estimate: bool
     weights: Vector
     peer: int | None = None
+    certified: bool = False
+    _arrays: list[Array] | None = field(default=None, repr=False)  # if projected
 
     def weights_like(self, template: Weights) -> Weights:
         """Returns the weights with the structure, shapes and dtypes of `template`.
 
+        Entries that stay local are copied from the template.
+
         Raises:
-            UsageError: The template has a different number of weights.
+            UsageError: The template has a different layout.
         """
+        if self._arrays is not None:
+            return cast(Weights, SharedArrays(template).replace(self._arrays))
         count = len(flatten(template))
         if count != len(self.weights):
             raise UsageError(f"the template has {count} weights, but the model has "
                              f"{len(self.weights)}; use the same model on all members")
         return cast(Weights, unflatten(self.weights, template))
+
+
+class ChangeConsumed(UsageError):
+    """Secure aggregation has seen this change and must not see it again."""
+
+
+class ProjectedModel:
+    """A member's initial weights, and the global model from which it is training."""
+
+    def __init__(self, policy: SwarmPolicy, initial: SharedArrays) -> None:
+        if policy.projection != "fixed":
+            raise UsageError(f"swarm {policy.swarm} uses the unknown projection "
+                             f"{policy.projection!r}; upgrade the qres package")
+        self.digest = digest(initial.arrays)
+        if self.digest != policy.initial or initial.size != policy.weights:
+            problem = (f"got {initial.size} weights, expected {policy.weights}"
+                       if initial.size != policy.weights else
+                       f"values, shapes or dtypes differ (digest {self.digest:.16}, "
+                       f"expected {policy.initial!s:.16})")
+            raise UsageError(
+                f"these are not the initial weights of swarm {policy.swarm}: "
+                f"{problem}; use qres.load_weights() on the file that was given to "
+                "`qres swarm init --model`")
+        self.policy = policy
+        self.projection = Projection(
+            bytes.fromhex(policy.seed or ""), policy.weights, policy.coefficients,
+            policy.gain, policy.fraction_bits)
+        # Training in place must not alter them.
+        self.initial = [array.copy() for array in initial.arrays]
+        self.base = self.rebuild([0] * policy.coefficients)
+
+    def rebuild(self, coefficients: list[int]) -> list[Array]:
+        if len(coefficients) != self.policy.coefficients or not all(
+                isinstance(each, int) and ~COEFFICIENT_MAX <= each <= COEFFICIENT_MAX
+                for each in coefficients):
+            raise ValueError("invalid coefficients")
+        return self.projection.rebuild(self.initial, np.array(coefficients))
+
+    def make_submission(self, weights: Any) -> dict[str, Any]:
+        trained = SharedArrays(weights)
+        trained.check_layout(self.initial)
+        change = self.projection.project(trained.arrays, self.base)
+        return {"change": (change * 2.0**-self.policy.fraction_bits).tolist(),
+                "initial": self.digest}
+
+
+def make_vector_submission(weights: Any) -> dict[str, Any]:
+    vector = flatten(weights)
+    if len(vector) == 0:
+        raise UsageError("got 0 weights: expected floating-point arrays; integer "
+                         "arrays stay local")
+    if len(vector) > LENGTH_MAX:
+        raise UsageError(f"got {len(vector)} weights, but a swarm created with "
+                         f"--vector has at most {LENGTH_MAX}; {START_FIRST}")
+    return {"weights": vector.tolist()}
 
 
 def check_timeout(timeout: float | None) -> float | None:
@@ -92,16 +197,17 @@ class Swarm:
     """A client of the recorder that is this machine's member of a vector swarm.
 
         swarm = qres.Swarm(url="http://localhost:7380", token=None, timeout=None)
-        weights = swarm.average(weights)
+        weights = swarm.start(initial_weights)
+        weights = swarm.average(train(weights))
 
     `url` is the recorder's HTTP address, or that of a TLS proxy in front of it.
     `token` is the content of its token file. `timeout` is the default for `average`,
-    in seconds; with None, the recorder waits for eight training steps and at least a
+    in seconds; with None, the call waits for eight training steps and at least a
     minute. Proxy settings in the environment are ignored. Use one object per thread.
     See [Train your own model](../guides/train-your-own-model.md).
 
     Attributes:
-        last: The `SwarmModel` of the latest successful `average`, or None.
+        last: The `SwarmModel` that `start` or `average` last returned, or None.
     """
 
     def __init__(self, url: str = "http://localhost:7380", token: str | None = None,
@@ -129,6 +235,8 @@ class Swarm:
         self._address = (parts.hostname or "", port or (443 if self._is_tls else 80))
         self._path = parts.path.rstrip("/") + "/api/v1/model"
         self._was_reached = False
+        self._policy: SwarmPolicy | None = None  # as of start()
+        self._projected: ProjectedModel | None = None
         self.url = url
         self.timeout = check_timeout(timeout)
         self.last: SwarmModel | None = None
@@ -136,17 +244,75 @@ class Swarm:
     def __repr__(self) -> str:
         return f"qres.Swarm({self.url!r})"
 
+    def start(self, initial: Weights, timeout: float | None = None) -> Weights:
+        """Checks the initial weights and returns the model from which to train.
+
+        A swarm created with `--model` requires this call before `average` and `model`.
+        Call it again to catch up after a pause. It submits nothing.
+
+        Args:
+            initial: The weights that were given to `qres swarm init --model`, in any
+                form that `average` accepts; see `load_weights`. In a swarm created
+                with `--vector`, only their number is checked.
+            timeout: Seconds to wait for the recorder to catch up with its peers, 10
+                by default. After that, the call issues a `Notice` and uses the model
+                that the recorder has, because the first member has no peers.
+
+        Returns:
+            The newest global model in the structure of `initial`, or a copy of
+            `initial` if there is none yet. It is never an unverified estimate.
+
+        Raises:
+            UsageError: The swarm has other initial weights. For the remaining
+                exceptions, see `average`.
+        """
+        if isinstance(initial, (str, os.PathLike)):
+            raise UsageError(f"expected weights, not a path; pass "
+                             f"qres.load_weights({str(initial)!r})")
+        wait_s = check_timeout(timeout)
+        policy, projected = self.policy(), None
+        if policy is not None and policy.projection != "none":
+            shared = SharedArrays(initial)
+            projected = ProjectedModel(policy, shared)
+            weights = shared.replace(projected.base)
+        else:
+            vector = flatten(initial)
+            if policy is not None and len(vector) != policy.weights:
+                raise UsageError(f"got {len(vector)} weights, but swarm {policy.swarm} "
+                                 f"has {policy.weights}; use the same model on all "
+                                 "members")
+            weights = unflatten(vector, initial)
+        self._catch_up(policy, CATCH_UP_S if wait_s is None else wait_s)
+        model = self._read_model(self._request("", None, self.timeout), projected)
+        if model is not None and model.estimate:
+            model = None
+        if model is not None:
+            weights = model.weights_like(initial)
+        self._policy, self._projected = policy, projected
+        self._continue_from(model)
+        return cast(Weights, weights)
+
     def average(self, weights: Weights, error: float | None = None,
                 timeout: float | None = None) -> Weights:
         """Submits weights and waits for the first global model that includes them.
 
+        In a swarm created with `--model`, it submits the projected change since the
+        weights that `start` or `average` last returned, so train from those.
+
+        Secure aggregation uses a change only once. If its round fails, the call issues
+        a `Notice` and returns the current global model, without the change.
+
         If a recorder that this object has reached restarts, the call submits the
-        weights again, until the timeout or, without one, for a minute.
+        weights again, until the timeout. Without a timeout or a call of `start`, it
+        allows a minute for the restart.
 
         Args:
             weights: A floating-point NumPy array or PyTorch tensor of any shape, or
-                a list, tuple or dict of them or of numbers. Arrays are flattened in
-                row-major order, and dicts in the alphabetical order of their keys.
+                a list, tuple or dict of them or of numbers. Integer and boolean
+                arrays stay local: they are returned unchanged. With `--model`, so do
+                plain integers and the statistics of batch normalisation. With
+                `--vector`, arrays are flattened in row-major order, and dicts in the
+                alphabetical order of their keys.
             error: The model's error, such as its misclassification rate. The swarm
                 reports convergence when the members' errors fall below 0.01.
             timeout: Seconds to wait, instead of the object's default.
@@ -158,50 +324,112 @@ class Swarm:
 
         Raises:
             UsageError: The number of weights is wrong, one is not finite or their
-                norm is over the limit; the recorder is not in a vector swarm; or
-                another client is waiting with different weights. A `ValueError`.
+                norm is over the limit; the recorder is not in a vector swarm or has
+                spent its privacy budget; or another client is waiting with different
+                weights. A `ValueError`.
             SwarmTimeoutError: The time ran out. The submission remains, so a call
                 with the same weights continues to wait for it.
             SwarmAccessError: The token is missing or wrong, or the recorder is
                 read-only.
             SwarmConnectionError: The recorder cannot be reached.
         """
-        vector = flatten(weights)
-        if not 1 <= len(vector) <= LENGTH_MAX:
-            raise UsageError(f"got {len(vector)} weights: expected 1 to {LENGTH_MAX}, "
-                             "as given to `qres swarm init --vector`")
-        body: dict[str, Any] = {"weights": vector.tolist()}
+        body = (make_vector_submission(weights) if self._projected is None
+                else self._projected.make_submission(weights))
         if error is not None:
             body["error"] = float(error)
             if not 0 <= body["error"] < math.inf:
                 raise UsageError(f"invalid error {body['error']}: expected a finite "
                                  "number, 0 or more, or None")
-        model = self._request(
-            "", json.dumps(body, separators=(",", ":")).encode(),
-            self.timeout if timeout is None else check_timeout(timeout))
-        if model is None or len(model.weights) != len(vector):
+        timeout = self.timeout if timeout is None else check_timeout(timeout)
+        if timeout is None and self._policy is not None:
+            # A step can last days, and so can an outage that costs no step.
+            timeout = check_timeout(
+                max(RESTART_S, TIMEOUT_STEPS * self._policy.step_seconds))
+        try:
+            model = self._request_model(
+                "", json.dumps(body, separators=(",", ":")).encode(), timeout)
+        except ChangeConsumed as refusal:
+            notify(f"continuing from the current global model: {refusal}")
+            return self._discard_change(weights)
+        if model is None or ("weights" in body
+                             and len(model.weights) != len(body["weights"])):
             raise self._unexpected(200)
-        self.last = model
-        return cast(Weights, unflatten(model.weights, weights))
+        result = model.weights_like(weights)
+        self._continue_from(model)
+        return result
 
     def model(self) -> SwarmModel | None:
         """Returns the newest global model, or None if there is none yet.
 
         It submits nothing, and raises the same exceptions as `average`. A joining node
         with the setting `first-estimate` may return a model whose `estimate` is true.
+        To continue training from the newest model, use `start` instead.
         """
-        return self._request("", None, self.timeout)
+        return self._request_model("", None, self.timeout)
 
     def local_view(self) -> SwarmModel | None:
         """Returns this node's reputation-weighted view, or None if there is no model.
 
         Its weights differ between members; the other fields describe the global model.
+        Only gossip swarms have a local view.
         """
-        return self._request("?view=local", None, self.timeout)
+        return self._request_model("?view=local", None, self.timeout)
+
+    def policy(self) -> SwarmPolicy | None:
+        """Returns the swarm's parameters, or None if the recorder runs QRES 0.4."""
+        return self._request_policy(self.timeout)
+
+    def _catch_up(self, policy: SwarmPolicy | None, wait_s: float) -> None:
+        deadline = time.monotonic() + wait_s
+        while policy is not None and not policy.current:
+            if time.monotonic() >= deadline:
+                notify(f"{self.url}: the recorder has not caught up with a peer after "
+                       f"{wait_s:g} s, so its model may be out of date; unless it is "
+                       "the first member, check `qres node status`")
+                return
+            time.sleep(RETRY_INTERVAL_S)
+            policy = self.policy()
+
+    def _discard_change(self, weights: Weights) -> Weights:
+        model = self.model()
+        if model is not None:
+            self._continue_from(model)
+            return model.weights_like(weights)
+        if self._projected:
+            return cast(Weights, SharedArrays(weights).replace(self._projected.base))
+        return cast(Weights, unflatten(np.zeros_like(flatten(weights)), weights))
+
+    def _continue_from(self, model: SwarmModel | None) -> None:
+        self.last = model
+        if self._projected and model and model._arrays:
+            self._projected.base = model._arrays
+
+    def _request_policy(self, timeout: float | None) -> SwarmPolicy | None:
+        status, content = self._request("/policy", None, timeout)
+        if status == 404:
+            return None
+        fields = self._read_fields(status, content)
+        try:
+            return SwarmPolicy(**{name: fields[name]
+                                  for name in SwarmPolicy.__dataclass_fields__})
+        except KeyError:
+            raise self._unexpected(status) from None
+
+    def _request_model(self, query: str, body: bytes | None,
+                       timeout: float | None) -> SwarmModel | None:
+        started = time.monotonic()
+        # A new swarm may have the same initial weights, but it has another seed.
+        if self._projected and self._request_policy(timeout) != self._policy:
+            raise UsageError(f"{self.url}: the recorder has joined another swarm; call "
+                             "start(initial_weights) again")
+        if timeout is not None:
+            timeout = max(timeout - (time.monotonic() - started), 0)
+        return self._read_model(self._request(query, body, timeout), self._projected)
 
     def _request(self, query: str, body: bytes | None,
-                 timeout: float | None) -> SwarmModel | None:
+                 timeout: float | None) -> tuple[int, bytes]:
         """Repeats a request while the recorder is restarting or busy."""
+        interval_s = RETRY_INTERVAL_S
         deadline = None if timeout is None else time.monotonic() + timeout
         retry_until = deadline
         while True:
@@ -221,9 +449,13 @@ class Swarm:
                         f"{self.url}: cannot reach the recorder: {reason}; check that "
                         "qresd is running with this --http address") from None
             else:
-                if status not in (429, 502, 503):  # 502: a proxy without its recorder
-                    return self._read_response(status, content)
-                reason = read_refusal(content)[1] or f"HTTP status {status}"
+                message = read_refusal(content)[1]
+                # A proxy responds with 502 without its recorder, and with 504 if a
+                # step outlasts its own timeout.
+                is_cut_short = status == 504 and not message and deadline is not None
+                if status not in (429, 502, 503) and not is_cut_short:
+                    return status, content
+                reason = message or f"HTTP status {status}"
             now = time.monotonic()
             if deadline is None and (retry_until is None or now - started > RESTART_S):
                 retry_until = now + RESTART_S
@@ -231,7 +463,8 @@ class Swarm:
                 raise SwarmTimeoutError(
                     f"{self.url}: the recorder was still unavailable when the time "
                     f"ran out: {reason}")
-            time.sleep(RETRY_INTERVAL_S)
+            time.sleep(min(interval_s, (retry_until or math.inf) - now))
+            interval_s = min(1.1 * interval_s, RETRY_INTERVAL_MAX_S)
 
     def _exchange(self, query: str, body: bytes | None,
                   wait_s: float | None) -> tuple[int, bytes]:
@@ -259,20 +492,39 @@ class Swarm:
         finally:
             connection.close()
 
-    def _read_response(self, status: int, content: bytes) -> SwarmModel | None:
+    def _read_model(self, response: tuple[int, bytes],
+                    projected: ProjectedModel | None) -> SwarmModel | None:
+        status, content = response
+        if status == 404 and read_refusal(content)[0] == "model":
+            return None
+        fields: dict[str, Any] = {"peer": None, "certified": False,
+                                  **self._read_fields(status, content), "_arrays": None}
+        if projected is None and "coefficients" in fields and "weights" not in fields:
+            raise UsageError(START_FIRST)
+        try:
+            fields["contributors"] = tuple(fields["contributors"])
+            if projected is None:
+                fields["weights"] = np.array(fields["weights"], dtype=float).ravel()
+            else:
+                fields["_arrays"] = projected.rebuild(fields["coefficients"])
+                fields["weights"] = concatenate(fields["_arrays"])
+            return SwarmModel(**{name: fields[name]
+                                 for name in SwarmModel.__dataclass_fields__})
+        except (ValueError, TypeError, KeyError):
+            raise self._unexpected(status) from None
+
+    def _read_fields(self, status: int, content: bytes) -> dict[str, Any]:
+        """Returns the object in a response, or raises the recorder's refusal."""
         if status == 200:
             try:
-                fields = json.loads(content)
-                fields["contributors"] = tuple(fields["contributors"])
-                fields["weights"] = np.array(fields["weights"], dtype=float).ravel()
-                fields.setdefault("peer", None)
-                return SwarmModel(**{name: fields[name]
-                                     for name in SwarmModel.__dataclass_fields__})
-            except (ValueError, TypeError, KeyError):
+                return {**json.loads(content)}
+            except (ValueError, TypeError):
                 raise self._unexpected(status) from None
         code, message = read_refusal(content)
-        if status == 404 and code == "model":
-            return None
+        if code == "consumed":
+            raise ChangeConsumed(message)
+        if code in ("body", "initial") and self._policy is None:
+            message += f"; {START_FIRST}"
         if status == 401:
             problem = "wrong" if "Authorization" in self._headers else "missing"
             raise SwarmAccessError(f"{self.url}: {problem} token; pass the content of "
