@@ -96,6 +96,7 @@ static void ghost_close(struct ghost *ghost) {
         free(ghost->vanishing);
         free(ghost->barred);
         free(ghost->sent);
+        generators_free(&ghost->generators);
         free(ghost);
     }
 }
@@ -117,7 +118,7 @@ static struct ghost *ghost_open(const struct sim_scenario *scenario) {
     qres_blake3_init(&ghost->group.hash);
     if (ghost->marks == NULL || ghost->vanishing == NULL ||
         ghost->barred == NULL || ghost->sent == NULL ||
-        generators_make(&ghost->generators) != QRES_OK ||
+        generators_make(&ghost->generators, GENERATORS_MIN) != QRES_OK ||
         found_roster(ghost) != QRES_OK) {
         ghost_close(ghost);
         return NULL;

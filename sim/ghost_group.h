@@ -56,7 +56,7 @@ struct ghost_host {
     uint8_t is_here;
     uint8_t has_sum;
     uint8_t count; /* updates in it */
-    int32_t sums[MASK_DIMENSION_MAX];
+    int32_t sums[MASK_MODEL_DIMENSION_MAX];
     enum mask_reason reason;
     uint32_t blamed;     /* members, for whatever */
     uint64_t sent_bytes; /* with what each datagram takes */
@@ -74,13 +74,13 @@ struct ghost_group {
     /* The aggregator's second machine, whose bytes count apart. */
     struct ghost_host collector;
     struct mask_aggregator aggregator;
-    int32_t values[MASK_GROUP_MAX][MASK_DIMENSION_MAX];
+    int32_t values[MASK_GROUP_MAX][MASK_MODEL_DIMENSION_MAX];
     struct sim_tally tally;
     uint64_t refused;        /* messages that changed nothing */
     struct qres_blake3 hash; /* of all that is said */
     uint8_t changed[MASK_MESSAGE_MAX];
     uint8_t manifest[MASK_MESSAGE_MAX]; /* the aggregator's last one */
-    uint8_t result[MASK_RESULT_SIZE(MASK_DIMENSION_MAX)];
+    uint8_t result[MASK_RESULT_SIZE(MASK_MODEL_DIMENSION_MAX)];
     size_t manifest_size;
     size_t result_size;
 };

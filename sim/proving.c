@@ -309,11 +309,12 @@ int proving_run(const struct proving_plan *plan,
     world->result = result;
     qres_rng_init(&world->rng, plan->seed, 0);
     qres_blake3_init(&world->digest);
-    status = generators_make(&world->generators);
+    status = generators_make(&world->generators, GENERATORS_MIN);
     while (status == QRES_OK && world->round < plan->rounds) {
         status = run_round(world);
     }
     qres_blake3_pull(&world->digest, 0, result->digest, QRES_BLAKE3_SIZE);
+    generators_free(&world->generators);
     free(world);
     return status;
 }

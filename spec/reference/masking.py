@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """masking.py: one masked round from its secrets, by spec/masking.md.
 
-usage: masking.py [--check]
+usage: masking.py [--check] [--changes]
 
 Writes what five members and their aggregator say to tests/golden/1.1/masking.txt,
 which must not exist; with --check it is compared. The fourth member vanishes
-before it has sent its update.
+before it has sent its update. With --changes, the roster has version 5, updates
+have 33 lanes and proofs, and the file is masking_changes.txt; this takes a minute.
 """
 import pathlib
 import sys
@@ -13,12 +14,16 @@ from collections.abc import Iterable, Sequence
 
 from blake3 import derive_key
 from ed25519 import ORDER, public_key, sign
-from norm_proof import generator, le, number
+from norm_proof import Parameters, generator, le, number, prove_vector
 from ristretto import combine, decode, encode
 
-PATH = (pathlib.Path(__file__).resolve().parents[2]
-        / "tests/golden/1.1/masking.txt")
-COUNT, LEAST, LANES, ROUND, MISSING = 5, 4, 2, 1, 3
+CHANGES = "--changes" in sys.argv
+PATH = (pathlib.Path(__file__).resolve().parents[2] / "tests/golden/1.1"
+        / ("masking_changes.txt" if CHANGES else "masking.txt"))
+COUNT, LEAST, ROUND, MISSING = 5, 4, 1, 3
+# 33 lanes are the fewest whose proof requires more than 512 generators.
+LANES, SCALE = (33, 7) if CHANGES else (2, 1237)
+PROOF = Parameters(LANES, 8191**2)
 AGGREGATOR = ROUND % COUNT
 SWARM, PARENT = bytes(range(32)), bytes([7]) + bytes(31)
 BASE = decode(bytes.fromhex(
@@ -77,7 +82,7 @@ class Member:
         self.secret = bytes([place + 1]) + bytes(31)
         self.seed = derive_key("qres/1/key/sign", self.secret)
         self.sealing = wide(digest("sealing", self.secret, size=64))
-        self.values = [(place + 1) * (j + 3) * 1237 * (-1)**j
+        self.values = [(place + 1) * (j + 3) * SCALE * (-1)**j
                        for j in range(LANES)]
 
     def entry(self) -> bytes:
@@ -90,7 +95,7 @@ class Member:
         drawn = digest("secrets", self.secret, fresh, here,
                        size=64 * (3 + 2 * LEAST))
         numbers = [wide(drawn[i:i + 64]) for i in range(0, len(drawn), 64)]
-        self.b, self.e, self.epsilon, self.blind = numbers[:4]
+        self.b, self.e, self.epsilon, self.blind, self.nonce = numbers[:5]
         self.terms = numbers[5:4 + LEAST], numbers[4 + LEAST:]
         self.x = digest("mask", le(self.e, 32))
         self.key = x25519(self.x, le(9, 32))
@@ -148,11 +153,40 @@ def mask(member: Member, members: Iterable[Member], here: bytes) -> Pad:
 def found(members: Iterable[Member]) -> tuple[bytes, bytes]:
     """The authority's key, and the roster."""
     seed = derive_key("qres/1/key/sign", bytes([200]) + bytes(31))
-    roster = (b"QRM1" + le(1, 2) + bytes([17, LANES]) + SWARM + le(1, 8)
-              + le(2**40, 8) + le(0, 2) + le(COUNT, 2)
-              + b"".join(member.entry() for member in members))
+    entries = le(COUNT, 2) + b"".join(member.entry() for member in members)
+    if CHANGES:
+        roster = (b"QRM1" + le(5, 2) + bytes([17, 0]) + SWARM + le(1, 8)
+                  + le(PROOF.square, 8) + le(192 + 64 * PROOF.rounds, 2)
+                  + entries + le(10**7, 8) + le(0, 2) + bytes(28)
+                  + le(LANES, 2) + le(2**20, 4))
+    else:
+        roster = (b"QRM1" + le(1, 2) + bytes([17, LANES]) + SWARM + le(1, 8)
+                  + le(2**40, 8) + le(0, 2) + entries)
     return public_key(seed), roster + sign(
         seed, b"qres/1/masking" + digest("roster", roster))
+
+
+def prove(member: Member, roster: bytes) -> bytes:
+    context = derive_key("qres/1/ctx", (
+        SWARM + digest("roster", roster[:-64]) + le(1, 8) + le(ROUND, 8)
+        + le(0, 2) + le(1, 1) + public_key(member.seed) + PARENT + le(1, 1)))
+    key = member.secret + digest("proof", le(member.nonce, 32))
+    return prove_vector(PROOF, context, member.values, member.blind, key)[1]
+
+
+def upload(member: Member, roster: bytes, here: bytes, partners: bytes,
+           pad: Pad) -> tuple[bytes, bytes]:
+    """Returns UPLOAD, and its entry in MANIFEST."""
+    point = encode(combine([(member.blind, generator("H")), *(
+        (x, generator("G", j)) for j, x in enumerate(member.values))]))
+    masked = le(pad.blinding, 32) + b"".join(le(y, 4) for y in pad.lanes)
+    if not CHANGES:
+        message = say(member, here, UPLOAD, partners, point, masked)
+        return message, message
+    start, proof = head(UPLOAD, member.place), prove(member, roster)
+    summary = start + digest("lanes", masked) + point + proof
+    summary = signed(member, digest("upload", here, partners, summary), summary)
+    return start + partners + point + masked + proof + summary[-64:], summary
 
 
 def talk(members: Sequence[Member], roster: bytes) -> Iterable[str]:
@@ -177,14 +211,11 @@ def talk(members: Sequence[Member], roster: bytes) -> Iterable[str]:
     staying = [member for member in members if member.place != MISSING]
     uploads = []
     for member in staying:
-        point = combine([(member.blind, generator("H")), *(
-            (x, generator("G", j)) for j, x in enumerate(member.values))])
-        pad = mask(member, members, here)
-        uploads.append(say(
-            member, here, UPLOAD, digest("partners", here, *hashes),
-            encode(point), le(pad.blinding, 32),
-            *(le(lane, 4) for lane in pad.lanes)))
-        yield f"upload {member.place} {uploads[-1].hex()}"
+        message, entry = upload(member, roster, here,
+                                digest("partners", here, *hashes),
+                                mask(member, members, here))
+        uploads.append(entry)
+        yield f"upload {member.place} {message.hex()}"
     manifest = say(chief, here, MANIFEST, *uploads)
     yield f"manifest {AGGREGATOR} {manifest.hex()}"
     named = digest("message", here, manifest[:-64])

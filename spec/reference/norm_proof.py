@@ -48,8 +48,8 @@ class Parameters:
         self.beta = square.bit_length()
         used = dimension * (1 + self.b) + self.beta
         self.n = slots or 1 << (used - 1).bit_length()
-        if not (0 < dimension <= 16 and 0 < square < 2**62
-                and self.n <= 512):
+        if not (0 < dimension <= 512 and 0 < square < 2**62
+                and self.n <= 16384):
             raise ValueError("no such parameters")
         self.rounds = self.n.bit_length() - 1
         self.bytes = (bytes([suite, self.b, self.beta, 0]) + le(dimension, 2)

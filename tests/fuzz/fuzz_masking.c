@@ -22,18 +22,23 @@ enum { COUNT = 5, ALL = 31, DIMENSION = 2 };
 enum stage { KEYS, PARTNERS, UPLOADS, MANIFEST, ANSWERS, RESULT, STAGES };
 
 static struct made_masks masks;
-static struct made_masks *honest; /* [STAGES] */
+static struct made_masks *rounds[2]; /* [STAGES], roster versions 1 and 5 */
 
-static void prepare(void) {
+static struct made_masks *prepare(bool has_summaries) {
     const struct mask_event begin = {.kind = MASK_BEGIN};
+    struct made_masks *honest = fuzz_memory(STAGES * sizeof *honest);
 
-    honest = fuzz_memory(STAGES * sizeof *honest);
-    made_masks_open(&masks, COUNT, DIMENSION);
+    if (has_summaries) {
+        made_changes_open(&masks, COUNT, DIMENSION, MADE_PROOF);
+    } else {
+        made_masks_open(&masks, COUNT, DIMENSION);
+    }
     FUZZ_REQUIRE(mask_aggregator_step(&masks.aggregator, &begin) == QRES_OK);
     for (unsigned i = 0; i < COUNT; i++) {
         FUZZ_REQUIRE(made_begin(&masks, i) == QRES_OK);
     }
     honest[KEYS] = masks;
+    return honest;
 }
 
 /* ---- the round, whoever still takes part --------------------------------- */
@@ -205,11 +210,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct dice dice = {data, size};
     enum stage stage = (enum stage)(dice_u8(&dice) % STAGES);
     unsigned who = dice_u8(&dice) % COUNT;
-    int is_signed = dice_u8(&dice) % 8 == 1;
+    unsigned mode = dice_u8(&dice);
+    int is_signed = mode % 8 == 1;
+    struct made_masks *honest = rounds[mode / 128];
     struct lie lie;
 
     if (honest == NULL) {
-        prepare();
+        honest = prepare(mode >= 128);
+        rounds[mode / 128] = honest;
         for (unsigned i = KEYS; i < RESULT; i++) {
             move_on((enum stage)i);
             honest[i + 1] = masks;

@@ -25,7 +25,7 @@ static void prepare(void) {
     const struct norm_statement statements[PROOFS] = {
         {&generators, 1, 1, {1}}, {&generators, 2, 100, {2}}};
 
-    FUZZ_REQUIRE(generators_make(&generators) == QRES_OK);
+    FUZZ_REQUIRE(generators_make(&generators, GENERATORS_MIN) == QRES_OK);
     for (size_t i = 0; i < PROOFS; i++) {
         const struct norm_witness witness = {values[i], scalar_unsigned(i + 5),
                                              secret, secret};

@@ -28,6 +28,8 @@ qres_test(golden.proofs GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/norm_vectors.py --check)
 qres_test(golden.masking GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/masking.py --check)
+qres_test(long.golden.masking LABELS long:golden TIMEOUT 3600
+  COMMAND ${Python3_EXECUTABLE} spec/reference/masking.py --check --changes)
 qres_test(long.golden.proofs LABELS long:golden TIMEOUT 3600
   COMMAND ${Python3_EXECUTABLE} spec/reference/norm_vectors.py --check --all)
 qres_test(golden.model GROUP extended LABELS golden check

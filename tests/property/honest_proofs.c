@@ -11,13 +11,13 @@
 #include "norm_proof.h"
 #include "qres/fix.h"
 
-enum { BATCH = 16 };
+enum { BATCH = 16, VALUES_MAX = 16 };
 
 struct honest {
     struct norm_statement statement;
     struct point commitment;
     uint8_t proof[NORM_PROOF_SIZE_MAX];
-    int32_t values[NORM_DIMENSION_MAX];
+    int32_t values[VALUES_MAX];
 };
 
 static struct generators generators;
@@ -29,7 +29,7 @@ static uint64_t exact; /* norms that are the bound */
  * third of the cases exactly. Returns by how much they keep it, in its square.
  */
 static uint64_t draw_rule(struct qres_rng *rng, struct honest *own) {
-    uint64_t most = qres_rng_below(rng, NORM_DIMENSION_MAX) + 1;
+    uint64_t most = qres_rng_below(rng, VALUES_MAX) + 1;
     uint32_t dimension = (uint32_t)qres_rng_below(rng, most) + 1;
     uint64_t range = (uint64_t)1 << (qres_rng_below(rng, 24) + 1);
     uint64_t sum = 0;
@@ -57,10 +57,10 @@ static int prove(struct qres_rng *rng, struct honest *own) {
     uint64_t spare;
     int result = QRES_E_RANGE;
 
-    do { /* 16 long values have no proof */
+    do { /* 16 long values exceed the generators */
         spare = draw_rule(rng, own);
-    } while (norm_proof_size(own->statement.dimension,
-                             own->statement.bound_squared) == 0);
+    } while (norm_proof_slots(own->statement.dimension,
+                              own->statement.bound_squared) > generators.count);
     qres_store64(random[0], qres_rng_u64(rng));
     witness.blinding = scalar_unsigned(qres_rng_u64(rng) | 1);
     if (spare == 0 && own->statement.bound_squared > 1) {
@@ -106,7 +106,7 @@ int main(int argc, char **argv) {
     struct qres_rng rng;
     uint64_t done;
 
-    if (count == 0 || generators_make(&generators) != QRES_OK) {
+    if (count == 0 || generators_make(&generators, GENERATORS_MIN) != QRES_OK) {
         (void)fprintf(stderr, "usage: honest_proofs COUNT\n");
         return 2;
     }

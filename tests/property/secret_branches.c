@@ -98,7 +98,7 @@ int main(int argc, char **argv) {
     struct point commitment;
     struct norm_claim claim = {&statement, commitment.bytes, proof,
                                norm_proof_size(DIMENSION, BOUND_SQUARED)};
-    int result = generators_make(&generators);
+    int result = generators_make(&generators, GENERATORS_MIN);
 
     (void)VALGRIND_MAKE_MEM_UNDEFINED(values, sizeof values);
     (void)VALGRIND_MAKE_MEM_UNDEFINED(random, sizeof random);

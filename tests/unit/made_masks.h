@@ -27,7 +27,7 @@ enum {
 
 struct made_note {
     size_t size; /* 0: nothing was said */
-    uint8_t bytes[MASK_KEYS_SIZE(MASK_GROUP_MAX)];
+    uint8_t bytes[MASK_UPLOAD_MAX];
 };
 
 /* What a host has heard from its machine. */
@@ -242,7 +242,7 @@ static inline void made_found(struct made_masks *masks, unsigned count,
 static inline void made_masks_open(struct made_masks *masks, unsigned count,
                                    uint8_t dimension) {
     const struct mask_rules rules = {
-        1, UINT64_C(1) << 40, MADE_PROOF, 17, dimension, 0, 0, {0}};
+        1, UINT64_C(1) << 40, MADE_PROOF, 17, dimension, 0, 0, {0}, 0};
     const struct mask_prover prover = {made_prove, made_verify, NULL};
 
     *made_masks_now() = masks;
@@ -250,13 +250,36 @@ static inline void made_masks_open(struct made_masks *masks, unsigned count,
     masks->swarm = made_swarm();
     masks->prover = prover;
     if (point_is_identity(&masks->generators.h)) { /* the first time */
-        assert_int_equal(generators_make(&masks->generators), QRES_OK);
+        assert_int_equal(generators_make(&masks->generators, GENERATORS_MIN),
+                         QRES_OK);
     }
     made_found(masks, count, &rules);
     for (unsigned i = 0; i < count; i++) {
         for (unsigned j = 0; j < dimension; j++) {
             masks->members[i].values[j] =
                 (int32_t)((i + 1) * (j + 3) * 1237) * (j % 2 == 0 ? 1 : -1);
+        }
+    }
+    made_round(masks, 1);
+}
+
+/* The same under a roster of version 5. */
+static inline void made_changes_open(struct made_masks *masks, unsigned count,
+                                     uint16_t dimension, uint16_t proof_size) {
+    const struct mask_rules rules = {.number = 1,
+                                     .bound = 8191 * 8191,
+                                     .proof_size = proof_size,
+                                     .most = MASK_GROUP_MAX,
+                                     .dimension = dimension,
+                                     .period_us = 10000000,
+                                     .clip = 1000};
+
+    made_masks_open(masks, 5, 1);
+    made_found(masks, count, &rules);
+    for (unsigned i = 0; i < count; i++) {
+        for (unsigned j = 0; j < dimension; j++) {
+            masks->members[i].values[j] =
+                (int32_t)((i + 1) * (j + 3) % 601) - 300;
         }
     }
     made_round(masks, 1);

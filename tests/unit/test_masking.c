@@ -258,7 +258,7 @@ static void rosters_say_when_rounds_are(void **state) {
     authority = modelled_signer_port(&masks.swarm.authority);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct mask_draft draft = {
-            {1, 1, 0, 17, 8, rows[i].period_us, 0, {0}},
+            {1, 1, 0, 17, 8, rows[i].period_us, 0, {0}, 0},
             masks.swarm.policy.swarm,
             masks.round.parties,
             MADE_COUNT};
@@ -295,7 +295,7 @@ static void rosters_are_cut_into_groups(void **state) {
         parties[i].serial = i;
     }
     for (uint16_t count = 5; count <= 400; count = (uint16_t)(count * 2 - 3)) {
-        const struct mask_draft draft = {{1, 1, 0, 17, 8, 0, 0, {0}},
+        const struct mask_draft draft = {{1, 1, 0, 17, 8, 0, 0, {0}, 0},
                                          masks.swarm.policy.swarm,
                                          parties,
                                          count};
@@ -364,7 +364,8 @@ static void rosters_ask_for_proofs_later(void **state) {
                                           8,
                                           rows[i].period_us,
                                           rows[i].share,
-                                          {0}},
+                                          {0},
+                                          0},
                                          masks.swarm.policy.swarm,
                                          masks.round.parties,
                                          MADE_COUNT};
@@ -399,12 +400,12 @@ static unsigned measure_bias(const unsigned cells[256], unsigned count) {
 
 /* The same updates again and again: pads leave nothing to be seen of them. */
 static void masked_lanes_look_drawn(void **state) {
-    enum { FIVE = 31, ROUNDS = 20, LANES = 4 * MASK_DIMENSION_MAX };
+    enum { FIVE = 31, ROUNDS = 20, LANES = 4 * MASK_MODEL_DIMENSION_MAX };
     unsigned plain[256] = {0};
     unsigned masked[256] = {0};
 
     (void)state;
-    made_masks_open(&masks, 5, MASK_DIMENSION_MAX);
+    made_masks_open(&masks, 5, MASK_MODEL_DIMENSION_MAX);
     for (uint32_t number = 1; number <= ROUNDS; number++) {
         made_round(&masks, number);
         made_keys(&masks, FIVE);

@@ -29,7 +29,7 @@ static int draw(struct mask_audit *audit, unsigned share) {
 
 /* A round without proofs: the fourth update is three times too long. */
 static void play(void) {
-    const struct mask_rules rules = {1, BOUND * BOUND, 0, 17, 1, 0, 0, {0}};
+    const struct mask_rules rules = {1, BOUND * BOUND, 0, 17, 1, 0, 0, {0}, 0};
     struct mask_round lax;
 
     made_masks_open(&masks, MADE_COUNT, 1);

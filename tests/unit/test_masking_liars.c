@@ -213,7 +213,8 @@ static void upload_with_the_proof_of_another(void **state) {
         2,
         0,
         0,
-        {0}};
+        {0},
+        0};
     struct made_note *upload = &masks.members[4].hearer.said[MASK_UPLOAD];
 
     (void)state;

@@ -209,7 +209,7 @@ static void found(const struct mask_rules *rules, unsigned lost) {
 
 static void play(unsigned lost, uint8_t gone, uint8_t dies_with) {
     const struct mask_rules rules = {
-        1, UINT64_C(1) << 40, 0, 17, DIMENSION, 0, 0, {0}};
+        1, UINT64_C(1) << 40, 0, 17, DIMENSION, 0, 0, {0}, 0};
 
     found(&rules, lost);
     made_round(&masks, 1);
@@ -316,8 +316,8 @@ static void play_next(uint32_t number, uint8_t dies_with, uint64_t lax_bound) {
 }
 
 static void found_on_demand(unsigned lost) {
-    const struct mask_rules rules = {1,         UINT64_C(1) << 20, 0,   17,
-                                     DIMENSION, UINT64_C(4000000), 256, {0}};
+    const struct mask_rules rules = {
+        1, UINT64_C(1) << 20, 0, 17, DIMENSION, UINT64_C(4000000), 256, {0}, 0};
 
     found(&rules, lost);
     qres_rng_init(&rng, lost, 1);

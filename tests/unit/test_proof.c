@@ -161,9 +161,9 @@ static void commitment_faults_are_named(void **state) {
     (void)state;
     assert_int_equal(commitment_make(&out, &generators, values, 0, &none),
                      QRES_E_ARG);
-    assert_int_equal(
-        commitment_make(&out, &generators, values, GENERATORS_MAX + 1, &none),
-        QRES_E_ARG);
+    assert_int_equal(commitment_make(&out, &generators, values,
+                                     COMMITMENT_VALUES_MAX + 1, &none),
+                     QRES_E_ARG);
     assert_int_equal(commitment_make(&out, &generators, values, 2, &none),
                      QRES_E_RANGE);
 }
@@ -171,7 +171,7 @@ static void commitment_faults_are_named(void **state) {
 int main(void) {
     static struct rows rows;
 
-    if (generators_make(&generators) != QRES_OK) {
+    if (generators_make(&generators, GENERATORS_MIN) != QRES_OK) {
         return 1;
     }
     ROWS_TEST(&rows, generators_are_those_of_the_vectors);

@@ -275,7 +275,7 @@ static void hidden_models_are_a_chain(void **state) {
 int main(void) {
     static struct rows rows;
 
-    if (generators_make(&generators) != QRES_OK) {
+    if (generators_make(&generators, GENERATORS_MIN) != QRES_OK) {
         return 1;
     }
     read_file(FOLDER "proofs.txt", proofs, PROOFS, 9);

@@ -142,7 +142,7 @@ static struct scalar traced(const char *name, struct norm_equation *equation,
     } else if (strcmp(name, "sum_G") == 0) {
         hash_scalars(sums + 2, 256, &out);
     } else if (strcmp(name, "sum_K") == 0) {
-        hash_scalars(sums + 2 + GENERATORS_MAX, 256, &out);
+        hash_scalars(sums + 2 + GENERATORS_MIN, 256, &out);
     } else if (name[0] == 'x') {
         out = drawn->fold[name[1] - '1'];
     } else {
@@ -152,7 +152,7 @@ static struct scalar traced(const char *name, struct norm_equation *equation,
             &drawn->zeta,  &drawn->y,          &drawn->z,
             &drawn->omega, &weights->constant, &weights->product,
             &drawn->e,     &sums[0],           &sums[1]};
-        const struct scalar *own = sums + 2 + 2 * GENERATORS_MAX;
+        const struct scalar *own = sums + 2 + 2 * GENERATORS_MIN;
 
         for (size_t i = 0; i < 9; i++) {
             out = strcmp(name, names[i]) == 0 ? *values[i] : out;
@@ -279,11 +279,15 @@ static void rules_without_a_proof_are_refused(void **state) {
         uint64_t bound_squared;
         size_t size;
     } rules[] = {{0, 1, 0},
-                 {17, 1, 0},
+                 {513, 1, 0},
                  {1, 0, 0},
                  {1, UINT64_C(1) << 62, 0},
                  {1, (UINT64_C(1) << 62) - 1, 640},
-                 {16, UINT64_C(1) << 52, 0}, /* B = 2^26 */
+                 {512, UINT64_C(1) << 58, 0}, /* B = 2^29 */
+                 {512, (UINT64_C(1) << 58) - 1, 1088},
+                 {512, 8191 * 8191, 1024},
+                 {32, 8191 * 8191, 768},
+                 {16, UINT64_C(1) << 52, 832}, /* B = 2^26 */
                  {16, (UINT64_C(1) << 52) - 1, 768},
                  {8, UINT64_C(1) << 48, 768}, /* B = 2^24 */
                  {8, (UINT64_C(1) << 48) - 1, 704}};
@@ -295,7 +299,8 @@ static void rules_without_a_proof_are_refused(void **state) {
         assert_int_equal(
             norm_proof_size(rules[i].dimension, rules[i].bound_squared),
             rules[i].size);
-        if (rules[i].size == 0) {
+        /* The generators of this program suffice for 768 bytes. */
+        if (rules[i].size == 0 || rules[i].size > 768) {
             own.statement.dimension = rules[i].dimension;
             own.statement.bound_squared = rules[i].bound_squared;
             assert_int_equal(judge(&own), QRES_E_ARG);
@@ -387,7 +392,7 @@ static void batch_of_none_proves_nothing(void **state) {
 int main(void) {
     static struct rows rows;
 
-    if (generators_make(&generators) != QRES_OK) {
+    if (generators_make(&generators, GENERATORS_MIN) != QRES_OK) {
         return 1;
     }
     read_vectors();

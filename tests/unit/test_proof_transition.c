@@ -113,7 +113,7 @@ static void contexts_differ_by_name(void **state) {
 int main(void) {
     static struct rows rows;
 
-    if (generators_make(&generators) != QRES_OK) {
+    if (generators_make(&generators, GENERATORS_MIN) != QRES_OK) {
         return 1;
     }
     ROWS_TEST(&rows, proofs_of_others_fail_by_name);

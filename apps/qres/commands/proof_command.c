@@ -103,11 +103,18 @@ static enum exit_code begin(struct step *step, const struct options *options) {
         }
         hash_parent(step);
     }
-    if (generators_make(&step->generators) != QRES_OK) {
+    if (ristretto_start() != QRES_OK) {
         say("proof: cannot initialise libsodium");
         return EXIT_CODE_INTERNAL;
     }
     return EXIT_CODE_DONE;
+}
+
+/* Extends the generators for a proof of this many values. */
+static int prepare(struct step *step, uint32_t dimension) {
+    return generators_make(
+        &step->generators,
+        norm_proof_slots(dimension, step->expected.bound_squared));
 }
 
 static struct norm_statement state(const struct step *step,
@@ -180,7 +187,8 @@ static int learn(struct step *step, struct proof_secret *opening,
         learned.samples = samples;
         memcpy(learned.parent, step->parent, sizeof learned.parent);
         if (learned_step_take(&learned, opening->values) != QRES_OK ||
-            step->parent_count % QRES_LAG_COUNT != 0) {
+            step->parent_count % QRES_LAG_COUNT != 0 ||
+            step->parent_count > 2 * QRES_LAG_COUNT) {
             result = fault_set(fault, QRES_E_RANGE,
                                "expected at least 2 readings and, with "
                                "--parent, 8 weights from -8 to 8");
@@ -279,6 +287,10 @@ static enum exit_code make(struct step *step, const char *path) {
                          "weights or a smaller bound",
                          (unsigned)file.dimension, step->bound);
     }
+    if (prepare(step, file.dimension) != QRES_OK) {
+        say("out of memory");
+        return EXIT_CODE_INTERNAL;
+    }
     result = prove(step, &file, &opening);
     if (result == QRES_E_RANGE) {
         say("%s: the update has norm %g, which exceeds --bound %g; scale the "
@@ -370,7 +382,7 @@ static void compare(const struct step *step, struct checked *own) {
 }
 
 /* All that are left at once. */
-static int verify(struct checked *list, size_t count) {
+static int verify(struct step *step, struct checked *list, size_t count) {
     struct norm_claim *claims = calloc(count, sizeof *claims);
     int *verdicts = calloc(count, sizeof *verdicts);
     size_t left = 0;
@@ -378,12 +390,13 @@ static int verify(struct checked *list, size_t count) {
 
     for (size_t i = 0; result == QRES_OK && i < count; i++) {
         if (list[i].is_read && list[i].verdict == TRANSITION_HOLDS) {
+            result = prepare(step, list[i].statement.dimension);
             claims[left++] =
                 (struct norm_claim){&list[i].statement, list[i].file.commitment,
                                     list[i].file.proof, list[i].file.size};
         }
     }
-    if (left != 0) {
+    if (result == QRES_OK && left != 0) {
         result = norm_verify_batch(claims, left, verdicts);
     }
     left = 0;
@@ -518,7 +531,7 @@ static enum exit_code check_list(struct step *step, struct checked *list,
             worst = code > worst ? code : worst;
         }
     }
-    if (verify(list, count) != QRES_OK) {
+    if (verify(step, list, count) != QRES_OK) {
         say("out of memory");
         return EXIT_CODE_INTERNAL;
     }
@@ -543,6 +556,20 @@ static enum exit_code check_list(struct step *step, struct checked *list,
     return worst;
 }
 
+static enum exit_code check(struct step *step, const char *const *paths,
+                            size_t count) {
+    struct checked *list = calloc(count, sizeof *list);
+    enum exit_code code;
+
+    if (list == NULL) {
+        say("out of memory");
+        return EXIT_CODE_INTERNAL;
+    }
+    code = check_list(step, list, paths, count);
+    free(list);
+    return code;
+}
+
 /* ---- the command --------------------------------------------------------- */
 
 enum exit_code run_proof(const struct options *options) {
@@ -550,7 +577,6 @@ enum exit_code run_proof(const struct options *options) {
     size_t count = options->operand_count - 1;
     bool is_make = strcmp(words[0], "make") == 0;
     struct step step;
-    struct checked *list;
     enum exit_code code;
 
     if (!is_make && strcmp(words[0], "check") != 0) {
@@ -572,17 +598,10 @@ enum exit_code run_proof(const struct options *options) {
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    if (is_make) {
-        return make(&step,
-                    options->readings != NULL ? options->readings : words[1]);
-    }
-    list = calloc(count, sizeof *list);
-    if (list == NULL) {
-        say("out of memory");
-        return EXIT_CODE_INTERNAL;
-    }
-    code = check_list(&step, list, words + 1, count);
-    free(list);
+    code = is_make ? make(&step, options->readings != NULL ? options->readings
+                                                           : words[1])
+                   : check(&step, words + 1, count);
+    generators_free(&step.generators);
     return code;
 }
 

@@ -526,7 +526,7 @@ bool masked_open(struct masked_rounds *masked,
     masked->roster_path = find_beside(terms->join_path, MASK_ROSTER_NAME);
     masked->memory_path = path_join(terms->folder, "masked");
     if (masked->roster_path == NULL || masked->memory_path == NULL ||
-        generators_make(&masked->generators) != QRES_OK) {
+        generators_make(&masked->generators, GENERATORS_MIN) != QRES_OK) {
         news("out of memory");
         return false;
     }
@@ -582,6 +582,7 @@ void masked_free(struct masked_rounds *masked) {
     node_keys_forget(&masked->keys);
     ristretto_wipe(masked->secret, sizeof masked->secret);
     ristretto_wipe(masked->values, sizeof masked->values);
+    generators_free(&masked->generators);
     free(masked->places);
     free(masked->roster_path);
     free(masked->memory_path);

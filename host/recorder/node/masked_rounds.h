@@ -101,9 +101,9 @@ struct masked_rounds {
     uint64_t sent;       /* bytes of the node's own part, with all heads, */
     uint64_t passed_on;  /* and as aggregator and for others */
     uint32_t last_round; /* with a sum, plus 1 */
-    int32_t own[MASK_DIMENSION_MAX]; /* what it had in there, */
-    bool is_in;                      /* if it had */
-    struct mask_memory shown;        /* copy of `memory` */
+    int32_t own[MASK_MODEL_DIMENSION_MAX]; /* what it had in there, */
+    bool is_in;                            /* if it had */
+    struct mask_memory shown;              /* copy of `memory` */
     /* The worker's while it is busy. */
     struct mask_round round;
     struct mask_sitter sitter;
@@ -119,8 +119,8 @@ struct masked_rounds {
     int32_t values[MASK_DIMENSION_MAX];
     bool is_release; /* `values`: with noise of their own */
     /* With shared noise: */
-    struct privacy_budget budget;       /* a copy of that in `blurring` */
-    int32_t period[MASK_DIMENSION_MAX]; /* in which it enters one sum */
+    struct privacy_budget budget;             /* a copy of that in `blurring` */
+    int32_t period[MASK_MODEL_DIMENSION_MAX]; /* in which it enters one sum */
 };
 
 /* What a node has that takes part. */

@@ -108,6 +108,19 @@ static int take_keys(struct mask_aggregator *aggregator, const uint8_t *bytes,
     return QRES_OK;
 }
 
+static void add_upload(struct mask_aggregator *aggregator,
+                       const struct mask_upload *upload, const uint8_t *bytes) {
+    struct mask_pad *sum = &aggregator->masked;
+
+    sum->blinding = scalar_add(&sum->blinding, &upload->blinding);
+    for (size_t i = 0; i < aggregator->round->rules.dimension; i++) {
+        sum->lanes[i] += qres_load32(bytes + MASK_UPLOAD_LANES + 4 * i);
+    }
+    mask_entry_write(aggregator->entries[upload->sender], bytes,
+                     aggregator->round);
+    aggregator->uploaded |= UINT32_C(1) << upload->sender;
+}
+
 static int take_upload(struct mask_aggregator *aggregator,
                        const struct mask_event *event, const uint8_t *hash) {
     uint8_t sender = event->bytes[1];
@@ -130,8 +143,7 @@ static int take_upload(struct mask_aggregator *aggregator,
         blame(aggregator, sender, MASK_FAULT_PROOF);
     }
     if (result == QRES_OK) {
-        memcpy(aggregator->upload_bytes[sender], event->bytes, event->size);
-        aggregator->uploaded |= UINT32_C(1) << sender;
+        add_upload(aggregator, upload, event->bytes);
     }
     return result;
 }
@@ -243,15 +255,14 @@ static void send_partners(struct mask_aggregator *aggregator) {
 
 static void send_manifest(struct mask_aggregator *aggregator) {
     const struct mask_round *round = aggregator->round;
-    size_t part =
-        MASK_UPLOAD_SIZE(round->rules.dimension, round->rules.proof_size);
+    size_t part = mask_entry_size(&round->rules);
     size_t size = MASK_BODY;
 
     mask_message_begin(aggregator->out, round, MASK_MANIFEST,
                        round->aggregator);
     for (unsigned i = 0; i < round->count; i++) {
         if ((aggregator->uploaded >> i & 1u) != 0) {
-            memcpy(aggregator->out + size, aggregator->upload_bytes[i], part);
+            memcpy(aggregator->out + size, aggregator->entries[i], part);
             size += part;
         }
     }

@@ -32,8 +32,8 @@ struct mask_aggregator {
     uint8_t key_hashes[MASK_GROUP_MAX][MASK_HASH_SIZE];
     uint8_t keys[MASK_GROUP_MAX][MASK_KEYS_SIZE(MASK_GROUP_MAX)];
     struct mask_upload uploads[MASK_GROUP_MAX];
-    uint8_t upload_bytes[MASK_GROUP_MAX]
-                        [MASK_UPLOAD_SIZE(MASK_DIMENSION_MAX, MASK_PROOF_MAX)];
+    uint8_t entries[MASK_GROUP_MAX][MASK_ENTRY_MAX]; /* for MANIFEST */
+    struct mask_pad masked; /* the sum of rho and y over `uploaded` */
     uint8_t answer_hashes[MASK_GROUP_MAX][MASK_HASH_SIZE];
     uint32_t given[MASK_GROUP_MAX]; /* holders with a right share, by dealer */
     struct scalar shares[MASK_GROUP_MAX][MASK_GROUP_MAX]; /* dealer, holder */

@@ -20,7 +20,7 @@ static unsigned is_in(uint32_t members, unsigned position) {
 static void read_commitments(struct mask_audit *audit,
                              const struct qres_part *manifest) {
     const uint8_t *bytes = manifest->data;
-    size_t part = MASK_UPLOAD_SIZE(audit->round->rules.dimension, 0);
+    size_t part = mask_entry_size(&audit->round->rules);
 
     for (size_t at = MASK_BODY; at + part < manifest->size; at += part) {
         uint8_t sender = bytes[at + 1] % MASK_GROUP_MAX;
@@ -170,10 +170,8 @@ int mask_audit_allows(uint32_t barred, const struct mask_round *round,
         return 0;
     }
     if (bytes[0] == MASK_PARTNERS || bytes[0] == MASK_MANIFEST) {
-        part = bytes[0] == MASK_PARTNERS
-                   ? MASK_EXCERPT_SIZE(round->count)
-                   : MASK_UPLOAD_SIZE(round->rules.dimension,
-                                      round->rules.proof_size);
+        part = bytes[0] == MASK_PARTNERS ? MASK_EXCERPT_SIZE(round->count)
+                                         : mask_entry_size(&round->rules);
         at = MASK_BODY;
     }
     for (; at + part <= size; at += part) {

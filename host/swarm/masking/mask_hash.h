@@ -29,6 +29,8 @@
 #define MASK_HASH_PROOF    "qres/1/masking/proof"
 #define MASK_HASH_SEALING  "qres/1/masking/sealing"
 #define MASK_HASH_UPDATE   "qres/1/masking/update"
+#define MASK_HASH_LANES    "qres/1/masking/lanes"
+#define MASK_HASH_UPLOAD   "qres/1/masking/upload"
 #define MASK_HASH_AUDIT    "qres/1/masking/audit"
 
 #define MASK_HASH_SIZE QRES_BLAKE3_SIZE

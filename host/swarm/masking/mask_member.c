@@ -307,8 +307,7 @@ static int hear_partners(struct mask_member *member,
 static uint32_t read_manifest(struct mask_member *member,
                               const struct mask_event *event) {
     const struct mask_round *round = member->round;
-    size_t part =
-        MASK_UPLOAD_SIZE(round->rules.dimension, round->rules.proof_size);
+    size_t part = mask_entry_size(&round->rules);
     struct mask_upload uploads[MASK_GROUP_MAX];
     struct mask_total *total = &member->total;
     uint32_t listed = 0;
@@ -317,9 +316,9 @@ static uint32_t read_manifest(struct mask_member *member,
     for (size_t at = MASK_BODY; at + part < event->size; at += part) {
         struct mask_upload *upload = &uploads[total->count++];
 
-        if (mask_upload_read(upload, event->bytes + at, part, round,
-                             &member->ports->signer,
-                             member->partners_hash) != QRES_OK ||
+        if (mask_entry_read(upload, event->bytes + at, round,
+                            &member->ports->signer,
+                            member->partners_hash) != QRES_OK ||
             listed >> upload->sender != 0 ||
             (member->partners >> upload->sender & 1u) == 0) {
             return 0;

@@ -37,7 +37,7 @@ struct mask_member {
     uint8_t partners_hash[MASK_HASH_SIZE];
     uint8_t manifest[MASK_HASH_SIZE];
     struct mask_total total;
-    uint8_t out[MASK_KEYS_SIZE(MASK_GROUP_MAX)]; /* its longest message */
+    uint8_t out[MASK_UPLOAD_MAX]; /* its longest message */
 };
 
 /*

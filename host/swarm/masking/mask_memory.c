@@ -19,7 +19,7 @@ enum {
     SPENT = 24,
     SUMS = SPENT + MASK_HASH_SIZE,
     DEBT_SIZE = 4 + POINT_SIZE,
-    SIZE_MAX_ALL = SUMS + 4 * MASK_DIMENSION_MAX + 4 +
+    SIZE_MAX_ALL = SUMS + 4 * MASK_MODEL_DIMENSION_MAX + 4 +
                    MASK_GROUP_MAX * DEBT_SIZE + 2 + MASK_PROVE_MAX + 4
 };
 
@@ -109,7 +109,7 @@ static int unpack(struct mask_memory *memory, const uint8_t *bytes,
     size_t end = SUMS + 4 * (size_t)own.dimension;
 
     if (size < SUMS + 4 || memcmp(bytes, "QRMK", 4) != 0 ||
-        own.dimension > MASK_DIMENSION_MAX || size < end + 4 ||
+        own.dimension > MASK_MODEL_DIMENSION_MAX || size < end + 4 ||
         qres_load32(bytes + size - 4) != qres_crc32c(0, bytes, size - 4)) {
         return QRES_E_DATA;
     }

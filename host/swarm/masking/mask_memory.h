@@ -13,9 +13,9 @@
 /* Zeroed: it never took part. */
 struct mask_memory {
     struct mask_mark mark;
-    uint8_t spent[MASK_HASH_SIZE];    /* name of the last update handed in */
-    int32_t sums[MASK_DIMENSION_MAX]; /* the last ones, */
-    uint8_t count;                    /* of so many updates; 0: none */
+    uint8_t spent[MASK_HASH_SIZE]; /* name of the last update handed in */
+    int32_t sums[MASK_MODEL_DIMENSION_MAX]; /* the last ones, */
+    uint8_t count;                          /* of so many updates; 0: none */
     uint8_t dimension;
     struct mask_debts debts; /* of proofs on demand */
 };

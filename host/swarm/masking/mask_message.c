@@ -12,6 +12,12 @@
 
 enum { PURPOSE_SIZE = 14 };
 
+_Static_assert(MASK_UPLOAD_MAX >= MASK_KEYS_SIZE(MASK_GROUP_MAX),
+               "KEYS fits a member's buffer");
+_Static_assert(MASK_ENTRY_MAX >= MASK_UPLOAD_SIZE(MASK_MODEL_DIMENSION_MAX,
+                                                  MASK_MODEL_PROOF_MAX),
+               "entries of all roster versions fit");
+
 void mask_message_begin(uint8_t *out, const struct mask_round *round,
                         enum mask_type type, uint8_t sender) {
     out[0] = (uint8_t)type;
@@ -47,6 +53,29 @@ static void name_rows(const uint8_t *keys, const struct mask_round *round,
     }
 }
 
+/* Writes the summary of an UPLOAD, except for the signature. */
+static void summarise(const uint8_t *upload, const struct mask_round *round,
+                      uint8_t *summary) {
+    const struct qres_part masked = {upload + MASK_UPLOAD_RHO,
+                                     SCALAR_SIZE +
+                                         4 * (size_t)round->rules.dimension};
+
+    memcpy(summary, upload, MASK_SUMMARY_PROOF);
+    mask_hash(MASK_HASH_LANES, &masked, 1, summary + MASK_BODY, MASK_HASH_SIZE);
+    memcpy(summary + MASK_SUMMARY_PROOF, upload + MASK_UPLOAD_RHO + masked.size,
+           round->rules.proof_size);
+}
+
+static void hash_summary(const uint8_t *summary, const uint8_t *partners,
+                         const struct mask_round *round, uint8_t *hash) {
+    const struct qres_part parts[] = {
+        {round->id, MASK_HASH_SIZE},
+        {partners, MASK_HASH_SIZE},
+        {summary, MASK_SUMMARY_PROOF + (size_t)round->rules.proof_size}};
+
+    mask_hash(MASK_HASH_UPLOAD, parts, 3, hash, MASK_HASH_SIZE);
+}
+
 void mask_message_hash(const uint8_t *bytes, size_t size,
                        const struct mask_round *round,
                        uint8_t hash[MASK_HASH_SIZE]) {
@@ -57,6 +86,11 @@ void mask_message_hash(const uint8_t *bytes, size_t size,
     if (bytes[0] == MASK_KEYS) {
         name_rows(bytes, round, names);
         hash_keys(bytes, names, round, hash);
+    } else if (bytes[0] == MASK_UPLOAD && mask_sums_changes(&round->rules)) {
+        uint8_t summary[MASK_ENTRY_MAX];
+
+        summarise(bytes, round, summary);
+        hash_summary(summary, bytes + MASK_BODY, round, hash);
     } else {
         mask_hash(MASK_HASH_MESSAGE, parts, 2, hash, MASK_HASH_SIZE);
     }
@@ -144,7 +178,7 @@ static int has_form(const uint8_t *bytes, size_t size,
     case MASK_UPLOAD:
         return size == upload;
     case MASK_MANIFEST:
-        return is_list(body, upload, round->count);
+        return is_list(body, mask_entry_size(&round->rules), round->count);
     case MASK_UNMASK:
         return is_unmask(bytes, size, round);
     case MASK_RESULT:
@@ -198,6 +232,44 @@ int mask_message_check(const uint8_t *bytes, size_t size,
         memcpy(hash, own, sizeof own);
     }
     return bytes[0];
+}
+
+/* ---- entries of MANIFEST ------------------------------------------------- */
+
+size_t mask_entry_size(const struct mask_rules *rules) {
+    return mask_sums_changes(rules)
+               ? MASK_SUMMARY_SIZE(rules->proof_size)
+               : MASK_UPLOAD_SIZE(rules->dimension, rules->proof_size);
+}
+
+void mask_entry_write(uint8_t *out, const uint8_t *upload,
+                      const struct mask_round *round) {
+    const struct mask_rules *rules = &round->rules;
+    size_t size = MASK_UPLOAD_SIZE(rules->dimension, rules->proof_size);
+
+    if (mask_sums_changes(rules)) {
+        summarise(upload, round, out);
+        memcpy(out + MASK_SUMMARY_PROOF + rules->proof_size,
+               upload + size - QRES_SIGNATURE_SIZE, QRES_SIGNATURE_SIZE);
+    } else {
+        memcpy(out, upload, size);
+    }
+}
+
+int mask_summary_check(const uint8_t *summary, const struct mask_round *round,
+                       const struct qres_signer *signer,
+                       const uint8_t partners[MASK_HASH_SIZE]) {
+    uint8_t hash[MASK_HASH_SIZE];
+    int result =
+        summary[0] == MASK_UPLOAD ? check_head(summary, round) : QRES_E_DATA;
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    hash_summary(summary, partners, round, hash);
+    return check_signature(
+        hash, summary + MASK_SUMMARY_PROOF + round->rules.proof_size,
+        &round->parties[summary[1]], signer);
 }
 
 /* ---- excerpts: head, row, names, signature ------------------------------- */

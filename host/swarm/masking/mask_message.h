@@ -43,6 +43,9 @@ enum mask_reason {
 #define MASK_UPLOAD_RHO   (MASK_UPLOAD_POINT + POINT_SIZE)
 #define MASK_UPLOAD_LANES (MASK_UPLOAD_RHO + SCALAR_SIZE)
 
+/* In a summary, which has V at the same offset as UPLOAD. */
+#define MASK_SUMMARY_PROOF (MASK_UPLOAD_POINT + POINT_SIZE)
+
 /* In UNMASK and RESULT, behind the hash of a manifest. */
 #define MASK_UNMASK_SHARES (MASK_BODY + MASK_HASH_SIZE + 4)
 #define MASK_RESULT_REASON (MASK_BODY + MASK_HASH_SIZE)
@@ -56,6 +59,8 @@ enum mask_reason {
 #define MASK_UPLOAD_SIZE(d, proof)                                             \
     (MASK_UPLOAD_LANES + 4 * (size_t)(d) + (size_t)(proof) +                   \
      QRES_SIGNATURE_SIZE)
+#define MASK_SUMMARY_SIZE(proof)                                               \
+    (MASK_SUMMARY_PROOF + (size_t)(proof) + QRES_SIGNATURE_SIZE)
 #define MASK_UNMASK_SIZE(shares)                                               \
     (MASK_UNMASK_SHARES + SCALAR_SIZE * (size_t)(shares) + QRES_SIGNATURE_SIZE)
 #define MASK_RESULT_SIZE(d)                                                    \
@@ -67,10 +72,13 @@ enum mask_reason {
 
 #define MASK_PROVE_MAX (MASK_BODY + MASK_PROOF_MAX + QRES_SIGNATURE_SIZE)
 
+/* The longest message that a member sends, and the longest entry of MANIFEST. */
+#define MASK_UPLOAD_MAX MASK_UPLOAD_SIZE(MASK_DIMENSION_MAX, MASK_PROOF_MAX)
+#define MASK_ENTRY_MAX  MASK_SUMMARY_SIZE(MASK_PROOF_MAX)
+
 /* Of any message; the longest is a manifest. */
 #define MASK_MESSAGE_MAX                                                       \
-    (MASK_BODY + QRES_SIGNATURE_SIZE +                                         \
-     MASK_GROUP_MAX * MASK_UPLOAD_SIZE(MASK_DIMENSION_MAX, MASK_PROOF_MAX))
+    (MASK_BODY + QRES_SIGNATURE_SIZE + MASK_GROUP_MAX * MASK_ENTRY_MAX)
 
 /* Writes the first MASK_BODY bytes. */
 void mask_message_begin(uint8_t *out, const struct mask_round *round,
@@ -100,6 +108,24 @@ QRES_MUST_CHECK int mask_message_check(const uint8_t *bytes, size_t size,
                                        const struct mask_round *round,
                                        const struct qres_signer *signer,
                                        uint8_t hash[MASK_HASH_SIZE]);
+
+/* ---- entries of MANIFEST ------------------------------------------------- */
+
+/* An entry is an UPLOAD, or its summary under a roster of version 5. */
+size_t mask_entry_size(const struct mask_rules *rules);
+
+/* Writes the entry for an UPLOAD of the correct size. */
+void mask_entry_write(uint8_t *out, const uint8_t *upload,
+                      const struct mask_round *round);
+
+/*
+ * Checks that the sender of a summary signed its UPLOAD for this list of
+ * partners. Returns 0, or an error of mask_message_check().
+ */
+QRES_MUST_CHECK int mask_summary_check(const uint8_t *summary,
+                                       const struct mask_round *round,
+                                       const struct qres_signer *signer,
+                                       const uint8_t partners[MASK_HASH_SIZE]);
 
 /* ---- keys ---------------------------------------------------------------- */
 

@@ -92,12 +92,12 @@ static int has_shares(const struct mask_aggregator *aggregator,
     return count >= aggregator->round->threshold;
 }
 
-static void add_uploads(struct opening *opening, struct mask_total *total) {
+static void add_commitments(const struct opening *opening,
+                            struct mask_total *total) {
     for (unsigned i = 0; i < opening->round->count; i++) {
         const struct mask_upload *upload = &opening->aggregator->uploads[i];
 
         if (is_in(opening->aggregator->uploaded, i)) {
-            mask_pad_add(&opening->masked, &upload->masked);
             total->commitments =
                 point_add(&total->commitments, &upload->commitment);
             total->count++;
@@ -108,7 +108,8 @@ static void add_uploads(struct opening *opening, struct mask_total *total) {
 enum mask_reason mask_opening_sum(const struct mask_aggregator *aggregator,
                                   struct mask_total *total, uint8_t *dealer) {
     struct opening opening = {.aggregator = aggregator,
-                              .round = aggregator->round};
+                              .round = aggregator->round,
+                              .masked = aggregator->masked};
 
     memset(total, 0, sizeof *total);
     for (uint8_t i = 0; i < opening.round->count; i++) {
@@ -116,7 +117,7 @@ enum mask_reason mask_opening_sum(const struct mask_aggregator *aggregator,
             return MASK_FEW_SHARES;
         }
     }
-    add_uploads(&opening, total);
+    add_commitments(&opening, total);
     for (uint8_t i = 0; i < opening.round->count; i++) {
         if (is_in(aggregator->keyed, i) &&
             (is_in(aggregator->uploaded, i)

@@ -68,6 +68,7 @@ int mask_post_send(struct mask_post *post, uint8_t to, const uint8_t *bytes,
 static void put_pieces(const struct mask_post *post, uint8_t to,
                        const struct mask_letter *letter) {
     uint8_t datagram[QRES_DATAGRAM_MAX] = {MASK_PIECE, letter->number};
+    unsigned blind = post->interval_us != 0 ? 1 : BLIND;
 
     qres_store32(datagram + 4, post->round);
     for (unsigned i = 0; i <= letter->last; i++) {
@@ -75,7 +76,7 @@ static void put_pieces(const struct mask_post *post, uint8_t to,
         size_t size = i == letter->last ? letter->size - at : MASK_POST_BODY;
 
         if (letter->missing >> i == 1 ||
-            ((letter->missing >> i & 1u) != 0 && letter->silent < BLIND)) {
+            ((letter->missing >> i & 1u) != 0 && letter->silent < blind)) {
             datagram[2] = (uint8_t)i;
             datagram[3] = letter->last;
             if (letter->missing >> i == 1) {
@@ -87,17 +88,31 @@ static void put_pieces(const struct mask_post *post, uint8_t to,
     }
 }
 
+static void schedule(const struct mask_post *post, struct mask_letter *letter,
+                     uint64_t now_us) {
+    letter->silent += letter->silent < MASK_POST_TRIES;
+    if (post->interval_us != 0) {
+        letter->due_us = letter->silent < MASK_POST_TRIES
+                             ? now_us + post->interval_us
+                             : UINT64_MAX;
+        return;
+    }
+    letter->due_us = now_us + letter->wait_us;
+    letter->wait_us =
+        letter->wait_us > WAIT_MAX_US / 2 ? WAIT_MAX_US : 2 * letter->wait_us;
+}
+
+unsigned mask_post_unanswered(const struct mask_post *post, uint8_t to) {
+    return post->letters[to] != NULL ? post->letters[to]->silent : 0;
+}
+
 void mask_post_tick(struct mask_post *post, uint64_t now_us) {
     for (uint8_t to = 0; to < MASK_GROUP_MAX; to++) {
         struct mask_letter *letter = post->letters[to];
 
         if (letter != NULL && letter->due_us <= now_us) {
-            letter->due_us = now_us + letter->wait_us;
-            letter->wait_us = letter->wait_us > WAIT_MAX_US / 2
-                                  ? WAIT_MAX_US
-                                  : 2 * letter->wait_us;
             put_pieces(post, to, letter);
-            letter->silent += letter->silent < BLIND;
+            schedule(post, letter, now_us);
         }
     }
 }
@@ -180,7 +195,7 @@ static const uint8_t *hear_piece(struct mask_post *post, uint8_t from,
                                  size_t *message_size) {
     struct mask_basket *basket =
         has_shape(bytes, size) ? find_basket(post, from, bytes) : NULL;
-    uint8_t got[12] = {MASK_GOT, bytes[1]};
+    uint8_t got[MASK_GOT_SIZE] = {MASK_GOT, bytes[1]};
     unsigned index = bytes[2];
     int is_new = 0;
 
@@ -218,7 +233,7 @@ const uint8_t *mask_post_hear(struct mask_post *post, uint64_t now_us,
     }
     if (bytes[0] == MASK_PIECE) {
         message = hear_piece(post, from, bytes, size, message_size);
-    } else if (bytes[0] == MASK_GOT && size == 12) {
+    } else if (bytes[0] == MASK_GOT && size == MASK_GOT_SIZE) {
         hear_got(post, from, bytes);
         mask_post_tick(post, now_us);
     }

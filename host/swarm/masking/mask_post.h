@@ -10,8 +10,10 @@
 #include "mask_message.h"
 #include "qres/swarm.h"
 
-#define MASK_POST_HEAD 8
-#define MASK_POST_BODY (QRES_DATAGRAM_MAX - MASK_POST_HEAD)
+#define MASK_POST_HEAD  8
+#define MASK_POST_BODY  (QRES_DATAGRAM_MAX - MASK_POST_HEAD)
+#define MASK_GOT_SIZE   12
+#define MASK_POST_TRIES 16 /* without a response, at a fixed interval */
 
 enum mask_datagram {
     MASK_DATAGRAM = 0xc0, /* bits that all of them have */
@@ -38,6 +40,9 @@ struct mask_post {
     struct mask_basket baskets[MASK_GROUP_MAX];
     uint8_t numbers[MASK_GROUP_MAX];
     uint32_t round;
+    /* Set by the host: the time between retransmissions, whose number is then
+     * limited (spec/masking.md 10). 0 selects the backoff of section 9. */
+    uint64_t interval_us;
     /* Sends a datagram to a member. */
     void (*put)(void *context, uint8_t to, const uint8_t *bytes, size_t size);
     void *context;
@@ -62,6 +67,9 @@ const uint8_t *mask_post_hear(struct mask_post *post, uint64_t now_us,
 
 /* A member can be reached: what waits for it is due. */
 void mask_post_wake(struct mask_post *post, uint8_t to);
+
+/* The transmissions of the current message to a member since its last GOT. */
+unsigned mask_post_unanswered(const struct mask_post *post, uint8_t to);
 
 /* Sends what is due; again at mask_post_due(), UINT64_MAX: never. */
 void mask_post_tick(struct mask_post *post, uint64_t now_us);

@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+#include "change_lanes.h"
+#include "norm_proof.h"
+
 static const uint8_t magic[4] = {'Q', 'R', 'M', '1'};
 
 #define PERIOD_MIN UINT64_C(4000000) /* us: a second for each step */
@@ -26,16 +29,30 @@ static void name_roster(const uint8_t *bytes, size_t size,
 static bool is_noise_valid(const struct mask_rules *rules) {
     return !noise_is_shared(&rules->noise) ||
            (noise_rules_are_valid(&rules->noise) && rules->period_us != 0 &&
-            rules->dimension <= NOISE_DIMENSION_MAX);
+            (mask_sums_changes(rules) ||
+             rules->dimension <= NOISE_DIMENSION_MAX));
+}
+
+/* Whether all messages fit, including a proof on demand. */
+static bool is_size_valid(const struct mask_rules *rules) {
+    size_t proof_size = norm_proof_size(rules->dimension, rules->bound);
+
+    if (!mask_sums_changes(rules)) {
+        return rules->dimension <= MASK_MODEL_DIMENSION_MAX &&
+               rules->proof_size <= MASK_MODEL_PROOF_MAX;
+    }
+    return rules->dimension <= MASK_DIMENSION_MAX &&
+           rules->proof_size <= MASK_PROOF_MAX && proof_size != 0 &&
+           proof_size <= MASK_PROOF_MAX;
 }
 
 static int check_rules(const struct mask_rules *rules, unsigned count) {
     return rules->number != 0 && rules->most >= MOST_MIN &&
                    rules->most <= MASK_GROUP_MAX && rules->dimension != 0 &&
-                   rules->dimension <= MASK_DIMENSION_MAX &&
                    rules->bound != 0 && rules->bound <= MASK_BOUND_MAX &&
-                   rules->proof_size <= MASK_PROOF_MAX &&
-                   (rules->period_us == 0 || rules->period_us >= PERIOD_MIN) &&
+                   is_size_valid(rules) &&
+                   (rules->period_us == 0 ? !mask_sums_changes(rules)
+                                          : rules->period_us >= PERIOD_MIN) &&
                    (rules->share == 0 ||
                     (rules->share <= SHARE_MAX && rules->proof_size == 0 &&
                      rules->period_us != 0)) &&
@@ -48,10 +65,14 @@ static int check_rules(const struct mask_rules *rules, unsigned count) {
 static size_t tail_size(unsigned version) {
     return (version >= 2 ? (size_t)MASK_ROSTER_TIME : 0) +
            (version >= 3 ? (size_t)MASK_ROSTER_SHARE : 0) +
-           (version == 4 ? (size_t)NOISE_RULES_SIZE : 0);
+           (version >= 4 ? (size_t)NOISE_RULES_SIZE : 0) +
+           (version >= 5 ? (size_t)MASK_ROSTER_CHANGE : 0);
 }
 
 static unsigned find_version(const struct mask_rules *rules) {
+    if (mask_sums_changes(rules)) {
+        return 5;
+    }
     if (noise_is_shared(&rules->noise)) {
         return 4;
     }
@@ -103,7 +124,7 @@ int mask_roster_write(const struct mask_draft *draft, const uint8_t random[32],
     memcpy(out, magic, sizeof magic);
     qres_store16(out + 4, (uint16_t)version);
     out[6] = draft->rules.most;
-    out[7] = draft->rules.dimension;
+    out[7] = (uint8_t)(version < 5 ? draft->rules.dimension : 0);
     memcpy(out + 8, draft->swarm, QRES_SWARM_ID_SIZE);
     qres_store64(out + 40, draft->rules.number);
     qres_store64(out + 48, draft->rules.bound);
@@ -120,9 +141,13 @@ int mask_roster_write(const struct mask_draft *draft, const uint8_t random[32],
     if (version >= 3) {
         qres_store16(tail + MASK_ROSTER_TIME, draft->rules.share);
     }
-    if (version == 4) {
+    if (version >= 4) {
         noise_rules_store(&draft->rules.noise,
                           tail + MASK_ROSTER_TIME + MASK_ROSTER_SHARE);
+    }
+    if (version >= 5) {
+        qres_store16(tail + tail_size(4), draft->rules.dimension);
+        qres_store32(tail + tail_size(4) + 2, draft->rules.clip);
     }
     name_roster(out, size, signed_bytes);
     authority->sign(authority->context, signed_bytes, sizeof signed_bytes,
@@ -131,6 +156,19 @@ int mask_roster_write(const struct mask_draft *draft, const uint8_t random[32],
 }
 
 /* ---- reading ------------------------------------------------------------- */
+
+static bool fits_lanes(const struct mask_roster *roster) {
+    static const struct noise_rules none;
+    const struct mask_rules *rules = &roster->rules;
+    const struct change_lanes lanes =
+        change_lanes_of(&rules->noise, rules->clip, rules->dimension,
+                        roster->count / mask_roster_groups(roster));
+
+    return rules->bound == (uint64_t)CHANGE_LANES_NORM * CHANGE_LANES_NORM &&
+           (noise_is_shared(&rules->noise) ||
+            noise_rules_equal(&rules->noise, &none)) &&
+           change_lanes_fit(&lanes);
+}
 
 /* Whether the norm bound leaves room for the noise in the smallest group. */
 static bool fits_noise(const struct mask_roster *roster,
@@ -141,11 +179,31 @@ static bool fits_noise(const struct mask_roster *roster,
         rules->dimension};
     uint64_t norm;
 
+    if (mask_sums_changes(rules)) {
+        return fits_lanes(roster);
+    }
     if (!noise_is_shared(&rules->noise)) {
         return true;
     }
     norm = noise_share_norm(&rules->noise, &group);
     return norm <= UINT32_MAX && norm * norm <= rules->bound;
+}
+
+static void read_tail(struct mask_rules *rules, unsigned version,
+                      const uint8_t *tail) {
+    if (version >= 2) {
+        rules->period_us = qres_load64(tail);
+    }
+    if (version >= 3) {
+        rules->share = qres_load16(tail + tail_size(2));
+    }
+    if (version >= 4) {
+        rules->noise = noise_rules_load(tail + tail_size(3));
+    }
+    if (version >= 5) {
+        rules->dimension = qres_load16(tail + tail_size(4));
+        rules->clip = qres_load32(tail + tail_size(4) + 2);
+    }
 }
 
 int mask_roster_read(struct mask_roster *roster,
@@ -154,7 +212,6 @@ int mask_roster_read(struct mask_roster *roster,
                      size_t size) {
     uint8_t signed_bytes[PURPOSE_SIZE + MASK_HASH_SIZE];
     struct mask_roster own = {.entries = bytes + MASK_ROSTER_HEAD};
-    const uint8_t *tail;
     unsigned version;
 
     if (size < MASK_ROSTER_SIZE(0) || memcmp(bytes, magic, sizeof magic) != 0 ||
@@ -162,7 +219,7 @@ int mask_roster_read(struct mask_roster *roster,
         return QRES_E_DATA;
     }
     version = qres_load16(bytes + 4);
-    if (version < 1 || version > 4) {
+    if (version < 1 || version > 5) {
         return QRES_E_VERSION;
     }
     own.rules.most = bytes[6];
@@ -174,15 +231,10 @@ int mask_roster_read(struct mask_roster *roster,
     if (size != MASK_ROSTER_SIZE(own.count) + tail_size(version)) {
         return QRES_E_DATA;
     }
-    tail = bytes + size - QRES_SIGNATURE_SIZE - tail_size(version);
-    own.rules.period_us = version >= 2 ? qres_load64(tail) : 0;
-    own.rules.share =
-        version >= 3 ? qres_load16(tail + MASK_ROSTER_TIME) : UINT16_C(0);
-    if (version == 4) {
-        own.rules.noise =
-            noise_rules_load(tail + MASK_ROSTER_TIME + MASK_ROSTER_SHARE);
-    }
-    if (check_rules(&own.rules, own.count) != QRES_OK ||
+    read_tail(&own.rules, version,
+              bytes + size - QRES_SIGNATURE_SIZE - tail_size(version));
+    if ((version >= 5 && bytes[7] != 0) ||
+        check_rules(&own.rules, own.count) != QRES_OK ||
         find_version(&own.rules) != version || !fits_noise(&own, policy)) {
         return QRES_E_RANGE;
     }

@@ -12,17 +12,23 @@
 #include "ristretto.h"
 
 #define MASK_GROUP_MAX     32
-#define MASK_DIMENSION_MAX 16
-#define MASK_PROOF_MAX     768
+#define MASK_DIMENSION_MAX 512
+#define MASK_PROOF_MAX     1024 /* bytes, for 8,192 slots */
 #define MASK_THRESHOLD_MAX (2 * MASK_GROUP_MAX / 3 + 1)
 #define MASK_BOUND_MAX     (UINT64_C(1) << 50) /* of B^2: no lane wraps */
 
-#define MASK_ROSTER_HEAD  60
-#define MASK_ROSTER_ENTRY 72
-#define MASK_ROSTER_TIME  8 /* more bytes where it says when rounds are, */
-#define MASK_ROSTER_SHARE 2 /* and how many updates are proved on demand */
+/* The limits in roster versions 1 to 4, whose updates are whole models. */
+#define MASK_MODEL_DIMENSION_MAX 16
+#define MASK_MODEL_PROOF_MAX     768
+
+#define MASK_ROSTER_HEAD   60
+#define MASK_ROSTER_ENTRY  72
+#define MASK_ROSTER_TIME   8 /* more bytes where it says when rounds are, */
+#define MASK_ROSTER_SHARE  2 /* and how many updates are proved on demand */
+#define MASK_ROSTER_CHANGE 6 /* version 5: d and the clipping norm */
 #define MASK_ROSTER_TAIL_MAX                                                   \
-    (MASK_ROSTER_TIME + MASK_ROSTER_SHARE + NOISE_RULES_SIZE)
+    (MASK_ROSTER_TIME + MASK_ROSTER_SHARE + NOISE_RULES_SIZE +                 \
+     MASK_ROSTER_CHANGE)
 #define MASK_ROSTER_SIZE(members)                                              \
     (MASK_ROSTER_HEAD + MASK_ROSTER_ENTRY * (size_t)(members) +                \
      QRES_SIGNATURE_SIZE)
@@ -39,13 +45,20 @@ struct mask_rules {
     uint64_t bound;  /* B^2: greatest squared norm of an update */
     uint16_t proof_size;
     uint8_t most;       /* members of a group */
-    uint8_t dimension;  /* d */
+    uint16_t dimension; /* d */
     uint64_t period_us; /* P: length of a round; 0: the host knows */
     /* Of 256 updates, so many have to be proved when the sum is known; 0: they
      * come with their proofs, or the host knows. */
     uint16_t share;
     struct noise_rules noise; /* if the members of a group share the noise */
+    /* Version 5: the norm to which a change is clipped, in training units. */
+    uint32_t clip;
 };
+
+/* Whether the updates are changes of a committee swarm's model (version 5). */
+static inline bool mask_sums_changes(const struct mask_rules *rules) {
+    return rules->clip != 0;
+}
 
 struct mask_roster {
     struct mask_rules rules;

@@ -10,9 +10,10 @@
 
 #include "mask_norm.h"
 
-/* On demand alone: without proofs. */
+/* On demand alone: without proofs. Summaries are shorter. */
 #define MANIFEST_MAX                                                           \
-    (MASK_BODY + MASK_GROUP_MAX * MASK_UPLOAD_SIZE(MASK_DIMENSION_MAX, 0) +    \
+    (MASK_BODY +                                                               \
+     MASK_GROUP_MAX * MASK_UPLOAD_SIZE(MASK_MODEL_DIMENSION_MAX, 0) +          \
      QRES_SIGNATURE_SIZE)
 
 /* What one machine has said to the other, in order: not within its own step. */

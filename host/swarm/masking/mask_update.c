@@ -23,16 +23,31 @@ int mask_upload_read(struct mask_upload *upload, const uint8_t *bytes,
     }
     own.sender = bytes[1];
     if (point_decode(&own.commitment, bytes + MASK_UPLOAD_POINT) != QRES_OK ||
-        scalar_decode(&own.masked.blinding, bytes + MASK_UPLOAD_RHO) !=
-            QRES_OK) {
+        scalar_decode(&own.blinding, bytes + MASK_UPLOAD_RHO) != QRES_OK) {
         return QRES_E_DATA;
-    }
-    for (size_t i = 0; i < round->rules.dimension; i++) {
-        own.masked.lanes[i] = qres_load32(lanes + 4 * i);
     }
     own.proof = lanes + 4 * (size_t)round->rules.dimension;
     *upload = own;
     return QRES_OK;
+}
+
+int mask_entry_read(struct mask_upload *upload, const uint8_t *entry,
+                    const struct mask_round *round,
+                    const struct qres_signer *signer,
+                    const uint8_t partners[MASK_HASH_SIZE]) {
+    int result;
+
+    if (!mask_sums_changes(&round->rules)) {
+        return mask_upload_read(upload, entry, mask_entry_size(&round->rules),
+                                round, signer, partners);
+    }
+    result = mask_summary_check(entry, round, signer, partners);
+    if (result != QRES_OK) {
+        return result;
+    }
+    *upload = (struct mask_upload){.sender = entry[1],
+                                   .proof = entry + MASK_SUMMARY_PROOF};
+    return point_decode(&upload->commitment, entry + MASK_UPLOAD_POINT);
 }
 
 int mask_upload_prove(const struct mask_upload *uploads, size_t count,

@@ -15,7 +15,7 @@ struct mask_upload {
     uint8_t sender;
     uint8_t hash[MASK_HASH_SIZE];
     struct point commitment;
-    struct mask_pad masked; /* rho and y */
+    struct scalar blinding; /* rho */
     const uint8_t *proof;   /* in the message */
 };
 
@@ -29,6 +29,13 @@ QRES_MUST_CHECK int mask_upload_read(struct mask_upload *upload,
                                      const struct mask_round *round,
                                      const struct qres_signer *signer,
                                      const uint8_t partners[MASK_HASH_SIZE]);
+
+/* The same for an entry of MANIFEST; a summary sets no hash or blinding. */
+QRES_MUST_CHECK int mask_entry_read(struct mask_upload *upload,
+                                    const uint8_t *entry,
+                                    const struct mask_round *round,
+                                    const struct qres_signer *signer,
+                                    const uint8_t partners[MASK_HASH_SIZE]);
 
 /* Checks the proofs of uploads, all at once. Returns 0, or QRES_E_RANGE. */
 QRES_MUST_CHECK int mask_upload_prove(const struct mask_upload *uploads,

@@ -57,14 +57,15 @@ static void fill_pad(struct mask_pad *pad, const struct mask_round *round,
                      const char *purpose, const struct qres_part *parts,
                      size_t count) {
     uint8_t bytes[WIDE_SIZE + 4 * MASK_DIMENSION_MAX];
+    size_t size = WIDE_SIZE + 4 * (size_t)round->rules.dimension;
 
     memset(pad, 0, sizeof *pad);
-    mask_hash(purpose, parts, count, bytes, sizeof bytes);
+    mask_hash(purpose, parts, count, bytes, size);
     pad->blinding = scalar_wide(bytes);
     for (size_t i = 0; i < round->rules.dimension; i++) {
         pad->lanes[i] = qres_load32(bytes + WIDE_SIZE + 4 * i);
     }
-    ristretto_wipe(bytes, sizeof bytes);
+    ristretto_wipe(bytes, size);
 }
 
 void mask_pad_self(struct mask_pad *pad, const struct mask_round *round,

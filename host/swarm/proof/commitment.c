@@ -5,6 +5,7 @@
  */
 #include "commitment.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* The point of a letter and an index. */
@@ -26,37 +27,63 @@ static void prepare_sums(struct generators *generators) {
     int result = public_point_decode(&sum[0], generators->h.bytes);
 
     result += public_point_decode(&sum[1], generators->u.bytes);
-    for (size_t i = 0; i < GENERATORS_MAX; i++) {
+    for (size_t i = 0; i < generators->count; i++) {
         result += public_point_decode(&sum[2 + i], generators->g[i].bytes);
-        result += public_point_decode(&sum[2 + GENERATORS_MAX + i],
+        result += public_point_decode(&sum[2 + generators->count + i],
                                       generators->k[i].bytes);
     }
     QRES_ASSERT(result == QRES_OK);
     (void)result;
 }
 
-int generators_make(struct generators *generators) {
+static void derive_generators(struct generators *generators) {
     static const char purpose[] = "qres/1/gens";
     struct qres_blake3 hash;
-    int result = ristretto_start();
 
-    if (result != QRES_OK) {
-        return result;
-    }
     generators->h = make_generator('H', 0);
     generators->u = make_generator('U', 0);
-    for (uint32_t i = 0; i < GENERATORS_MAX; i++) {
+    for (uint32_t i = 0; i < generators->count; i++) {
         generators->g[i] = make_generator('G', i);
         generators->k[i] = make_generator('K', i);
     }
     qres_blake3_init_derive(&hash, purpose, sizeof purpose - 1);
     qres_blake3_push(&hash, &generators->h, sizeof generators->h);
     qres_blake3_push(&hash, &generators->u, sizeof generators->u);
-    qres_blake3_push(&hash, generators->g, sizeof generators->g);
-    qres_blake3_push(&hash, generators->k, sizeof generators->k);
+    qres_blake3_push(&hash, generators->g,
+                     GENERATORS_MIN * sizeof *generators->g);
+    qres_blake3_push(&hash, generators->k,
+                     GENERATORS_MIN * sizeof *generators->k);
     qres_blake3_pull(&hash, 0, generators->id, sizeof generators->id);
     prepare_sums(generators);
+}
+
+int generators_make(struct generators *generators, uint32_t slots) {
+    struct generators made = {.count = slots < GENERATORS_MIN ? GENERATORS_MIN
+                                                              : slots};
+    int result = ristretto_start();
+
+    QRES_ASSERT(slots <= GENERATORS_MAX);
+    if (result != QRES_OK || generators->count >= made.count) {
+        return result;
+    }
+    made.g = calloc(made.count, sizeof *made.g);
+    made.k = calloc(made.count, sizeof *made.k);
+    made.sum = calloc(2 + 2 * (size_t)made.count, sizeof *made.sum);
+    if (made.g == NULL || made.k == NULL || made.sum == NULL) {
+        generators_free(&made);
+        return QRES_E_MEMORY;
+    }
+    derive_generators(&made);
+    generators_free(generators);
+    *generators = made;
     return QRES_OK;
+}
+
+void generators_free(struct generators *generators) {
+    free(generators->g);
+    free(generators->k);
+    free(generators->sum);
+    memset(generators, 0, sizeof *generators);
 }
 
 int commitment_sum(struct point *out, const struct generators *generators,
@@ -65,7 +92,7 @@ int commitment_sum(struct point *out, const struct generators *generators,
     struct point hidden;
     struct point sum;
 
-    if (count == 0 || count > GENERATORS_MAX) {
+    if (count == 0 || count > COMMITMENT_VALUES_MAX) {
         return QRES_E_ARG;
     }
     /* A blinding of zero hides nothing: the start of a chain has it. */
@@ -80,11 +107,11 @@ int commitment_sum(struct point *out, const struct generators *generators,
 int commitment_make(struct point *out, const struct generators *generators,
                     const int32_t *values, size_t count,
                     const struct scalar *blinding) {
-    int64_t wide[GENERATORS_MAX];
+    int64_t wide[COMMITMENT_VALUES_MAX];
     struct point made;
     int result;
 
-    if (count == 0 || count > GENERATORS_MAX) {
+    if (count == 0 || count > COMMITMENT_VALUES_MAX) {
         return QRES_E_ARG;
     }
     for (size_t i = 0; i < count; i++) {

@@ -22,24 +22,34 @@
 #include "qres/hash.h"
 #include "public_sum.h"
 
-#define GENERATORS_MAX 512 /* of each kind, and values of a commitment */
+#define GENERATORS_MIN        512 /* of each kind; the id is the hash of these */
+#define GENERATORS_MAX        16384
+#define COMMITMENT_VALUES_MAX GENERATORS_MIN
 
 /*
- * The fixed points, all hashed, so that nobody knows how they relate. 160 KB;
- * a program has one and hands it to all functions.
+ * The fixed points, all hashed, so that nobody knows how they relate. They take
+ * 304 bytes of heap per slot; a program hands one set to all functions.
  */
 struct generators {
-    struct point h;                 /* blinds */
-    struct point u;                 /* inner products */
-    struct point g[GENERATORS_MAX]; /* values */
-    struct point k[GENERATORS_MAX]; /* the proof's second half */
-    uint8_t id[QRES_BLAKE3_SIZE];   /* names them in every proof */
-    /* All of them in this order, for verifiers. */
-    struct public_point sum[2 + 2 * GENERATORS_MAX];
+    struct point h;               /* blinds */
+    struct point u;               /* inner products */
+    struct point *g;              /* [count] values */
+    struct point *k;              /* [count] the proof's second half */
+    uint8_t id[QRES_BLAKE3_SIZE]; /* names them in every proof */
+    /* [2 + 2 count] All of them in this order, for verifiers. */
+    struct public_point *sum;
+    uint32_t count;
 };
 
-/* Computes them: 20 ms. Returns 0, or QRES_E_IO: libsodium does not start. */
-QRES_MUST_CHECK int generators_make(struct generators *generators);
+/*
+ * Ensures that there are generators for proofs of `slots` slots, at most
+ * GENERATORS_MAX, and always for GENERATORS_MIN. `generators` is zeroed or was
+ * made before. Returns 0, QRES_E_MEMORY, or QRES_E_IO if libsodium does not
+ * start; `generators` is then unchanged.
+ */
+QRES_MUST_CHECK int generators_make(struct generators *generators,
+                                    uint32_t slots);
+void generators_free(struct generators *generators);
 
 /*
  * Commits to the values of one member.
@@ -47,7 +57,7 @@ QRES_MUST_CHECK int generators_make(struct generators *generators);
  *   out          out           the point V; not a secret
  *   generators   in
  *   values       in   [count]  any; the same unit for all members
- *   count        in            1..GENERATORS_MAX
+ *   count        in            1..COMMITMENT_VALUES_MAX
  *   blinding     in            secret, new for every commitment: with one used
  *                              twice, anyone can test guesses of the difference
  *

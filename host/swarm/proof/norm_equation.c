@@ -12,8 +12,6 @@ enum {
     AT_H = 0,
     AT_U = 1,
     AT_G = 2,
-    AT_K = AT_G + GENERATORS_MAX,
-    OWN = AT_K + GENERATORS_MAX,
     OWN_MAX = 2 * NORM_FOLDS_MAX + 4 /* V, A, L and R, A', B' */
 };
 
@@ -35,8 +33,7 @@ int norm_parts_decode(struct norm_parts *parts,
     const uint8_t *end;
     uint32_t folds;
 
-    if (norm_shape_make(&parts->shape, claim->statement->dimension,
-                        claim->statement->bound_squared) != QRES_OK) {
+    if (norm_statement_shape(claim->statement, &parts->shape) != QRES_OK) {
         return QRES_E_ARG;
     }
     if (claim->size != parts->shape.size) {
@@ -63,19 +60,24 @@ int norm_parts_decode(struct norm_parts *parts,
 struct norm_equation *norm_equation_open(const struct generators *generators,
                                          size_t proofs) {
     struct norm_equation *equation = calloc(1, sizeof *equation);
-    size_t room = OWN + proofs * OWN_MAX;
+    size_t shared = AT_G + 2 * (size_t)generators->count;
+    size_t room = shared + proofs * OWN_MAX;
 
     if (equation == NULL) {
         return NULL;
     }
     equation->scalars = calloc(room, sizeof *equation->scalars);
     equation->points = calloc(room, sizeof *equation->points);
-    if (equation->scalars == NULL || equation->points == NULL) {
+    equation->slots = generators->count;
+    equation->products = calloc(equation->slots, sizeof *equation->products);
+    if (equation->scalars == NULL || equation->points == NULL ||
+        equation->products == NULL ||
+        norm_weights_open(&equation->weights, equation->slots) != QRES_OK) {
         norm_equation_close(equation);
         return NULL;
     }
-    memcpy(equation->points, generators->sum, sizeof generators->sum);
-    equation->count = OWN;
+    memcpy(equation->points, generators->sum, shared * sizeof *generators->sum);
+    equation->count = shared;
     return equation;
 }
 
@@ -85,12 +87,14 @@ void norm_equation_close(struct norm_equation *equation) {
     }
     free(equation->scalars);
     free(equation->points);
+    free(equation->products);
+    norm_weights_close(&equation->weights);
     free(equation);
 }
 
 void norm_equation_clear(struct norm_equation *equation) {
-    memset(equation->scalars, 0, OWN * sizeof *equation->scalars);
-    equation->count = OWN;
+    equation->count = AT_G + 2 * equation->slots;
+    memset(equation->scalars, 0, equation->count * sizeof *equation->scalars);
     equation->is_false = 0;
 }
 
@@ -124,7 +128,7 @@ static void add_slots(struct norm_equation *equation,
                       const struct scalar *whole, const struct scalar *part) {
     const struct norm_weights *weights = &equation->weights;
     struct scalar *g = equation->scalars + AT_G;
-    struct scalar *k = equation->scalars + AT_K;
+    struct scalar *k = g + equation->slots;
     struct scalar left = scalar_multiply(&parts->left, part);
     struct scalar right = scalar_multiply(&parts->right, part);
     uint32_t last = parts->shape.slots - 1;
@@ -201,6 +205,7 @@ int norm_equation_add(struct norm_equation *equation,
     struct scalar part;  /* e weight */
     struct scalar whole; /* e^2 weight */
 
+    QRES_ASSERT(parts->shape.slots <= equation->slots);
     if (norm_draw(claim, &parts->shape, &challenges) != QRES_OK) {
         return QRES_E_CHECKSUM;
     }

@@ -33,10 +33,11 @@ QRES_MUST_CHECK int norm_draw(const struct norm_claim *claim,
 struct norm_equation {
     struct scalar *scalars;
     struct public_point *points;
+    size_t slots; /* generators of each kind */
     size_t count;
-    int is_false;                           /* it holds a point that is none */
-    struct norm_weights weights;            /* of the proof at hand */
-    struct scalar products[GENERATORS_MAX]; /* of its folds */
+    int is_false;                /* it holds a point that is none */
+    struct norm_weights weights; /* of the proof at hand */
+    struct scalar *products;     /* of its folds */
 };
 
 /* An equation for so many proofs, or NULL. */

@@ -14,9 +14,9 @@
 
 #include "commitment.h"
 
-#define NORM_DIMENSION_MAX  16
-#define NORM_FOLDS_MAX      9   /* of GENERATORS_MAX slots */
-#define NORM_PROOF_SIZE_MAX 768 /* bytes */
+#define NORM_DIMENSION_MAX  COMMITMENT_VALUES_MAX
+#define NORM_FOLDS_MAX      14   /* of GENERATORS_MAX slots */
+#define NORM_PROOF_SIZE_MAX 1088 /* bytes */
 
 /*
  * What is proved, as whoever verifies has it: the rule from the configuration
@@ -45,6 +45,9 @@ struct norm_witness {
  */
 size_t norm_proof_size(uint32_t dimension, uint64_t bound_squared);
 
+/* The slots of such a proof, for generators_make(); 0 if there is none. */
+uint32_t norm_proof_slots(uint32_t dimension, uint64_t bound_squared);
+
 /*
  * Proves a statement.
  *
@@ -54,13 +57,13 @@ size_t norm_proof_size(uint32_t dimension, uint64_t bound_squared);
  *   proof        out  [size]      norm_proof_size bytes
  *
  * Returns 0, or
- *   QRES_E_ARG     no such proof: norm_proof_size is 0
+ *   QRES_E_ARG     norm_proof_size is 0, or there are too few generators
  *   QRES_E_RANGE   the values are longer than the bound
  *   QRES_E_MEMORY
  *   QRES_E_STATE   a random number was zero, which nobody will see: call again
  *                  with another `fresh`
  *
- * Cost at d = 8: 1,600 multiplications of points, about 0.1 s; 170 KB of heap.
+ * Cost at d = 8: 1,600 multiplications of points, about 0.1 s; 70 KB of heap.
  * No branch and no address depends on values or blinding, but for libsodium's
  * question whether a point is the identity.
  */
@@ -78,13 +81,13 @@ struct norm_claim {
 
 /*
  * Checks a proof. Returns 0 if the statement is proved, or
- *   QRES_E_ARG       no such proof: norm_proof_size is 0
+ *   QRES_E_ARG       norm_proof_size is 0, or there are too few generators
  *   QRES_E_DATA      wrong size, or not the bytes of points and numbers
  *   QRES_E_CHECKSUM  it does not prove this statement
  *   QRES_E_MEMORY    nothing is known
  *
  * Cost at d = 8: a sum of 534 multiples of points, 10 ms; four times that on
- * processors without products of 128 bits. 280 KB of heap.
+ * processors without products of 128 bits. 240 KB of heap.
  */
 QRES_MUST_CHECK int norm_verify(const struct norm_claim *claim);
 

@@ -19,12 +19,12 @@ struct prover {
     struct norm_weights weights;
     struct qres_blake3 nonces; /* where the random numbers come from */
     uint32_t nonce_count;
-    struct scalar left[GENERATORS_MAX];  /* l */
-    struct scalar right[GENERATORS_MAX]; /* r */
-    struct point g[GENERATORS_MAX];
-    struct point k[GENERATORS_MAX]; /* each counts weights.inverse[i] times */
-    struct scalar u;                /* and U so many times: omega x_1 .. */
-    struct scalar blinding;         /* of H, over all that was folded */
+    struct scalar *left;  /* l */
+    struct scalar *right; /* r */
+    struct point *g;
+    struct point *k;        /* each counts weights.inverse[i] times */
+    struct scalar u;        /* and U so many times: omega x_1 .. */
+    struct scalar blinding; /* of H, over all that was folded */
     int fault; /* a product was the identity: a random number was zero */
 };
 
@@ -372,14 +372,45 @@ static int prove_apart(struct prover *prover,
     return QRES_OK;
 }
 
+static void close_prover(struct prover *prover) {
+    if (prover->left != NULL) {
+        ristretto_wipe(prover->left,
+                       2 * sizeof *prover->left * prover->shape.slots);
+    }
+    free(prover->left);
+    free(prover->g);
+    norm_weights_close(&prover->weights);
+    ristretto_wipe(prover, sizeof *prover);
+    free(prover);
+}
+
+static struct prover *open_prover(const struct norm_shape *shape) {
+    struct prover *prover = calloc(1, sizeof *prover);
+    size_t slots = shape->slots;
+
+    if (prover == NULL) {
+        return NULL;
+    }
+    prover->shape = *shape;
+    prover->left = calloc(2 * slots, sizeof *prover->left);
+    prover->g = calloc(2 * slots, sizeof *prover->g);
+    if (prover->left == NULL || prover->g == NULL ||
+        norm_weights_open(&prover->weights, slots) != QRES_OK) {
+        close_prover(prover);
+        return NULL;
+    }
+    prover->right = prover->left + slots;
+    prover->k = prover->g + slots;
+    return prover;
+}
+
 int norm_prove(const struct norm_statement *statement,
                const struct norm_witness *witness, struct point *commitment,
                uint8_t *proof) {
     struct norm_shape shape;
     struct prover *prover;
     uint64_t slack;
-    int result =
-        norm_shape_make(&shape, statement->dimension, statement->bound_squared);
+    int result = norm_statement_shape(statement, &shape);
 
     if (result == QRES_OK) {
         result = find_slack(statement, witness->values, &slack);
@@ -387,15 +418,13 @@ int norm_prove(const struct norm_statement *statement,
     if (result != QRES_OK) {
         return result;
     }
-    prover = calloc(1, sizeof *prover);
+    prover = open_prover(&shape);
     if (prover == NULL) {
         return QRES_E_MEMORY;
     }
     prover->statement = statement;
-    prover->shape = shape;
     lay_slots(prover, witness->values, slack);
     result = prove_apart(prover, witness, commitment, proof);
-    ristretto_wipe(prover, sizeof *prover);
-    free(prover);
+    close_prover(prover);
     return result;
 }

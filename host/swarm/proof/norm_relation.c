@@ -5,6 +5,7 @@
  */
 #include "norm_relation.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- the rule ------------------------------------------------------------ */
@@ -45,6 +46,24 @@ size_t norm_proof_size(uint32_t dimension, uint64_t bound_squared) {
     return norm_shape_make(&shape, dimension, bound_squared) == QRES_OK
                ? shape.size
                : 0;
+}
+
+uint32_t norm_proof_slots(uint32_t dimension, uint64_t bound_squared) {
+    struct norm_shape shape;
+
+    return norm_shape_make(&shape, dimension, bound_squared) == QRES_OK
+               ? shape.slots
+               : 0;
+}
+
+int norm_statement_shape(const struct norm_statement *statement,
+                         struct norm_shape *shape) {
+    int result =
+        norm_shape_make(shape, statement->dimension, statement->bound_squared);
+
+    return result == QRES_OK && shape->slots > statement->generators->count
+               ? QRES_E_ARG
+               : result;
 }
 
 void norm_param(const struct norm_statement *statement,
@@ -120,6 +139,22 @@ int norm_end(struct transcript *transcript, const uint8_t *proof,
 }
 
 /* ---- the equation -------------------------------------------------------- */
+
+int norm_weights_open(struct norm_weights *weights, size_t slots) {
+    weights->scale = calloc(4 * slots, sizeof *weights->scale);
+    if (weights->scale == NULL) {
+        return QRES_E_MEMORY;
+    }
+    weights->inverse = weights->scale + slots;
+    weights->left = weights->inverse + slots;
+    weights->right = weights->left + slots;
+    return QRES_OK;
+}
+
+void norm_weights_close(struct norm_weights *weights) {
+    free(weights->scale);
+    weights->scale = NULL;
+}
 
 /* Slots of values are not scaled, that of slot i >= d is y^(i - d + 1). */
 static void scale_slots(struct norm_weights *weights,

@@ -35,6 +35,10 @@ struct norm_shape {
 QRES_MUST_CHECK int norm_shape_make(struct norm_shape *shape,
                                     uint32_t dimension, uint64_t bound_squared);
 
+/* The same for a statement; QRES_E_ARG also if it has too few generators. */
+QRES_MUST_CHECK int norm_statement_shape(const struct norm_statement *statement,
+                                         struct norm_shape *shape);
+
 /* Where the parts of a proof begin. A fold has L and R. */
 #define NORM_AT_FOLD(k)    (POINT_SIZE + (size_t)(k)*2 * POINT_SIZE)
 #define NORM_AT_END(folds) NORM_AT_FOLD(folds) /* A', B', a, b, delta */
@@ -75,13 +79,18 @@ QRES_MUST_CHECK int norm_end(struct transcript *transcript,
 
 /* With D, which scales the slots: l = l^ + left and r = D r^ + right. */
 struct norm_weights {
-    struct scalar scale[GENERATORS_MAX];   /* D */
-    struct scalar inverse[GENERATORS_MAX]; /* 1 / D */
-    struct scalar left[GENERATORS_MAX];    /* c_R / D */
-    struct scalar right[GENERATORS_MAX];   /* c_L */
-    struct scalar constant;                /* kappa0 */
-    struct scalar product;                 /* t0 = <l, r> */
+    struct scalar *scale;   /* D */
+    struct scalar *inverse; /* 1 / D */
+    struct scalar *left;    /* c_R / D */
+    struct scalar *right;   /* c_L */
+    struct scalar constant; /* kappa0 */
+    struct scalar product;  /* t0 = <l, r> */
 };
+
+/* Allocates the four arrays. Returns 0 or QRES_E_MEMORY. */
+QRES_MUST_CHECK int norm_weights_open(struct norm_weights *weights,
+                                      size_t slots);
+void norm_weights_close(struct norm_weights *weights);
 
 /* Computes them from zeta, y and z. */
 void norm_weigh(struct norm_weights *weights, const struct norm_shape *shape,

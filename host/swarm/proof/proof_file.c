@@ -15,7 +15,7 @@
 #include "secret_file.h"
 #include "json_writer.h"
 
-enum { TEXT_MAX = 4096 };
+enum { TEXT_MAX = 8192 }; /* an opening takes up to 13 bytes per value */
 
 /* ---- hexadecimal digits -------------------------------------------------- */
 
