@@ -10,12 +10,12 @@
 #include <stdio.h>
 
 #include "made_masks.h"
+#include "mask_norm.h"
 #include "node_keys.h"
 
-#define VECTORS "tests/golden/1.1/masking.txt"
+enum { COUNT = 5, ALL = 31, STAYING = 31 & ~8, LINE_MAX = 16384 };
 
-enum { COUNT = 5, ALL = 31, STAYING = 31 & ~8, LINE_MAX = 8192 };
-
+static const char *vectors;
 static struct made_masks masks;
 static struct node_keys keys[COUNT];
 static struct node_keys reader;
@@ -23,7 +23,7 @@ static struct node_keys reader;
 /* Reads the last word of the line that begins so; returns its bytes. */
 static size_t read_line(const char *start, uint8_t *out, size_t max) {
     static char line[LINE_MAX];
-    FILE *file = fopen(VECTORS, "r");
+    FILE *file = fopen(vectors, "r");
     size_t size = 0;
     unsigned byte;
 
@@ -73,6 +73,7 @@ static void open_round(void) {
     assert_int_equal(mask_roster_read(&masks.roster, policy, &signer,
                                       masks.roster_bytes, size),
                      QRES_OK);
+    masks.prover = mask_norm_prover(&masks.generators);
     made_round(&masks, 1);
     for (unsigned i = 0; i < COUNT; i++) {
         node_keys_derive(&keys[i], masks.members[i].secret);
@@ -81,11 +82,9 @@ static void open_round(void) {
     masks.hearer.ports.signer = node_keys_signer(&keys[masks.round.aggregator]);
 }
 
-static void a_round_is_that_of_the_reference(void **state) {
+static void compare_round(void) {
     const struct made_note *result = &masks.hearer.said[MASK_RESULT];
 
-    (void)state;
-    open_round();
     made_keys(&masks, ALL);
     expect_said("keys", MASK_KEYS, ALL);
     made_close(&masks);
@@ -101,9 +100,33 @@ static void a_round_is_that_of_the_reference(void **state) {
     assert_true(made_is_sum(&masks, &masks.hearer, STAYING));
 }
 
+static void a_round_is_that_of_the_reference(void **state) {
+    (void)state;
+    vectors = "tests/golden/1.1/masking.txt";
+    open_round();
+    compare_round();
+}
+
+static void version_5_matches_the_reference(void **state) {
+    (void)state;
+    vectors = "tests/golden/1.1/masking_changes.txt";
+    open_round();
+    assert_int_equal(masks.round.rules.dimension, 33);
+    assert_int_equal(masks.round.rules.clip, 1 << 20);
+    assert_int_equal(generators_make(&masks.generators, 1024), QRES_OK);
+    for (int32_t i = 0; i < COUNT; i++) {
+        for (int32_t j = 0; j < 33; j++) {
+            masks.members[i].values[j] =
+                (i + 1) * (j + 3) * (j % 2 == 0 ? 7 : -7);
+        }
+    }
+    compare_round();
+}
+
 int main(void) {
     struct rows rows = {0};
 
     ROWS_TEST(&rows, a_round_is_that_of_the_reference);
+    ROWS_TEST(&rows, version_5_matches_the_reference);
     return rows_run("masking vectors", &rows);
 }
