@@ -339,6 +339,13 @@ qres_test(property.shared_noise_audit GROUP extended
   COMMAND privacy_audit 4000 shared)
 qres_test(property.shared_noise_audit_halved GROUP extended
   COMMAND privacy_audit 4000 shared-halved)
+foreach(mode alone shared shared-halved)
+  string(REPLACE "-" "_" name vector_audit_${mode})
+  qres_test(property.${name} GROUP extended
+    COMMAND privacy_audit 4000 ${mode} 32)
+  qres_test(long.${name} LABELS long:privacy_audit TIMEOUT 3600
+    COMMAND privacy_audit 4000 ${mode} 512)
+endforeach()
 qres_test(long.privacy_audit LABELS long:privacy_audit TIMEOUT 3600
   COMMAND privacy_audit 100000)
 

@@ -3,7 +3,7 @@
  *
  * Tests: property of room privacy. Spec: spec/privacy.md 1.
  *
- * usage: privacy_audit COUNT [shared|shared-halved]
+ * usage: privacy_audit COUNT [alone|shared|shared-halved [COEFFICIENTS]]
  *
  * A device with samples and one without make COUNT releases each. A listener
  * who knows everything but the noise tells them apart by the best test there
@@ -16,6 +16,9 @@
  * members that may drop out do, and all that may collude subtract their
  * updates. It also knows the models of the remaining honest members.
  * "shared-halved" is the negative control, which must refute every claim.
+ *
+ * With COEFFICIENTS, the device submits a change of a user's model, which is
+ * converted to lanes and back (spec/privacy.md 8).
  */
 #include <inttypes.h>
 #include <math.h>
@@ -23,14 +26,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "noise_share.h"
+#include "change_lanes.h"
 #include "rows.h"
 
 enum { COORDINATES = 8, CUTS = 40 };
 
 #define BOUND  13107                /* 0.2 */
+#define CLIP   (16 * BOUND)         /* the same in training units */
 #define DOUBT  (0.001 / (2 * CUTS)) /* of each bound */
 #define HALVED 4                    /* as a variance */
+
+static uint32_t coefficients; /* 0: the built-in model */
 
 struct claim {
     const char *name;
@@ -54,56 +60,78 @@ static int pour(void *context, uint8_t *out, size_t size) {
 struct mechanism {
     struct qres_release alone;
     struct noise_rules shared;
-    uint32_t group; /* 0: alone */
+    struct change_lanes lanes; /* for a user's model */
+    uint32_t group;            /* 0: alone */
 };
 
 static struct mechanism make_mechanism(const struct claim *claim,
                                        bool is_shared, unsigned thinner) {
-    const struct privacy_terms terms = {.epsilon = claim->epsilon,
-                                        .delta = 1.0 / (double)claim->odds,
-                                        .bound = (double)BOUND / QRES_Q16_ONE,
-                                        .releases = 1,
-                                        .dimension = COORDINATES,
-                                        .standing_s = 1};
+    const struct privacy_terms terms = {
+        .epsilon = claim->epsilon,
+        .delta = 1.0 / (double)claim->odds,
+        .bound = (double)BOUND / QRES_Q16_ONE,
+        .releases = 1,
+        .dimension = coefficients != 0 ? coefficients : COORDINATES,
+        .standing_s = 1};
     struct mechanism mechanism = {.group = is_shared ? claim->group : 0};
     struct privacy_price price;
 
     if (privacy_price(&price, &terms) != QRES_OK ||
-        noise_rules_make(&mechanism.shared, &terms) != QRES_OK) {
+        (coefficients != 0
+             ? change_lanes_rules(&mechanism.shared, &terms, claim->group)
+             : noise_rules_make(&mechanism.shared, &terms)) != QRES_OK) {
         abort();
     }
+    price.release.variance /= thinner;
     mechanism.alone = price.release;
-    mechanism.alone.variance /= thinner;
     mechanism.shared.variance /= thinner;
+    mechanism.lanes = is_shared
+                          ? change_lanes_of(&mechanism.shared, CLIP,
+                                            coefficients, claim->group)
+                          : change_lanes_alone(&price, CLIP, coefficients);
     return mechanism;
 }
 
-/* Turns the model of the device into what the listener sees. */
-static int observe(const struct mechanism *mechanism, int32_t *values,
-                   const struct qres_random *random) {
+/* Turns the model or the change of one device into its update. */
+static void draw(const struct mechanism *mechanism, int32_t *values,
+                 const struct qres_random *random) {
     const int32_t common[COORDINATES] = {0};
     const struct noise_group group = {noise_honest(mechanism->group),
                                       2 * QRES_Q16_ONE, COORDINATES};
-    uint32_t threshold = 2 * mechanism->group / 3 + 1;
-    uint32_t colluders = 2 * threshold - mechanism->group - 1;
     int result;
 
-    if (mechanism->group == 0) {
-        return qres_release_make(&mechanism->alone, values, common, COORDINATES,
-                                 random);
+    if (coefficients != 0) {
+        result = change_lanes_draw(&mechanism->lanes, values, values, random);
+    } else if (mechanism->group == 0) {
+        result = qres_release_make(&mechanism->alone, values, common,
+                                   COORDINATES, random);
+    } else {
+        result = noise_share_draw(&mechanism->shared, &group, values, common,
+                                  random);
     }
-    result =
-        noise_share_draw(&mechanism->shared, &group, values, common, random);
-    for (uint32_t i = 1; i < threshold - colluders && result == QRES_OK; i++) {
-        int32_t other[COORDINATES] = {0};
+    if (result != QRES_OK) {
+        abort();
+    }
+}
 
-        result =
-            noise_share_draw(&mechanism->shared, &group, other, common, random);
-        for (unsigned k = 0; k < COORDINATES; k++) {
+/* Turns the model of the device into what the listener sees. */
+static void observe(const struct mechanism *mechanism, int32_t *values,
+                    const struct qres_random *random) {
+    uint32_t threshold = 2 * mechanism->group / 3 + 1;
+    uint32_t colluders = 2 * threshold - mechanism->group - 1;
+
+    draw(mechanism, values, random);
+    for (uint32_t i = 1; i < threshold - colluders; i++) {
+        int32_t other[CHANGE_LANES_MAX] = {0};
+
+        draw(mechanism, other, random);
+        for (unsigned k = 0; k < CHANGE_LANES_MAX; k++) {
             values[k] += other[k];
         }
     }
-    return result;
+    if (coefficients != 0) {
+        change_lanes_mean(&mechanism->lanes, values, 1, INT32_MAX, values);
+    }
 }
 
 /* How far releases lie in the direction of `own`, in units of the bound. */
@@ -112,21 +140,21 @@ static void release(const struct mechanism *mechanism, int has_samples,
     static const int32_t own[COORDINATES] = {90000, -90000, 90000,  90000,
                                              90000, 90000,  -90000, 90000};
     const struct qres_random random = {pour, seed};
+    unsigned length = coefficients != 0 ? coefficients : COORDINATES;
 
     for (unsigned i = 0; i < count; i++) {
-        int32_t said[COORDINATES] = {0};
+        int32_t said[CHANGE_LANES_MAX] = {0};
         double sum = 0;
 
-        for (unsigned k = 0; k < COORDINATES && has_samples; k++) {
-            said[k] = own[k];
+        /* The small slope lets rounded lanes use the whole bound. */
+        for (int k = 0; k < (int)length && has_samples; k++) {
+            said[k] = own[k % COORDINATES] + k / COORDINATES;
         }
-        if (observe(mechanism, said, &random) != 0) {
-            abort();
+        observe(mechanism, said, &random);
+        for (unsigned k = 0; k < length; k++) {
+            sum += own[k % COORDINATES] > 0 ? said[k] : -said[k];
         }
-        for (unsigned k = 0; k < COORDINATES; k++) {
-            sum += own[k] > 0 ? said[k] : -said[k];
-        }
-        out[i] = sum / sqrt(COORDINATES) / BOUND;
+        out[i] = sum / sqrt(length) / (coefficients != 0 ? CLIP : BOUND);
     }
 }
 
@@ -225,12 +253,16 @@ static bool check_shared(size_t number, unsigned count, bool is_halved) {
 int main(int argc, char **argv) {
     unsigned count = argc >= 2 ? (unsigned)strtoul(argv[1], NULL, 10) : 0;
     size_t claim_count = sizeof claims / sizeof claims[0];
-    bool is_halved = argc == 3 && strcmp(argv[2], "shared-halved") == 0;
-    bool is_shared = is_halved || (argc == 3 && strcmp(argv[2], "shared") == 0);
+    const char *mode = argc >= 3 ? argv[2] : "alone";
+    bool is_halved = strcmp(mode, "shared-halved") == 0;
+    bool is_shared = is_halved || strcmp(mode, "shared") == 0;
     int failed = 0;
 
-    if (count == 0 || argc != 2 + is_shared) {
-        (void)fputs("usage: privacy_audit COUNT [shared|shared-halved]\n",
+    coefficients = argc == 4 ? (uint32_t)strtoul(argv[3], NULL, 10) : 0;
+    if (count == 0 || argc > 4 || coefficients > CHANGE_LANES_MAX ||
+        (!is_shared && strcmp(mode, "alone") != 0)) {
+        (void)fputs("usage: privacy_audit COUNT [alone|shared|shared-halved "
+                    "[COEFFICIENTS]]\n",
                     stderr);
         return 2;
     }
