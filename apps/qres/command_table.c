@@ -434,7 +434,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "budget requires, the error that it adds to the global model, and the "
          "settings at which that model would be useful. Exits with status 1 if "
          "the noise makes the model useless.",
-         1, 1, "qres privacy plan --nodes 64 --epsilon 8\n"},
+         1, 1,
+         "qres privacy plan --nodes 64 --epsilon 8\n"
+         "qres privacy plan --nodes 32 --coefficients 128 --masked\n"},
     [COMMAND_HELP] = {"help", "[COMMAND|man|bash]", "show help for a command",
                       "With man, prints the manual page in roff format. With "
                       "bash, prints the bash completion script.",

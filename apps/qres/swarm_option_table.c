@@ -174,11 +174,12 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(delta), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"releases", "N", NULL,
      "for roster: number of sums that share the budget, at most 1000 (default: "
-     "4)",
+     "4, or 30 for your own model)",
      FIELD(releases), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"bound", "C", NULL,
      "for roster: maximum distance of a node's weights from the global model, "
-     "before noise (default: 0.125)",
+     "before noise (default: 0.125); for your own model, the norm to which "
+     "each change is clipped (default: 0.5, or less with noise)",
      FIELD(bound), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"days", "N", NULL,
      "for roster: days from one sum with shared noise to the next (default: "
@@ -192,7 +193,8 @@ static const struct cli_option swarm_option_table[] = {
      "number of nodes that publish model updates (required)", FIELD(nodes),
      KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
     {"rounds", "R", NULL,
-     "number of noised updates per node that share the budget (default: 4)",
+     "number of noised updates per node that share the budget (default: 4, "
+     "or 30 with --coefficients and shared noise)",
      FIELD(releases), KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
     {"epsilon", "E", NULL,
      "privacy budget for all updates of a node, at most 1000 (default: 8)",
@@ -202,13 +204,19 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(delta), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},
     {"bound", "C", NULL,
      "norm to which each update is clipped (default: 0.25, or 0.125 with "
-     "--group)",
+     "--group; with --coefficients and shared noise, as in `qres swarm init`)",
      FIELD(bound), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},
     {"group", "G", NULL,
      "plan for secure aggregation in groups of up to G nodes that share the "
      "noise, as with `qres swarm roster --epsilon`, whose default is 32 "
      "(default: each node adds the full noise)",
      FIELD(group), KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
+    {"masked", NULL, NULL, "share the noise in groups of the default size",
+     FIELD(masked), KNOWN_BY(PRIVACY), 0, OPTION_FLAG},
+    {"coefficients", "K", NULL,
+     "plan for your own model with this number of coefficients, from 1 to 512 "
+     "(default: the built-in model)",
+     FIELD(coefficients), KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
     {"bound", "B", NULL, "maximum norm of the update (default: 1)",
      FIELD(bound), KNOWN_BY(PROOF), 0, OPTION_TEXT},
     {"parent", "FILE", NULL, "weights before the update (default: zeros)",

@@ -9,6 +9,7 @@
 
 #include "json_writer.h"
 #include "privacy_options.h"
+#include "qres/training.h"
 
 static const char *const verdicts[] = {"useful", "weak", "useless"};
 static const char *const verdict_texts[] = {
@@ -24,7 +25,7 @@ static bool suggest(const struct privacy_fleet *fleet,
                     char command[PRIVACY_TEXT_SIZE]) {
     struct privacy_fleet better;
 
-    if (privacy_verdict(plan) == PRIVACY_USEFUL ||
+    if (privacy_verdict(plan) == PRIVACY_USEFUL || fleet->is_training ||
         !privacy_suggest(&better, fleet)) {
         return false;
     }
@@ -46,11 +47,18 @@ static void write_json(const struct privacy_fleet *fleet,
     json_count(&json, "group", fleet->group);
     json_real(&json, "noise_said", plan->deviation, 6);
     json_real(&json, "noise_merged", plan->noise, 6);
-    json_bool(&json, "is_cut", plan->is_cut);
-    json_real(&json, "added_error", plan->harm, 6);
+    if (fleet->is_training) {
+        json_count(&json, "coefficients", fleet->terms.dimension);
+        json_real(&json, "noise_ratio", plan->ratio, 6);
+    } else {
+        json_bool(&json, "is_cut", plan->is_cut);
+        json_real(&json, "added_error", plan->harm, 6);
+    }
     json_text(&json, "verdict", verdicts[privacy_verdict(plan)]);
     json_real(&json, "epsilon_between_devices", plan->epsilon_between, 6);
-    json_count(&json, "releases_most", plan->releases_most);
+    if (!fleet->is_training) {
+        json_count(&json, "releases_most", plan->releases_most);
+    }
     json_real(&json, "epsilon_least", plan->epsilon_least, 6);
     json_count(&json, "nodes_least", plan->nodes_least);
     json_count(&json, "groups", plan->groups);
@@ -109,6 +117,9 @@ static void say_groups(const struct privacy_fleet *fleet,
                  plan->groups == 1 ? "" : "s", plan->members,
                  fleet->nodes % plan->groups == 0 ? "" : " or more");
     privacy_print_honest(plan->members);
+    if (fleet->is_training) {
+        return;
+    }
     if (fleet->nodes < PRIVACY_NODES_MIN || fleet->group > PRIVACY_GROUP_MAX ||
         (fleet->group < PRIVACY_GROUP_MIN && plan->groups > 1) ||
         noise_rules_make(&rules, &fleet->terms) != QRES_OK) {
@@ -122,6 +133,39 @@ static void say_groups(const struct privacy_fleet *fleet,
     }
     privacy_format_roster(fleet, command);
     (void)printf("  requires `masked = yes` and `%s`\n", command);
+}
+
+static void say_training(const struct privacy_plan *plan) {
+    static const char *const texts[] = {
+        "useful: expect a clearly better model than one node trains alone",
+        "weak: expect a slightly better model than one node trains alone",
+        "useless: the swarm is too small for this epsilon; one node alone "
+        "trains a better model"};
+    enum privacy_verdict verdict = privacy_verdict(plan);
+
+    (void)printf("  noise ratio: %.3g (useful up to %g, useless above %g, on a "
+                 "reference task)\n"
+                 "  epsilon between two devices with different samples: %.3g\n"
+                 "%s\nthe model %s useful with, changing one setting at a "
+                 "time:\n",
+                 plan->ratio, PRIVACY_RATIO_MAX / 2, PRIVACY_RATIO_MAX,
+                 plan->epsilon_between, texts[verdict],
+                 verdict == PRIVACY_USEFUL ? "stays" : "would be");
+    if (plan->epsilon_least > 0 && plan->epsilon_least <= NOISE_EPSILON_MAX) {
+        (void)printf("  epsilon %.3g or more\n",
+                     round_up_for_print(plan->epsilon_least));
+    } else {
+        (void)printf("  (no epsilon up to %d is enough)\n", NOISE_EPSILON_MAX);
+    }
+    if (plan->nodes_least != 0) {
+        (void)printf("  %u nodes or more\n", plan->nodes_least);
+    } else {
+        (void)printf("  (the maximum of %d nodes is not enough)\n",
+                     QRES_TRAINING_MEMBERS_MAX);
+    }
+    if (plan->groups == 0) {
+        (void)puts("each node adds the full noise; add --masked to share it");
+    }
 }
 
 static void say_plan(const struct privacy_fleet *fleet,
@@ -141,6 +185,10 @@ static void say_plan(const struct privacy_fleet *fleet,
                  "clipping to norm %g)\n",
                  plan->share, terms->bound);
     (void)printf("  noise per weight in the aggregate: +/-%.3g\n", plan->noise);
+    if (fleet->is_training) {
+        say_training(plan);
+        return;
+    }
     (void)printf("  noise and clipping add %.3g %% to the squared error\n",
                  100 * plan->harm);
     (void)printf("  epsilon between two devices with different samples: %.3g\n",
@@ -159,6 +207,50 @@ static void say_plan(const struct privacy_fleet *fleet,
     }
 }
 
+/* Accepts only a plan that `qres swarm init` accepts too. */
+static enum exit_code read_training_terms(const struct options *options,
+                                          struct privacy_fleet *fleet) {
+    uint32_t least =
+        fleet->group != 0 ? PRIVACY_NODES_MIN : QRES_TRAINING_SEATS_MIN;
+    struct noise_rules rules;
+    uint32_t groups;
+
+    if (options->coefficients > CHANGE_LANES_MAX) {
+        return say_usage("privacy",
+                         "invalid --coefficients value '%u': expected 1 to %d",
+                         options->coefficients, CHANGE_LANES_MAX);
+    }
+    if (fleet->nodes < least || fleet->nodes > QRES_TRAINING_MEMBERS_MAX) {
+        return say_usage("privacy",
+                         "invalid --nodes value '%u': expected %u to %d",
+                         fleet->nodes, least, QRES_TRAINING_MEMBERS_MAX);
+    }
+    if (options->group != 0 && (options->group < PRIVACY_GROUP_MIN ||
+                                options->group > PRIVACY_GROUP_MAX)) {
+        return say_usage("privacy",
+                         "invalid --group value '%u': expected %d to %d",
+                         options->group, PRIVACY_GROUP_MIN, PRIVACY_GROUP_MAX);
+    }
+    fleet->group = fleet->group < fleet->nodes ? fleet->group : fleet->nodes;
+    fleet->terms.dimension = options->coefficients;
+    fleet->is_training = true;
+    privacy_complete_training(fleet);
+    if (fleet->group == 0) {
+        return EXIT_CODE_DONE;
+    }
+    groups = (fleet->nodes + fleet->group - 1) / fleet->group;
+    if (change_lanes_rules(&rules, &fleet->terms, fleet->nodes / groups) !=
+        QRES_OK) {
+        return say_usage("privacy",
+                         "no roster satisfies this plan; use an --epsilon from "
+                         "1 to %d, a --delta of at least %g and up to %d "
+                         "--rounds",
+                         NOISE_EPSILON_MAX, 1.0 / NOISE_ODDS_MAX,
+                         NOISE_RELEASES_MAX);
+    }
+    return EXIT_CODE_DONE;
+}
+
 /* Reads the numeric options, and reports the first invalid one. */
 static enum exit_code read_terms(const struct options *options,
                                  struct privacy_fleet *fleet) {
@@ -166,6 +258,17 @@ static enum exit_code read_terms(const struct options *options,
 
     if (code != EXIT_CODE_DONE) {
         return code;
+    }
+    if (options->masked && fleet->group == 0) {
+        if (fleet->nodes < PRIVACY_NODES_MIN) {
+            return say_usage("privacy", "--masked requires --nodes %d or more",
+                             PRIVACY_NODES_MIN);
+        }
+        fleet->group =
+            fleet->nodes < PRIVACY_GROUP_MAX ? fleet->nodes : PRIVACY_GROUP_MAX;
+    }
+    if (options->coefficients != 0) {
+        return read_training_terms(options, fleet);
     }
     if (fleet->group != 0) {
         noise_terms_complete(&fleet->terms);
@@ -200,14 +303,14 @@ enum exit_code run_privacy(const struct options *options) {
     if (options->nodes == 0) {
         return say_usage("privacy", "plan requires --nodes N");
     }
-    code = read_terms(options, &fleet);
-    if (code != EXIT_CODE_DONE) {
-        return code;
-    }
     qres_policy_init(&policy);
     fleet.authors = policy.authors;
     fleet.norm = (double)policy.norm / QRES_Q16_ONE;
     fleet.terms.dimension = policy.dimension;
+    code = read_terms(options, &fleet);
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
     if (privacy_plan(&plan, &fleet) != QRES_OK) {
         return say_usage(
             "privacy",

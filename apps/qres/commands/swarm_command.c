@@ -46,6 +46,10 @@ static void print_noise(const struct roster_summary *summary, bool is_quiet) {
     const struct privacy_terms *terms = &summary->fleet.terms;
     char warning[PRIVACY_TEXT_SIZE];
 
+    if (summary->fleet.is_training && !is_quiet) {
+        printf("  each change is clipped to norm %.3g; set it with --bound\n",
+               terms->bound);
+    }
     if (!(terms->epsilon > 0)) {
         if (!is_quiet) {
             puts("  no shared noise; add --epsilon E for differential privacy "
@@ -54,11 +58,14 @@ static void print_noise(const struct roster_summary *summary, bool is_quiet) {
         return;
     }
     if (!is_quiet) {
-        printf("  shared noise: epsilon %g and delta %g cover %u sum%s, one "
-               "every %g days\n",
+        printf("  shared noise: epsilon %g and delta %g cover %u sum%s, one ",
                terms->epsilon, terms->delta, terms->releases,
-               terms->releases == 1 ? "" : "s",
-               (double)terms->standing_s / 86400);
+               terms->releases == 1 ? "" : "s");
+        if (summary->fleet.is_training) {
+            puts("per step; training then ends");
+        } else {
+            printf("every %g days\n", (double)terms->standing_s / 86400);
+        }
         privacy_print_honest(summary->least);
         if (summary->members % summary->groups != 0) {
             privacy_print_honest(summary->least + 1u);
@@ -73,13 +80,14 @@ static void print_noise(const struct roster_summary *summary, bool is_quiet) {
 enum exit_code run_swarm_roster(const struct options *options) {
     struct roster_founding founding = {
         .folder = options->operands[1],
-        .period_s = options->round != 0 ? options->round : ROSTER_PERIOD_S,
+        .period_s = options->round,
         .share = (uint16_t)((options->audit * 256 + 50) / 100)};
     struct roster_summary summary;
     struct fault fault = {0};
     char span[16];
 
-    if (founding.period_s < 4 || founding.period_s > ROSTER_PERIOD_S) {
+    if ((founding.period_s != 0 && founding.period_s < ROSTER_PERIOD_MIN_S) ||
+        founding.period_s > ROSTER_PERIOD_S) {
         return say_usage(
             "swarm",
             "invalid --round value '%u': expected 4 to %d seconds for a roster",
@@ -98,7 +106,7 @@ enum exit_code run_swarm_roster(const struct options *options) {
         return fault_say(&fault, founding.folder);
     }
     if (!options->quiet) {
-        write_span(founding.period_s, span);
+        write_span(summary.period_s, span);
         printf(
             "%s: %u nodes in %u group%s of %u%s, secure aggregation every %s\n",
             founding.folder, summary.members, summary.groups,

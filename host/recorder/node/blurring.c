@@ -161,15 +161,19 @@ static bool read_budget(struct blurring *blurring) {
 
 static void warn_if_useless(struct blurring *blurring) {
     const struct blurring_group *group = &blurring->group;
-    const struct privacy_fleet fleet = {
+    struct privacy_fleet fleet = {
         .terms = blurring->budget.terms,
         .nodes = group->nodes != 0 ? group->nodes
                                    : swarm_policy_nodes(blurring->policy),
         .authors = blurring->policy->authors,
         .norm = (double)blurring->policy->norm / QRES_Q16_ONE,
         .group = group->most < group->nodes ? group->most : group->nodes,
-        .is_unshared = blurring->mode != BLURRING_SHARED};
+        .is_unshared = blurring->mode != BLURRING_SHARED,
+        .is_training = blurring->training != NULL};
 
+    if (fleet.is_training) {
+        fleet.terms.dimension = blurring->training->coefficients;
+    }
     if (fleet.nodes != 0 && blurring->mode != BLURRING_SUSPENDED) {
         privacy_format_warning(&fleet, blurring->warning);
     }

@@ -39,7 +39,7 @@ int privacy_price(struct privacy_price *price,
     if (!(terms->epsilon > 0 && terms->epsilon <= 1000) ||
         !(odds >= 2 && odds < 9e18) || !(bound >= 1 && bound <= UINT32_MAX) ||
         terms->releases == 0 || terms->standing_s == 0 ||
-        terms->dimension == 0 || terms->dimension > QRES_DIMENSION_MAX) {
+        terms->dimension == 0 || terms->dimension > QRES_LENGTH_MAX) {
         return QRES_E_RANGE;
     }
     *price = (struct privacy_price){.odds = (uint64_t)odds,
@@ -130,7 +130,9 @@ int privacy_budget_open(struct privacy_budget *budget, const char *path,
 
     *budget = (struct privacy_budget){.path = path, .terms = *terms};
     memcpy(budget->member, member, sizeof budget->member);
-    result = privacy_price(&budget->price, terms);
+    result = terms->dimension > QRES_DIMENSION_MAX
+                 ? QRES_E_RANGE
+                 : privacy_price(&budget->price, terms);
     if (result != QRES_OK) {
         return fault_set(fault, result,
                          "no noise level satisfies the privacy settings; "

@@ -8,12 +8,19 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "qres/training.h"
+
 /* pi / 2: the variance of the median of n normal values, times n. */
 #define MEDIAN 1.5707963
 /* Fitted to bench/noise_accuracy.c: the error per squared distance along the
  * direction of learning, and the squared spread of the members' weights. */
 #define SLOPE  4
 #define SPREAD 0.05
+
+/* Defaults of a masked committee swarm: bench/run_private_training.py. */
+#define TRAINING_STEPS 30
+#define TRAINING_BOUND 0.5  /* without noise, and the most with it */
+#define TRAINING_DRIFT 0.15 /* noise per coefficient after all steps */
 
 #define NODES_MOST    1000000u
 #define RELEASES_MOST (1u << 24)
@@ -73,6 +80,24 @@ static void find_groups(const struct privacy_fleet *fleet,
     plan->honest = is_shared(fleet) ? noise_honest(plan->members) : 1;
 }
 
+/* The committee weights each group by its size, so it averages all updates. */
+static void find_training_noise(const struct privacy_fleet *fleet,
+                                struct privacy_plan *plan) {
+    double shares = fleet->nodes; /* in units of the full variance */
+
+    if (is_shared(fleet)) {
+        uint32_t in_larger = fleet->nodes % plan->groups * (plan->members + 1);
+
+        shares = (double)(fleet->nodes - in_larger) / plan->honest +
+                 (double)in_larger / noise_honest(plan->members + 1);
+    }
+    plan->is_cut = false;
+    plan->noise = plan->deviation * sqrt(shares) / fleet->nodes;
+    plan->ratio =
+        plan->noise / fleet->terms.bound / sqrt(fleet->terms.releases);
+    plan->harm = PRIVACY_GAIN * plan->ratio / PRIVACY_RATIO_MAX;
+}
+
 static int find_noise(const struct privacy_fleet *fleet,
                       struct privacy_plan *plan) {
     struct privacy_price price;
@@ -87,6 +112,11 @@ static int find_noise(const struct privacy_fleet *fleet,
     /* A share is not clipped, but the mean of its group is. */
     plan->length = plan->share * sqrt((double)fleet->terms.dimension /
                                       (is_shared(fleet) ? plan->members : 1));
+    if (fleet->is_training) {
+        find_training_noise(fleet, plan);
+        return QRES_OK;
+    }
+    plan->ratio = 0;
     plan->is_cut = plan->length > fleet->norm;
     plan->noise =
         plan->share * sqrt(find_reduction(fleet, plan->groups) / plan->members);
@@ -110,6 +140,23 @@ static bool is_useful(const struct privacy_fleet *fleet) {
     return find_harm(fleet) <= PRIVACY_HARM_MOST;
 }
 
+void privacy_complete_training(struct privacy_fleet *fleet) {
+    struct privacy_terms *terms = &fleet->terms;
+    bool chooses_bound = is_shared(fleet) && !(terms->bound > 0);
+    struct privacy_plan plan;
+
+    if (is_shared(fleet) && terms->releases == 0) {
+        terms->releases = TRAINING_STEPS;
+    }
+    terms->bound = chooses_bound ? TRAINING_BOUND : terms->bound;
+    privacy_terms_complete(terms);
+    if (chooses_bound && find_noise(fleet, &plan) == QRES_OK) {
+        double bound = TRAINING_DRIFT / plan.ratio / terms->releases;
+
+        terms->bound = fmin(ceil(1000 * bound) / 1000, TRAINING_BOUND);
+    }
+}
+
 /* ---- one setting at a time ----------------------------------------------- */
 
 /* Too few updates fail as well as too many, so it first finds a useful one. */
@@ -126,6 +173,20 @@ static uint32_t find_releases(struct privacy_fleet fleet) {
         *(is_useful(&fleet) ? &low : &high) = fleet.terms.releases;
     }
     return low;
+}
+
+/* One more node can split a group and add noise, so it searches downwards. */
+static uint32_t find_training_nodes(struct privacy_fleet fleet) {
+    uint32_t least = 0;
+
+    if (fleet.group == fleet.nodes) {
+        fleet.group = PRIVACY_GROUP_MAX;
+    }
+    for (fleet.nodes = QRES_TRAINING_MEMBERS_MAX;
+         fleet.nodes >= PRIVACY_NODES_MIN && is_useful(&fleet); fleet.nodes--) {
+        least = fleet.nodes;
+    }
+    return least;
 }
 
 /* With secure aggregation, it counts whole groups. */
@@ -166,17 +227,18 @@ int privacy_plan(struct privacy_plan *plan, const struct privacy_fleet *fleet) {
     struct privacy_price price;
     uint64_t loss;
 
-    if (fleet->nodes == 0 || fleet->nodes > NODES_MOST || fleet->authors == 0 ||
-        fleet->group == 1 || fleet->group > fleet->nodes ||
-        find_noise(fleet, plan) != QRES_OK ||
+    if (fleet->nodes == 0 || fleet->nodes > NODES_MOST ||
+        (fleet->authors == 0 && !fleet->is_training) || fleet->group == 1 ||
+        fleet->group > fleet->nodes || find_noise(fleet, plan) != QRES_OK ||
         privacy_price(&price, &fleet->terms) != QRES_OK) {
         return QRES_E_RANGE;
     }
     loss = price.loss * fleet->terms.releases; /* at most what is allowed */
     plan->epsilon_between =
         (double)qres_loss_epsilon(4 * loss, price.odds) / (double)QRES_LOSS_ONE;
-    plan->releases_most = find_releases(*fleet);
-    plan->nodes_least = find_nodes(*fleet);
+    plan->releases_most = fleet->is_training ? 0 : find_releases(*fleet);
+    plan->nodes_least =
+        fleet->is_training ? find_training_nodes(*fleet) : find_nodes(*fleet);
     plan->epsilon_least = find_epsilon(*fleet);
     return QRES_OK;
 }
@@ -239,6 +301,32 @@ void privacy_format_roster(const struct privacy_fleet *fleet,
                    terms->epsilon, terms->releases, terms->bound, delta, group);
 }
 
+static void format_training_warning(const struct privacy_fleet *fleet,
+                                    char text[PRIVACY_TEXT_SIZE]) {
+    uint32_t nodes = find_training_nodes(*fleet);
+    double epsilon = round_up(find_epsilon(*fleet));
+    char grow[48] = "";
+    char raise[48] = "";
+
+    if (nodes != 0) {
+        (void)snprintf(grow, sizeof grow, "use %u nodes, or ", nodes);
+    }
+    if (epsilon > 0 && epsilon <= NOISE_EPSILON_MAX) {
+        (void)snprintf(raise, sizeof raise, "raise epsilon to %g, or ",
+                       epsilon);
+    }
+    (void)snprintf(
+        text, PRIVACY_TEXT_SIZE,
+        "a swarm of %u nodes is too small for epsilon %g: the noise "
+        "makes the model useless; %s%s%ssee `qres privacy plan "
+        "--nodes %u --coefficients %u --masked`",
+        fleet->nodes, fleet->terms.epsilon, grow, raise,
+        is_shared(fleet)
+            ? ""
+            : "share the noise with `qres swarm init --epsilon`, or ",
+        fleet->nodes, fleet->terms.dimension);
+}
+
 void privacy_format_warning(const struct privacy_fleet *fleet,
                             char text[PRIVACY_TEXT_SIZE]) {
     double harm = find_harm(fleet);
@@ -250,6 +338,10 @@ void privacy_format_warning(const struct privacy_fleet *fleet,
 
     text[0] = '\0';
     if (harm <= PRIVACY_GAIN) {
+        return;
+    }
+    if (fleet->is_training) {
+        format_training_warning(fleet, text);
         return;
     }
     if (privacy_suggest(&better, fleet)) {

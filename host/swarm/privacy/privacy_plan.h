@@ -6,7 +6,7 @@
 #ifndef PRIVACY_PLAN_H
 #define PRIVACY_PLAN_H
 
-#include "noise_share.h"
+#include "change_lanes.h"
 
 /*
  * What good weights take off the squared error of a prediction on common
@@ -14,6 +14,12 @@
  */
 #define PRIVACY_GAIN      0.4
 #define PRIVACY_HARM_MOST (PRIVACY_GAIN / 2)
+
+/*
+ * The noise ratio above which a user's model is no better than that of the best
+ * member alone, in bench/run_private_training.py. Above half of it, it is weak.
+ */
+#define PRIVACY_RATIO_MAX 0.1
 
 enum {
     PRIVACY_NODES_MIN = 5, /* of a roster */
@@ -32,7 +38,15 @@ struct privacy_fleet {
     uint32_t group;   /* maximum size of a secure-aggregation group, 2 or more;
                          0: each member publishes its own update */
     bool is_unshared; /* the members of a group each add the full noise */
+    bool is_training; /* a committee swarm, with terms.dimension coefficients;
+                         `authors` and `norm` are unused */
 };
+
+/*
+ * Fills in the default terms of a committee swarm. With masks, the clipping
+ * bound depends on the noise, and epsilon may be 0.
+ */
+void privacy_complete_training(struct privacy_fleet *fleet);
 
 struct privacy_plan {
     double deviation; /* of the full noise, per weight */
@@ -42,6 +56,8 @@ struct privacy_plan {
     bool is_cut;      /* it is longer than a word may be: nothing is left */
     double harm;      /* added to the squared error of a prediction by noise and
                          clipping, in parts of that without weights */
+    double ratio;     /* in a committee swarm: the noise of all steps in one
+                         coefficient, divided by the length of all steps */
     uint32_t groups;  /* 0 without secure aggregation */
     uint32_t members; /* of the smallest group */
     uint32_t honest;  /* whose noise a guarantee relies on; 1 if unshared */

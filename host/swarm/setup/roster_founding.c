@@ -8,6 +8,7 @@
 #include "roster_founding.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,10 +26,13 @@
 
 enum { PATH_SIZE = 4096, PARTIES_MAX = 1998 /* machines, and replacements */ };
 
+#define BOUND_MIN 0.0001 /* of a change: about 100 training units */
+
 struct census {
     const char *folder;
     struct node_keys authority;
     struct qres_swarm_policy policy;
+    struct qres_training training;  /* zeroed unless it is a committee swarm */
     struct mask_roster_file before; /* the roster so far */
     struct mask_party *parties;
     uint16_t count;
@@ -96,11 +100,13 @@ static int take_join(struct census *census, const char *path,
             "this swarm was created with --neighbours and exchanges readings, "
             "not models, so it cannot use secure aggregation; run it without a "
             "roster and without --masked");
-    } else if (qres_policy_length(&policy) != 0) {
+    } else if (qres_policy_length(&policy) != 0 ||
+               (qres_policy_is_committee(&policy) &&
+                !join.training.is_masked)) {
         result = fault_set(fault, QRES_E_DATA,
-                           "this is a vector swarm, which cannot use secure "
-                           "aggregation; run it without a roster and without "
-                           "--masked");
+                           "this vector swarm was created without secure "
+                           "aggregation; create a new one with `qres swarm "
+                           "init --masked`");
     } else {
         party.serial = join.certificate.serial;
         memcpy(party.key, join.certificate.key, QRES_KEY_SIZE);
@@ -108,6 +114,7 @@ static int take_join(struct census *census, const char *path,
         ristretto_wipe(&secret, sizeof secret);
         add(census, &party);
         census->policy = policy;
+        census->training = join.training;
         census->has_policy = 1;
     }
     sodium_memzero(&join, sizeof join);
@@ -243,6 +250,17 @@ inherit_noise(const struct census *census,
             terms.standing_s != 0 ? terms.standing_s : old.standing_s;
     }
     terms.dimension = census->policy.dimension;
+    if (census->training.is_masked) {
+        terms.dimension = census->training.coefficients;
+        terms.standing_s = census->policy.period_us / 1000000;
+        terms.bound = founding->noise.bound;
+        /* A bound that suits exact sums does not suit noised ones. */
+        if (!(terms.bound > 0) &&
+            noise_is_shared(before) == (terms.epsilon > 0)) {
+            terms.bound = ldexp(census->before.roster.rules.clip,
+                                -census->training.fraction_bits);
+        }
+    }
     return terms;
 }
 
@@ -256,7 +274,7 @@ static uint8_t choose_most(const struct census *census,
         return founding->most;
     }
     if (!has_noise) {
-        return ROSTER_GROUP;
+        return before->clip != 0 ? before->most : ROSTER_GROUP;
     }
     return noise_is_shared(&before->noise) ? before->most : MASK_GROUP_MAX;
 }
@@ -289,6 +307,74 @@ static int add_noise(const struct census *census, struct mask_rules *rules,
                          terms->epsilon, terms->releases, terms->bound);
     }
     rules->bound = norm * norm;
+    return QRES_OK;
+}
+
+static int check_training(const struct census *census,
+                          const struct roster_founding *founding,
+                          const struct privacy_terms *terms,
+                          struct fault *fault) {
+    if (terms->dimension > CHANGE_LANES_MAX) {
+        return fault_set(fault, QRES_E_RANGE,
+                         "secure aggregation supports at most %d values, not "
+                         "%u; use --model with --coefficients %d",
+                         CHANGE_LANES_MAX, terms->dimension, CHANGE_LANES_MAX);
+    }
+    if (founding->period_s != 0 || founding->noise.standing_s != 0) {
+        return fault_set(fault, QRES_E_RANGE,
+                         "this swarm computes one sum per step; omit %s",
+                         founding->period_s != 0 ? "--round" : "--days");
+    }
+    if (census->policy.period_us < UINT64_C(1000000) * ROSTER_PERIOD_MIN_S) {
+        return fault_set(fault, QRES_E_RANGE,
+                         "secure aggregation requires steps of at least %d s; "
+                         "create the swarm with a longer --round",
+                         ROSTER_PERIOD_MIN_S);
+    }
+    if (!(terms->epsilon > 0) && (terms->delta > 0 || terms->releases != 0)) {
+        return fault_set(fault, QRES_E_RANGE,
+                         "--delta and --releases apply to shared noise; add "
+                         "--epsilon E or omit them");
+    }
+    return QRES_OK;
+}
+
+/* Adds the lanes of a committee swarm, and any shared noise, to the rules. */
+static int add_lanes(const struct census *census, struct mask_rules *rules,
+                     struct roster_summary *summary, struct fault *fault) {
+    const struct qres_training *training = &census->training;
+    struct privacy_terms *terms = &summary->fleet.terms;
+    double unit = ldexp(1, -training->fraction_bits);
+    double most = unit * training->norm;
+    uint32_t threshold =
+        noise_honest(summary->least) + noise_colluders(summary->least);
+
+    if (threshold <= training->faults) {
+        return fault_set(fault, QRES_E_RANGE,
+                         "%u nodes must confirm a sum, but a group of %u "
+                         "ensures only %u; raise --group or add nodes",
+                         training->faults + 1u, summary->least, threshold);
+    }
+    if (terms->bound > most || (terms->bound > 0 && terms->bound < BOUND_MIN)) {
+        return fault_set(fault, QRES_E_RANGE,
+                         "invalid --bound value '%g': expected %g to the "
+                         "swarm's norm limit, %g",
+                         terms->bound, BOUND_MIN, most);
+    }
+    summary->fleet.is_training = true;
+    privacy_complete_training(&summary->fleet);
+    terms->bound = fmin(terms->bound, most);
+    rules->clip = (uint32_t)ceil(terms->bound / unit);
+    rules->dimension = training->coefficients;
+    rules->period_us = census->policy.period_us;
+    rules->bound = CHANGE_LANES_NORM * CHANGE_LANES_NORM;
+    if (terms->epsilon > 0 &&
+        change_lanes_rules(&rules->noise, terms, summary->least) != QRES_OK) {
+        return fault_set(fault, QRES_E_RANGE,
+                         "the noise for epsilon %g and %u sums is out of "
+                         "range; raise --epsilon or lower --releases",
+                         terms->epsilon, terms->releases);
+    }
     return QRES_OK;
 }
 
@@ -326,10 +412,17 @@ static int make(struct census *census, const struct roster_founding *founding,
         .authors = policy->authors,
         .norm = (double)policy->norm / QRES_Q16_ONE,
         .group = rules.most < census->count ? rules.most : census->count};
-    result = add_noise(census, &rules, summary, fault);
+    if (census->training.is_masked &&
+        check_training(census, founding, &terms, fault) != QRES_OK) {
+        return QRES_E_RANGE;
+    }
+    result = census->training.is_masked
+                 ? add_lanes(census, &rules, summary, fault)
+                 : add_noise(census, &rules, summary, fault);
     if (result != QRES_OK) {
         return result;
     }
+    summary->period_s = (uint32_t)(rules.period_us / 1000000);
     if (rules.share == 0) {
         rules.proof_size =
             (uint16_t)norm_proof_size(rules.dimension, rules.bound);

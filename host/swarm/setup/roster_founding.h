@@ -10,11 +10,12 @@
 #include "mask_roster_file.h"
 #include "privacy_plan.h"
 
-enum { ROSTER_PERIOD_S = 86400, ROSTER_GROUP = 17 };
+enum { ROSTER_PERIOD_S = 86400, ROSTER_PERIOD_MIN_S = 4, ROSTER_GROUP = 17 };
 
 struct roster_founding {
     const char *folder; /* of swarm_found() */
-    uint32_t period_s;  /* length of a masked round; 0: ROSTER_PERIOD_S */
+    uint32_t period_s;  /* length of a masked round; 0: ROSTER_PERIOD_S, or
+ the step of a committee swarm */
     uint16_t share;     /* of 256 updates are proved on demand; 0: each comes
                            with its proof */
     /* Of shared noise. A field that is 0 keeps the value of the previous
@@ -26,6 +27,7 @@ struct roster_founding {
 
 /* What came of it. */
 struct roster_summary {
+    uint32_t period_s;
     uint16_t members;
     uint16_t groups;
     uint16_t least;             /* members of the smallest group */
