@@ -363,9 +363,11 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "recorder, wait for the global model that includes them, and print "
          "it, one weight per line. Accepts numbers separated by commas or "
          "white space, a JSON array, the output of --json, or a .npy file. "
+         "With --model, reads and writes .npz files instead. "
          "Exits with status 1 on a timeout\n"
          "model\tprint the recorder's newest global model. Exits with status 1 "
-         "if there is none yet\n"
+         "if there is none yet. With --model, writes it to OUT; before the "
+         "first step, that is the initial model\n"
          "roster\twrite FOLDER/masked.roster, which assigns the nodes to "
          "groups for secure aggregation. Copy it to every node, and create it "
          "again when nodes join or leave. With --epsilon, each group shares "
@@ -385,7 +387,11 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres swarm init pumps --nodes 8 --vector 52 --contacts "
          "192.0.2.7:7300\n"
          "qres swarm average weights.npy --error 0.2 > global.txt\n"
-         "qres swarm model --json\n"},
+         "qres swarm model --json\n"
+         "# Train in a swarm that was created with --model w0.npz\n"
+         "qres swarm model --model w0.npz -o w.npz\n"
+         "qres swarm average trained.npz --model w0.npz --base w.npz -o "
+         "w.npz\n"},
     [COMMAND_CERT] =
         {"cert", "revoke|renew FOLDER NUMBER... | install FILE...",
          "revoke or renew the certificates of swarm nodes",

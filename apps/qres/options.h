@@ -111,6 +111,7 @@ struct options {
     const char *publishers;  /* per round, or "all"; NULL: the default */
     const char *daily_bytes; /* traffic budget of a node; NULL: none */
     const char *model;       /* .npz file with the initial weights */
+    const char *base;        /* .npz file from which training started */
     const char *gain;
     const char *momentum;
     uint32_t coefficients;

@@ -57,7 +57,8 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(vector), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"model", "FILE", NULL,
      "for init: create a swarm with rotating aggregators that trains the model "
-     "whose initial weights are in this .npz file",
+     "whose initial weights are in this .npz file; for average and model: the "
+     "same file",
      FIELD(model), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"coefficients", "K", NULL,
      "for init with --model: number of values that nodes exchange instead of "
@@ -126,9 +127,18 @@ static const struct cli_option swarm_option_table[] = {
     {"token-file", "FILE", NULL,
      "for average and model: file with the recorder's HTTP token",
      FIELD(token_file), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"base", "FILE", NULL,
+     "for average with --model: the global model from which this training step "
+     "started (required)",
+     FIELD(base), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"output", "OUT", NULL,
+     "for average and model with --model: write the global model to this .npz "
+     "file, which may be the --base file (required)",
+     FIELD(output), KNOWN_BY(SWARM), 'o', OPTION_TEXT},
     {"timeout", "SECONDS", NULL,
      "for average: time to wait for the global model (default: eight training "
-     "steps, and at least 60)",
+     "steps, and at least 60); for model with --model: time to wait for the "
+     "recorder to catch up (default: 60)",
      FIELD(timeout), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"error", "X", NULL,
      "for average: the error of your model, from which the swarm detects "
@@ -152,7 +162,8 @@ static const struct cli_option swarm_option_table[] = {
      "most common kind)",
      FIELD(like), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"force", NULL, NULL,
-     "for replace: if the node was replaced before, replace its successor",
+     "for replace: if the node was replaced before, replace its successor; for "
+     "average and model: overwrite OUT",
      FIELD(force), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"validity", "SPAN", NULL,
      "for renew: time to add after the current expiry, or after now if that "

@@ -139,6 +139,7 @@ if(sodium AND http_server)
   recorder_tests(main anomalies training)
   recorder_tests(extended alerts first_estimate forecast model_api monitor silence
     operations swarm_clients traffic)
+  recorder_test(model_files GROUP extended)
   recorder_test(learner GROUP extended ARGS ${CMAKE_C_COMPILER})
   long_recorder_test(traffic traffic test_traffic.py sweep)
   long_recorder_test(operations member test_operations.py long)

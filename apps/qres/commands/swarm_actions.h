@@ -11,6 +11,11 @@
 enum exit_code run_swarm_average(const struct options *options);
 enum exit_code run_swarm_model(const struct options *options);
 
+/* Both with --model. `trained` names the weights to submit, or is NULL. */
+struct model_client;
+enum exit_code exchange_model_files(struct model_client *client,
+                                    const char *trained);
+
 /* These exist only in a build with libsodium. */
 enum exit_code run_swarm_init(const struct options *options);
 enum exit_code run_swarm_add(const struct options *options);

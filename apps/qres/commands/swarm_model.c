@@ -3,295 +3,111 @@
  *
  * Program: qres.
  */
-#include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "http_client.h"
 #include "json_look.h"
-#include "json_writer.h"
+#include "model_client.h"
 #include "qres/trust.h"
-#include "scalar_text.h"
-#include "secret_file.h"
 #include "swarm_actions.h"
 #include "vector_file.h"
-#include "wall_clock.h"
-
-#define URL_DEFAULT   "http://localhost:7380"
-#define TOKEN_MAX     256
-#define TIMEOUT_MAX_S 1e8
-#define RESPONSE_S    30.0 /* allowed for a response that is due */
-#define RESTART_S     60.0 /* allowed for a restart without --timeout */
-#define RETRY_NS      250000000
-
-struct client {
-    const struct options *options;
-    const char *url;
-    struct http_call call;
-    double timeout_s; /* INFINITY: the recorder's default */
-    char token[TOKEN_MAX + 1];
-    char target[64];
-};
-
-static enum exit_code read_token(struct client *client, const char *path) {
-    struct fault fault = {0};
-    size_t size = 0;
-    int result =
-        secret_file_read(path, (uint8_t *)client->token, TOKEN_MAX, &size);
-    bool is_valid = result == QRES_OK;
-
-    if (result == QRES_E_STATE) {
-        say("%s: other users can access this secret file; run chmod 600 on it",
-            path);
-        return EXIT_CODE_IO;
-    }
-    if (result != QRES_OK && result != QRES_E_DATA) {
-        (void)fault_system(&fault, "cannot read");
-        return fault_say(&fault, path);
-    }
-    size = strcspn(client->token, "\r\n");
-    for (size_t i = 0; i < size; i++) {
-        is_valid =
-            is_valid && client->token[i] > ' ' && client->token[i] <= '~';
-    }
-    if (!is_valid || size == 0) {
-        say("%s: invalid token: expected one line of at most %d printable "
-            "ASCII characters without spaces",
-            path, TOKEN_MAX);
-        return EXIT_CODE_DATA;
-    }
-    client->token[size] = '\0';
-    client->call.token = client->token;
-    return EXIT_CODE_DONE;
-}
-
-static enum exit_code open_client(struct client *client,
-                                  const struct options *options) {
-    *client = (struct client){
-        .options = options,
-        .url = options->url != NULL ? options->url : URL_DEFAULT,
-        .call = {.target = client->target, .wait_s = RESPONSE_S},
-        .timeout_s = INFINITY};
-    if (!http_url_parse(&client->call.address, client->url)) {
-        return say_usage(
-            "swarm",
-            "invalid --url value '%s': expected http://HOST:PORT, as in %s%s",
-            client->url, URL_DEFAULT,
-            strncmp(client->url, "https:", 6) == 0
-                ? "; for HTTPS, use curl or the Python package"
-                : "");
-    }
-    if (options->timeout != NULL &&
-        !scalar_parse_real(options->timeout, 0, TIMEOUT_MAX_S,
-                           &client->timeout_s)) {
-        return say_usage(
-            "swarm", "invalid --timeout value '%s': expected 0 to %.0f seconds",
-            options->timeout, TIMEOUT_MAX_S);
-    }
-    (void)snprintf(client->target, sizeof client->target, "/api/v1/model%s",
-                   options->local ? "?view=local" : "");
-    return options->token_file != NULL ? read_token(client, options->token_file)
-                                       : EXIT_CODE_DONE;
-}
-
-static enum exit_code say_unexpected(const struct client *client,
-                                     unsigned status) {
-    say("%s: unexpected response with HTTP status %u; check that this is the "
-        "--http address of a qresd that supports vector swarms",
-        client->url, status);
-    return EXIT_CODE_IO;
-}
 
 static int number_size(const char *text) {
     return (int)strspn(text, "+-.0123456789Ee");
 }
 
 /* Prints the recorder's own digits, which parse to the exact weights. */
-static enum exit_code print_model(const struct client *client,
-                                  const char *model) {
-    const char *weights = json_member(model, "weights");
-    const char *digest = json_member(model, "digest");
+static enum exit_code print_model(const struct model_client *client) {
+    const char *model = client->response.body;
+    const char *coefficients = json_member(model, "coefficients");
+    const char *weights =
+        coefficients != NULL ? coefficients : json_member(model, "weights");
     const char *first = json_next(weights, NULL);
     const char *item = first;
 
     while (item != NULL && number_size(item) != 0) {
         item = json_next(weights, item);
     }
-    if (first == NULL || item != NULL || digest == NULL) {
-        return say_unexpected(client, 200);
+    if (first == NULL || item != NULL || json_member(model, "digest") == NULL) {
+        return model_client_unexpected(client, 200);
     }
-    if (client->options->json) {
-        printf("%s%s", model, model[strlen(model) - 1] == '\n' ? "" : "\n");
-        return EXIT_CODE_DONE;
+    if (coefficients != NULL && !client->options->json) {
+        return say_usage("swarm", "this swarm's model is rebuilt from its "
+                                  "initial weights; add --model INITIAL.npz -o "
+                                  "OUT.npz, or --json to see the coefficients");
     }
-    for (item = first; item != NULL; item = json_next(weights, item)) {
+    for (item = first; item != NULL && !client->options->json;
+         item = json_next(weights, item)) {
         printf("%.*s\n", number_size(item), item);
     }
     (void)fflush(stdout);
-    if (json_is(json_member(model, "estimate"), "true")) {
-        /* A warning, so --quiet does not suppress it. */
-        (void)fprintf(stderr,
-                      "unverified first estimate of the global model of step "
-                      "%lld, from node %lld\n",
-                      json_number(model, "step"), json_number(model, "peer"));
-    } else if (!client->options->quiet) {
-        (void)fprintf(stderr, "%s of step %lld from %lld members, digest ",
-                      client->options->local ? "local view of the global model"
-                                             : "global model",
-                      json_number(model, "step"),
-                      json_number(model, "members"));
-        json_print(digest, stderr);
-        (void)fputc('\n', stderr);
-    }
+    model_client_describe(client);
     return EXIT_CODE_DONE;
 }
 
-static enum exit_code report(const struct client *client,
-                             const struct http_response *response) {
-    const char *message = json_member(response->body, "message");
-    bool has_no_model = json_is(json_member(response->body, "code"), "model");
-    unsigned status = response->status;
-
-    if (status == 200) {
-        return print_model(client, response->body);
-    }
-    if (status == 401) {
-        say("%s: %s token; pass the recorder's token file with --token-file",
-            client->url, client->call.token != NULL ? "wrong" : "missing");
-        return EXIT_CODE_IO;
-    }
-    if (message == NULL || (status == 404 && !has_no_model)) {
-        return say_unexpected(client, status);
-    }
-    (void)fprintf(stderr, "qres: %s: ", client->url);
-    json_print(message, stderr);
-    (void)fputc('\n', stderr);
-    return status == 400                    ? EXIT_CODE_DATA
-           : status == 404 || status == 504 ? EXIT_CODE_NO
-                                            : EXIT_CODE_IO;
-}
-
-static void set_wait(struct client *client, double deadline_s) {
-    double left_s = fmax(deadline_s - monotonic_s(), 0);
-
-    client->call.wait_s = left_s + RESPONSE_S;
-    if (isfinite(left_s)) {
-        (void)snprintf(client->target, sizeof client->target,
-                       "/api/v1/model?timeout=%.2f", left_s);
-    }
-}
-
-/* Repeats a submission while the recorder is restarting or busy. */
-static enum exit_code request(struct client *client) {
-    const double deadline_s = monotonic_s() + client->timeout_s;
-    double retry_until_s = deadline_s;
-    bool was_reached = false;
-
-    for (;;) {
-        const double started_s = monotonic_s();
-        struct http_response response = {0};
-        struct fault fault = {0};
-        enum exit_code code = EXIT_CODE_IO;
-        bool is_temporary;
-        int result;
-
-        if (client->call.body != NULL) {
-            set_wait(client, deadline_s);
-        }
-        result = http_call(&client->call, &response, &fault);
-        was_reached = was_reached || response.was_connected;
-        is_temporary = result == QRES_OK
-                           ? response.status == 429 || response.status == 503
-                           : result == QRES_E_IO && was_reached;
-        if (isinf(deadline_s) &&
-            (isinf(retry_until_s) || monotonic_s() - started_s > RESTART_S)) {
-            retry_until_s = monotonic_s() + RESTART_S;
-        }
-        if (is_temporary && client->call.body != NULL &&
-            monotonic_s() < retry_until_s) {
-            qres_buffer_free(&response.bytes);
-            (void)nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
-            continue;
-        }
-        if (result == QRES_OK) {
-            code = report(client, &response);
-        } else {
-            say("%s: %s; check that qresd is running with this --http address",
-                client->url, fault.reason);
-        }
-        qres_buffer_free(&response.bytes);
-        return code;
-    }
-}
-
-/* Returns allocated JSON, or NULL if memory runs out. */
-static char *format_submission(const double *weights, size_t count,
-                               double error) {
-    char *text = NULL;
-    size_t size = 0;
-    struct json json = {.to = open_memstream(&text, &size)};
-
-    if (json.to == NULL) {
-        return NULL;
-    }
-    json_open_compact(&json, NULL, '{');
-    json_open(&json, "weights", '[');
-    for (size_t i = 0; i < count; i++) {
-        json_exact(&json, NULL, weights[i]);
-    }
-    json_close(&json, ']');
-    if (!isnan(error)) {
-        json_exact(&json, "error", error);
-    }
-    json_close(&json, '}');
-    if (fclose(json.to) != 0) {
-        free(text);
-        return NULL;
-    }
-    return text;
-}
-
-enum exit_code run_swarm_average(const struct options *options) {
+static enum exit_code submit_list(struct model_client *client,
+                                  const char *path) {
     static double weights[QRES_LENGTH_MAX];
-    const char *path = options->operand_count > 1 ? options->operands[1] : "-";
+    const char *extension = strrchr(path, '.');
     struct fault fault = {0};
-    struct client client;
-    enum exit_code code = open_client(&client, options);
-    double error = NAN;
     size_t count;
-    char *body;
 
-    if (code != EXIT_CODE_DONE) {
-        return code;
-    }
-    if (options->error != NULL &&
-        !scalar_parse_real(options->error, 0, 1e300, &error)) {
-        return say_usage(
-            "swarm",
-            "invalid --error value '%s': expected a finite number, 0 or more",
-            options->error);
-    }
     if (number_list_read(path, true, weights, QRES_LENGTH_MAX, &count,
-                         &fault) != QRES_OK) {
-        return fault_say(&fault,
-                         strcmp(path, "-") == 0 ? "standard input" : path);
+                         &fault) == QRES_OK) {
+        return model_client_submit(client, weights, count, NULL);
     }
-    body = format_submission(weights, count, error);
-    if (body == NULL) {
-        say("swarm: out of memory");
-        return EXIT_CODE_INTERNAL;
+    if (extension != NULL && strcmp(extension, ".npz") == 0) {
+        return say_usage("swarm",
+                         "%s: an .npz file requires --model INITIAL.npz --base "
+                         "GLOBAL.npz -o OUT.npz",
+                         path);
     }
-    client.call.body = body;
-    code = request(&client);
-    free(body);
+    return fault_say(&fault, strcmp(path, "-") == 0 ? "standard input" : path);
+}
+
+/* `path` names the weights to submit, or is NULL. */
+static enum exit_code exchange(struct model_client *client, const char *path) {
+    const struct options *options = client->options;
+    const char *unused = options->output != NULL ? "--output"
+                         : options->base != NULL ? "--base"
+                         : options->force        ? "--force"
+                         : options->timeout != NULL && path == NULL
+                             ? "--timeout"
+                             : NULL;
+    enum exit_code code;
+
+    if (options->model != NULL) {
+        return exchange_model_files(client, path);
+    }
+    if (unused != NULL) {
+        return say_usage("swarm",
+                         "%s does not apply to %s without --model; omit it, or "
+                         "add --model INITIAL.npz",
+                         unused, options->operands[0]);
+    }
+    code = path != NULL
+               ? submit_list(client, path)
+               : model_client_get(client, options->local ? "?view=local" : "");
+    return code != EXIT_CODE_DONE ? code : print_model(client);
+}
+
+static enum exit_code run_client(const struct options *options,
+                                 const char *path) {
+    struct model_client client;
+    enum exit_code code = model_client_open(&client, options);
+
+    if (code == EXIT_CODE_DONE) {
+        code = exchange(&client, path);
+    }
+    model_client_close(&client);
     return code;
 }
 
-enum exit_code run_swarm_model(const struct options *options) {
-    struct client client;
-    enum exit_code code = open_client(&client, options);
+enum exit_code run_swarm_average(const struct options *options) {
+    return run_client(options,
+                      options->operand_count > 1 ? options->operands[1] : "-");
+}
 
-    return code != EXIT_CODE_DONE ? code : request(&client);
+enum exit_code run_swarm_model(const struct options *options) {
+    return run_client(options, NULL);
 }

@@ -1,0 +1,264 @@
+/*
+ * model_client.c: requests to a recorder's /api/v1/model.
+ *
+ * Program: qres.
+ */
+#include "model_client.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "json_look.h"
+#include "json_writer.h"
+#include "scalar_text.h"
+#include "secret_file.h"
+#include "wall_clock.h"
+
+#define URL_DEFAULT   "http://localhost:7380"
+#define TIMEOUT_MAX_S 1e8
+#define RESPONSE_S    30.0 /* allowed for a response that is due */
+#define RESTART_S     60.0 /* allowed for a restart without --timeout */
+#define RETRY_NS      250000000
+
+static enum exit_code read_token(struct model_client *client,
+                                 const char *path) {
+    struct fault fault = {0};
+    size_t size = 0;
+    int result = secret_file_read(path, (uint8_t *)client->token,
+                                  MODEL_TOKEN_MAX, &size);
+    bool is_valid = result == QRES_OK;
+
+    if (result == QRES_E_STATE) {
+        say("%s: other users can access this secret file; run chmod 600 on it",
+            path);
+        return EXIT_CODE_IO;
+    }
+    if (result != QRES_OK && result != QRES_E_DATA) {
+        (void)fault_system(&fault, "cannot read");
+        return fault_say(&fault, path);
+    }
+    size = strcspn(client->token, "\r\n");
+    for (size_t i = 0; i < size; i++) {
+        is_valid =
+            is_valid && client->token[i] > ' ' && client->token[i] <= '~';
+    }
+    if (!is_valid || size == 0) {
+        say("%s: invalid token: expected one line of at most %d printable "
+            "ASCII characters without spaces",
+            path, MODEL_TOKEN_MAX);
+        return EXIT_CODE_DATA;
+    }
+    client->token[size] = '\0';
+    client->call.token = client->token;
+    return EXIT_CODE_DONE;
+}
+
+enum exit_code model_client_open(struct model_client *client,
+                                 const struct options *options) {
+    *client = (struct model_client){
+        .options = options,
+        .url = options->url != NULL ? options->url : URL_DEFAULT,
+        .call = {.target = client->target, .wait_s = RESPONSE_S},
+        .timeout_s = INFINITY,
+        .error = NAN};
+    if (!http_url_parse(&client->call.address, client->url)) {
+        return say_usage(
+            "swarm",
+            "invalid --url value '%s': expected http://HOST:PORT, as in %s%s",
+            client->url, URL_DEFAULT,
+            strncmp(client->url, "https:", 6) == 0
+                ? "; for HTTPS, use curl or the Python package"
+                : "");
+    }
+    if (options->timeout != NULL &&
+        !scalar_parse_real(options->timeout, 0, TIMEOUT_MAX_S,
+                           &client->timeout_s)) {
+        return say_usage(
+            "swarm", "invalid --timeout value '%s': expected 0 to %.0f seconds",
+            options->timeout, TIMEOUT_MAX_S);
+    }
+    if (options->error != NULL &&
+        !scalar_parse_real(options->error, 0, 1e300, &client->error)) {
+        return say_usage(
+            "swarm",
+            "invalid --error value '%s': expected a finite number, 0 or more",
+            options->error);
+    }
+    return options->token_file != NULL ? read_token(client, options->token_file)
+                                       : EXIT_CODE_DONE;
+}
+
+enum exit_code model_client_unexpected(const struct model_client *client,
+                                       unsigned status) {
+    say("%s: unexpected response with HTTP status %u; check that this is the "
+        "--http address of a qresd that supports vector swarms",
+        client->url, status);
+    return EXIT_CODE_IO;
+}
+
+static enum exit_code report(const struct model_client *client,
+                             const struct http_response *response) {
+    const char *message = json_member(response->body, "message");
+    bool has_no_model = json_is(json_member(response->body, "code"), "model");
+    unsigned status = response->status;
+
+    if (status == 200 ||
+        (status == 404 && has_no_model && client->accepts_no_model)) {
+        return EXIT_CODE_DONE;
+    }
+    if (status == 401) {
+        say("%s: %s token; pass the recorder's token file with --token-file",
+            client->url, client->call.token != NULL ? "wrong" : "missing");
+        return EXIT_CODE_IO;
+    }
+    if (message == NULL || (status == 404 && !has_no_model)) {
+        return model_client_unexpected(client, status);
+    }
+    (void)fprintf(stderr, "qres: %s: ", client->url);
+    json_print(message, stderr);
+    (void)fputc('\n', stderr);
+    return status == 400                    ? EXIT_CODE_DATA
+           : status == 404 || status == 504 ? EXIT_CODE_NO
+                                            : EXIT_CODE_IO;
+}
+
+static void set_wait(struct model_client *client, double deadline_s) {
+    double left_s = fmax(deadline_s - monotonic_s(), 0);
+
+    client->call.wait_s = left_s + RESPONSE_S;
+    if (isfinite(left_s)) {
+        (void)snprintf(client->target, sizeof client->target,
+                       "/api/v1/model?timeout=%.2f", left_s);
+    }
+}
+
+void model_client_pause(void) {
+    const struct timespec pause = {.tv_nsec = RETRY_NS};
+
+    (void)nanosleep(&pause, NULL);
+}
+
+/* Repeats a submission while the recorder is restarting or busy. */
+static enum exit_code request(struct model_client *client, const char *suffix) {
+    struct http_response *response = &client->response;
+    const double deadline_s = monotonic_s() + client->timeout_s;
+    double retry_until_s = deadline_s;
+    bool was_reached = false;
+
+    (void)snprintf(client->target, sizeof client->target, "/api/v1/model%s",
+                   suffix);
+    for (;;) {
+        const double started_s = monotonic_s();
+        struct fault fault = {0};
+        bool is_temporary;
+        int result;
+
+        if (client->call.body != NULL) {
+            set_wait(client, deadline_s);
+        }
+        qres_buffer_free(&response->bytes);
+        memset(response, 0, sizeof *response);
+        result = http_call(&client->call, response, &fault);
+        was_reached = was_reached || response->was_connected;
+        is_temporary = result == QRES_OK
+                           ? response->status == 429 || response->status == 503
+                           : result == QRES_E_IO && was_reached;
+        if (isinf(deadline_s) &&
+            (isinf(retry_until_s) || monotonic_s() - started_s > RESTART_S)) {
+            retry_until_s = monotonic_s() + RESTART_S;
+        }
+        if (is_temporary && client->call.body != NULL &&
+            monotonic_s() < retry_until_s) {
+            model_client_pause();
+            continue;
+        }
+        if (result == QRES_OK) {
+            return report(client, response);
+        }
+        say("%s: %s; check that qresd is running with this --http address",
+            client->url, fault.reason);
+        return EXIT_CODE_IO;
+    }
+}
+
+/* Returns allocated JSON, or NULL if memory runs out. */
+static char *format_submission(const double *values, size_t count,
+                               const char *initial, double error) {
+    char *text = NULL;
+    size_t size = 0;
+    struct json json = {.to = open_memstream(&text, &size)};
+
+    if (json.to == NULL) {
+        return NULL;
+    }
+    json_open_compact(&json, NULL, '{');
+    if (initial != NULL) {
+        json_text(&json, "initial", initial);
+    }
+    json_open(&json, initial != NULL ? "change" : "weights", '[');
+    for (size_t i = 0; i < count; i++) {
+        json_exact(&json, NULL, values[i]);
+    }
+    json_close(&json, ']');
+    if (!isnan(error)) {
+        json_exact(&json, "error", error);
+    }
+    json_close(&json, '}');
+    if (fclose(json.to) != 0) {
+        free(text);
+        return NULL;
+    }
+    return text;
+}
+
+enum exit_code model_client_submit(struct model_client *client,
+                                   const double *values, size_t count,
+                                   const char *initial) {
+    char *body = format_submission(values, count, initial, client->error);
+    enum exit_code code;
+
+    if (body == NULL) {
+        say("swarm: out of memory");
+        return EXIT_CODE_INTERNAL;
+    }
+    client->call.body = body;
+    code = request(client, "");
+    client->call.body = NULL;
+    free(body);
+    return code;
+}
+
+enum exit_code model_client_get(struct model_client *client,
+                                const char *suffix) {
+    client->call.wait_s = RESPONSE_S;
+    return request(client, suffix);
+}
+
+void model_client_describe(const struct model_client *client) {
+    const char *model = client->response.body;
+
+    if (client->options->json) {
+        printf("%s%s", model, model[strlen(model) - 1] == '\n' ? "" : "\n");
+    } else if (json_is(json_member(model, "estimate"), "true")) {
+        /* A warning, so --quiet does not suppress it. */
+        (void)fprintf(stderr,
+                      "unverified first estimate of the global model of step "
+                      "%lld, from node %lld\n",
+                      json_number(model, "step"), json_number(model, "peer"));
+    } else if (!client->options->quiet) {
+        (void)fprintf(stderr, "%s of step %lld from %lld members, digest ",
+                      client->options->local ? "local view of the global model"
+                                             : "global model",
+                      json_number(model, "step"),
+                      json_number(model, "members"));
+        json_print(json_member(model, "digest"), stderr);
+        (void)fputc('\n', stderr);
+    }
+}
+
+void model_client_close(struct model_client *client) {
+    qres_buffer_free(&client->response.bytes);
+}

@@ -1,0 +1,53 @@
+/*
+ * model_client.h: requests to a recorder's /api/v1/model.
+ *
+ * Program: qres. The functions print their own errors.
+ */
+#ifndef QRES_APP_MODEL_CLIENT_H
+#define QRES_APP_MODEL_CLIENT_H
+
+#include "http_client.h"
+#include "options.h"
+
+#define MODEL_TOKEN_MAX 256
+
+struct model_client {
+    const struct options *options;
+    const char *url;
+    struct http_call call;
+    struct http_response response; /* to the last request */
+    double timeout_s;              /* INFINITY: not given */
+    double error;                  /* of the submitted model; NAN: not given */
+    bool accepts_no_model; /* status 404 for a missing model is a success */
+    char token[MODEL_TOKEN_MAX + 1];
+    char target[64];
+};
+
+/* Parses the options. Close the client even after an error. */
+enum exit_code model_client_open(struct model_client *client,
+                                 const struct options *options);
+void model_client_close(struct model_client *client);
+
+/* Requests /api/v1/model followed by `suffix`. */
+enum exit_code model_client_get(struct model_client *client,
+                                const char *suffix);
+
+/*
+ * Submits weights and waits for the global model. With `initial`, the digest of
+ * the initial weights in hexadecimal, the values are a projected change.
+ */
+enum exit_code model_client_submit(struct model_client *client,
+                                   const double *values, size_t count,
+                                   const char *initial);
+
+/* Prints the status line for the model in the response, or all of its JSON. */
+void model_client_describe(const struct model_client *client);
+
+/* Reports a response that no recorder sends. */
+enum exit_code model_client_unexpected(const struct model_client *client,
+                                       unsigned status);
+
+/* Sleeps for the interval between repeated requests. */
+void model_client_pause(void);
+
+#endif

@@ -1,0 +1,287 @@
+/*
+ * swarm_model_files.c: qres swarm average and model with .npz files.
+ *
+ * Program: qres. Spec: spec/projection.md.
+ *
+ * The command keeps no state. The user names the base of a change, because the
+ * recorder's model may have advanced since training started.
+ */
+#include "model_client.h"
+#include "swarm_actions.h"
+
+#ifdef QRES_HAVE_SODIUM
+
+#include <math.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "interrupt.h"
+#include "json_look.h"
+#include "model_file.h"
+#include "scalar_text.h"
+#include "wall_clock.h"
+
+#define CATCH_UP_S 60.0 /* without --timeout */
+
+struct exchange {
+    struct model_client *client;
+    const struct options *options;
+    const char *trained_path; /* NULL: submit nothing */
+    struct model_file initial;
+    struct model_file base;
+    struct model_file trained;
+    struct qres_training training; /* only the fields of the projection */
+    char digest[2 * MODEL_DIGEST_SIZE + 1];
+    struct output out;
+    struct fault fault;
+};
+
+static bool is_same_file(const char *left, const char *right) {
+    struct stat a;
+    struct stat b;
+
+    return left != NULL && right != NULL && stat(left, &a) == 0 &&
+           stat(right, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+static const char *usage_problem(const struct options *options,
+                                 const char *trained) {
+    if (options->output == NULL) {
+        return "--model requires an output file; add -o OUT.npz";
+    }
+    if (options->local) {
+        return "a swarm with --model has no local view; omit --local";
+    }
+    if (options->json && strcmp(options->output, "-") == 0) {
+        return "--json and -o - both use standard output; name an output file";
+    }
+    if (trained != NULL && options->base == NULL) {
+        return "average with --model requires --base FILE, the global model "
+               "from which you trained; `qres swarm model` writes the first "
+               "one";
+    }
+    if (is_same_file(trained, options->base)) {
+        return "the trained weights and --base are the same file; save the "
+               "trained weights under another name";
+    }
+    return is_same_file(options->output, options->model)
+               ? "-o would overwrite the initial weights, which every step "
+                 "requires; choose another output file"
+               : NULL;
+}
+
+static enum exit_code say_input_fault(const struct exchange *job,
+                                      const char *path) {
+    return fault_say(&job->fault,
+                     strcmp(path, "-") == 0 ? "standard input" : path);
+}
+
+/* Opens the output too, so that a bad path does not cost a training step. */
+static enum exit_code open_files(struct exchange *job) {
+    const struct options *options = job->options;
+    const char *paths[] = {options->model, options->base, job->trained_path};
+    struct model_file *models[] = {&job->initial, &job->base, &job->trained};
+    bool overwrites =
+        options->force || is_same_file(options->output, options->base);
+    uint8_t digest[MODEL_DIGEST_SIZE];
+
+    for (size_t i = 0; i < 3 && paths[i] != NULL; i++) {
+        if (model_file_read(models[i], paths[i], &job->fault) != QRES_OK ||
+            model_file_match(models[i], &job->initial, &job->fault) !=
+                QRES_OK) {
+            return say_input_fault(job, paths[i]);
+        }
+    }
+    model_file_digest(&job->initial, digest);
+    (void)scalar_put_hex(digest, sizeof digest, job->digest);
+    if (interrupt_open(&job->out, options->output, overwrites, &job->fault) !=
+        QRES_OK) {
+        return fault_say(&job->fault, options->output);
+    }
+    return job->out.is_terminal
+               ? say_usage("swarm", "cannot write an .npz file to a terminal; "
+                                    "name a file with -o")
+               : EXIT_CODE_DONE;
+}
+
+static bool parse_policy(struct qres_training *training, const char *policy) {
+    const char *seed = json_member(policy, "seed");
+    const char *gain_text = json_member(policy, "gain");
+    double gain = gain_text != NULL ? round(256 * strtod(gain_text, NULL)) : 0;
+    long long weights = json_number(policy, "weights");
+    long long count = json_number(policy, "coefficients");
+    long long bits = json_number(policy, "fraction_bits");
+
+    if (!json_is(json_member(policy, "projection"), "fixed") || seed == NULL ||
+        *seed != '"' || !(gain >= 1 && gain <= UINT32_MAX) || count < 1 ||
+        count > QRES_LENGTH_MAX || weights < count || weights > UINT32_MAX ||
+        bits < 8 || bits > 30) {
+        return false;
+    }
+    training->projection = QRES_PROJECTION_FIXED;
+    training->weights = (uint32_t)weights;
+    training->coefficients = (uint16_t)count;
+    training->fraction_bits = (uint8_t)bits;
+    training->gain = (uint32_t)gain;
+    return scalar_read_hex(seed + 1, training->seed, sizeof training->seed) ==
+           sizeof training->seed;
+}
+
+static enum exit_code read_policy(struct exchange *job) {
+    enum exit_code code = model_client_get(job->client, "/policy");
+    const char *policy = job->client->response.body;
+
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    if (json_is(json_member(policy, "projection"), "none")) {
+        return say_usage("swarm", "this swarm was created with --vector and "
+                                  "exchanges a list of numbers; omit --model");
+    }
+    if (!parse_policy(&job->training, policy)) {
+        return model_client_unexpected(job->client, 200);
+    }
+    if (job->training.weights != job->initial.weights) {
+        say("%s: has %lu weights, but the swarm's model has %lu; use the file "
+            "that was given to `qres swarm init --model`",
+            job->options->model, (unsigned long)job->initial.weights,
+            (unsigned long)job->training.weights);
+        return EXIT_CODE_DATA;
+    }
+    if (!json_is(json_member(policy, "initial"), job->digest)) {
+        say("%s: differs from the swarm's initial weights; use the file that "
+            "was given to `qres swarm init --model`",
+            job->options->model);
+        return EXIT_CODE_DATA;
+    }
+    return EXIT_CODE_DONE;
+}
+
+static enum exit_code submit_change(struct exchange *job) {
+    static int32_t units[QRES_LENGTH_MAX];
+    static double change[QRES_LENGTH_MAX];
+    const struct qres_training *training = &job->training;
+    enum exit_code code = read_policy(job);
+
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    if (model_file_project(&job->trained, &job->base, training, units,
+                           &job->fault) != QRES_OK) {
+        return say_input_fault(job, job->trained_path);
+    }
+    for (size_t k = 0; k < training->coefficients; k++) {
+        change[k] = ldexp(units[k], -training->fraction_bits);
+    }
+    return model_client_submit(job->client, change, training->coefficients,
+                               job->digest);
+}
+
+/* Only a recorder that has caught up knows that training has not started. */
+static enum exit_code fetch_model(struct exchange *job) {
+    struct model_client *client = job->client;
+    const double deadline_s =
+        monotonic_s() +
+        (isinf(client->timeout_s) ? CATCH_UP_S : client->timeout_s);
+    enum exit_code code;
+    bool is_current;
+
+    for (;; model_client_pause()) {
+        code = read_policy(job);
+        if (code != EXIT_CODE_DONE) {
+            return code;
+        }
+        is_current =
+            json_is(json_member(client->response.body, "current"), "true");
+        if (is_current || monotonic_s() >= deadline_s) {
+            break;
+        }
+    }
+    if (!is_current) {
+        say("warning: the recorder has not caught up with its peers, which may "
+            "have a newer model; check `qres node status`");
+    }
+    client->accepts_no_model = is_current;
+    return model_client_get(client, "");
+}
+
+static bool parse_coefficients(const char *model, int32_t *out, size_t count) {
+    const char *list = json_member(model, "coefficients");
+    const char *item = json_next(list, NULL);
+    size_t found = 0;
+
+    for (; item != NULL && found < count; item = json_next(list, item)) {
+        char *end;
+        double value = strtod(item, &end);
+
+        if (end == item || value != floor(value) || value < INT32_MIN ||
+            value > INT32_MAX) {
+            return false;
+        }
+        out[found++] = (int32_t)value;
+    }
+    return item == NULL && found == count &&
+           json_member(model, "digest") != NULL;
+}
+
+static enum exit_code write_model(struct exchange *job) {
+    const struct http_response *response = &job->client->response;
+    const bool has_model = response->status == 200;
+    /* The local arrays of this model stay as they are. */
+    struct model_file *model =
+        job->trained_path != NULL ? &job->trained : &job->initial;
+    int32_t coefficients[QRES_LENGTH_MAX] = {0};
+
+    if (has_model && !parse_coefficients(response->body, coefficients,
+                                         job->training.coefficients)) {
+        return model_client_unexpected(job->client, 200);
+    }
+    if (model_file_rebuild(model, &job->initial, &job->training, coefficients,
+                           &job->fault) != QRES_OK ||
+        model_file_write(model, &job->out, &job->fault) != QRES_OK ||
+        output_commit(&job->out, &job->fault) != QRES_OK) {
+        return fault_say(&job->fault, job->options->output);
+    }
+    if (has_model) {
+        model_client_describe(job->client);
+    } else if (job->options->json) {
+        printf("{\"step\": null}\n");
+    } else if (!job->options->quiet) {
+        (void)fputs("initial model: the swarm has completed no step\n", stderr);
+    }
+    return EXIT_CODE_DONE;
+}
+
+enum exit_code exchange_model_files(struct model_client *client,
+                                    const char *trained) {
+    struct exchange job = {.client = client,
+                           .options = client->options,
+                           .trained_path = trained,
+                           .out = {.fd = -1}};
+    const char *problem = usage_problem(client->options, trained);
+    enum exit_code code =
+        problem != NULL ? say_usage("swarm", "%s", problem) : open_files(&job);
+
+    if (code == EXIT_CODE_DONE) {
+        code = trained != NULL ? submit_change(&job) : fetch_model(&job);
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = write_model(&job);
+    }
+    output_close(&job.out);
+    model_file_free(&job.initial);
+    model_file_free(&job.base);
+    model_file_free(&job.trained);
+    return code;
+}
+
+#else
+
+enum exit_code exchange_model_files(struct model_client *client,
+                                    const char *trained) {
+    (void)client;
+    (void)trained;
+    return say_usage("swarm", "--model requires a build with libsodium");
+}
+
+#endif
