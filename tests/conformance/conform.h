@@ -85,5 +85,6 @@ void conform_start_gene(struct conform *c);
 void conform_transform(struct conform *c);
 void conform_quick(struct conform *c);
 void conform_brief(struct conform *c);
+void conform_projection(struct conform *c);
 
 #endif

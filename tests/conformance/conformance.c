@@ -140,6 +140,7 @@ int main(void) {
     conform_transform(&c);
     conform_quick(&c);
     conform_brief(&c);
+    conform_projection(&c);
     conform_section(&c, NULL);
     return 0;
 }
