@@ -39,8 +39,7 @@ static void assert_valid(const struct qres_updates *updates) {
 
 /* The median or the trimmed mean of each coordinate. */
 static void find_centre(const struct qres_updates *updates, int is_trimmed,
-                        int32_t *model) {
-    int32_t *column = (int32_t *)updates->work->factors;
+                        int32_t *column, int32_t *model) {
     size_t count = updates->count;
 
     for (size_t j = 0; j < updates->length; j++) {
@@ -75,7 +74,7 @@ static uint64_t distance_of(const struct qres_updates *updates, size_t member,
 /* Distances in two parts, so that they fit into a small stack frame. */
 struct distances {
     uint32_t *low;
-    uint8_t high[QRES_AUTHORS_MAX];
+    uint8_t *high;
 };
 
 static uint64_t distance_at(const struct distances *all, size_t index) {
@@ -98,18 +97,18 @@ static uint64_t upper_median(const struct distances *all, size_t count) {
     return median;
 }
 
-void qres_aggregate_factors(const struct qres_updates *updates,
-                            const int32_t *model, uint32_t *factors) {
-    struct distances all = {.low = factors};
+static void find_clipping(const struct qres_updates *updates,
+                          const int32_t *model, uint8_t *high,
+                          uint32_t *factors) {
+    const struct distances all = {factors, high};
     size_t count = updates->count;
     uint64_t radius;
 
-    assert_valid(updates);
     for (size_t i = 0; i < count; i++) {
         uint64_t distance = distance_of(updates, i, model);
 
         factors[i] = (uint32_t)distance;
-        all.high[i] = (uint8_t)(distance >> 32);
+        high[i] = (uint8_t)(distance >> 32);
     }
     radius = upper_median(&all, count);
     for (size_t i = 0; i < count; i++) {
@@ -125,6 +124,14 @@ void qres_aggregate_factors(const struct qres_updates *updates,
     }
 }
 
+void qres_aggregate_factors(const struct qres_updates *updates,
+                            const int32_t *model, uint32_t *factors) {
+    uint8_t high[QRES_AUTHORS_MAX];
+
+    assert_valid(updates);
+    find_clipping(updates, model, high, factors);
+}
+
 static uint16_t weight_of(const struct qres_updates *updates, size_t member) {
     if (updates->weights != NULL) {
         return updates->weights[member];
@@ -133,16 +140,15 @@ static uint16_t weight_of(const struct qres_updates *updates, size_t member) {
                                    : 1;
 }
 
-void qres_aggregate_move(const struct qres_updates *updates,
-                         const uint32_t *factors, int32_t *model) {
+static void move_by_offsets(const struct qres_updates *updates,
+                            const uint32_t *factors, int32_t *model) {
     uint64_t total = 0;
 
-    assert_valid(updates);
     for (size_t i = 0; i < updates->count; i++) {
         total += weight_of(updates, i);
     }
     for (size_t j = 0; j < updates->length && total != 0; j++) {
-        int64_t sum = 0; /* 2^32 * 2^16 * 2^7 at most */
+        int64_t sum = 0; /* 2^32 * 2^16 * 2^8 at most */
 
         for (size_t i = 0; i < updates->count; i++) {
             int64_t offset = (int64_t)value_of(updates, i, j) - model[j];
@@ -157,21 +163,35 @@ void qres_aggregate_move(const struct qres_updates *updates,
     }
 }
 
-void qres_aggregate(const struct qres_updates *updates, enum qres_rule rule,
-                    int32_t *model) {
+void qres_aggregate_move(const struct qres_updates *updates,
+                         const uint32_t *factors, int32_t *model) {
     assert_valid(updates);
+    move_by_offsets(updates, factors, model);
+}
+
+void qres_merge_updates(const struct qres_updates *updates, enum qres_rule rule,
+                        uint32_t *words, uint8_t *bytes, int32_t *model) {
+    QRES_ASSERT(updates->count >= 1 && updates->count <= MERGE_COUNT_MAX);
     if (rule == QRES_RULE_MEAN) {
         for (size_t j = 0; j < updates->length; j++) {
             model[j] = 0;
         }
-        qres_aggregate_move(updates, NULL, model);
+        move_by_offsets(updates, NULL, model);
         return;
     }
-    find_centre(updates, rule == QRES_RULE_TRIMMED, model);
+    find_centre(updates, rule == QRES_RULE_TRIMMED, (int32_t *)words, model);
     for (int i = 0; i < ITERATION_COUNT && rule == QRES_RULE_CLIPPED; i++) {
-        qres_aggregate_factors(updates, model, updates->work->factors);
-        qres_aggregate_move(updates, updates->work->factors, model);
+        find_clipping(updates, model, bytes, words);
+        move_by_offsets(updates, words, model);
     }
+}
+
+void qres_aggregate(const struct qres_updates *updates, enum qres_rule rule,
+                    int32_t *model) {
+    uint8_t high[QRES_AUTHORS_MAX];
+
+    assert_valid(updates);
+    qres_merge_updates(updates, rule, updates->work->factors, high, model);
 }
 
 /*

@@ -47,7 +47,7 @@ int32_t qres_merge_trimmed(int32_t *values, size_t count) {
     uint64_t kept = count - 2 * trimmed;
     int64_t sum = 0;
 
-    QRES_ASSERT(count >= 1 && count <= QRES_AUTHORS_MAX);
+    QRES_ASSERT(count >= 1 && count <= MERGE_COUNT_MAX);
     qres_merge_sort(values, count);
     for (size_t i = trimmed; i < count - trimmed; i++) {
         sum += values[i];

@@ -8,6 +8,16 @@
 
 #include "qres/aggregate.h"
 
+#define MERGE_COUNT_MAX 256 /* members of a committee swarm */
+
+/*
+ * qres_aggregate() for up to MERGE_COUNT_MAX members. `words` and `bytes` have
+ * one element per member and replace updates->work. QRES_RULE_MEAN uses
+ * neither.
+ */
+void qres_merge_updates(const struct qres_updates *updates, enum qres_rule rule,
+                        uint32_t *words, uint8_t *bytes, int32_t *model);
+
 /* Sorts in ascending order. */
 void qres_merge_sort(int32_t *values, size_t count);
 

@@ -1,0 +1,280 @@
+/*
+ * change.c: quantises, validates and aggregates changes of coefficients.
+ *
+ * Module: swarm. Spec: spec/change.md.
+ *
+ * Every constant and rounding here is part of the protocol.
+ */
+#include "qres/change.h"
+
+#include "merge.h"
+#include "qres/fix.h"
+
+#include <string.h>
+
+#define CHANGE_BLOCK_COUNT 32 /* values that share a scale */
+
+_Static_assert(QRES_TRAINING_MEMBERS_MAX <= MERGE_COUNT_MAX,
+               "all members can contribute");
+
+struct change_format {
+    size_t count;
+    unsigned bits;
+};
+
+static struct change_format
+change_format_of(const struct qres_training *training) {
+    struct change_format format = {training->coefficients,
+                                   training->change_bits};
+
+    QRES_ASSERT(format.count >= 1 && format.count <= QRES_LENGTH_MAX);
+    QRES_ASSERT(format.bits >= 2 && format.bits <= 8);
+    QRES_ASSERT(training->norm <= INT32_MAX);
+    return format;
+}
+
+static size_t count_scales(struct change_format format) {
+    return (format.count + CHANGE_BLOCK_COUNT - 1) / CHANGE_BLOCK_COUNT;
+}
+
+static size_t change_block_end(struct change_format format, size_t block) {
+    size_t end = (block + 1) * CHANGE_BLOCK_COUNT;
+
+    return end < format.count ? end : format.count;
+}
+
+/* The distance between two levels; below 2^34. */
+static uint64_t scale_spacing(unsigned scale) {
+    return scale < 8 ? scale : (uint64_t)(8 + scale % 8) << (scale / 8 - 1);
+}
+
+/* The largest magnitude for which the encoder may choose a scale. */
+static uint64_t scale_range(unsigned scale, unsigned bits) {
+    return scale_spacing(scale) * ((1u << (bits - 1)) - 1);
+}
+
+static int32_t saturate_change(int64_t value) {
+    return value > INT32_MAX   ? INT32_MAX
+           : value < INT32_MIN ? INT32_MIN
+                               : (int32_t)value;
+}
+
+static inline int32_t load_level(const uint8_t *encoded,
+                                 struct change_format format, size_t index) {
+    size_t bit = index * format.bits;
+    const uint8_t *at = encoded + count_scales(format) + bit / 8;
+    uint32_t sign = 1u << (format.bits - 1);
+    uint32_t field = bit % 8 + format.bits > 8 ? qres_load16(at) : at[0];
+
+    field >>= bit % 8;
+    return (int32_t)(field & (sign - 1)) - (int32_t)(field & sign);
+}
+
+/* The level's bits must be 0 before the call. */
+static void store_level(uint8_t *encoded, struct change_format format,
+                        size_t index, int64_t level) {
+    size_t bit = index * format.bits;
+    uint8_t *at = encoded + count_scales(format) + bit / 8;
+    uint32_t field = ((uint32_t)level & ((1u << format.bits) - 1)) << bit % 8;
+
+    at[0] |= (uint8_t)field;
+    if (field > UINT8_MAX) {
+        at[1] |= (uint8_t)(field >> 8);
+    }
+}
+
+static inline int32_t decode_level(const uint8_t *encoded,
+                                   struct change_format format, size_t index) {
+    uint64_t spacing = scale_spacing(encoded[index / CHANGE_BLOCK_COUNT]);
+
+    return saturate_change(load_level(encoded, format, index) *
+                           (int64_t)spacing);
+}
+
+int32_t qres_change_value(const uint8_t *encoded, size_t count, unsigned bits,
+                          size_t index) {
+    struct change_format format = {count, bits};
+
+    QRES_ASSERT(index < count && bits >= 2 && bits <= 8);
+    return decode_level(encoded, format, index);
+}
+
+static int64_t round_to_level(int32_t value, uint64_t spacing,
+                              struct qres_rng *rng) {
+    uint64_t size;
+
+    if (rng == NULL) {
+        return qres_merge_divide(value, spacing);
+    }
+    size = (qres_abs64(value) + qres_rng_below(rng, spacing)) / spacing;
+    return value < 0 ? -(int64_t)size : (int64_t)size;
+}
+
+/* Rounds stochastically, or to the nearest level if `rng` is NULL. */
+static void quantise_change(struct change_format format, const int32_t *values,
+                            struct qres_rng *rng, uint8_t *out) {
+    memset(out, 0, QRES_CHANGE_SIZE(format.count, format.bits));
+    for (size_t block = 0; block < count_scales(format); block++) {
+        size_t first = block * CHANGE_BLOCK_COUNT;
+        size_t end = change_block_end(format, block);
+        unsigned scale = 0; /* 232 covers 2^31 with 2 bits */
+
+        for (size_t i = first; i < end; i++) {
+            while (scale_range(scale, format.bits) < qres_abs64(values[i])) {
+                scale++;
+            }
+        }
+        out[block] = (uint8_t)scale;
+        for (size_t i = first; i < end && scale != 0; i++) {
+            store_level(out, format, i,
+                        round_to_level(values[i], scale_spacing(scale), rng));
+        }
+    }
+}
+
+/* Subtracts a square from the rest of a squared norm; 0 if it does not fit. */
+static int deduct_square(uint64_t *rest, uint64_t size) {
+    if (size > UINT32_MAX || size * size > *rest) {
+        return 0;
+    }
+    *rest -= size * size;
+    return 1;
+}
+
+int qres_change_encode(const struct qres_training *training,
+                       const int32_t *change, uint64_t seed, uint8_t *out) {
+    struct change_format format = change_format_of(training);
+    uint64_t rest = (uint64_t)training->norm * training->norm;
+    struct qres_rng rng;
+
+    for (size_t i = 0; i < format.count; i++) {
+        if (!deduct_square(&rest, qres_abs64(change[i]))) {
+            return QRES_E_RANGE;
+        }
+    }
+    qres_rng_init(&rng, seed, 0);
+    quantise_change(format, change, training->is_masked ? NULL : &rng, out);
+    return QRES_OK;
+}
+
+/* Deducts a lower bound on the squared norm of a block before rounding. */
+static int deduct_block(uint64_t *rest, const uint8_t *encoded,
+                        struct change_format format, size_t block) {
+    size_t end = change_block_end(format, block);
+    unsigned scale = encoded[block];
+    uint64_t peak = scale == 0 ? 0 : scale_range(scale - 1, format.bits) + 1;
+    uint64_t largest = 0; /* held back until the end */
+
+    for (size_t i = block * CHANGE_BLOCK_COUNT; i < end; i++) {
+        uint64_t level = qres_abs64(load_level(encoded, format, i));
+        uint64_t size = level == 0 ? 0 : (level - 1) * scale_spacing(scale) + 1;
+
+        if (!deduct_square(rest, size < largest ? size : largest)) {
+            return 0;
+        }
+        largest = size > largest ? size : largest;
+    }
+    return scale == 0 ? largest == 0
+                      : deduct_square(rest, largest > peak ? largest : peak);
+}
+
+int qres_change_is_valid(const struct qres_training *training,
+                         const uint8_t *encoded) {
+    struct change_format format = change_format_of(training);
+    uint64_t rest = (uint64_t)training->norm * training->norm;
+    size_t last = QRES_CHANGE_SIZE(format.count, format.bits) - 1;
+    size_t used_bits = format.count * format.bits % 8;
+
+    for (size_t block = 0; block < count_scales(format); block++) {
+        if (!deduct_block(&rest, encoded, format, block)) {
+            return 0;
+        }
+    }
+    return used_bits == 0 || encoded[last] >> used_bits == 0;
+}
+
+/* Presents encoded changes as struct qres_updates. */
+struct change_source {
+    const struct qres_changes *changes;
+    struct change_format format;
+    int32_t *is_confirmed; /* [count], in a masked swarm */
+};
+
+static int32_t read_change(const void *context, size_t member, size_t index) {
+    const struct change_source *source = context;
+    const struct qres_changes *changes = source->changes;
+
+    return decode_level(changes->get(changes->context, member), source->format,
+                        index);
+}
+
+static uint16_t weigh_confirmed(const void *context, size_t member) {
+    const struct change_source *source = context;
+
+    return (uint16_t)source->is_confirmed[member];
+}
+
+/* Marks the changes that occur over `faults` times; 0 if there are none. */
+static int confirm_changes(struct change_source *source, size_t faults) {
+    const struct qres_changes *changes = source->changes;
+    size_t size = QRES_CHANGE_SIZE(source->format.count, source->format.bits);
+    int has_any = 0;
+
+    for (size_t i = 0; i < changes->count; i++) {
+        const uint8_t *own = changes->get(changes->context, i);
+        size_t copies = 0;
+
+        for (size_t k = 0; k < changes->count && copies <= faults; k++) {
+            copies += memcmp(own, changes->get(changes->context, k), size) == 0;
+        }
+        source->is_confirmed[i] = copies > faults;
+        has_any |= copies > faults;
+    }
+    return has_any;
+}
+
+/* Adds a Q8.8 multiple of a delta, rounded towards zero. */
+static void add_scaled_delta(size_t count, const uint8_t *delta, int64_t factor,
+                             int32_t *values) {
+    struct change_format format = {count, QRES_DELTA_BITS};
+
+    for (size_t i = 0; i < count; i++) {
+        values[i] = saturate_change(values[i] + decode_level(delta, format, i) *
+                                                    factor / 256);
+    }
+}
+
+int qres_change_aggregate(const struct qres_training *training,
+                          const struct qres_changes *changes,
+                          const uint8_t *previous, uint8_t *delta) {
+    struct change_format format = {training->coefficients, QRES_DELTA_BITS};
+    int32_t *values = changes->work;
+    int32_t *scratch = values + format.count;
+    struct change_source source = {changes, change_format_of(training),
+                                   scratch};
+    struct qres_updates updates = {.value = read_change,
+                                   .context = &source,
+                                   .count = changes->count,
+                                   .length = format.count};
+    enum qres_rule rule = (enum qres_rule)training->rule;
+
+    if (training->is_masked) {
+        if (!confirm_changes(&source, training->faults)) {
+            return QRES_E_STATE;
+        }
+        updates.weight = weigh_confirmed;
+        rule = QRES_RULE_MEAN;
+    }
+    qres_merge_updates(&updates, rule, (uint32_t *)scratch,
+                       (uint8_t *)(scratch + changes->count), values);
+    if (previous != NULL) {
+        add_scaled_delta(format.count, previous, training->momentum, values);
+    }
+    quantise_change(format, values, NULL, delta);
+    return QRES_OK;
+}
+
+void qres_change_apply(const struct qres_training *training,
+                       const uint8_t *delta, int32_t *coefficients) {
+    add_scaled_delta(training->coefficients, delta, 256, coefficients);
+}
