@@ -20,7 +20,16 @@ enum exit_code exchange_model_files(struct model_client *client,
 enum exit_code run_swarm_init(const struct options *options);
 enum exit_code run_swarm_add(const struct options *options);
 enum exit_code run_swarm_replace(const struct options *options);
-enum exit_code run_swarm_roster(const struct options *options);
+
+struct roster_founding;
+struct roster_summary;
+
+/* Shared by roster and init. A period of 0 selects the default. */
+enum exit_code read_roster_options(const struct options *options,
+                                   uint32_t period_s,
+                                   struct roster_founding *founding);
+void report_roster(const struct options *options,
+                   const struct roster_summary *summary);
 
 /* True if --epsilon has a value other than off. */
 bool has_shared_noise(const struct options *options);

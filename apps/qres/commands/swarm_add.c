@@ -18,6 +18,7 @@
 #include "query_time.h"
 #include "swarm_founding.h"
 #include "swarm_growth.h"
+#include "swarm_traffic.h"
 #include "wall_clock.h"
 
 enum exit_code read_validity(const char *command, const struct options *options,
@@ -53,6 +54,10 @@ static void warn_if_outgrown(const struct issuer *issuer) {
                            : active * policy->speakers / policy->fleet;
 
     if (active <= planned) {
+        return;
+    }
+    if (qres_policy_is_committee(policy)) {
+        warn_of_seat_traffic(issuer, active);
         return;
     }
     say("warning: the swarm has %" PRIu32 " nodes, but its policy is for "

@@ -77,21 +77,19 @@ static void print_noise(const struct roster_summary *summary, bool is_quiet) {
     }
 }
 
-enum exit_code run_swarm_roster(const struct options *options) {
-    struct roster_founding founding = {
+enum exit_code read_roster_options(const struct options *options,
+                                   uint32_t period_s,
+                                   struct roster_founding *founding) {
+    *founding = (struct roster_founding){
         .folder = options->operands[1],
-        .period_s = options->round,
+        .period_s = period_s,
         .share = (uint16_t)((options->audit * 256 + 50) / 100)};
-    struct roster_summary summary;
-    struct fault fault = {0};
-    char span[16];
-
-    if ((founding.period_s != 0 && founding.period_s < ROSTER_PERIOD_MIN_S) ||
-        founding.period_s > ROSTER_PERIOD_S) {
+    if ((founding->period_s != 0 && founding->period_s < ROSTER_PERIOD_MIN_S) ||
+        founding->period_s > ROSTER_PERIOD_S) {
         return say_usage(
             "swarm",
             "invalid --round value '%u': expected 4 to %d seconds for a roster",
-            (unsigned)founding.period_s, ROSTER_PERIOD_S);
+            (unsigned)founding->period_s, ROSTER_PERIOD_S);
     }
     if (options->audit > 100) {
         return say_usage(
@@ -99,26 +97,43 @@ enum exit_code run_swarm_roster(const struct options *options) {
             "invalid --audit value '%u': expected a percentage of at most 100",
             (unsigned)options->audit);
     }
-    if (read_noise(options, &founding) != EXIT_CODE_DONE) {
+    return read_noise(options, founding);
+}
+
+void report_roster(const struct options *options,
+                   const struct roster_summary *summary) {
+    const char *folder = options->operands[1];
+    char span[16];
+
+    if (!options->quiet) {
+        write_span(summary->period_s, span);
+        printf(
+            "%s: %u nodes in %u group%s of %u%s, secure aggregation every %s\n",
+            folder, summary->members, summary->groups,
+            summary->groups == 1 ? "" : "s", summary->least,
+            summary->members % summary->groups == 0 ? "" : " or more", span);
+    }
+    print_noise(summary, options->quiet);
+    if (!options->quiet) {
+        printf("%s/" MASK_ROSTER_NAME
+               ": copy it next to the join file on each node\n",
+               folder);
+    }
+}
+
+static enum exit_code make_roster(const struct options *options) {
+    struct roster_founding founding;
+    struct roster_summary summary;
+    struct fault fault = {0};
+
+    if (read_roster_options(options, options->round, &founding) !=
+        EXIT_CODE_DONE) {
         return EXIT_CODE_USAGE;
     }
     if (roster_found(&founding, &summary, &fault) != QRES_OK) {
         return fault_say(&fault, founding.folder);
     }
-    if (!options->quiet) {
-        write_span(summary.period_s, span);
-        printf(
-            "%s: %u nodes in %u group%s of %u%s, secure aggregation every %s\n",
-            founding.folder, summary.members, summary.groups,
-            summary.groups == 1 ? "" : "s", summary.least,
-            summary.members % summary.groups == 0 ? "" : " or more", span);
-    }
-    print_noise(&summary, options->quiet);
-    if (!options->quiet) {
-        printf("%s/" MASK_ROSTER_NAME
-               ": copy it next to the join file on each node\n",
-               founding.folder);
-    }
+    report_roster(options, &summary);
     return EXIT_CODE_DONE;
 }
 
@@ -237,7 +252,7 @@ enum exit_code run_swarm(const struct options *options) {
         {"init", INIT, "NAME", WITH_SODIUM(run_swarm_init)},
         {"add", ADD, "FOLDER", WITH_SODIUM(run_swarm_add)},
         {"replace", REPLACE, "FILE", WITH_SODIUM(run_swarm_replace)},
-        {"roster", ROSTER, "FOLDER", WITH_SODIUM(run_swarm_roster)},
+        {"roster", ROSTER, "FOLDER", WITH_SODIUM(make_roster)},
         {"average", AVERAGE, NULL, run_swarm_average},
         {"model", MODEL, NULL, run_swarm_model},
     };

@@ -18,6 +18,7 @@
 #include "issuer.h"
 #include "link_address.h"
 #include "qres/neighbourhood.h"
+#include "roster_founding.h"
 #include "swarm_founding.h"
 #include "swarm_traffic.h"
 #include "swarm_training.h"
@@ -294,9 +295,12 @@ static void report_committee(const struct swarm_founding *founding,
                              const struct qres_swarm_policy *policy) {
     const struct qres_training *training = &founding->training;
 
-    printf("created swarm %s: %u nodes, training steps of %u s\n",
-           founding->name, (unsigned)founding->nodes,
-           (unsigned)founding->period_s);
+    printf("created swarm %s: %u nodes, training steps of %u s", founding->name,
+           (unsigned)founding->nodes, (unsigned)founding->period_s);
+    if (founding->period_s > SWARM_HOUR_S) {
+        printf(" (%.4g h)", (double)founding->period_s / SWARM_HOUR_S);
+    }
+    putchar('\n');
     report_training(founding);
     printf("aggregation: %s\n", training->is_masked
                                     ? "secure, with the plain mean"
@@ -361,12 +365,11 @@ static void report_gossip(const struct swarm_founding *founding,
     if (policy->reserved != 0) {
         report_model(founding, policy);
     }
-    report_traffic(founding, policy);
 }
 
 static void report(const struct swarm_founding *founding,
                    const struct qres_swarm_policy *policy,
-                   const struct options *options, bool has_default_contact) {
+                   const struct options *options) {
     int digits = swarm_founding_digits(founding->nodes);
 
     if (qres_policy_is_committee(policy)) {
@@ -374,6 +377,7 @@ static void report(const struct swarm_founding *founding,
     } else {
         report_gossip(founding, policy);
     }
+    report_traffic(founding, policy);
     if (options->network != 0) {
         printf("warning: the traffic figures assume no packet loss; at %s "
                "loss, nodes can send twice as much or more\n",
@@ -384,7 +388,7 @@ static void report(const struct swarm_founding *founding,
         printf("warning: a global model requires at least 5 nodes; create the "
                "swarm with --nodes 5 or more to get one\n");
     }
-    if (has_default_contact) {
+    if (options->contacts == NULL && founding->contact_count != 0) {
         printf("warning: without --contacts, nodes look for each other at %s, "
                "so they must all run on one machine\n",
                VECTOR_CONTACT);
@@ -444,26 +448,47 @@ static enum exit_code read_gossip(struct swarm_founding *founding,
 static bool requires_committee(const struct swarm_founding *founding,
                                const struct options *options) {
     return find_training_option(options) != NULL ||
-           (options->vector != 0 && founding->nodes > QRES_SPEAKERS_MAX);
+           (options->vector != 0 && (founding->nodes > QRES_SPEAKERS_MAX ||
+                                     gossip_exceeds_budget(founding, options)));
+}
+
+static enum exit_code read_masks(struct swarm_founding *founding,
+                                 const struct options *options,
+                                 struct roster_founding *roster) {
+    enum exit_code code = read_roster_options(options, 0, roster);
+
+    founding->masks.share = roster->share;
+    founding->masks.group_max = roster->most != 0           ? roster->most
+                                : has_shared_noise(options) ? MASK_GROUP_MAX
+                                                            : ROSTER_GROUP;
+    return code;
 }
 
 /* A masked swarm cannot run without its roster, so both are made or neither. */
-static enum exit_code create_files(const struct swarm_founding *founding,
+static enum exit_code create_swarm(const struct swarm_founding *founding,
+                                   const struct roster_founding *roster,
                                    const struct options *options) {
-    struct options roster = *options;
+    bool is_masked = founding->training.is_masked;
+    struct qres_swarm_policy policy;
+    struct roster_summary summary;
     struct fault fault = {0};
-    enum exit_code code;
 
     if (swarm_found(founding, &fault) != QRES_OK) {
         return fault_say(&fault, founding->name);
     }
-    roster.round = 0;
-    code = founding->training.is_masked ? run_swarm_roster(&roster)
-                                        : EXIT_CODE_DONE;
-    if (code != EXIT_CODE_DONE) {
+    if (is_masked && roster_found(roster, &summary, &fault) != QRES_OK) {
         swarm_founding_undo(founding);
+        return fault_say(&fault, founding->name);
     }
-    return code;
+    warn_if_keys_exposed(founding->name);
+    if (!options->quiet &&
+        swarm_founding_policy(founding, &policy) == QRES_OK) {
+        report(founding, &policy, options);
+    }
+    if (is_masked) {
+        report_roster(options, &summary);
+    }
+    return EXIT_CODE_DONE;
 }
 
 enum exit_code run_swarm_init(const struct options *options) {
@@ -484,7 +509,7 @@ enum exit_code run_swarm_init(const struct options *options) {
         .aggregation = options->aggregation,
         .no_freshness = options->no_freshness,
         .short_storms = options->short_storms};
-    struct qres_swarm_policy policy;
+    struct roster_founding roster = {0};
     enum exit_code code;
 
     founding.name = options->operands[1];
@@ -500,6 +525,9 @@ enum exit_code run_swarm_init(const struct options *options) {
                    ? read_training(&founding, options)
                    : read_gossip(&founding, options);
     }
+    if (code == EXIT_CODE_DONE && founding.training.is_masked) {
+        code = read_masks(&founding, options, &roster);
+    }
     if (code == EXIT_CODE_DONE) {
         code = read_traffic_options(&founding, options);
     }
@@ -508,18 +536,8 @@ enum exit_code run_swarm_init(const struct options *options) {
             read_contacts(&founding, has_default_contact ? VECTOR_CONTACT
                                                          : options->contacts);
     }
-    if (code == EXIT_CODE_DONE) {
-        code = create_files(&founding, options);
-    }
-    if (code != EXIT_CODE_DONE) {
-        return code;
-    }
-    warn_if_keys_exposed(founding.name);
-    if (!options->quiet &&
-        swarm_founding_policy(&founding, &policy) == QRES_OK) {
-        report(&founding, &policy, options, has_default_contact);
-    }
-    return EXIT_CODE_DONE;
+    return code == EXIT_CODE_DONE ? create_swarm(&founding, &roster, options)
+                                  : code;
 }
 
 #endif

@@ -14,11 +14,12 @@
 #include <string.h>
 
 #include "byte_size.h"
+#include "roster_founding.h"
 #include "scalar_text.h"
 #include "swarm_budget.h"
 #include "traffic_model.h"
 
-enum { QUANTITY_SIZE = 32 };
+enum { QUANTITY_SIZE = 32, REPORTED_STEPS = 30 };
 
 static enum exit_code read_publishers(struct swarm_founding *founding,
                                       const char *text) {
@@ -56,6 +57,27 @@ static enum exit_code read_publishers(struct swarm_founding *founding,
     return EXIT_CODE_DONE;
 }
 
+static int fit_budget(struct swarm_founding *founding,
+                      const struct options *options, uint64_t budget,
+                      uint64_t *smallest) {
+    if (options->network == 0) {
+        founding->network = SWARM_RELIABLE;
+    }
+    return swarm_fit_budget(founding, budget, smallest);
+}
+
+bool gossip_exceeds_budget(const struct swarm_founding *founding,
+                           const struct options *options) {
+    struct swarm_founding trial = *founding;
+    uint64_t budget;
+    uint64_t smallest;
+
+    return options->daily_bytes != NULL &&
+           byte_size_read(options->daily_bytes, &budget) &&
+           (founding->nodes < QRES_STATE_AUTHORS_MIN ||
+            fit_budget(&trial, options, budget, &smallest) != QRES_OK);
+}
+
 static enum exit_code read_budget(struct swarm_founding *founding,
                                   const struct options *options) {
     const char *chosen = options->round != 0           ? "--round"
@@ -70,16 +92,13 @@ static enum exit_code read_budget(struct swarm_founding *founding,
                          options->daily_bytes, BYTE_SIZE_EXPECTED);
     }
     if (founding->nodes < QRES_STATE_AUTHORS_MIN &&
-        founding->column_count == 0) {
+        founding->column_count == 0 && founding->training.coefficients == 0) {
         return say_usage("swarm",
                          "invalid --nodes value '%u': --daily-bytes requires "
                          "at least %d nodes, as does a global model",
                          (unsigned)founding->nodes, QRES_STATE_AUTHORS_MIN);
     }
-    if (options->network == 0) {
-        founding->network = SWARM_RELIABLE;
-    }
-    result = swarm_fit_budget(founding, budget, &smallest);
+    result = fit_budget(founding, options, budget, &smallest);
     if (chosen != NULL) {
         return say_usage("swarm",
                          "%s cannot be combined with --daily-bytes, which "
@@ -159,8 +178,8 @@ static void report_first_model(const struct swarm_founding *founding,
     printf("\n");
 }
 
-void report_traffic(const struct swarm_founding *founding,
-                    const struct qres_swarm_policy *policy) {
+static void report_gossip_traffic(const struct swarm_founding *founding,
+                                  const struct qres_swarm_policy *policy) {
     struct daily_traffic traffic = traffic_per_day(policy, founding->nodes);
     char mean[QUANTITY_SIZE];
     char peak[QUANTITY_SIZE];
@@ -180,6 +199,76 @@ void report_traffic(const struct swarm_founding *founding,
                ? ", if all nodes submit in every step"
                : "");
     report_first_model(founding, policy);
+}
+
+static double steps_per_day(const struct qres_swarm_policy *policy) {
+    return 86400e6 / (double)policy->period_us;
+}
+
+static void report_committee_traffic(const struct swarm_founding *founding,
+                                     const struct qres_swarm_policy *policy) {
+    struct step_traffic traffic = traffic_per_step(
+        policy, &founding->training, &founding->masks, founding->nodes);
+    char mean[QUANTITY_SIZE];
+    char most[QUANTITY_SIZE];
+    char span[QUANTITY_SIZE];
+
+    printf("traffic per node and step: mean %s, busiest step %s\n",
+           format_bytes(traffic.mean, mean),
+           format_bytes(traffic.busiest, most));
+    printf("traffic per node and day: about %s, at most %s as a mean over %u "
+           "steps\n",
+           format_bytes(traffic.mean * steps_per_day(policy), mean),
+           format_bytes(traffic.rotation * steps_per_day(policy), most),
+           (unsigned)founding->nodes);
+    printf("%d training steps take %s\n", REPORTED_STEPS,
+           format_time((double)REPORTED_STEPS * founding->period_s, span));
+}
+
+void report_traffic(const struct swarm_founding *founding,
+                    const struct qres_swarm_policy *policy) {
+    if (qres_policy_is_committee(policy)) {
+        report_committee_traffic(founding, policy);
+    } else {
+        report_gossip_traffic(founding, policy);
+    }
+}
+
+/* Without a readable roster, the next one will have the defaults. */
+static struct traffic_masks read_masks(const struct issuer *issuer) {
+    struct qres_signer verifier = node_keys_signer(NULL);
+    struct traffic_masks masks = {ROSTER_GROUP, 0};
+    struct mask_roster_file file = {0};
+    struct fault fault = {0};
+    char path[ISSUER_PATH_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/" MASK_ROSTER_NAME, issuer->folder);
+    if (mask_roster_open(&file, path, &issuer->policy, &verifier, &fault) ==
+        QRES_OK) {
+        masks.group_max = file.roster.rules.most;
+        masks.share = file.roster.rules.share;
+        mask_roster_close(&file);
+    }
+    return masks;
+}
+
+void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members) {
+    const struct qres_swarm_policy *policy = &issuer->policy;
+    const struct qres_training *training = &issuer->join.training;
+    const struct traffic_masks masks = read_masks(issuer);
+    double planned =
+        traffic_per_step(policy, training, &masks, policy->fleet).rotation;
+    double grown = traffic_per_step(policy, training, &masks, members).rotation;
+    char daily[QUANTITY_SIZE];
+
+    if (grown > planned) {
+        say("warning: %" PRIu32 " seat holders now aggregate for %" PRIu32
+            " nodes, so each sends up to %s per day, %.0f %% more than "
+            "planned. Only a new swarm can have more seats or longer steps",
+            policy->fleet, members,
+            format_bytes(grown * steps_per_day(policy), daily),
+            ceil(100 * (grown / planned - 1)));
+    }
 }
 
 #endif

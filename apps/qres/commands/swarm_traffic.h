@@ -10,7 +10,12 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include "issuer.h"
 #include "swarm_founding.h"
+
+/* True if --daily-bytes is valid, but a gossiping swarm cannot meet it. */
+bool gossip_exceeds_budget(const struct swarm_founding *founding,
+                           const struct options *options);
 
 /* Applies --publishers or --daily-bytes to an otherwise valid `founding`. */
 enum exit_code read_traffic_options(struct swarm_founding *founding,
@@ -19,6 +24,9 @@ enum exit_code read_traffic_options(struct swarm_founding *founding,
 /* Prints the daily traffic per node and the time to the first model. */
 void report_traffic(const struct swarm_founding *founding,
                     const struct qres_swarm_policy *policy);
+
+/* Warns that added members raise the traffic of a committee's seat holders. */
+void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members);
 
 #endif
 #endif

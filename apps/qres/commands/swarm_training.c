@@ -11,6 +11,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "change_lanes.h"
 #include "model_file.h"
 #include "scalar_text.h"
 
@@ -19,6 +20,7 @@ enum {
     DEFAULT_FAULTS = 3,
     DEFAULT_NORM = 1000,
     FRACTION_BITS = 20,
+    GAIN_COEFFICIENTS_MIN = 256, /* with fewer, a gain of n / K diverges */
     GAIN_MAX = 16000000,
     Q8_ONE = 256
 };
@@ -84,6 +86,7 @@ static enum exit_code check_combination(const struct options *options) {
 
 static enum exit_code check_counts(const struct options *options,
                                    uint32_t nodes) {
+    bool is_masked = is_masked_init(options);
     const struct {
         const char *name;
         uint32_t value; /* 0: not given */
@@ -91,6 +94,12 @@ static enum exit_code check_counts(const struct options *options,
         uint32_t max;
         const char *suffix;
     } counts[] = {
+        {"nodes", is_masked ? nodes : 0, QRES_STATE_AUTHORS_MIN,
+         QRES_TRAINING_MEMBERS_MAX, " with secure aggregation"},
+        {"vector", is_masked ? options->vector : 0, 1, CHANGE_LANES_MAX,
+         " weights with secure aggregation; use --model for more"},
+        {"coefficients", is_masked ? options->coefficients : 0, 1,
+         CHANGE_LANES_MAX, " with secure aggregation"},
         {"nodes", nodes, QRES_TRAINING_SEATS_MIN, QRES_TRAINING_MEMBERS_MAX,
          " in a swarm with rotating aggregators"},
         {"vector", options->vector, 1, QRES_LENGTH_MAX,
@@ -162,7 +171,8 @@ static void choose_units(struct qres_training *training, uint32_t norm) {
 static void set_defaults(struct qres_training *training,
                          const struct options *options, uint32_t nodes) {
     bool is_projected = training->projection != QRES_PROJECTION_NONE;
-    double gain = (double)training->weights / training->coefficients;
+    double gain = fmax(1, training->weights / fmax(training->coefficients,
+                                                   GAIN_COEFFICIENTS_MIN));
 
     training->gain = (uint32_t)llround(Q8_ONE * fmin(gain, GAIN_MAX));
     if (is_projected && !has_shared_noise(options)) {

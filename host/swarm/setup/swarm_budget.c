@@ -63,6 +63,30 @@ static void try_periods(struct search *search,
     }
 }
 
+static int fit_committee(struct swarm_founding *founding, uint64_t daily_bytes,
+                         uint64_t *smallest) {
+    uint32_t period_s = swarm_default_step_s(&founding->training);
+    struct qres_swarm_policy policy;
+    double step_bytes;
+
+    *smallest = 0;
+    if (swarm_founding_policy(founding, &policy) != QRES_OK) {
+        return QRES_E_RANGE;
+    }
+    step_bytes = traffic_per_step(&policy, &founding->training,
+                                  &founding->masks, founding->nodes)
+                     .rotation;
+    *smallest = (uint64_t)ceil(step_bytes * DAY_S / SWARM_STEP_MAX_S);
+    if (daily_bytes < *smallest) {
+        return QRES_E_RANGE;
+    }
+    while (step_bytes * DAY_S / period_s > (double)daily_bytes) {
+        period_s = next_period(period_s);
+    }
+    founding->period_s = period_s;
+    return QRES_OK;
+}
+
 int swarm_fit_budget(struct swarm_founding *founding, uint64_t daily_bytes,
                      uint64_t *smallest) {
     struct search search = {.budget = (double)daily_bytes,
@@ -72,6 +96,9 @@ int swarm_fit_budget(struct swarm_founding *founding, uint64_t daily_bytes,
     uint32_t most = founding->nodes < QRES_SPEAKERS_MAX ? founding->nodes
                                                         : QRES_SPEAKERS_MAX;
 
+    if (founding->training.coefficients != 0) {
+        return fit_committee(founding, daily_bytes, smallest);
+    }
     /* Of equally early policies, the first has the least traffic. */
     for (uint32_t count = has_builtin_model(founding) ? 1 : most; count <= most;
          count++) {

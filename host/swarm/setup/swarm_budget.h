@@ -14,6 +14,8 @@
 /*
  * Chooses the round length and the number of publishers that give the earliest
  * first model while each node sends at most `daily_bytes` (traffic_model.h).
+ * A committee swarm gets the shortest step with which each node's mean over a
+ * rotation is within the budget.
  *
  *   founding  in, out  period_s, publishers and start_us are replaced
  *   smallest  out      the smallest budget that this swarm can meet

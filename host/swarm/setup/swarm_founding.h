@@ -8,6 +8,7 @@
 
 #include "fault.h"
 #include "join_file.h"
+#include "traffic_model.h"
 
 enum swarm_network { SWARM_WIFI, SWARM_RADIO, SWARM_BAD, SWARM_RELIABLE };
 
@@ -65,6 +66,7 @@ struct swarm_founding {
      * fields from `length` to `publishers` do not apply.
      */
     struct qres_training training;
+    struct traffic_masks masks; /* of its roster, if it is masked */
 };
 
 /*

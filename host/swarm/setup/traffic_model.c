@@ -3,7 +3,7 @@
  *
  * Host module: setup.
  *
- * A node sends four things:
+ * A gossiping node sends four things:
  *
  *   updates     Each is forwarded along a tree, so the average node sends it
  *               once, plus some duplicates. The busiest node sends it on every
@@ -22,7 +22,11 @@
 #include <math.h>
 #include <stdbool.h>
 
+#include "change_lanes.h"
 #include "link_message.h"
+#include "mask_traffic.h"
+#include "norm_proof.h"
+#include "qres/change.h"
 #include "qres/swarm.h"
 
 #define DAY_S  86400.0
@@ -222,4 +226,131 @@ double traffic_first_model_s(const struct qres_swarm_policy *policy,
                           : QUIET_ROUNDS + quorum - 1 + policy->ripening;
 
     return quorum == 0 ? 0 : rounds * ((double)policy->period_us / 1e6);
+}
+
+/* ---- committee swarms: spec/committee.md 5 ------------------------------- */
+
+enum {
+    LINK_HEADERS = UDP_HEADERS + LINK_SEALED_ADDS,
+    COMMITTEE_HEAD = 9,
+    PUSH_HEAD = COMMITTEE_HEAD + 2,
+    PIECE_HEAD = COMMITTEE_HEAD + 9,
+    ACK_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 2,
+    GET_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 7,
+    STATUS_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 2,
+    VOTE_BYTES = LINK_HEADERS + COMMITTEE_HEAD + QRES_SIGNATURE_SIZE,
+    LOOKUP_BYTES = 2 * STATUS_BYTES + 9 + QRES_ADDRESS_SIZE,
+    /* Of two nodes that call each other at once, one also answers. */
+    HANDSHAKE_BYTES_MAX = ANSWERER_BYTES + LINK_CALL_SIZE + UDP_HEADERS
+};
+
+/* Covers the uneven division of lookups and results among the nodes. */
+#define COMMITTEE_MARGIN 1.03
+
+struct transfer {
+    double pieces;
+    double bytes;
+};
+
+static struct transfer split(const struct qres_swarm_policy *policy,
+                             size_t size, unsigned head) {
+    double pieces = ceil((double)size / (policy->datagram - head));
+
+    return (struct transfer){pieces,
+                             (double)size + pieces * (LINK_HEADERS + head)};
+}
+
+/* Updates, the vote, and the distribution of the result. */
+static struct step_traffic
+count_messages(const struct qres_swarm_policy *policy,
+               const struct qres_training *training, uint32_t members) {
+    size_t count = training->coefficients;
+    size_t votes = (2u * training->faults + 1) * (4 + QRES_SIGNATURE_SIZE);
+    struct transfer update =
+        split(policy,
+              2 + QRES_CHANGE_SIZE(count, training->change_bits) +
+                  QRES_SIGNATURE_SIZE,
+              PUSH_HEAD);
+    struct transfer proposal = split(policy, 36 + 8 * members, PIECE_HEAD);
+    struct transfer result =
+        split(policy, 17 + QRES_CHANGE_SIZE(count, QRES_DELTA_BITS) + votes,
+              PIECE_HEAD);
+    double voters = 3.0 * training->faults; /* other than the proposer */
+    double delivery = STATUS_BYTES + result.bytes;
+    /* The bytes of a step in each role. The last three add to the first. */
+    double contributor =
+        (voters + 1) * update.bytes + result.pieces * GET_BYTES;
+    double aggregator =
+        (members - 1) * update.pieces * ACK_BYTES - update.bytes;
+    double proposer = aggregator + voters * (proposal.bytes + delivery);
+    double voter = aggregator + VOTE_BYTES + (proposal.pieces - 1) * GET_BYTES;
+    double mean = contributor + (proposer + voters * voter +
+                                 (members - voters - 1) * delivery) /
+                                    policy->fleet;
+
+    return (struct step_traffic){
+        mean, mean,
+        contributor +
+            fmax(proposer, voter + ceil(members / voters) * delivery)};
+}
+
+/*
+ * Two nodes have one handshake in each epoch in which either is an aggregator.
+ * A seat meets all members within one rotation, and when it joins a committee.
+ */
+static void add_handshakes(struct step_traffic *traffic, double seats,
+                           double ranks, double members) {
+    double unused = fmax(0, 1 - (QRES_EPOCH_ROUNDS + ranks - 1) / seats);
+    double epoch = (seats - 1) * (1 - unused * unused) *
+                       (CALLER_BYTES + ANSWERER_BYTES) / 2 +
+                   (members - seats) * (1 - unused) * ANSWERER_BYTES;
+    double all = (members - 1) * (HANDSHAKE_BYTES_MAX + LOOKUP_BYTES);
+
+    traffic->mean += epoch / QRES_EPOCH_ROUNDS;
+    traffic->rotation += all / seats;
+    traffic->busiest += all;
+}
+
+/* Groups differ in size by at most one, and their members take turns. */
+static void add_masks(struct step_traffic *traffic, double seats,
+                      const struct mask_rules *rules, uint32_t members) {
+    uint32_t groups = (members + rules->most - 1) / rules->most;
+    uint32_t smallest = members / groups;
+    uint32_t largest = (members + groups - 1) / groups;
+    struct mask_traffic round =
+        mask_traffic_estimate(rules, largest, LINK_HEADERS);
+    double member = (double)round.member;
+    double turn = (double)round.aggregator - member;
+
+    traffic->mean += member + turn / largest;
+    traffic->rotation += member + turn * ceil(seats / smallest) / seats;
+    traffic->busiest += member + turn;
+}
+
+struct step_traffic traffic_per_step(const struct qres_swarm_policy *policy,
+                                     const struct qres_training *training,
+                                     const struct traffic_masks *masks,
+                                     uint32_t members) {
+    struct step_traffic traffic = count_messages(policy, training, members);
+
+    QRES_ASSERT(qres_policy_is_committee(policy) && members >= policy->fleet);
+    add_handshakes(&traffic, policy->fleet, 3.0 * training->faults + 1,
+                   members);
+    if (training->is_masked) {
+        struct mask_rules rules = {.bound =
+                                       CHANGE_LANES_NORM * CHANGE_LANES_NORM,
+                                   .most = (uint8_t)masks->group_max,
+                                   .dimension = training->coefficients,
+                                   .share = masks->share,
+                                   .clip = 1};
+
+        if (rules.share == 0) {
+            rules.proof_size =
+                (uint16_t)norm_proof_size(rules.dimension, rules.bound);
+        }
+        add_masks(&traffic, policy->fleet, &rules, members);
+    }
+    traffic.rotation *= COMMITTEE_MARGIN;
+    traffic.busiest *= COMMITTEE_MARGIN;
+    return traffic;
 }

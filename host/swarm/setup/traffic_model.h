@@ -10,7 +10,7 @@
 #ifndef TRAFFIC_MODEL_H
 #define TRAFFIC_MODEL_H
 
-#include "qres/trust.h"
+#include "qres/training.h"
 
 /* Bytes that one node sends in a day. */
 struct daily_traffic {
@@ -36,5 +36,24 @@ uint32_t traffic_rounds_to_quorum(const struct qres_swarm_policy *policy,
  */
 double traffic_first_model_s(const struct qres_swarm_policy *policy,
                              uint32_t nodes, double probability);
+
+/* The choices of a roster that affect the traffic of a masked swarm. */
+struct traffic_masks {
+    uint32_t group_max; /* at least PRIVACY_GROUP_MIN */
+    uint16_t share;     /* as in struct mask_rules */
+};
+
+/* Bytes that a seat holder sends per step if all members submit. */
+struct step_traffic {
+    double mean;     /* over all seats and steps */
+    double rotation; /* highest mean of a seat over policy->fleet steps */
+    double busiest;  /* highest single step */
+};
+
+/* For a committee swarm with at least policy->fleet members. */
+struct step_traffic traffic_per_step(const struct qres_swarm_policy *policy,
+                                     const struct qres_training *training,
+                                     const struct traffic_masks *masks,
+                                     uint32_t members);
 
 #endif
