@@ -32,6 +32,8 @@ NETWORKS = {
                       Layer(64, 512), Layer(512, CLASSES)),
     "flattened": Network(Layer(CHANNELS, 32, 8, 4), Layer(32, 32, 7, 4),
                          Layer(7 * 32, 192), Layer(192, CLASSES)),
+    "small": Network(Layer(CHANNELS, 8, 8, 4), Layer(8, 16, 7, 4, is_pooled=True),
+                     Layer(16, CLASSES)),
 }
 
 

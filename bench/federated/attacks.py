@@ -5,13 +5,25 @@ evaluate the rule. An attack returns one row for each attacker.
 """
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Protocol
 
 import numpy as np
 
-from .digits import LENGTH, MEMBERS, Array, Task, gradient
+from .digits import MEMBERS, Array
 
 Rule = Callable[[Array], Array]
 SCALES = (0.25, 0.5, 0.75, 1.0, 1.5, 4.0)  # of the honest members' spread
+
+
+class Task(Protocol):
+    """Training on the vectors that members exchange; see digits.Task."""
+    seed: int
+
+    def train(self, member: int, weights: Array, flip: bool = False) -> Array: ...
+
+    def mislead(self, weights: Array) -> Array: ...
+
+    def accuracy(self, weights: Array) -> float: ...
 
 
 @dataclass
@@ -62,7 +74,7 @@ def reverse(step: Step) -> Array:
 
 
 def noise(step: Step) -> Array:
-    return step.start + step.rng.normal(size=(step.count, LENGTH))
+    return step.start + step.rng.normal(size=(step.count, len(step.start)))
 
 
 def flip_labels(step: Step) -> Array:
@@ -71,7 +83,7 @@ def flip_labels(step: Step) -> Array:
 
 def inlier_bias(step: Step) -> Array:
     """1.5 standard deviations per coordinate, always to the same side."""
-    signs = np.random.default_rng(step.task.seed).choice([-1, 1], LENGTH)
+    signs = np.random.default_rng(step.task.seed).choice([-1, 1], len(step.start))
     return step.copies(step.mean + 1.5 * signs * step.honest.std(axis=0))
 
 
@@ -120,10 +132,8 @@ def shrink_radius(step: Step) -> Array:
 
 
 def target_classes(step: Step) -> Array:
-    """Teaches the model to read each odd digit as the even one below it."""
-    images, labels = step.task.pooled
-    wrong = gradient(step.start, images, labels // 2 * 2)
-    return step.strongest(gradient(step.start, images, labels) - wrong)
+    """Teaches the model to read each odd class as the even one below it."""
+    return step.strongest(step.task.mislead(step.start))
 
 
 def no_attack(step: Step) -> Array:

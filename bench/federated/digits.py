@@ -8,7 +8,6 @@ import functools
 
 import numpy as np
 from numpy.typing import NDArray
-from sklearn.datasets import load_digits
 
 Array = NDArray[np.float64]
 Labels = NDArray[np.int64]
@@ -26,6 +25,8 @@ SPLITS = ("identical", "mostly a few classes", "two classes")
 
 @functools.cache
 def load() -> tuple[Array, Labels]:
+    from sklearn.datasets import load_digits  # the other tasks do not require it
+
     digits = load_digits()
     pooled = digits.images.reshape(-1, 4, 2, 4, 2).mean(axis=(2, 4))
     pooled = (pooled - pooled.mean(axis=0)) / pooled.std(axis=0)
@@ -83,6 +84,12 @@ class Task:
             weights = weights - LEARNING_RATE * gradient(weights, images,
                                                          labels)
         return weights
+
+    def mislead(self, weights: Array) -> Array:
+        """The direction that turns each odd class into the even one below it."""
+        images, labels = self.pooled
+        return (gradient(weights, images, labels) -
+                gradient(weights, images, labels // 2 * 2))
 
     def accuracy(self, weights: Array) -> float:
         """Per cent of the test images that are classified correctly."""

@@ -97,7 +97,7 @@ makes no claim to robustness, and Flower's robust strategies were not run. Seeds
     is_met = True
     for attack in SOCKET_ATTACKS:
         for task in tasks:
-            flowers.append(with_flower.train(flwr, Fleet(task, rule, attack)))
+            flowers.append(with_flower.train(flwr, task, Fleet(task, rule, attack)))
             swarms.append(with_recorders.train(build, Fleet(task, rule, attack),
                                                SPEED if swarms or is_check else 1))
         clean = mean(each.accuracy for each in flowers[:len(tasks)])

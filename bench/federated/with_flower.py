@@ -1,6 +1,7 @@
 """with_flower.py: trains with a FedAvg server and 16 gRPC clients on loopback."""
 import contextlib
 import faulthandler
+import functools
 import gc
 import logging
 import os
@@ -10,17 +11,21 @@ import struct
 import threading
 import time
 import types
+from collections.abc import Callable
 from typing import Any
 
 import numpy as np
 
 from .attacks import Fleet
-from .digits import LENGTH, MEMBERS, STEPS, Array
+from .digits import LENGTH, MEMBERS, STEPS, Array, Task
 from .outcome import PATIENCE_S, Outcome
 
 HEADERS = 52  # bytes of IPv4, and of TCP with timestamps
 # tcpi_bytes_acked, tcpi_bytes_received, tcpi_segs_out, tcpi_segs_in (Linux)
 TCP_INFO = struct.Struct("120xQQII")
+
+Update = Callable[[int, Array], Any]  # a member's weights after local training
+Mark = tuple[float, Array, Array]  # seconds, Relay.count(), the global model
 
 
 def load() -> Any:
@@ -86,10 +91,10 @@ class Relay:
                 end.close()
 
 
-def run_client(flwr: Any, fleet: Fleet, member: int, address: str) -> None:
+def run_client(flwr: Any, update: Update, member: int, examples: int,
+               address: str) -> None:
     def fit(_: Any, parameters: list[Array], config: Any) -> Any:
-        weights = fleet.update(member, parameters[0].astype(np.float64))
-        examples = len(fleet.task.members[member][1])
+        weights = update(member, parameters[0].astype(np.float64))
         return [weights.astype(np.float32)], examples, {}
 
     # Flower is optional, so the subclass cannot be declared at import time.
@@ -99,24 +104,30 @@ def run_client(flwr: Any, fleet: Fleet, member: int, address: str) -> None:
                              client=client().to_client())
 
 
-def train(flwr: Any, fleet: Fleet) -> Outcome:
-    """Call from the main thread. The first step, which connects, is not timed."""
+def serve(flwr: Any, update: Update, examples: list[int], initial: Any, count: int,
+          momentum: float = 0) -> list[Mark]:
+    """Returns a mark for each of the steps 0 to `count`. Call from the main thread."""
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]
         # Opened meanwhile, so that no listener of the relay gets that port.
         relay = Relay(("127.0.0.1", port))
-    steps: dict[int, tuple[float, Array, Array]] = {}
+    marks: list[Mark] = []
 
     def note(step: int, parameters: list[Array], config: Any) -> None:
-        steps[step] = time.monotonic(), relay.count(), parameters[0]
+        marks.append((time.monotonic(), relay.count(), parameters[0]))
+        # The server would wait a whole day for a client that has failed.
+        faulthandler.dump_traceback_later(PATIENCE_S, exit=True)
 
-    strategy = flwr.server.strategy.FedAvg(
+    kind = (functools.partial(flwr.server.strategy.FedAvgM, server_momentum=momentum)
+            if momentum else flwr.server.strategy.FedAvg)
+    strategy = kind(
         min_fit_clients=MEMBERS, min_available_clients=MEMBERS,
         fraction_evaluate=0, evaluate_fn=note, accept_failures=False,
         initial_parameters=flwr.common.ndarrays_to_parameters(
-            [np.zeros(LENGTH, dtype=np.float32)]))
+            [initial.astype(np.float32)]))
     clients = [threading.Thread(target=run_client, daemon=True,
-                                args=(flwr, fleet, member, relay.address(member)))
+                                args=(flwr, update, member, examples[member],
+                                      relay.address(member)))
                for member in range(MEMBERS)]
     handlers = {number: signal.getsignal(number)
                 for number in (signal.SIGINT, signal.SIGTERM, signal.SIGQUIT)}
@@ -125,11 +136,9 @@ def train(flwr: Any, fleet: Fleet) -> Outcome:
     gc.disable()
     for client in clients:
         client.start()
-    # The server would wait a whole day for a client that has failed.
-    faulthandler.dump_traceback_later(PATIENCE_S, exit=True)
     flwr.server.start_server(
         server_address=f"127.0.0.1:{port}", strategy=strategy,
-        config=flwr.server.ServerConfig(STEPS, round_timeout=PATIENCE_S))
+        config=flwr.server.ServerConfig(count, round_timeout=PATIENCE_S))
     faulthandler.cancel_dump_traceback_later()
     for number, handler in handlers.items():  # Flower has replaced them
         signal.signal(number, handler)
@@ -137,6 +146,13 @@ def train(flwr: Any, fleet: Fleet) -> Outcome:
         client.join(PATIENCE_S)
     gc.enable()
     relay.close()
+    return marks
+
+
+def train(flwr: Any, task: Task, fleet: Fleet) -> Outcome:
+    """Trains on the digits. The first step, which connects, is not timed."""
+    steps = serve(flwr, fleet.update, [len(labels) for _, labels in task.members],
+                  np.zeros(LENGTH), STEPS)
     (begin, before, _), (end, after, weights) = steps[1], steps[STEPS]
     sent, received = (after - before) / (STEPS - 1) / MEMBERS
     return Outcome(fleet.task.accuracy(weights), (end - begin) / (STEPS - 1),
