@@ -86,5 +86,6 @@ void conform_transform(struct conform *c);
 void conform_quick(struct conform *c);
 void conform_brief(struct conform *c);
 void conform_projection(struct conform *c);
+void conform_training(struct conform *c);
 
 #endif

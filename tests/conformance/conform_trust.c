@@ -6,6 +6,7 @@
 #include "conform_signer.h"
 
 #include "conform.h"
+#include "qres/training.h"
 
 static struct qres_statement statement; /* 1.2 KB */
 
@@ -152,4 +153,39 @@ void conform_trust(struct conform *c) {
     fold_usual_policy(c);
     fold_slots(c, "trust.slot", 0);
     fold_slots(c, "trust.storm", QRES_POLICY_SHORT_STORMS);
+}
+
+/* A training policy, intact and with each of its bytes changed. */
+void conform_training(struct conform *c) {
+    static uint8_t key[QRES_KEY_SIZE] = {1};
+    const struct qres_signer authority = conform_signer(key);
+    struct qres_training training = {.weights = 1000003,
+                                     .gain = 500001,
+                                     .norm = 1048576001,
+                                     .coefficients = 515,
+                                     .projection = QRES_PROJECTION_FIXED,
+                                     .fraction_bits = 20,
+                                     .change_bits = 4,
+                                     .momentum = 179,
+                                     .faults = 3};
+    struct qres_swarm_policy policy;
+    uint8_t bytes[QRES_POLICY_SIZE] = {0};
+
+    conform_section(c, "trust.training");
+    qres_policy_init(&policy);
+    policy.authority[0] = key[0];
+    policy.fleet = 16;
+    policy.reserved = QRES_POLICY_COMMITTEE;
+    conform_i32(c, qres_policy_sign(&policy, &authority, bytes));
+    conform_bytes(c, bytes, sizeof bytes);
+    for (unsigned i = 0; i < QRES_TRAINING_SIZE; i++) {
+        conform_i32(c,
+                    qres_training_sign(&training, &policy, &authority, bytes));
+        conform_bytes(c, bytes, QRES_TRAINING_SIZE);
+        conform_i32(c,
+                    qres_training_read(&training, &policy, &authority, bytes));
+        bytes[i] ^= 128;
+        conform_i32(c,
+                    qres_training_read(&training, &policy, &authority, bytes));
+    }
 }

@@ -141,6 +141,7 @@ int main(void) {
     conform_quick(&c);
     conform_brief(&c);
     conform_projection(&c);
+    conform_training(&c);
     conform_section(&c, NULL);
     return 0;
 }
