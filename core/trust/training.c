@@ -17,7 +17,7 @@ enum {
 };
 
 static int has_known_methods(const struct qres_training *training) {
-    return training->projection <= QRES_PROJECTION_SCALED &&
+    return training->projection <= QRES_PROJECTION_FIXED &&
            training->rule <= QRES_RULE_MEAN;
 }
 

@@ -22,9 +22,8 @@ extern "C" {
 
 /* How the coefficients relate to the weights: spec/projection.md. */
 enum qres_projection_kind {
-    QRES_PROJECTION_NONE,  /* they are the weights, which start at 0 */
-    QRES_PROJECTION_FIXED, /* seeded buckets and signs */
-    QRES_PROJECTION_SCALED /* the same, with a scale per layer */
+    QRES_PROJECTION_NONE, /* they are the weights, which start at 0 */
+    QRES_PROJECTION_FIXED /* seeded buckets and signs */
 };
 
 /* The model and the parameters of training. The authority signs it. */

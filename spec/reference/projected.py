@@ -138,7 +138,8 @@ def example(projection: Projection, code: str, q: int, first: int) -> Iterator[s
     yield "coefficients " + pack("i", z).hex()
     yield "base " + pack(code, base).hex()
     yield "trained " + pack(code, trained).hex()
-    yield "change " + pack("i", projection.project(real(base), real(trained), first)).hex()
+    change = projection.project(real(base), real(trained), first)
+    yield "change " + pack("i", change).hex()
 
 
 def lines() -> Iterator[str]:

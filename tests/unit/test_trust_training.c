@@ -87,7 +87,7 @@ static const struct edit {
              {"8192 coefficients", 69, 32, QRES_E_CHECKSUM},
              {"8448 coefficients", 69, 33, QRES_E_DATA},
              {"no projection, but more weights", 70, 0, QRES_E_DATA},
-             {"unknown projection", 70, 9, QRES_E_VERSION},
+             {"unknown projection", 70, 2, QRES_E_VERSION},
              {"7 fraction bits", 71, 7, QRES_E_DATA},
              {"8 fraction bits", 71, 8, QRES_E_CHECKSUM},
              {"30 fraction bits", 71, 30, QRES_E_CHECKSUM},
