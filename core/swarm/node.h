@@ -194,6 +194,8 @@ uint8_t qres_links_loss(const struct qres_node *node);
 
 /* ---- addresses ---------------------------------------------------------- */
 
+/* Returns 0 for the address that consists of zeros. */
+int qres_address_is_set(const struct qres_address *address);
 /* Whether an address means anything to a peer: a link-local one may not. */
 int qres_address_reaches(const struct qres_address *address,
                          const struct qres_address *peer);

@@ -8,7 +8,7 @@
 #define INTERFACE      2 /* bytes 2 and 3 of a link-local address */
 #define INTERFACE_SIZE 2
 
-static int is_set(const struct qres_address *address) {
+int qres_address_is_set(const struct qres_address *address) {
     static const struct qres_address none;
 
     return memcmp(address, &none, sizeof none) != 0;
@@ -50,17 +50,17 @@ int qres_address_take(struct qres_reader *in, const struct qres_address *from,
                INTERFACE_SIZE);
     }
     /* Zeros are from a peer that does not know its own address yet. */
-    return is_set(address) && qres_address_reaches(address, from);
+    return qres_address_is_set(address) && qres_address_reaches(address, from);
 }
 
 const struct qres_address *qres_address_own(const struct step *step) {
     const struct qres_address *own = &step->parts->config->address;
 
-    return is_set(own) ? own : &step->node->address;
+    return qres_address_is_set(own) ? own : &step->node->address;
 }
 
 int qres_address_is_sought(const struct step *step) {
-    return !is_set(&step->parts->config->address);
+    return !qres_address_is_set(&step->parts->config->address);
 }
 
 /*

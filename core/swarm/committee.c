@@ -1,0 +1,221 @@
+/*
+ * committee.c: the memory, the clock and the events of a committee member.
+ *
+ * Module: swarm. Spec: spec/committee.md 2.
+ */
+#include "committee_state.h"
+
+/* ---- memory -------------------------------------------------------------- */
+
+static size_t place_areas(const struct qres_committee_config *config,
+                          uint32_t areas[AREA_COUNT]) {
+    const struct qres_training *training = &config->training;
+    size_t has_seat = (config->certificate.roles & QRES_ROLE_AGGREGATOR) != 0;
+    size_t peers = committee_peers_max(config);
+    size_t capacity = config->capacity;
+    size_t update = committee_update_size(training);
+    size_t result =
+        qres_committee_layout(training, QRES_TRAINING_MEMBERS_MAX).end;
+    const size_t sizes[AREA_COUNT] = {
+        [AREA_PEERS] = peers * sizeof(struct committee_peer),
+        [AREA_ROUTES] = (config->policy.fleet + config->contact_count) *
+                        sizeof(struct committee_route),
+        [AREA_UPDATES] = (has_seat ? peers : 1) * update,
+        [AREA_SUBMISSION] = update - QRES_SIGNATURE_SIZE,
+        [AREA_PROPOSAL] = PROPOSAL_HEADER_SIZE + capacity * PROPOSAL_ENTRY_SIZE,
+        [AREA_ORDER] = peers * sizeof(uint16_t),
+        [AREA_RESULT] = result,
+        [AREA_CANDIDATE] = has_seat * result,
+        [AREA_DOWNLOAD] = result,
+        [AREA_COEFFICIENTS] = training->coefficients * sizeof(int32_t),
+        [AREA_WORK] = (training->coefficients + 2 * capacity) * sizeof(int32_t),
+        [AREA_DATAGRAM] = config->policy.datagram};
+    size_t offset = sizeof(struct qres_committee);
+
+    for (unsigned i = 0; i < AREA_COUNT; i++) {
+        areas[i] = (uint32_t)offset;
+        offset += (sizes[i] + 7) / 8 * 8;
+    }
+    return offset;
+}
+
+static void complete_config(struct qres_committee_config *config) {
+    if (config->capacity == 0) {
+        config->capacity = QRES_TRAINING_MEMBERS_MAX;
+    }
+    QRES_ASSERT(config->capacity <= QRES_TRAINING_MEMBERS_MAX);
+    QRES_ASSERT(config->capacity >= config->policy.fleet);
+    QRES_ASSERT(config->contact_count <= QRES_COMMITTEE_CONTACTS_MAX);
+    QRES_ASSERT(config->policy.datagram >= QRES_TRAINING_DATAGRAM_MIN);
+    QRES_ASSERT(config->training.faults >= 1 &&
+                config->training.faults <= QRES_TRAINING_FAULTS_MAX);
+    QRES_ASSERT(committee_ranks(&config->training) <= config->policy.fleet);
+}
+
+size_t qres_committee_size(const struct qres_committee_config *config) {
+    struct qres_committee_config complete = *config;
+    uint32_t areas[AREA_COUNT];
+
+    complete_config(&complete);
+    return place_areas(&complete, areas);
+}
+
+/* ---- time ---------------------------------------------------------------- */
+
+uint64_t qres_committee_time(const struct qres_committee *member,
+                             unsigned phase) {
+    return member->step.start_us +
+           member->config.policy.period_us / PHASE_COUNT * phase;
+}
+
+int qres_committee_is_due(struct qres_committee *member, uint64_t time_us) {
+    if (time_us > member->now_us && time_us < member->due_us) {
+        member->due_us = time_us;
+    }
+    return time_us <= member->now_us;
+}
+
+int qres_committee_try(struct qres_committee *member,
+                       struct committee_retry *retry, unsigned gap) {
+    if (!qres_committee_is_due(member, retry->due_us)) {
+        return 0;
+    }
+    retry->tries++;
+    retry->due_us =
+        member->now_us + member->config.policy.period_us / PHASE_COUNT * gap;
+    (void)qres_committee_is_due(member, retry->due_us);
+    return 1;
+}
+
+static uint32_t step_at(const struct qres_swarm_policy *policy,
+                        uint64_t now_us) {
+    uint64_t step = now_us < policy->start_us
+                        ? 0
+                        : (now_us - policy->start_us) / policy->period_us;
+
+    return step < UINT32_MAX ? (uint32_t)step : UINT32_MAX - 1;
+}
+
+static void enter_step(struct qres_committee *member, uint32_t index) {
+    const struct qres_swarm_policy *policy = &member->config.policy;
+    struct committee_peer *peers = committee_area(member, AREA_PEERS);
+    struct committee_step *step = &member->step;
+
+    qres_committee_age_routes(member);
+    for (uint32_t i = 0; i < member->peer_count; i++) {
+        memset(&peers[i].step, 0, sizeof peers[i].step);
+    }
+    member->reported =
+        step->updates > step->reported ? step->updates : step->reported;
+    member->download.retry.due_us = 0; /* the clock may have been set back */
+    member->is_looking_up = 0;
+    memset(step, 0, sizeof *step);
+    step->index = index;
+    step->start_us = policy->start_us + index * policy->period_us;
+    for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
+        step->ranks[i].seat = (uint16_t)qres_committee_seat(policy, index, i);
+    }
+    step->rank = (uint8_t)qres_committee_rank(member, &peers[0], index);
+}
+
+/* ---- events -------------------------------------------------------------- */
+
+struct qres_committee *
+qres_committee_init(void *memory, const struct qres_committee_config *config,
+                    uint64_t now_us) {
+    struct qres_committee *member = memory;
+    struct committee_route *routes;
+
+    memset(memory, 0, qres_committee_size(config));
+    member->config = *config;
+    complete_config(&member->config);
+    (void)place_areas(&member->config, member->areas);
+    routes = committee_area(member, AREA_ROUTES);
+    for (uint32_t i = 0; i < config->contact_count; i++) {
+        routes[config->policy.fleet + i].address = config->contacts[i];
+    }
+    qres_rng_init(&member->rng, config->seed, 0);
+    (void)qres_committee_admit(member, &config->certificate);
+    member->now_us = now_us;
+    enter_step(member, step_at(&config->policy, now_us));
+    member->next_vote = config->next_vote;
+    if (config->next_vote == 0 &&
+        now_us > qres_committee_time(member, PHASE_CLOSE)) {
+        member->next_vote = member->step.index + 1; /* it may have been lost */
+    }
+    return member;
+}
+
+void qres_committee_renew(struct qres_committee *member,
+                          const struct qres_certificate *certificate) {
+    (void)qres_committee_admit(member, certificate);
+}
+
+static void start_event(struct qres_committee *member, uint64_t now_us) {
+    uint32_t index = step_at(&member->config.policy, now_us);
+
+    member->now_us = now_us;
+    member->events = 0;
+    if (index != member->step.index) {
+        enter_step(member, index);
+    }
+}
+
+static unsigned finish_event(struct qres_committee *member) {
+    member->due_us = UINT64_MAX;
+    (void)qres_committee_is_due(member, member->step.start_us +
+                                            member->config.policy.period_us);
+    qres_committee_run_fetch(member);
+    qres_committee_run_update(member);
+    qres_committee_run_vote(member);
+    qres_committee_run_queries(member);
+    return member->events;
+}
+
+uint64_t qres_committee_due(const struct qres_committee *member) {
+    return member->due_us;
+}
+
+unsigned qres_committee_tick(struct qres_committee *member, uint64_t now_us) {
+    start_event(member, now_us);
+    return finish_event(member);
+}
+
+int qres_committee_is_datagram(const uint8_t *bytes, size_t size) {
+    return size >= COMMITTEE_HEADER_SIZE && bytes[0] >= COMMITTEE_QUERY &&
+           bytes[0] <= COMMITTEE_VOTE;
+}
+
+unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
+                                const struct qres_address *from,
+                                const struct qres_certificate *sender,
+                                const uint8_t *bytes, size_t size) {
+    struct committee_message message = {0};
+
+    start_event(member, now_us);
+    if (qres_committee_is_datagram(bytes, size) &&
+        size <= member->config.policy.datagram) {
+        message.peer = qres_committee_admit(member, sender);
+    }
+    if (message.peer == NULL ||
+        message.peer == committee_area(member, AREA_PEERS) ||
+        qres_committee_is_revoked(member, message.peer->number)) {
+        return finish_event(member);
+    }
+    member->has_peer = 1;
+    member->peer_step = qres_load32(bytes + 1);
+    message.is_same_step = member->peer_step == member->step.index;
+    message.height = qres_load32(bytes + 5);
+    message.body = bytes + COMMITTEE_HEADER_SIZE;
+    message.size = size - COMMITTEE_HEADER_SIZE;
+    qres_committee_set_address(member, message.peer, from);
+    qres_committee_mark_heard(member, message.peer);
+    qres_committee_on_height(member, &message);
+    qres_committee_dispatch(member, bytes[0], &message);
+    return finish_event(member);
+}
+
+void qres_committee_stored(struct qres_committee *member, uint32_t next_vote) {
+    member->stored_vote = next_vote;
+    member->due_us = 0;
+}

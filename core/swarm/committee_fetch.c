@@ -1,0 +1,174 @@
+/*
+ * committee_fetch.c: announces, fetches and verifies certified results.
+ *
+ * Module: swarm. Spec: spec/committee.md 3 and 5.
+ *
+ * One result is fetched at a time. A source that stalls or sends an invalid
+ * result gets strikes, and any peer with fewer replaces it.
+ */
+#include "committee_state.h"
+
+enum { FETCH_TRIES = 10, FETCH_STALLED_TRIES = 6, STRIKES_INVALID = 16 };
+
+static void abandon_download(struct qres_committee *member, unsigned strikes) {
+    struct committee_peer *source =
+        qres_committee_find(member, member->download.source);
+
+    member->download_height = 0;
+    if (source != NULL) {
+        unsigned sum = source->strikes + strikes;
+
+        source->strikes = (uint8_t)(sum < UINT8_MAX ? sum : UINT8_MAX);
+        source->step.has_failed |= strikes == STRIKES_INVALID;
+    }
+}
+
+static int replaces_source(struct qres_committee *member,
+                           const struct committee_message *message) {
+    const struct committee_peer *source =
+        qres_committee_find(member, member->download.source);
+
+    if (source == message->peer) {
+        return message->height > member->download_height;
+    }
+    return source == NULL || message->peer->strikes < source->strikes ||
+           member->download.retry.tries >= FETCH_STALLED_TRIES;
+}
+
+void qres_committee_on_height(struct qres_committee *member,
+                              const struct committee_message *message) {
+    const struct committee_peer *peer = message->peer;
+
+    if (message->height <= member->height || peer->step.has_failed) {
+        return;
+    }
+    if (member->download_height != 0) {
+        if (!replaces_source(member, message)) {
+            return;
+        }
+        abandon_download(member, 1);
+    }
+    member->download = (struct committee_transfer){.from = peer->address,
+                                                   .source = peer->number};
+    member->download_height = message->height;
+}
+
+void qres_committee_announce(struct qres_committee *member, int is_proposer) {
+    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
+    const struct committee_step *step = &member->step;
+    unsigned shares = committee_ranks(&member->config.training) - 1;
+
+    if (step->rank == RANK_NONE || member->height != step->index + 1) {
+        return;
+    }
+    for (uint32_t i = 1; i < member->peer_count; i++) {
+        const struct committee_peer *peer = &peers[i];
+
+        if (peer->heard == step->index + 1 &&
+            (qres_committee_rank(member, peer, step->index) != RANK_NONE
+                 ? is_proposer
+                 : 1 + peer->number % shares == step->rank)) {
+            qres_committee_send_status(member, &peer->address);
+        }
+    }
+}
+
+/* Returns the number of voters whose certificate it had to request. */
+static uint16_t request_voters(struct qres_committee *member,
+                               const uint8_t *result) {
+    const uint8_t *vote =
+        result + qres_committee_layout_of(member, result).votes;
+    uint32_t step = qres_load32(result) - 1;
+    uint16_t requests = 0;
+
+    for (unsigned i = 0; i < committee_quorum(&member->config.training);
+         i++, vote += COMMITTEE_VOTE_SIZE) {
+        if (qres_committee_find_valid(member, qres_load32(vote), step) ==
+            NULL) {
+            qres_committee_send_get(member, &member->download.from,
+                                    OBJECT_CERTIFICATE, qres_load32(vote), 0);
+            requests++;
+        }
+    }
+    return requests;
+}
+
+static int has_quorum(struct qres_committee *member, const uint8_t *result) {
+    const struct qres_training *training = &member->config.training;
+    const struct qres_signer *signer = &member->config.signer;
+    const uint8_t *vote =
+        result + qres_committee_layout_of(member, result).votes;
+    uint32_t step = qres_load32(result) - 1;
+    uint8_t digest[QRES_BLAKE3_SIZE];
+    uint8_t text[COMMITTEE_SIGNED_SIZE];
+    uint32_t ranks = 0;
+    unsigned revoked = 0;
+
+    qres_committee_digest(member, result, digest);
+    qres_committee_vote_text(digest, text);
+    for (unsigned i = 0; i < committee_quorum(training);
+         i++, vote += COMMITTEE_VOTE_SIZE) {
+        const struct committee_peer *voter =
+            qres_committee_find_valid(member, qres_load32(vote), step);
+        unsigned rank = voter == NULL
+                            ? RANK_NONE
+                            : qres_committee_rank(member, voter, step);
+
+        if (rank == RANK_NONE || (ranks >> rank & 1) != 0 ||
+            !signer->verify(signer->context, voter->certificate.key, text,
+                            sizeof text, vote + 4)) {
+            return 0;
+        }
+        ranks |= UINT32_C(1) << rank;
+        revoked += qres_committee_is_revoked(member, voter->number) != 0;
+    }
+    return revoked <= training->faults;
+}
+
+/* Returns 0 if the complete download is invalid. */
+static int check_download(struct qres_committee *member) {
+    struct committee_transfer *download = &member->download;
+    uint8_t *result = committee_area(member, AREA_DOWNLOAD);
+    struct committee_peer *source;
+
+    if (!qres_committee_is_well_formed(member, result, download->size) ||
+        qres_load32(result) != member->download_height) {
+        return 0;
+    }
+    download->requests = request_voters(member, result);
+    if (download->requests != 0) {
+        return 1;
+    }
+    if (download->size != qres_committee_layout_of(member, result).end) {
+        qres_committee_derive(member, result);
+    }
+    if (!has_quorum(member, result)) {
+        return 0;
+    }
+    source = qres_committee_find(member, download->source);
+    if (source != NULL && source->strikes != 0) {
+        source->strikes--;
+    }
+    qres_committee_adopt(member, result);
+    qres_committee_announce(member, 0);
+    return 1;
+}
+
+void qres_committee_run_fetch(struct qres_committee *member) {
+    struct committee_transfer *download = &member->download;
+
+    if (member->download_height == 0 ||
+        !qres_committee_try(member, &download->retry,
+                            1u << download->retry.tries / 3)) {
+        return;
+    }
+    if (download->retry.tries > FETCH_TRIES) {
+        abandon_download(member, 1);
+    } else if (download->size == 0 || download->held < download->size) {
+        qres_committee_send_get(member, &download->from, OBJECT_RESULT,
+                                member->download_height, download->held);
+    } else if (!check_download(member)) {
+        member->rejected++;
+        abandon_download(member, STRIKES_INVALID);
+    }
+}

@@ -1,0 +1,182 @@
+/*
+ * committee_peers.c: the nodes that a committee member knows, and their seats.
+ *
+ * Module: swarm. Spec: spec/committee.md 1.
+ */
+#include "committee_state.h"
+
+/* ---- seats --------------------------------------------------------------- */
+
+uint32_t qres_committee_seat(const struct qres_swarm_policy *policy,
+                             uint32_t step, uint32_t rank) {
+    uint32_t seats = policy->fleet;
+    uint32_t stride = qres_load32(policy->swarm) % seats;
+    uint32_t first = qres_load32(policy->swarm + 4) % seats;
+
+    QRES_ASSERT(seats <= QRES_TRAINING_MEMBERS_MAX && rank < seats);
+    while (qres_gcd64(stride, seats) != 1) {
+        stride++;
+    }
+    return (stride * (step % seats + rank) + first) % seats;
+}
+
+uint32_t qres_committee_seat_of(const struct qres_committee *member,
+                                const struct committee_peer *peer) {
+    return (peer->certificate.roles & QRES_ROLE_AGGREGATOR) != 0
+               ? (peer->number - 1) % member->config.policy.fleet
+               : UINT32_MAX;
+}
+
+unsigned qres_committee_rank(const struct qres_committee *member,
+                             const struct committee_peer *peer, uint32_t step) {
+    uint32_t seat = qres_committee_seat_of(member, peer);
+
+    for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
+        if (seat ==
+            (step == member->step.index
+                 ? member->step.ranks[i].seat
+                 : qres_committee_seat(&member->config.policy, step, i))) {
+            return i;
+        }
+    }
+    return RANK_NONE;
+}
+
+/* ---- certificates -------------------------------------------------------- */
+
+int qres_committee_is_revoked(const struct qres_committee *member,
+                              uint32_t number) {
+    const struct qres_committee_port *port = &member->config.port;
+
+    return port->is_revoked != NULL && port->is_revoked(port->context, number);
+}
+
+struct committee_peer *qres_committee_find(struct qres_committee *member,
+                                           uint32_t number) {
+    struct committee_peer *peers = committee_area(member, AREA_PEERS);
+
+    for (uint32_t i = 0; i < member->peer_count; i++) {
+        if (peers[i].number == number) {
+            return &peers[i];
+        }
+    }
+    return NULL;
+}
+
+struct committee_peer *qres_committee_find_valid(struct qres_committee *member,
+                                                 uint32_t number,
+                                                 uint32_t step) {
+    struct committee_peer *peer = qres_committee_find(member, number);
+
+    if (peer == NULL ||
+        peer->certificate.last_epoch < step / QRES_EPOCH_ROUNDS) {
+        return NULL;
+    }
+    peer->step.is_pinned = 1;
+    return peer;
+}
+
+/* Seat holders stay, because joining members ask for their certificates. */
+static struct committee_peer *allocate_peer(struct qres_committee *member) {
+    struct committee_peer *peers = committee_area(member, AREA_PEERS);
+    struct committee_peer *oldest = NULL;
+
+    if (member->peer_count < committee_peers_max(&member->config)) {
+        return &peers[member->peer_count++];
+    }
+    for (uint32_t i = 1; i < member->peer_count; i++) {
+        if (!peers[i].step.is_pinned &&
+            (oldest == NULL || peers[i].heard < oldest->heard) &&
+            (qres_committee_seat_of(member, &peers[i]) == UINT32_MAX ||
+             qres_committee_is_revoked(member, peers[i].number))) {
+            oldest = &peers[i];
+        }
+    }
+    return oldest;
+}
+
+struct committee_peer *
+qres_committee_admit(struct qres_committee *member,
+                     const struct qres_certificate *certificate) {
+    uint32_t number = (uint32_t)(certificate->serial % QRES_SERIAL_STRIDE);
+    struct committee_peer *peer = qres_committee_find(member, number);
+
+    if (peer == NULL) {
+        peer = allocate_peer(member);
+        if (peer == NULL) {
+            return NULL;
+        }
+        memset(peer, 0, sizeof *peer);
+        peer->number = number;
+        peer->certificate = *certificate;
+        member->events |= QRES_COMMITTEE_UNSAVED;
+    } else if (certificate->last_epoch > peer->certificate.last_epoch &&
+               certificate->roles == peer->certificate.roles) {
+        peer->certificate = *certificate;
+        member->events |= QRES_COMMITTEE_UNSAVED;
+    }
+    peer->step.is_pinned = 1;
+    return peer;
+}
+
+/* ---- reports ------------------------------------------------------------- */
+
+static int is_active_peer(const struct qres_committee *member,
+                          const struct committee_peer *peer) {
+    return peer->heard != 0 && peer->heard - member->step.index <= 1;
+}
+
+static int is_aggregating(const struct qres_committee *member,
+                          const struct committee_peer *peer) {
+    return qres_committee_rank(member, peer, member->step.index) != RANK_NONE;
+}
+
+size_t qres_committee_peers(const struct qres_committee *member,
+                            struct qres_address *addresses, uint32_t *numbers,
+                            size_t limit) {
+    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
+    size_t count = 0;
+
+    for (int aggregators = 1; aggregators >= 0; aggregators--) {
+        for (uint32_t i = 1; i < member->peer_count && count < limit; i++) {
+            if (!is_active_peer(member, &peers[i]) ||
+                is_aggregating(member, &peers[i]) != aggregators) {
+                continue;
+            }
+            if (numbers != NULL) {
+                numbers[count] = peers[i].number;
+            }
+            addresses[count++] = peers[i].address;
+        }
+    }
+    return count;
+}
+
+void qres_committee_get_status(const struct qres_committee *member,
+                               struct qres_committee_status *status) {
+    const struct qres_training *training = &member->config.training;
+    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
+    const struct committee_step *step = &member->step;
+    uint32_t updates =
+        step->updates > step->reported ? step->updates : step->reported;
+
+    *status = (struct qres_committee_status){
+        .step = step->index,
+        .peer_step = member->peer_step,
+        .aggregators = step->rank != RANK_NONE,
+        .updates = updates > member->reported ? updates : member->reported,
+        .rejected = member->rejected,
+        .is_aggregator = step->rank != RANK_NONE,
+        .has_submission = member->has_submission,
+        .is_current = member->has_peer && member->download_height == 0};
+    for (uint32_t i = 1; i < member->peer_count; i++) {
+        if (is_active_peer(member, &peers[i])) {
+            status->peers++;
+            status->aggregators += (uint32_t)is_aggregating(member, &peers[i]);
+        }
+    }
+    for (unsigned i = 0; i < committee_ranks(training); i++) {
+        status->acknowledged +=
+            step->ranks[i].acknowledged == committee_update_size(training);
+    }
+}

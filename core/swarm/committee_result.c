@@ -1,0 +1,221 @@
+/*
+ * committee_result.c: computes, reads and adopts the result of a step.
+ *
+ * Module: swarm. Spec: spec/committee.md 3.
+ */
+#include "committee_state.h"
+#include "merge.h"
+
+#define VOTE_CONTEXT "qres/1/committee-result"
+
+enum { RESULT_AT_PARENT = 4, RESULT_AT_ERROR = 8, RESULT_AT_RUNS = 10 };
+
+/* ---- layout -------------------------------------------------------------- */
+
+struct committee_layout
+qres_committee_layout(const struct qres_training *training, size_t runs) {
+    struct committee_layout at;
+
+    at.delta = RESULT_HEADER_SIZE + runs * RESULT_RUN_SIZE;
+    at.votes =
+        at.delta + QRES_CHANGE_SIZE(training->coefficients, QRES_DELTA_BITS);
+    at.coefficients =
+        at.votes + (size_t)committee_quorum(training) * COMMITTEE_VOTE_SIZE;
+    at.end = at.coefficients + (size_t)4 * training->coefficients;
+    return at;
+}
+
+struct committee_layout
+qres_committee_layout_of(const struct qres_committee *member,
+                         const uint8_t *result) {
+    return qres_committee_layout(&member->config.training,
+                                 qres_load16(result + RESULT_AT_RUNS));
+}
+
+static uint32_t count_contributors(const uint8_t *result) {
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < qres_load16(result + RESULT_AT_RUNS); i++) {
+        count += result[RESULT_HEADER_SIZE + i * RESULT_RUN_SIZE + 4] + 1u;
+    }
+    return count;
+}
+
+static int lists_contributor(const uint8_t *result, uint32_t number) {
+    for (size_t i = 0; i < qres_load16(result + RESULT_AT_RUNS); i++) {
+        const uint8_t *run = result + RESULT_HEADER_SIZE + i * RESULT_RUN_SIZE;
+
+        if (number - qres_load32(run) <= run[4]) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
+int qres_committee_is_well_formed(const struct qres_committee *member,
+                                  const uint8_t *result, size_t size) {
+    struct committee_layout at;
+
+    if (size < RESULT_HEADER_SIZE) {
+        return 0;
+    }
+    at = qres_committee_layout_of(member, result);
+    return (size == at.coefficients || size == at.end) &&
+           qres_load32(result + RESULT_AT_PARENT) < qres_load32(result) &&
+           count_contributors(result) <= QRES_TRAINING_MEMBERS_MAX;
+}
+
+void qres_committee_digest(struct qres_committee *member, const uint8_t *result,
+                           uint8_t digest[QRES_BLAKE3_SIZE]) {
+    struct committee_layout at = qres_committee_layout_of(member, result);
+    struct qres_blake3 *hash = &member->hash;
+
+    qres_blake3_init(hash);
+    qres_blake3_push(hash, member->config.policy.swarm, QRES_SWARM_ID_SIZE);
+    qres_blake3_push(hash, result, at.votes);
+    qres_blake3_push(hash, result + at.coefficients, at.end - at.coefficients);
+    qres_blake3_pull(hash, 0, digest, QRES_BLAKE3_SIZE);
+}
+
+void qres_committee_vote_text(const uint8_t digest[QRES_BLAKE3_SIZE],
+                              uint8_t text[COMMITTEE_SIGNED_SIZE]) {
+    memcpy(text, VOTE_CONTEXT, sizeof VOTE_CONTEXT - 1);
+    memcpy(text + sizeof VOTE_CONTEXT - 1, digest, QRES_BLAKE3_SIZE);
+}
+
+/* ---- computing ----------------------------------------------------------- */
+
+void qres_committee_derive(struct qres_committee *member, uint8_t *result) {
+    const struct qres_training *training = &member->config.training;
+    struct committee_layout at = qres_committee_layout_of(member, result);
+    int32_t *work = committee_area(member, AREA_WORK);
+
+    memcpy(work, committee_view(member, AREA_COEFFICIENTS),
+           training->coefficients * sizeof *work);
+    qres_change_apply(training, result + at.delta, work);
+    for (size_t i = 0; i < training->coefficients; i++) {
+        qres_store32(result + at.coefficients + 4 * i, (uint32_t)work[i]);
+    }
+}
+
+static const struct committee_peer *
+ordered_peer(const struct qres_committee *member, size_t index) {
+    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
+    const uint16_t *order = committee_view(member, AREA_ORDER);
+
+    return &peers[order[index]];
+}
+
+static const uint8_t *ordered_change(const void *context, size_t index) {
+    return qres_committee_update(context, ordered_peer(context, index)) + 2;
+}
+
+static void write_contributors(struct qres_committee *member, size_t count,
+                               uint8_t *result) {
+    int32_t *errors = committee_area(member, AREA_WORK);
+    uint8_t *end = result + RESULT_HEADER_SIZE;
+    uint16_t runs = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct committee_peer *peer = ordered_peer(member, i);
+
+        errors[i] = qres_load16(qres_committee_update(member, peer));
+        if (i != 0 && ordered_peer(member, i - 1)->number + 1 == peer->number) {
+            end[-1]++;
+        } else {
+            qres_store32(end, peer->number);
+            end[4] = 0;
+            end += RESULT_RUN_SIZE;
+            runs++;
+        }
+    }
+    qres_merge_sort(errors, count);
+    qres_store16(result + RESULT_AT_ERROR, (uint16_t)errors[count / 2]);
+    qres_store16(result + RESULT_AT_RUNS, runs);
+}
+
+int qres_committee_compute(struct qres_committee *member, size_t count,
+                           uint8_t digest[QRES_BLAKE3_SIZE]) {
+    const struct qres_changes changes = {.get = ordered_change,
+                                         .context = member,
+                                         .count = count,
+                                         .work =
+                                             committee_area(member, AREA_WORK)};
+    const uint8_t *parent = committee_view(member, AREA_RESULT);
+    const uint8_t *previous =
+        member->height == 0
+            ? NULL
+            : parent + qres_committee_layout_of(member, parent).delta;
+    uint8_t *result = committee_area(member, AREA_CANDIDATE);
+
+    QRES_ASSERT(count >= 1 && count <= member->config.capacity);
+    qres_store32(result, member->step.index + 1);
+    qres_store32(result + RESULT_AT_PARENT, member->height);
+    write_contributors(member, count, result);
+    if (qres_change_aggregate(
+            &member->config.training, &changes, previous,
+            result + qres_committee_layout_of(member, result).delta) !=
+        QRES_OK) {
+        return 0;
+    }
+    qres_committee_derive(member, result);
+    qres_committee_digest(member, result, digest);
+    return 1;
+}
+
+/* ---- the member's result ------------------------------------------------- */
+
+void qres_committee_adopt(struct qres_committee *member,
+                          const uint8_t *result) {
+    const struct committee_peer *self = committee_view(member, AREA_PEERS);
+    struct committee_layout at = qres_committee_layout_of(member, result);
+    struct committee_retry *examination = &member->step.proposal.retry;
+    int32_t *coefficients = committee_area(member, AREA_COEFFICIENTS);
+
+    QRES_ASSERT(qres_load32(result) > member->height);
+    memcpy(committee_area(member, AREA_RESULT), result, at.end);
+    for (size_t i = 0; i < member->config.training.coefficients; i++) {
+        coefficients[i] =
+            qres_int32(qres_load32(result + at.coefficients + 4 * i));
+    }
+    qres_committee_digest(member, result, member->digest);
+    member->height = qres_load32(result);
+    member->download_height = 0;
+    memset(examination, 0, sizeof *examination); /* it may await its parent */
+    member->events |= QRES_COMMITTEE_MODEL | QRES_COMMITTEE_UNSAVED;
+    if (member->has_submission && member->submitted_height != 0 &&
+        member->submitted_height <= member->height &&
+        lists_contributor(result, self->number)) {
+        member->has_submission = 0;
+        member->events |= QRES_COMMITTEE_INCLUDED;
+    }
+}
+
+int qres_committee_get_model(const struct qres_committee *member,
+                             struct qres_committee_model *model) {
+    const uint8_t *result = committee_view(member, AREA_RESULT);
+
+    *model = (struct qres_committee_model){
+        .coefficients = committee_view(member, AREA_COEFFICIENTS),
+        .error = UINT16_MAX};
+    if (member->height == 0) {
+        return 0;
+    }
+    memcpy(model->digest, member->digest, sizeof model->digest);
+    model->step = member->height - 1;
+    model->contributors = count_contributors(result);
+    model->error = qres_load16(result + RESULT_AT_ERROR);
+    return 1;
+}
+
+uint32_t qres_committee_contributor(const struct qres_committee *member,
+                                    uint32_t index) {
+    const uint8_t *result = committee_view(member, AREA_RESULT);
+    const uint8_t *run = result + RESULT_HEADER_SIZE;
+
+    QRES_ASSERT(index < count_contributors(result));
+    for (; index > run[4]; run += RESULT_RUN_SIZE) {
+        index -= run[4] + 1u;
+    }
+    return qres_load32(run) + index;
+}

@@ -1,0 +1,393 @@
+/*
+ * committee_state.h: the state that the files of a committee member share.
+ *
+ * Module: swarm. Spec: spec/committee.md.
+ *
+ * Every event ends with a pass over the four tasks: sending the update, voting,
+ * fetching a result and querying peers. Each does what is due, and registers
+ * its next time through qres_committee_is_due().
+ */
+#ifndef QRES_COMMITTEE_STATE_H
+#define QRES_COMMITTEE_STATE_H
+
+#include <string.h>
+
+#include "qres/bits.h"
+#include "qres/committee.h"
+#include "qres/fix.h"
+
+/* Times within a step (2). They are part of the protocol. */
+enum {
+    PHASE_SEND = 4,
+    PHASE_CLOSE = 64,
+    PHASE_TIMELY = 72,
+    PHASE_PROPOSE = 80,
+    PHASE_POLL = 90,
+    PHASE_PROPOSE_LAST = 116,
+    PHASE_COUNT = 128
+};
+
+enum committee_type {
+    COMMITTEE_QUERY = 1,
+    COMMITTEE_STATUS,
+    COMMITTEE_PUSH,
+    COMMITTEE_ACK,
+    COMMITTEE_GET,
+    COMMITTEE_PIECE,
+    COMMITTEE_VOTE
+};
+
+enum committee_object {
+    OBJECT_RESULT,
+    OBJECT_PROPOSAL,
+    OBJECT_UPDATE,
+    OBJECT_CERTIFICATE
+};
+
+enum {
+    COMMITTEE_HEADER_SIZE = 9,
+    COMMITTEE_VOTE_SIZE = 4 + QRES_SIGNATURE_SIZE,
+    COMMITTEE_SIGNED_SIZE = 23 + QRES_BLAKE3_SIZE,
+    RESULT_HEADER_SIZE = 12,
+    RESULT_RUN_SIZE = 5,
+    PROPOSAL_HEADER_SIZE = QRES_BLAKE3_SIZE + 4,
+    PROPOSAL_ENTRY_SIZE = 8,
+    RANKS_MAX = 3 * QRES_TRAINING_FAULTS_MAX + 1,
+    RANK_NONE = UINT8_MAX
+};
+
+/* A node whose certificate is known. The first one is the member itself. */
+struct committee_peer {
+    struct qres_certificate certificate;
+    struct qres_address address; /* zeros if it has sent nothing */
+    uint8_t strikes;             /* failures as the source of a result */
+    uint32_t number;
+    uint32_t heard; /* step of its last datagram, plus 1 */
+    struct {
+        uint32_t served; /* bytes */
+        uint16_t held;   /* bytes of its update, which is valid if complete */
+        uint8_t is_timely;
+        uint8_t is_wanted;  /* the update is being fetched from a proposer */
+        uint8_t is_pinned;  /* the entry is in use */
+        uint8_t has_failed; /* it sent an invalid result */
+    } step;
+};
+
+/* How a seat or a contact is reached. */
+struct committee_route {
+    struct qres_address address; /* confirmed, or that of the contact */
+    struct qres_address hint;
+    uint8_t unanswered;   /* requests since its last datagram */
+    uint8_t silent_steps; /* in which it was needed and sent nothing */
+    uint8_t has_responded;
+    struct {
+        uint8_t is_needed;
+        uint8_t is_heard;
+        uint8_t is_unreachable;
+        uint8_t is_hint_unreachable;
+    } step;
+};
+
+struct committee_retry {
+    uint64_t due_us;
+    uint32_t tries;
+};
+
+struct committee_rank {
+    struct committee_retry push;
+    uint16_t seat;
+    uint16_t acknowledged; /* bytes of the member's update */
+    uint8_t has_voted;     /* on the member's proposal, for or against */
+};
+
+enum committee_ballot {
+    BALLOT_NONE,
+    BALLOT_EXAMINING,
+    BALLOT_REFUSED,
+    BALLOT_STORING, /* the proposal and the candidate are final from here */
+    BALLOT_CAST
+};
+
+/* An object that is being fetched. */
+struct committee_transfer {
+    struct committee_retry retry;
+    struct qres_address from;
+    uint32_t source; /* node number */
+    uint16_t held;
+    uint16_t size;     /* 0 until the first piece */
+    uint16_t requests; /* unanswered, for objects that this one refers to */
+};
+
+/* Cleared at the start of each step. */
+struct committee_step {
+    uint64_t start_us;
+    struct committee_rank ranks[RANKS_MAX];
+    struct committee_retry greetings[QRES_COMMITTEE_CONTACTS_MAX];
+    struct committee_retry search;
+    struct committee_retry lookup;
+    struct committee_retry poll;
+    struct committee_retry propose;
+    struct committee_transfer proposal;
+    uint8_t vote[QRES_SIGNATURE_SIZE];
+    uint32_t index;
+    uint16_t updates;  /* complete ones */
+    uint16_t reported; /* most updates in a STATUS */
+    uint8_t rank;      /* the member's own, or RANK_NONE */
+    uint8_t proposer;  /* rank */
+    uint8_t ballot;    /* enum committee_ballot */
+    uint8_t votes;     /* in the candidate */
+    uint8_t has_update;
+    uint8_t has_proposed;
+    uint8_t has_polled;
+    uint8_t has_peer;
+};
+
+/* The arrays that follow struct qres_committee in its memory. */
+enum committee_area {
+    AREA_PEERS,
+    AREA_ROUTES,  /* the seats, then the contacts */
+    AREA_UPDATES, /* one per peer; only the first without a seat */
+    AREA_SUBMISSION,
+    AREA_PROPOSAL,
+    AREA_ORDER, /* uint16_t: the peers in the proposal */
+    AREA_RESULT,
+    AREA_CANDIDATE,
+    AREA_DOWNLOAD,
+    AREA_COEFFICIENTS,
+    AREA_WORK,
+    AREA_DATAGRAM,
+    AREA_COUNT
+};
+
+struct qres_committee {
+    struct qres_committee_config config;
+    struct committee_step step;
+    struct committee_transfer download;
+    struct qres_blake3 hash; /* scratch */
+    struct qres_rng rng;
+    uint64_t now_us;
+    uint64_t due_us;
+    uint32_t areas[AREA_COUNT]; /* offsets */
+    uint8_t digest[QRES_BLAKE3_SIZE];
+    uint32_t height;
+    uint32_t download_height; /* 0: nothing is being fetched */
+    uint32_t next_vote;
+    uint32_t stored_vote;
+    uint32_t submitted_height; /* first result that can include it; 0: unsent */
+    uint32_t peer_count;
+    uint32_t peer_step;
+    uint32_t rejected;
+    uint32_t lookup_number;
+    struct qres_address lookup_hint;
+    struct qres_address queried[2]; /* the latest two that may send hints */
+    uint16_t reported;              /* of the previous step */
+    uint8_t is_looking_up;
+    uint8_t has_submission;
+    uint8_t has_peer;
+    uint8_t events;
+};
+
+/* A received datagram. */
+struct committee_message {
+    struct committee_peer *peer;
+    const uint8_t *body;
+    size_t size;
+    uint32_t height;
+    int is_same_step;
+};
+
+/* The body of a PIECE; or of a PUSH or GET, as far as they have the fields. */
+struct committee_piece {
+    const uint8_t *bytes;
+    size_t count;
+    size_t offset;
+    size_t total;
+    uint32_t subject;
+    uint8_t object;
+};
+
+static inline void *committee_area(struct qres_committee *member,
+                                   enum committee_area area) {
+    return (uint8_t *)member + member->areas[area];
+}
+
+static inline const void *committee_view(const struct qres_committee *member,
+                                         enum committee_area area) {
+    return (const uint8_t *)member + member->areas[area];
+}
+
+static inline unsigned committee_ranks(const struct qres_training *training) {
+    return 3u * training->faults + 1;
+}
+
+static inline unsigned committee_quorum(const struct qres_training *training) {
+    return 2u * training->faults + 1;
+}
+
+static inline size_t
+committee_update_size(const struct qres_training *training) {
+    return 2 + QRES_CHANGE_SIZE(training->coefficients, training->change_bits) +
+           QRES_SIGNATURE_SIZE;
+}
+
+/* The voters of an old result may have been replaced since. */
+static inline uint32_t
+committee_peers_max(const struct qres_committee_config *config) {
+    return config->capacity + config->training.faults;
+}
+
+static inline int committee_is_certified(const struct qres_committee *member) {
+    return member->height > member->step.index;
+}
+
+static inline struct committee_route *
+committee_route(struct qres_committee *member, unsigned rank) {
+    struct committee_route *routes = committee_area(member, AREA_ROUTES);
+
+    return &routes[member->step.ranks[rank].seat];
+}
+
+/* ---- committee.c --------------------------------------------------------- */
+
+/* Returns the time of a phase of the current step. */
+uint64_t qres_committee_time(const struct qres_committee *member,
+                             unsigned phase);
+/* Returns 1 if the time has come, and otherwise requests a tick for it. */
+int qres_committee_is_due(struct qres_committee *member, uint64_t time_us);
+/* Returns 1 if a try is due. It is counted, and the next is `gap` later. */
+int qres_committee_try(struct qres_committee *member,
+                       struct committee_retry *retry, unsigned gap);
+
+/* ---- committee_wire.c ---------------------------------------------------- */
+
+/* Returns where the body of the next datagram is to be written. */
+uint8_t *qres_committee_body(struct qres_committee *member);
+void qres_committee_send(struct qres_committee *member,
+                         const struct qres_address *to,
+                         enum committee_type type, size_t body_size);
+void qres_committee_send_status(struct qres_committee *member,
+                                const struct qres_address *to);
+void qres_committee_send_get(struct qres_committee *member,
+                             const struct qres_address *to,
+                             enum committee_object object, uint32_t subject,
+                             size_t offset);
+/* `piece->bytes` is the whole object. Returns the bytes of it that were sent. */
+size_t qres_committee_send_piece(struct qres_committee *member,
+                                 const struct qres_address *to,
+                                 const struct committee_piece *piece);
+/* Returns the bytes of an object that a PUSH or PIECE carries. */
+size_t qres_committee_piece_size(const struct qres_committee *member,
+                                 enum committee_type type, size_t remaining);
+/* Appends the next piece of a transfer to `buffer`, or returns 0. */
+int qres_committee_append(struct committee_transfer *transfer,
+                          const struct committee_piece *piece, uint8_t *buffer,
+                          size_t buffer_size);
+/* Counts the response to one of the transfer's `requests`. */
+void qres_committee_settle(struct committee_transfer *transfer);
+void qres_committee_dispatch(struct qres_committee *member, unsigned type,
+                             const struct committee_message *message);
+
+/* ---- committee_peers.c --------------------------------------------------- */
+
+struct committee_peer *qres_committee_find(struct qres_committee *member,
+                                           uint32_t number);
+/* The same, but only with a certificate that covers the step. */
+struct committee_peer *qres_committee_find_valid(struct qres_committee *member,
+                                                 uint32_t number,
+                                                 uint32_t step);
+/* Adds or renews a verified certificate. Returns NULL if there is no room. */
+struct committee_peer *
+qres_committee_admit(struct qres_committee *member,
+                     const struct qres_certificate *certificate);
+int qres_committee_is_revoked(const struct qres_committee *member,
+                              uint32_t number);
+/* Returns the seat of a peer, or UINT32_MAX. */
+uint32_t qres_committee_seat_of(const struct qres_committee *member,
+                                const struct committee_peer *peer);
+/* Returns its rank in a step, or RANK_NONE. */
+unsigned qres_committee_rank(const struct qres_committee *member,
+                             const struct committee_peer *peer, uint32_t step);
+
+/* ---- committee_routes.c -------------------------------------------------- */
+
+void qres_committee_set_address(struct qres_committee *member,
+                                struct committee_peer *peer,
+                                const struct qres_address *address);
+void qres_committee_mark_heard(struct qres_committee *member,
+                               struct committee_peer *peer);
+void qres_committee_age_routes(struct qres_committee *member);
+/* Returns how often a request to an aggregator may be sent in this step. */
+unsigned qres_committee_tries_max(struct qres_committee *member, unsigned rank);
+/* Returns the address for the next request on a route that has one. */
+const struct qres_address *qres_committee_use(struct qres_committee *member,
+                                              struct committee_route *route);
+void qres_committee_run_queries(struct qres_committee *member);
+void qres_committee_on_query(struct qres_committee *member,
+                             const struct committee_message *message);
+void qres_committee_on_status(struct qres_committee *member,
+                              const struct committee_message *message);
+
+/* ---- committee_update.c -------------------------------------------------- */
+
+/* Returns the valid update of a peer, or NULL. */
+const uint8_t *qres_committee_update(const struct qres_committee *member,
+                                     const struct committee_peer *peer);
+/* Appends the next piece of a peer's update, or returns 0. */
+int qres_committee_collect(struct qres_committee *member,
+                           struct committee_peer *peer,
+                           const struct committee_piece *piece);
+void qres_committee_run_update(struct qres_committee *member);
+void qres_committee_on_push(struct qres_committee *member,
+                            const struct committee_message *message);
+void qres_committee_on_ack(struct qres_committee *member,
+                           const struct committee_message *message);
+
+/* ---- committee_vote.c ---------------------------------------------------- */
+
+void qres_committee_run_vote(struct qres_committee *member);
+void qres_committee_on_proposal(struct qres_committee *member,
+                                const struct committee_message *message,
+                                const struct committee_piece *piece);
+void qres_committee_on_vote(struct qres_committee *member,
+                            const struct committee_message *message);
+
+/* ---- committee_result.c -------------------------------------------------- */
+
+/* Offsets in a result. */
+struct committee_layout {
+    size_t delta;
+    size_t votes;
+    size_t coefficients;
+    size_t end;
+};
+
+struct committee_layout
+qres_committee_layout(const struct qres_training *training, size_t runs);
+struct committee_layout
+qres_committee_layout_of(const struct qres_committee *member,
+                         const uint8_t *result);
+/* Checks the header and the runs of a result, which may lack coefficients. */
+int qres_committee_is_well_formed(const struct qres_committee *member,
+                                  const uint8_t *result, size_t size);
+/* Derives the coefficients of a child of the member's result. */
+void qres_committee_derive(struct qres_committee *member, uint8_t *result);
+void qres_committee_digest(struct qres_committee *member, const uint8_t *result,
+                           uint8_t digest[QRES_BLAKE3_SIZE]);
+void qres_committee_vote_text(const uint8_t digest[QRES_BLAKE3_SIZE],
+                              uint8_t text[COMMITTEE_SIGNED_SIZE]);
+/* Computes the candidate from `count` peers in AREA_ORDER, or returns 0. */
+int qres_committee_compute(struct qres_committee *member, size_t count,
+                           uint8_t digest[QRES_BLAKE3_SIZE]);
+/* Makes a certified result the member's own. */
+void qres_committee_adopt(struct qres_committee *member, const uint8_t *result);
+
+/* ---- committee_fetch.c --------------------------------------------------- */
+
+/* Considers the sender of a datagram as the source of a newer result. */
+void qres_committee_on_height(struct qres_committee *member,
+                              const struct committee_message *message);
+/* Announces a result of this step to the peers that this member informs. */
+void qres_committee_announce(struct qres_committee *member, int is_proposer);
+void qres_committee_run_fetch(struct qres_committee *member);
+
+#endif

@@ -1,0 +1,277 @@
+/*
+ * committee_wire.c: the datagrams of a committee swarm, and transfers of
+ * objects in pieces.
+ *
+ * Module: swarm. Spec: spec/committee.md 5.
+ */
+#include "committee_state.h"
+
+enum {
+    PUSH_FIELDS_SIZE = 2,
+    GET_FIELDS_SIZE = 7,
+    PIECE_FIELDS_SIZE = 9,
+    SERVED_COPIES_MAX = 8 /* of everything that a peer can need in a step */
+};
+
+/* ---- sending ------------------------------------------------------------- */
+
+uint8_t *qres_committee_body(struct qres_committee *member) {
+    uint8_t *datagram = committee_area(member, AREA_DATAGRAM);
+
+    return datagram + COMMITTEE_HEADER_SIZE;
+}
+
+void qres_committee_send(struct qres_committee *member,
+                         const struct qres_address *to,
+                         enum committee_type type, size_t body_size) {
+    const struct qres_committee_port *port = &member->config.port;
+    uint8_t *datagram = committee_area(member, AREA_DATAGRAM);
+    size_t size = COMMITTEE_HEADER_SIZE + body_size;
+
+    QRES_ASSERT(size <= member->config.policy.datagram);
+    datagram[0] = (uint8_t)type;
+    qres_store32(datagram + 1, member->step.index);
+    qres_store32(datagram + 5, member->height);
+    port->send(port->context, to, datagram, size);
+}
+
+void qres_committee_send_status(struct qres_committee *member,
+                                const struct qres_address *to) {
+    qres_store16(qres_committee_body(member), member->step.updates);
+    qres_committee_send(member, to, COMMITTEE_STATUS, 2);
+}
+
+void qres_committee_send_get(struct qres_committee *member,
+                             const struct qres_address *to,
+                             enum committee_object object, uint32_t subject,
+                             size_t offset) {
+    uint8_t *body = qres_committee_body(member);
+
+    body[0] = (uint8_t)object;
+    qres_store32(body + 1, subject);
+    qres_store16(body + 5, (uint16_t)offset);
+    qres_committee_send(member, to, COMMITTEE_GET, GET_FIELDS_SIZE);
+}
+
+size_t qres_committee_piece_size(const struct qres_committee *member,
+                                 enum committee_type type, size_t remaining) {
+    size_t fields =
+        type == COMMITTEE_PUSH ? PUSH_FIELDS_SIZE : PIECE_FIELDS_SIZE;
+    size_t room =
+        (size_t)member->config.policy.datagram - COMMITTEE_HEADER_SIZE - fields;
+
+    return remaining < room ? remaining : room;
+}
+
+size_t qres_committee_send_piece(struct qres_committee *member,
+                                 const struct qres_address *to,
+                                 const struct committee_piece *piece) {
+    uint8_t *body = qres_committee_body(member);
+    size_t count = qres_committee_piece_size(member, COMMITTEE_PIECE,
+                                             piece->total - piece->offset);
+
+    QRES_ASSERT(piece->offset < piece->total && piece->total <= UINT16_MAX);
+    body[0] = piece->object;
+    qres_store32(body + 1, piece->subject);
+    qres_store16(body + 5, (uint16_t)piece->offset);
+    qres_store16(body + 7, (uint16_t)piece->total);
+    memcpy(body + PIECE_FIELDS_SIZE, piece->bytes + piece->offset, count);
+    qres_committee_send(member, to, COMMITTEE_PIECE, PIECE_FIELDS_SIZE + count);
+    return count;
+}
+
+/* ---- serving objects ----------------------------------------------------- */
+
+static struct committee_piece parse_request(const uint8_t *body) {
+    const struct committee_piece piece = {.object = body[0],
+                                          .subject = qres_load32(body + 1),
+                                          .offset = qres_load16(body + 5)};
+
+    return piece;
+}
+
+/* Sets `bytes` and `total` if the sender may have the object. */
+static void find_object(struct qres_committee *member,
+                        const struct committee_message *message,
+                        int is_aggregator, struct committee_piece *piece,
+                        uint8_t packed[QRES_CERTIFICATE_SIZE]) {
+    const struct committee_peer *peer =
+        qres_committee_find(member, piece->subject);
+    int may_examine = is_aggregator && member->step.ballot >= BALLOT_STORING;
+
+    if (piece->object == OBJECT_RESULT && member->height != 0 &&
+        piece->subject == member->height) {
+        const uint8_t *result = committee_view(member, AREA_RESULT);
+        struct committee_layout at = qres_committee_layout_of(member, result);
+        int has_parent = qres_load32(result + 4) == message->height;
+
+        piece->bytes = result;
+        piece->total = has_parent ? at.coefficients : at.end;
+    } else if (piece->object == OBJECT_PROPOSAL && may_examine) {
+        piece->bytes = committee_view(member, AREA_PROPOSAL);
+        piece->total = member->step.proposal.size;
+    } else if (piece->object == OBJECT_UPDATE && may_examine && peer != NULL) {
+        piece->bytes = qres_committee_update(member, peer);
+        piece->total = committee_update_size(&member->config.training);
+    } else if (piece->object == OBJECT_CERTIFICATE && peer != NULL) {
+        qres_certificate_pack(&peer->certificate, packed);
+        piece->bytes = packed;
+        piece->total = QRES_CERTIFICATE_SIZE;
+    }
+}
+
+/* Bounds what small requests can make a member send over a metered link. */
+static size_t served_max(const struct qres_committee *member,
+                         int is_aggregator) {
+    const struct qres_training *training = &member->config.training;
+    size_t size =
+        qres_committee_layout(training, QRES_TRAINING_MEMBERS_MAX).end +
+        (size_t)committee_quorum(training) * QRES_CERTIFICATE_SIZE;
+
+    if (is_aggregator) {
+        size += member->step.updates *
+                (committee_update_size(training) + QRES_CERTIFICATE_SIZE);
+    }
+    return SERVED_COPIES_MAX * size;
+}
+
+static void on_get(struct qres_committee *member,
+                   const struct committee_message *message) {
+    struct committee_peer *peer = message->peer;
+    int is_aggregator =
+        message->is_same_step &&
+        qres_committee_rank(member, peer, member->step.index) != RANK_NONE;
+    struct committee_piece piece = parse_request(message->body);
+    uint8_t packed[QRES_CERTIFICATE_SIZE];
+
+    find_object(member, message, is_aggregator, &piece, packed);
+    if (piece.bytes == NULL || piece.offset >= piece.total) {
+        qres_committee_send_status(member, &peer->address);
+    } else if (peer->step.served < served_max(member, is_aggregator)) {
+        peer->step.served +=
+            (uint32_t)qres_committee_send_piece(member, &peer->address, &piece);
+    }
+}
+
+/* ---- receiving objects --------------------------------------------------- */
+
+int qres_committee_append(struct committee_transfer *transfer,
+                          const struct committee_piece *piece, uint8_t *buffer,
+                          size_t buffer_size) {
+    if (piece->offset != transfer->held || piece->total > buffer_size ||
+        (transfer->size != 0 && piece->total != transfer->size)) {
+        return 0;
+    }
+    memcpy(buffer + piece->offset, piece->bytes, piece->count);
+    transfer->held = (uint16_t)(piece->offset + piece->count);
+    transfer->size = (uint16_t)piece->total;
+    memset(&transfer->retry, 0, sizeof transfer->retry);
+    return 1;
+}
+
+void qres_committee_settle(struct committee_transfer *transfer) {
+    if (transfer->requests == 0) {
+        return;
+    }
+    transfer->retry.tries = 0;
+    if (--transfer->requests == 0) {
+        transfer->retry.due_us = 0;
+    }
+}
+
+/* Returns 1 if the certificate is valid and new to the member. */
+static int accept_certificate(struct qres_committee *member,
+                              const struct committee_piece *piece) {
+    const struct committee_peer *known =
+        qres_committee_find(member, piece->subject);
+    struct qres_certificate certificate;
+
+    if (piece->count != QRES_CERTIFICATE_SIZE ||
+        qres_certificate_unpack(&certificate, piece->bytes) != QRES_OK ||
+        certificate.serial % QRES_SERIAL_STRIDE != piece->subject ||
+        (known != NULL &&
+         known->certificate.last_epoch >= certificate.last_epoch)) {
+        return 0;
+    }
+    if (!qres_certificate_check(&certificate, &member->config.policy,
+                                &member->config.signer)) {
+        member->rejected++;
+        return 0;
+    }
+    return qres_committee_admit(member, &certificate) != NULL;
+}
+
+static void route_piece(struct qres_committee *member,
+                        const struct committee_message *message,
+                        const struct committee_piece *piece) {
+    struct committee_transfer *proposal = &member->step.proposal;
+    uint32_t sender = message->peer->number;
+    int is_source =
+        member->download_height != 0 && member->download.source == sender;
+    int is_proposer = message->is_same_step && proposal->source == sender &&
+                      member->step.ballot == BALLOT_EXAMINING;
+
+    if (piece->object == OBJECT_RESULT && is_source &&
+        piece->subject == member->download_height) {
+        struct committee_layout largest = qres_committee_layout(
+            &member->config.training, QRES_TRAINING_MEMBERS_MAX);
+
+        (void)qres_committee_append(&member->download, piece,
+                                    committee_area(member, AREA_DOWNLOAD),
+                                    largest.end);
+    } else if (piece->object == OBJECT_PROPOSAL) {
+        qres_committee_on_proposal(member, message, piece);
+    } else if (piece->object == OBJECT_UPDATE && is_proposer) {
+        struct committee_peer *author =
+            qres_committee_find(member, piece->subject);
+
+        if (author != NULL && author->step.is_wanted &&
+            qres_committee_collect(member, author, piece)) {
+            qres_committee_settle(proposal);
+        }
+    } else if (piece->object == OBJECT_CERTIFICATE &&
+               (is_source || is_proposer) &&
+               accept_certificate(member, piece)) {
+        qres_committee_settle(is_source ? &member->download : proposal);
+    }
+}
+
+static void on_piece(struct qres_committee *member,
+                     const struct committee_message *message) {
+    struct committee_piece piece = parse_request(message->body);
+
+    piece.total = qres_load16(message->body + GET_FIELDS_SIZE);
+    piece.bytes = message->body + PIECE_FIELDS_SIZE;
+    piece.count = message->size - PIECE_FIELDS_SIZE;
+    if (piece.offset >= piece.total ||
+        piece.count != qres_committee_piece_size(member, COMMITTEE_PIECE,
+                                                 piece.total - piece.offset)) {
+        member->rejected++;
+        return;
+    }
+    route_piece(member, message, &piece);
+}
+
+void qres_committee_dispatch(struct qres_committee *member, unsigned type,
+                             const struct committee_message *message) {
+    size_t size = message->size;
+
+    if (type == COMMITTEE_QUERY) {
+        qres_committee_on_query(member, message);
+    } else if (type == COMMITTEE_STATUS && size >= 2) {
+        qres_committee_on_status(member, message);
+    } else if (type == COMMITTEE_PUSH && size > PUSH_FIELDS_SIZE) {
+        qres_committee_on_push(member, message);
+    } else if (type == COMMITTEE_ACK && size == 2) {
+        qres_committee_on_ack(member, message);
+    } else if (type == COMMITTEE_GET && size == GET_FIELDS_SIZE) {
+        on_get(member, message);
+    } else if (type == COMMITTEE_PIECE && size > PIECE_FIELDS_SIZE) {
+        on_piece(member, message);
+    } else if (type == COMMITTEE_VOTE &&
+               (size == 0 || size == QRES_SIGNATURE_SIZE)) {
+        qres_committee_on_vote(member, message);
+    } else {
+        member->rejected++;
+    }
+}
