@@ -19,6 +19,12 @@ static void end_answer(struct link_handshake *answer) {
     sodium_memzero(answer, sizeof *answer);
 }
 
+/* In a committee swarm, only the initiator retransmits. */
+static void allow_repeats(const struct link_session *session,
+                          struct link_handshake *answer, uint8_t count) {
+    answer->repeats = link_is_committee(session) ? 0 : count;
+}
+
 void link_answer_tick(struct link_session *session,
                       struct link_handshake *answer) {
     if (link_is_over(session, answer)) {
@@ -49,7 +55,7 @@ static void finish_answer(struct link_handshake *answer) {
 static struct link_handshake *place_answer(struct link_session *session) {
     struct link_handshake *oldest = NULL;
 
-    for (unsigned i = 0; i < LINK_ANSWERS; i++) {
+    for (unsigned i = 0; i < session->answer_count; i++) {
         struct link_handshake *answer = &session->answers[i];
 
         if (!answer->is_used) {
@@ -67,13 +73,13 @@ static struct link_handshake *place_answer(struct link_session *session) {
 /* 1 if a call is a copy of one that was answered; then it is answered again. */
 static int is_answered(struct link_session *session,
                        const struct qres_address *from, const uint8_t *key) {
-    for (unsigned i = 0; i < LINK_ANSWERS; i++) {
+    for (unsigned i = 0; i < session->answer_count; i++) {
         struct link_handshake *answer = &session->answers[i];
 
         if (link_is_at(answer, from) &&
             memcmp(answer->noise.their_ephemeral, key, NOISE_KEY_SIZE) == 0) {
             if (!answer->is_done) {
-                answer->repeats = REPEATS;
+                allow_repeats(session, answer, REPEATS);
                 link_say(session, answer);
             }
             return 1;
@@ -98,6 +104,8 @@ static int is_outranked(struct link_session *session,
     order = memcmp(call->handshake.noise.ephemeral.key, key, NOISE_KEY_SIZE);
     if (order == 0) {
         call->handshake.reason = LINK_ITSELF;
+    } else if (order < 0 && link_is_committee(session)) {
+        link_put(session, from, call->handshake.message, call->handshake.size);
     } else if (order < 0 && call->handshake.due_us > soon_us) {
         call->handshake.due_us = soon_us;
     }
@@ -132,7 +140,7 @@ void link_call_hear(struct link_session *session,
         return;
     }
     link_mark(session, answer, LINK_ANSWER, LINK_ANSWER_SIZE, key[0]);
-    answer->repeats = REPEATS;
+    allow_repeats(session, answer, REPEATS);
     link_say(session, answer);
 }
 
@@ -202,7 +210,7 @@ void link_proof_hear(struct link_session *session,
                      const struct qres_address *from, const uint8_t *bytes) {
     uint64_t *count = &session->counts.unknown;
 
-    for (unsigned i = 0; i < LINK_ANSWERS; i++) {
+    for (unsigned i = 0; i < session->answer_count; i++) {
         struct link_handshake *answer = &session->answers[i];
 
         if (!link_is_at(answer, from) ||
@@ -216,7 +224,7 @@ void link_proof_hear(struct link_session *session,
             continue;
         }
         if (answer->is_done) { /* the caller has not heard it */
-            answer->repeats = CONFIRMATIONS;
+            allow_repeats(session, answer, CONFIRMATIONS);
             link_say(session, answer);
             return;
         }

@@ -10,10 +10,17 @@
 
 enum { COPIES = 20 }; /* of what was said first, without a reply */
 
+/* In a committee swarm: spec 11. */
+enum {
+    FIRST_CREDIT = 4, /* copies of a call that follow the first by themselves */
+    IDLE_STEPS = 2,   /* without a send, until a call ends */
+    CALL_STEPS = 16   /* until it ends in any case */
+};
+
 struct link_call *link_call_at(struct link_session *session,
                                const struct qres_address *address) {
     QRES_ASSERT(session->config != NULL); /* it has begun */
-    for (unsigned i = 0; i < LINK_CALLS; i++) {
+    for (unsigned i = 0; i < session->call_count; i++) {
         if (link_is_at(&session->calls[i].handshake, address)) {
             return &session->calls[i];
         }
@@ -49,7 +56,7 @@ static void give_up(struct link_session *session, struct link_call *call,
 static struct link_call *place_call(struct link_session *session) {
     struct link_call *oldest = session->calls;
 
-    for (unsigned i = 0; i < LINK_CALLS; i++) {
+    for (unsigned i = 0; i < session->call_count; i++) {
         struct link_call *call = &session->calls[i];
 
         if (!call->handshake.is_used) {
@@ -63,10 +70,46 @@ static struct link_call *place_call(struct link_session *session) {
     return oldest;
 }
 
+static uint64_t call_end_us(const struct link_session *session,
+                            const struct link_call *call) {
+    const struct link_handshake *handshake = &call->handshake;
+    uint64_t step_us = link_step_us(session);
+    uint64_t idle_us = call->needed_us + IDLE_STEPS * step_us;
+    uint64_t last_us = handshake->begun_us + CALL_STEPS * step_us;
+
+    if (!link_is_committee(session)) {
+        return handshake->begun_us + LINK_PATIENCE_US;
+    }
+    if (handshake->is_done) { /* the responder may have lost its state */
+        return handshake->marked_us +
+               (step_us < LINK_PATIENCE_US ? step_us : LINK_PATIENCE_US);
+    }
+    return idle_us < last_us ? idle_us : last_us;
+}
+
+void link_call_extend(const struct link_session *session,
+                      struct link_call *call) {
+    call->needed_us = session->now_us;
+    if (call->credit == 0) {
+        call->credit = 1;
+    }
+    if (call->is_paused && !call->handshake.is_done) {
+        call->handshake.due_us = session->now_us;
+    }
+}
+
 void link_call_tick(struct link_session *session, struct link_call *call) {
-    if (link_is_over(session, &call->handshake)) {
+    if (session->now_us >= call_end_us(session, call)) {
         give_up(session, call, call->handshake.begun_us);
         return;
+    }
+    if (link_is_committee(session) && !call->handshake.is_done) {
+        call->is_paused = call->credit == 0;
+        if (call->is_paused) {
+            call->handshake.due_us = call_end_us(session, call);
+            return;
+        }
+        call->credit--;
     }
     if (call->handshake.reason == LINK_ITSELF && !call->handshake.is_done) {
         link_wait(session, &call->handshake); /* a copy would fare the same */
@@ -97,6 +140,8 @@ struct link_call *link_call_begin(struct link_session *session,
     struct link_call *call = place_call(session);
     struct link_handshake *handshake = &call->handshake;
 
+    call->needed_us = session->now_us;
+    call->credit = FIRST_CREDIT;
     link_handshake_begin(session, handshake, to);
     noise_write_first(&handshake->noise, padding, sizeof padding,
                       handshake->message + LINK_BODY);

@@ -119,7 +119,7 @@ void link_notice_tell(const struct link_session *session,
 
     if (peer->noticed_us != 0 &&
         (session->now_us - peer->noticed_us) * NOTICES <
-            session->config->policy->period_us) {
+            link_round_us(session)) {
         return;
     }
     for (uint32_t i = 0; i < count; i++) {

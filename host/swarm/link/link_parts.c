@@ -10,8 +10,9 @@
 
 #include "node_number.h"
 
-#define SLOW_US  UINT64_C(60000000) /* a round that leaves time for a call */
-#define HASTE_US UINT64_C(50000)    /* the first wait where most is lost */
+#define SLOW_US           UINT64_C(60000000) /* a round that leaves time for a call */
+#define HASTE_US          UINT64_C(50000) /* the first wait where most is lost */
+#define FIRST_WAIT_MAX_US UINT64_C(1000000) /* in a committee swarm */
 
 enum { LOSSY_ROUNDS = 16 }; /* of ripening */
 
@@ -92,7 +93,8 @@ void link_handshake_begin(struct link_session *session,
 int link_is_lossy(const struct link_session *session) {
     const struct qres_swarm_policy *policy = session->config->policy;
 
-    return policy->period_us < SLOW_US && policy->ripening >= LOSSY_ROUNDS;
+    return !link_is_committee(session) && policy->period_us < SLOW_US &&
+           policy->ripening >= LOSSY_ROUNDS;
 }
 
 static uint64_t between(uint64_t value, uint64_t least, uint64_t most) {
@@ -128,9 +130,21 @@ static uint64_t next_time(const struct link_session *session,
                                               : end_us;
 }
 
+/* Waits double, from a 64th of a step to half of one: spec 11. */
+static uint64_t next_committee_time(const struct link_session *session,
+                                    const struct link_handshake *handshake) {
+    uint64_t step_us = link_step_us(session);
+
+    return session->now_us +
+           between(session->now_us - handshake->marked_us,
+                   between(step_us / 64, 0, FIRST_WAIT_MAX_US), step_us / 2);
+}
+
 void link_wait(const struct link_session *session,
                struct link_handshake *handshake) {
-    handshake->due_us = next_time(session, handshake);
+    handshake->due_us = link_is_committee(session)
+                            ? next_committee_time(session, handshake)
+                            : next_time(session, handshake);
 }
 
 void link_say(const struct link_session *session,
@@ -178,6 +192,7 @@ struct link_peer *link_settle(struct link_session *session,
 
     *is_new = there == NULL || there != peer;
     if (!*is_new) { /* possibly with another of its certificates */
+        peer->certificate = *certificate;
         peer->serial = certificate->serial;
         peer->last_epoch = certificate->last_epoch;
         return peer;
@@ -198,6 +213,7 @@ struct link_peer *link_settle(struct link_session *session,
     }
     peer->is_used = 1;
     peer->address = *address;
+    peer->certificate = *certificate;
     peer->serial = certificate->serial;
     peer->last_epoch = certificate->last_epoch;
     peer->heard_us = session->now_us;

@@ -8,10 +8,34 @@
 #define LINK_PARTS_H
 
 #include "link_session.h"
+#include "qres/training.h"
 
 #define LINK_REPEAT_US   UINT64_C(200000)
 #define LINK_PATIENCE_US UINT64_C(30000000)
+#define LINK_STEP_MIN_US UINT64_C(640000)
 #define LINK_CALM_US     UINT64_C(3600000000) /* a round of calm swarms */
+
+static inline int link_is_committee(const struct link_session *session) {
+    return qres_policy_is_committee(session->config->policy);
+}
+
+static inline uint64_t link_clock_speed(const struct link_session *session) {
+    uint32_t speed = session->config->clock_speed;
+
+    return speed == 0 ? 1 : speed;
+}
+
+/* The duration of a round by session->now_us, which is never accelerated. */
+static inline uint64_t link_round_us(const struct link_session *session) {
+    return session->config->policy->period_us / link_clock_speed(session);
+}
+
+/* The same for the timers of spec 11, which need time for round trips. */
+static inline uint64_t link_step_us(const struct link_session *session) {
+    uint64_t round_us = link_round_us(session);
+
+    return round_us < LINK_STEP_MIN_US ? LINK_STEP_MIN_US : round_us;
+}
 
 /* ---- effects ------------------------------------------------------------ */
 
@@ -93,7 +117,6 @@ enum { LINK_REFUSAL_SIZE = REVOCATION_SIZE + LINK_SEALED_ADDS };
 /* A revocation of any certificate of the same node, or NULL. */
 const uint8_t *link_find_revocation(const struct link_session *session,
                                     uint64_t serial);
-int link_is_revoked(const struct link_session *session, uint64_t serial);
 
 /* The notice for a revoked `serial`, under the keys of a complete handshake. */
 void link_seal_revocation(const struct link_session *session,
@@ -119,6 +142,9 @@ struct link_call *link_call_begin(struct link_session *session,
                                   const struct qres_address *to);
 void link_call_tick(struct link_session *session, struct link_call *call);
 void link_call_end(struct link_call *call);
+/* In a committee swarm: the host needs this address, so the call continues. */
+void link_call_extend(const struct link_session *session,
+                      struct link_call *call);
 
 /*
  * Tells a peer something by keys that it may not have yet. It goes again with

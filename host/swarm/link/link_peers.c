@@ -118,6 +118,17 @@ struct link_keys *link_peer_keys(struct link_peer *peer) {
     return best;
 }
 
+uint8_t link_peer_loss(struct link_peer *peer) {
+    const struct link_keys *keys = link_peer_keys(peer);
+    unsigned count = keys->opened < WINDOW ? (unsigned)keys->opened : WINDOW;
+    unsigned lost = 0;
+
+    for (unsigned i = 0; i + 1 < count; i++) {
+        lost += (keys->window >> i & 1) == 0;
+    }
+    return (uint8_t)(count == 0 ? 0 : lost * 256 / count);
+}
+
 /* Who changes the kind on the way changes the nonce: the tag is wrong then. */
 static uint64_t nonce_of(unsigned kind, uint64_t count) {
     return kind == LINK_NOTICE ? count | (LINK_COUNT_MAX + 1) : count;

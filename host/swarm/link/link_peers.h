@@ -36,6 +36,7 @@ struct link_peer {
                           */
     uint64_t said_us;    /* when its host said something last */
     uint64_t told_us;    /* and when anything was sealed for it */
+    struct qres_certificate certificate; /* verified in the last handshake */
     struct link_keys keys[LINK_KEYS];
     /* Of revocations, by their place in the session's list: */
     uint64_t noticed_us;                /* when it was told one last */
@@ -71,6 +72,9 @@ int link_keys_are_old(const struct link_keys *keys, uint64_t epoch);
 
 /* Forgets keys of distant epochs. Returns 0 if none are left. */
 int link_peer_age(struct link_peer *peer, uint64_t epoch);
+
+/* Returns the share of the peer's last 64 datagrams that were lost, Q0.8. */
+uint8_t link_peer_loss(struct link_peer *peer);
 
 void link_peer_forget(struct link_peer *peer);
 

@@ -41,7 +41,7 @@ static void keep_alive(struct link_session *session) {
 }
 
 void link_session_hide(struct link_session *session, int is_hidden) {
-    session->is_hidden = is_hidden != 0;
+    session->is_hidden = is_hidden != 0 && !link_is_committee(session);
 }
 
 /* ---- time --------------------------------------------------------------- */
@@ -62,12 +62,6 @@ static void end_epoch(struct link_session *session) {
     }
 }
 
-static uint64_t speed_of(const struct link_session *session) {
-    uint32_t speed = session->config->clock_speed;
-
-    return speed == 0 ? 1 : speed;
-}
-
 /*
  * Waits are counted on a clock that never goes back. The host's may: it would
  * stop a handshake for as long as it went back. Epochs follow the host's, also
@@ -80,7 +74,8 @@ static void advance(struct link_session *session, uint64_t host_us) {
                          : (host_us - policy->start_us) / policy->period_us;
 
     if (host_us > session->host_us) {
-        session->now_us += (host_us - session->host_us) / speed_of(session);
+        session->now_us +=
+            (host_us - session->host_us) / link_clock_speed(session);
     }
     session->host_us = host_us;
     if (round / QRES_EPOCH_ROUNDS != session->epoch) {
@@ -99,7 +94,7 @@ void link_session_tick(struct link_session *session, uint64_t now_us) {
     if (is_silenced(session)) {
         link_session_restart(session);
     }
-    for (unsigned i = 0; i < LINK_CALLS; i++) {
+    for (unsigned i = 0; i < session->call_count; i++) {
         struct link_call *call = &session->calls[i];
 
         if (call->handshake.is_used &&
@@ -107,7 +102,7 @@ void link_session_tick(struct link_session *session, uint64_t now_us) {
             link_call_tick(session, call);
         }
     }
-    for (unsigned i = 0; i < LINK_ANSWERS; i++) {
+    for (unsigned i = 0; i < session->answer_count; i++) {
         struct link_handshake *answer = &session->answers[i];
 
         if (answer->is_used && answer->due_us <= session->now_us) {
@@ -120,21 +115,21 @@ void link_session_tick(struct link_session *session, uint64_t now_us) {
 uint64_t link_session_due(const struct link_session *session) {
     uint64_t due = UINT64_MAX;
 
-    for (unsigned i = 0; i < LINK_CALLS; i++) {
+    for (unsigned i = 0; i < session->call_count; i++) {
         const struct link_handshake *call = &session->calls[i].handshake;
 
         if (call->is_used && call->due_us < due) {
             due = call->due_us;
         }
     }
-    for (unsigned i = 0; i < LINK_ANSWERS; i++) {
+    for (unsigned i = 0; i < session->answer_count; i++) {
         const struct link_handshake *answer = &session->answers[i];
 
         if (answer->is_used && answer->due_us < due) {
             due = answer->due_us;
         }
     }
-    for (uint32_t i = 0; i < session->peers.count; i++) {
+    for (uint32_t i = 0; session->is_hidden && i < session->peers.count; i++) {
         uint64_t until = alive_until(session, &session->peers.list[i]);
 
         due = until < due ? until : due;
@@ -142,10 +137,28 @@ uint64_t link_session_due(const struct link_session *session) {
     return due == UINT64_MAX ? due
            : due <= session->now_us
                ? session->host_us
-               : session->host_us + (due - session->now_us) * speed_of(session);
+               : session->host_us +
+                     (due - session->now_us) * link_clock_speed(session);
 }
 
 /* ---- what goes ---------------------------------------------------------- */
+
+/* In a committee swarm, silence is normal, and the host reconnects. */
+static int needs_new_keys(const struct link_session *session,
+                          struct link_peer *peer) {
+    return link_keys_are_old(link_peer_keys(peer), session->epoch) ||
+           (!link_is_committee(session) &&
+            (session->now_us - peer->asked_us) / SILENT_ROUNDS >=
+                link_round_us(session));
+}
+
+/* Data for a peer that has ignored a call for half a step would be wasted. */
+static int is_unreachable(const struct link_session *session,
+                          const struct link_handshake *call,
+                          const struct link_peer *peer) {
+    return !call->is_done && peer->heard_us <= call->begun_us &&
+           session->now_us - call->begun_us >= link_step_us(session) / 2;
+}
 
 void link_session_send(struct link_session *session, uint64_t now_us,
                        const struct qres_address *to, const uint8_t *bytes,
@@ -160,6 +173,12 @@ void link_session_send(struct link_session *session, uint64_t now_us,
     }
     peer = link_peers_at(&session->peers, to);
     call = link_call_at(session, to);
+    if (call != NULL && link_is_committee(session)) {
+        link_call_extend(session, call);
+        if (peer != NULL && is_unreachable(session, &call->handshake, peer)) {
+            return;
+        }
+    }
     if (peer == NULL) {
         if (call == NULL) {
             call = link_call_begin(session, to);
@@ -180,10 +199,16 @@ void link_session_send(struct link_session *session, uint64_t now_us,
     if (peer->asked_us == 0) {
         peer->asked_us = session->now_us;
     }
-    if (call == NULL &&
-        (link_keys_are_old(link_peer_keys(peer), session->epoch) ||
-         (session->now_us - peer->asked_us) / SILENT_ROUNDS >=
-             session->config->policy->period_us / speed_of(session))) {
+    if (call == NULL && needs_new_keys(session, peer)) {
+        (void)link_call_begin(session, to);
+    }
+}
+
+void link_session_reconnect(struct link_session *session, uint64_t now_us,
+                            const struct qres_address *to) {
+    advance(session, now_us);
+    if (!is_silenced(session) && link_peers_at(&session->peers, to) != NULL &&
+        link_call_at(session, to) == NULL) {
         (void)link_call_begin(session, to);
     }
 }
@@ -195,8 +220,10 @@ static void hear_sealed(struct link_session *session,
                         size_t size) {
     struct link_peer *peer = link_peers_at(&session->peers, from);
     uint8_t plain[QRES_DATAGRAM_MAX];
+    struct qres_certificate certificate; /* a reply may evict the peer */
     struct link_effect effect = {.kind = LINK_DATAGRAM,
                                  .address = *from,
+                                 .certificate = &certificate,
                                  .bytes = plain,
                                  .size = size - LINK_SEALED_ADDS};
     struct link_call *call = link_call_at(session, from);
@@ -213,7 +240,12 @@ static void hear_sealed(struct link_session *session,
     link_count_heard(session, peer);
     if (call != NULL && (!keys->is_confirmed || call->left != 0)) {
         link_call_confirm(session, call, effect.size != 0);
+    } else if (call != NULL && link_is_committee(session) &&
+               !call->handshake.is_done &&
+               !link_keys_are_old(keys, session->epoch)) {
+        link_call_end(call); /* the peer has not restarted */
     }
+    certificate = peer->certificate;
     keys->is_confirmed = 1;
     effect.serial = peer->serial;
     if (bytes[0] == LINK_NOTICE) {
@@ -251,10 +283,20 @@ void link_session_hear(struct link_session *session, uint64_t now_us,
 void link_session_begin(struct link_session *session,
                         const struct link_config *config, uint64_t now_us) {
     memset(session, 0, sizeof *session);
-    memset(config->peers, 0, config->peer_count * sizeof *config->peers);
     session->config = config;
     session->peers.list = config->peers;
     session->peers.count = config->peer_count;
+    session->calls = session->own_calls;
+    session->call_count = LINK_CALLS;
+    session->answers = session->own_answers;
+    session->answer_count = LINK_ANSWERS;
+    if (config->tables != NULL) {
+        session->calls = config->tables->calls;
+        session->call_count = LINK_COMMITTEE_CALLS;
+        session->answers = config->tables->answers;
+        session->answer_count = LINK_COMMITTEE_ANSWERS;
+    }
+    link_session_restart(session);
     session->host_us = now_us;
     session->now_us = 1; /* 0 is never */
     advance(session, now_us);
@@ -263,8 +305,10 @@ void link_session_begin(struct link_session *session,
 void link_session_restart(struct link_session *session) {
     sodium_memzero(session->peers.list,
                    session->peers.count * sizeof *session->peers.list);
-    sodium_memzero(session->calls, sizeof session->calls);
-    sodium_memzero(session->answers, sizeof session->answers);
+    sodium_memzero(session->calls,
+                   session->call_count * sizeof *session->calls);
+    sodium_memzero(session->answers,
+                   session->answer_count * sizeof *session->answers);
 }
 
 int link_session_is_revoked(const struct link_session *session) {
@@ -272,8 +316,7 @@ int link_session_is_revoked(const struct link_session *session) {
 }
 
 void link_session_end(struct link_session *session) {
-    sodium_memzero(session->peers.list,
-                   session->peers.count * sizeof *session->peers.list);
+    link_session_restart(session);
     sodium_memzero(session, sizeof *session);
 }
 

@@ -37,10 +37,12 @@ struct link_effect {
     enum link_reason reason;     /* CLOSED, REFUSED */
     struct qres_address address; /* all */
     uint64_t serial; /* 0 if it is not known; of REFUSED: what it claims */
-    const struct qres_certificate *certificate; /* OPENED */
+    const struct qres_certificate *certificate; /* OPENED, DATAGRAM */
     const uint8_t *bytes;                       /* SEND, DATAGRAM, REVOKED */
     size_t size;
 };
+
+struct link_tables;
 
 struct link_config {
     const struct qres_swarm_policy *policy;
@@ -49,6 +51,7 @@ struct link_config {
     struct qres_signer signer;                  /* verifies */
     struct link_peer *peers;                    /* places for peers */
     uint32_t peer_count;                        /* 1 or more */
+    struct link_tables *tables; /* replace the session's own; or NULL */
     /* How often `now_us` is as fast as peers answer: wall_clock.h; 0: as 1. */
     uint32_t clock_speed;
     /* The system's randomness: node_keys_random(). */
@@ -97,9 +100,23 @@ struct link_call {
     uint16_t waiting; /* bytes that wait for the keys, */
     uint16_t sealed;  /* or that these have sealed, and that go again */
     uint8_t bytes[QRES_DATAGRAM_MAX + LINK_SEALED_ADDS];
+    /* In a committee swarm: spec 11. */
+    uint64_t needed_us; /* when the host last sent to this address */
+    uint8_t credit;     /* copies that may follow without another send */
+    uint8_t is_paused;  /* a copy is due, but there is no credit */
 };
 
-/* Fields belong to the session. Secret: link_session_end() when it is over. */
+/* For a committee swarm, where all members call the same aggregator at once. */
+enum { LINK_COMMITTEE_CALLS = 64, LINK_COMMITTEE_ANSWERS = 256 };
+struct link_tables {
+    struct link_call calls[LINK_COMMITTEE_CALLS];
+    struct link_handshake answers[LINK_COMMITTEE_ANSWERS];
+};
+
+/*
+ * Fields belong to the session, which must not move. It holds secrets until
+ * link_session_end().
+ */
 struct link_session {
     const struct link_config *config;
     uint64_t host_us; /* the host's clock, when it was read last */
@@ -107,8 +124,12 @@ struct link_session {
     uint64_t epoch;
     struct link_counts counts;
     struct link_peers peers;
-    struct link_call calls[LINK_CALLS];
-    struct link_handshake answers[LINK_ANSWERS];
+    struct link_call *calls;
+    struct link_handshake *answers;
+    unsigned call_count;
+    unsigned answer_count;
+    struct link_call own_calls[LINK_CALLS];
+    struct link_handshake own_answers[LINK_ANSWERS];
     uint64_t kept_bytes; /* that only kept mappings alive, with UDP and IP */
     uint8_t is_hidden;   /* link_session_hide() */
     uint64_t silent_us;  /* this member is revoked and stops then; or 0 */
@@ -130,6 +151,9 @@ void link_session_begin(struct link_session *session,
  */
 void link_session_restart(struct link_session *session);
 
+/* 1 if any certificate of the node with this serial is revoked. */
+int link_is_revoked(const struct link_session *session, uint64_t serial);
+
 /* 1 if this member holds its own revocation. */
 int link_session_is_revoked(const struct link_session *session);
 
@@ -146,6 +170,13 @@ void link_session_hear(struct link_session *session, uint64_t now_us,
 void link_session_send(struct link_session *session, uint64_t now_us,
                        const struct qres_address *to, const uint8_t *bytes,
                        size_t size);
+
+/*
+ * Starts a new handshake with a peer that may have restarted. Does nothing if
+ * one is under way, or if there are no keys for the address.
+ */
+void link_session_reconnect(struct link_session *session, uint64_t now_us,
+                            const struct qres_address *to);
 
 /*
  * Does what is due. Call it again at link_session_due(), which changes with

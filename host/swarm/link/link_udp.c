@@ -11,6 +11,8 @@
 #include "link_address.h"
 #include "wall_clock.h"
 
+enum { BURST_SIZE = 2 << 20 }; /* the updates that reach one aggregator */
+
 uint64_t link_udp_now(void) {
     return wall_clock_us();
 }
@@ -131,6 +133,11 @@ int link_udp_open(struct link_udp *udp, uv_loop_t *loop,
     if (result == UV_EAFNOSUPPORT && host == NULL) { /* no IPv6 here */
         result = bind_to(udp, "0.0.0.0", port);
     }
+    if (result == 0 && config->tables != NULL) {
+        int size = BURST_SIZE; /* the system may grant less */
+
+        (void)uv_recv_buffer_size((uv_handle_t *)&udp->socket, &size);
+    }
     return result == 0 ? uv_udp_recv_start(&udp->socket, lend, is_received)
                        : result;
 }
@@ -146,6 +153,11 @@ void link_udp_close(struct link_udp *udp) {
 void link_udp_send(struct link_udp *udp, const struct qres_address *to,
                    const uint8_t *bytes, size_t size) {
     link_session_send(&udp->session, link_udp_now(), to, bytes, size);
+    set_timer(udp);
+}
+
+void link_udp_reconnect(struct link_udp *udp, const struct qres_address *to) {
+    link_session_reconnect(&udp->session, link_udp_now(), to);
     set_timer(udp);
 }
 

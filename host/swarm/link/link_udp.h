@@ -47,6 +47,9 @@ void link_udp_send(struct link_udp *udp, const struct qres_address *to,
  */
 void link_udp_locate(struct link_udp *udp, const struct qres_address *seen);
 
+/* See link_session_reconnect(). */
+void link_udp_reconnect(struct link_udp *udp, const struct qres_address *to);
+
 /* See link_session_revoke(). */
 QRES_MUST_CHECK int link_udp_revoke(struct link_udp *udp,
                                     const uint8_t revocation[REVOCATION_SIZE]);
