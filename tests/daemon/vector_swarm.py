@@ -38,9 +38,15 @@ class Swarm(RecorderGroup):
         self.environment["QRES_CLOCK"] = f"{now},{now},{speed}"
         if speed > 1:
             self.skip_syncs()
-        contacts = ",".join(f"127.0.0.1:{port}" for port in self.udp[:2])
+        contacts = ",".join(f"127.0.0.1:{port}" for port in self.public_ports()[:2])
+        if "--round" not in options and "--daily-bytes" not in options:
+            options += ("--round", "1")
         self.run("qres", "swarm", "init", "fleet", "--nodes", str(nodes),
-                 "--round", "1", "--contacts", contacts, *options, check=True)
+                 "--contacts", contacts, *options, check=True)
+
+    def public_ports(self) -> list[int]:
+        """The ports at which the members reach each other. Called once."""
+        return self.udp
 
     def arguments(self, number: int) -> list[str]:
         return ["--state", f"state{number}", "--join", f"fleet/node-{number:02}.join",

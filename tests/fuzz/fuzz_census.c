@@ -45,7 +45,7 @@ static void check_sent(void *context, const struct qres_address *to,
 }
 
 static unsigned list_links(void *context,
-                           struct qres_address out[QRES_ACTIVE_MAX],
+                           struct qres_address out[CENSUS_LINKS_MAX],
                            unsigned *loss) {
     (void)context;
     for (uint8_t i = 0; i < LINKS; i++) {

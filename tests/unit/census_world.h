@@ -112,7 +112,7 @@ static void say(void *context, const struct qres_address *to,
 }
 
 static unsigned list_links(void *context,
-                           struct qres_address out[QRES_ACTIVE_MAX],
+                           struct qres_address out[CENSUS_LINKS_MAX],
                            unsigned *loss) {
     const struct person *person = context;
 

@@ -131,7 +131,7 @@ static inline int is_refused(void *context, uint64_t serial) {
 
 static inline void power_on_with(struct host *host,
                                  const struct member_past *past) {
-    const struct member_port port = {say, drop, store, note, host};
+    const struct member_port port = {say, drop, store, note, NULL, NULL, host};
     struct qres_swarm_policy policy;
     struct link_config *config;
 

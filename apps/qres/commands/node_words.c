@@ -404,14 +404,38 @@ bool node_is_gathering(const char *answer) {
            json_is(json_member(fleet, "is_gathering"), "true");
 }
 
+/* Continues the first line of a node in a committee swarm. */
+static void print_committee(const char *committee, long long coefficients) {
+    if (json_number(committee, "weights") != coefficients) {
+        (void)printf(" in %lld coefficient%s", coefficients,
+                     coefficients == 1 ? "" : "s");
+    }
+    (void)printf("\n  committee: in contact with %lld of %lld aggregators%s; a "
+                 "result requires %lld; the step ends at ",
+                 json_number(committee, "responding"),
+                 json_number(committee, "size"),
+                 json_is(json_member(committee, "is_aggregator"), "true")
+                     ? ", including this node"
+                     : "",
+                 json_number(committee, "quorum"));
+    json_print(json_member(committee, "step_ends"), stdout);
+}
+
 /* Ends the first line of a node in a vector swarm, and adds its progress. */
-static void print_vector(const char *vector, bool is_isolated) {
+static void print_vector(const char *vector, const char *committee,
+                         bool is_isolated) {
     const char *model = json_member(vector, "model");
     const char *waiting = json_member(vector, "waiting");
     long long length = json_number(vector, "length");
+    long long weights =
+        committee != NULL ? json_number(committee, "weights") : length;
 
-    (void)printf(", step %lld, %lld weight%s\n", json_number(vector, "step"),
-                 length, length == 1 ? "" : "s");
+    (void)printf(", step %lld, %lld weight%s", json_number(vector, "step"),
+                 weights, weights == 1 ? "" : "s");
+    if (committee != NULL) {
+        print_committee(committee, length);
+    }
+    (void)putchar('\n');
     if (!json_is(model, "null")) {
         const char *error = json_member(model, "error");
 
@@ -454,7 +478,8 @@ static void print_node(const char *node) {
     print_name(node);
     (void)printf(": round %lld", json_number(node, "round"));
     if (vector != NULL) {
-        print_vector(vector, !json_is(json_member(node, "trouble"), "null"));
+        print_vector(vector, json_member(node, "committee"),
+                     !json_is(json_member(node, "trouble"), "null"));
     } else if (!json_is(model, "null")) {
         (void)printf(", global model %.8s", model + 1);
         if (json_number(node, "shown") != 0 && has_link(node)) {

@@ -77,8 +77,12 @@ static void on_fitted(void *context, const struct child_result *result) {
     } else if (fit->fault.result != QRES_OK) {
         fault = fit->fault;
     } else {
-        (void)membership_submit(sharing->config.membership, fit->vector,
-                                FORECAST_VECTOR_LENGTH, NAN, &fault);
+        const struct model_submission weights = {.values = fit->vector,
+                                                 .count =
+                                                     FORECAST_VECTOR_LENGTH,
+                                                 .error = NAN};
+
+        (void)membership_submit(sharing->config.membership, &weights, &fault);
     }
     report_fit(sharing, fault.result == QRES_OK ? fit : NULL, &fault);
 }

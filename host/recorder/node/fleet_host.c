@@ -119,17 +119,20 @@ static void say(void *context, const struct qres_address *to,
 }
 
 static unsigned list_links(void *context,
-                           struct qres_address out[QRES_ACTIVE_MAX],
+                           struct qres_address out[CENSUS_LINKS_MAX],
                            unsigned *loss) {
     struct node_host *host = context;
     struct member_status status;
+    struct qres_link_report links[MEMBER_LINKS_MAX];
+    size_t link_count;
     unsigned count = 0;
 
     node_host_look(host, &status);
     *loss = status.report.loss;
-    for (unsigned i = 0; i < status.report.link_count; i++) {
-        if (status.report.links[i].is_open) {
-            out[count++] = status.report.links[i].peer;
+    link_count = member_links(host->member, &status, links);
+    for (size_t i = 0; i < link_count; i++) {
+        if (links[i].is_open) {
+            out[count++] = links[i].peer;
         }
     }
     return count;
@@ -282,7 +285,7 @@ static void look_at_links(struct node_host *host,
     for (uint32_t i = 0; i < view->members.count; i++) {
         struct fleet_member *member = &view->members.items[i];
 
-        if (!member->has_answered) {
+        if (!member->has_answered && host->committee.node == NULL) {
             fleet_view_regime(view, member,
                               regime_by_link(report, member->serial), now_us);
         }

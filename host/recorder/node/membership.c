@@ -159,6 +159,18 @@ static void count_model(struct node_host *node,
     }
 }
 
+static void count_committee(const struct node_host *node,
+                            const struct member_status *status,
+                            struct membership_counts *counts) {
+    struct qres_link_report links[MEMBER_LINKS_MAX];
+
+    counts->peers = (double)member_links(node->member, status, links);
+    counts->submissions = (double)node->committee.submissions;
+    if (node->committee.submissions != 0) {
+        counts->vanished = node->committee.vanished;
+    }
+}
+
 bool membership_count(struct membership *membership, size_t number,
                       struct membership_counts *counts) {
     const struct delivery *delivery;
@@ -192,6 +204,9 @@ bool membership_count(struct membership *membership, size_t number,
     counts->is_revoked = status.trouble == MEMBER_REVOKED;
     counts->distrusted = node_host_count_distrusted(node);
     count_model(node, counts);
+    if (node->committee.node != NULL) {
+        count_committee(node, &status, counts);
+    }
     if (node->blurring.is_on) {
         counts->epsilon = blurring_epsilon(&node->blurring);
         counts->releases_left =

@@ -22,24 +22,29 @@ static int refuse_submission(struct fault *fault) {
 #include "member_words.h"
 #include "node_host.h"
 
+uint32_t model_host_length(const struct node_host *host) {
+    return qres_policy_is_committee(&host->policy)
+               ? host->file.training.coefficients
+               : qres_policy_length(&host->policy);
+}
+
 /* Returns NULL unless the recorder is in a vector swarm. */
 static struct node_host *find_vector_node(struct membership *membership) {
     struct node_host *host = membership_swarm_node(membership);
 
-    return host != NULL && qres_policy_length(&host->policy) != 0 ? host : NULL;
+    return host != NULL && model_host_length(host) != 0 ? host : NULL;
 }
 
-bool membership_describe(struct membership *membership,
-                         struct swarm_info *info) {
-    struct node_host *host = membership_swarm_node(membership);
-    const struct member_vector *vector;
+void model_host_describe(struct node_host *host, struct swarm_info *info) {
+    const struct member_vector *vector = member_vector(host->member);
+    struct member_status status;
 
-    if (host == NULL) {
-        return false;
-    }
-    vector = member_vector(host->member);
+    node_host_look(host, &status);
     *info = (struct swarm_info){
         .name = host->file.name,
+        .norm = host->policy.norm / 65536.0,
+        .sent_bytes = host->link.sent_bytes,
+        .is_current = status.trouble == MEMBER_WELL,
         .length = qres_policy_length(&host->policy),
         .is_forecast = (host->policy.reserved & QRES_POLICY_FORECAST) != 0,
         .step_us =
@@ -52,19 +57,37 @@ bool membership_describe(struct membership *membership,
     if (vector->averager != NULL) {
         info->submission = (enum qres_submission)vector->averager->submission;
         info->scale = vector->averager->monitor.scale;
+    } else if (host->committee.node != NULL) {
+        committee_host_describe(&host->committee, info);
     }
-    return true;
+}
+
+bool membership_describe(struct membership *membership,
+                         struct swarm_info *info) {
+    struct node_host *host = membership_swarm_node(membership);
+
+    if (host != NULL) {
+        model_host_describe(host, info);
+    }
+    return host != NULL;
 }
 
 /* ---- submissions -------------------------------------------------------- */
 
-int membership_submit(struct membership *membership, const double *weights,
-                      size_t count, double error, struct fault *fault) {
+int membership_submit(struct membership *membership,
+                      const struct model_submission *submission,
+                      struct fault *fault) {
     struct node_host *host = find_vector_node(membership);
 
-    return host == NULL ? refuse_submission(fault)
-                        : member_vector_submit(member_vector(host->member),
-                                               weights, count, error, fault);
+    if (host == NULL) {
+        return refuse_submission(fault);
+    }
+    if (host->committee.node != NULL) {
+        return committee_host_submit(&host->committee, submission, fault);
+    }
+    QRES_ASSERT(!submission->is_change);
+    return member_vector_submit(member_vector(host->member), submission->values,
+                                submission->count, submission->error, fault);
 }
 
 /* Members whose newest update is recent enough for the next global model. */
@@ -109,14 +132,15 @@ void model_host_explain_wait(struct node_host *host,
     uint32_t count;
 
     node_host_look(host, &status);
-    progress = explain_progress(host);
     count = count_submitters(host, status.report.round);
     if (status.trouble != MEMBER_WELL) {
         member_words(&status, &host->file, words);
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s%.280s",
                        status.report.open_count == 0 ? "no peers: " : "",
                        words);
-    } else if (progress != NULL) {
+    } else if (host->committee.node != NULL) {
+        committee_host_explain_wait(&host->committee, reason);
+    } else if ((progress = explain_progress(host)) != NULL) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s", progress);
     } else if (count < QRES_STATE_AUTHORS_MIN) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
@@ -143,16 +167,12 @@ void membership_explain_wait(struct membership *membership,
 
 /* ---- models ------------------------------------------------------------- */
 
-static void set_weights(struct node_host *host, const int32_t *values,
-                        int fraction, struct swarm_model *model) {
+void model_host_set_weights(struct node_host *host, const int32_t *values,
+                            int fraction, struct swarm_model *model) {
     for (size_t i = 0; i < model->length; i++) {
         host->model.weights[i] = ldexp(values[i], -fraction);
     }
     model->weights = host->model.weights;
-}
-
-static double decode_error(uint16_t error) {
-    return error == QRES_ERROR_UNKNOWN ? (double)NAN : error / 65536.0;
 }
 
 static bool read_vector(struct node_host *host, enum swarm_view view,
@@ -167,17 +187,18 @@ static bool read_vector(struct node_host *host, enum swarm_view view,
     *model = (struct swarm_model){.step = global->step,
                                   .round = global->round,
                                   .members = global->members,
-                                  .error = decode_error(global->error),
+                                  .error = member_decode_error(global->error),
                                   .is_converged = global->is_converged,
                                   .length = qres_policy_length(&host->policy)};
     memcpy(model->digest, global->digest, sizeof model->digest);
     for (uint32_t i = 0; i < model->members; i++) {
         model->contributors[i] = qres_averager_contributors(averager)[i].author;
     }
-    set_weights(host,
-                view == SWARM_VIEW_LOCAL ? vector->view
-                                         : qres_averager_weights(averager),
-                global->fraction, model);
+    model_host_set_weights(host,
+                           view == SWARM_VIEW_LOCAL
+                               ? vector->view
+                               : qres_averager_weights(averager),
+                           global->fraction, model);
     return true;
 }
 
@@ -195,7 +216,7 @@ static bool read_built_in(struct node_host *host, enum swarm_view view,
         (struct swarm_model){.step = state.round,
                              .round = state.round,
                              .members = state.authors,
-                             .error = decode_error(state.error),
+                             .error = member_decode_error(state.error),
                              .is_converged = inside.node->singularity.below >=
                                              QRES_SINGULARITY_WINDOW,
                              .length = state.dimension};
@@ -211,14 +232,16 @@ static bool read_built_in(struct node_host *host, enum swarm_view view,
                         member_link_config(host->member)->certificate->serial,
                         local);
     }
-    set_weights(host, view == SWARM_VIEW_LOCAL ? local : state.values, 16,
-                model);
+    model_host_set_weights(
+        host, view == SWARM_VIEW_LOCAL ? local : state.values, 16, model);
     return true;
 }
 
 bool model_host_read(struct node_host *host, enum swarm_view view,
                      struct swarm_model *model) {
-    if (!(qres_policy_length(&host->policy) != 0
+    if (!(host->committee.node != NULL
+              ? committee_host_read(&host->committee, model)
+          : qres_policy_length(&host->policy) != 0
               ? read_vector(host, view, model)
               : read_built_in(host, view, model))) {
         return false;
@@ -273,7 +296,7 @@ void model_host_tell_converged(struct node_host *host) {
     }
 }
 
-static void on_model(void *context, unsigned events) {
+void model_host_notify(void *context, unsigned events) {
     struct node_host *host = context;
 
     if ((events & QRES_AVERAGER_CONVERGED) != 0) {
@@ -289,9 +312,10 @@ static void on_model(void *context, unsigned events) {
 
 bool model_host_open(struct node_host *host, const struct settings *settings) {
     struct member_vector *vector = member_vector(host->member);
-    size_t length = qres_policy_length(&host->policy);
+    size_t length = model_host_length(host);
 
-    if (length != 0 && (settings->privacy.epsilon > 0 || settings->masked)) {
+    if (vector->averager != NULL &&
+        (settings->privacy.epsilon > 0 || settings->masked)) {
         news("swarm %s is a vector swarm, whose weights `%s` cannot protect: "
              "every member receives them unchanged; to accept that, set "
              "`privacy = off` and `masked = no`, which also override a preset",
@@ -304,7 +328,7 @@ bool model_host_open(struct node_host *host, const struct settings *settings) {
         news("out of memory");
         return false;
     }
-    vector->on_model = on_model;
+    vector->on_model = model_host_notify;
     vector->context = host;
     return true;
 }
@@ -331,12 +355,11 @@ bool membership_describe(struct membership *membership,
     return false;
 }
 
-int membership_submit(struct membership *membership, const double *weights,
-                      size_t count, double error, struct fault *fault) {
+int membership_submit(struct membership *membership,
+                      const struct model_submission *submission,
+                      struct fault *fault) {
     (void)membership;
-    (void)weights;
-    (void)count;
-    (void)error;
+    (void)submission;
     return refuse_submission(fault);
 }
 

@@ -9,12 +9,17 @@
 
 #include "membership.h"
 #include "qres/averager.h"
+#include "qres/training.h"
 
 #define MEMBERSHIP_REASON_SIZE 320
 
 /* The swarm whose model the recorder shares. A neighbourhood is not one. */
 struct swarm_info {
     const char *name;
+    const struct qres_training *training; /* NULL: a gossip swarm */
+    double norm;          /* of a gossip swarm: the limit for weights */
+    uint64_t sent_bytes;  /* with IP, UDP and link headers */
+    bool is_current;      /* it has peers, and knows of no newer model */
     uint32_t length;      /* weights of a vector swarm; 0: the built-in model */
     bool is_forecast;     /* the recorder submits the weights itself */
     uint64_t step_us;     /* duration of a training step, by the wall clock */
@@ -30,17 +35,25 @@ struct swarm_info {
 bool membership_describe(struct membership *membership,
                          struct swarm_info *info);
 
+/* A committee swarm requires finite values. */
+struct model_submission {
+    const double *values;
+    size_t count;
+    double error;   /* the model's error, 0 or more; NAN if unknown */
+    bool is_change; /* instead of weights; only in a committee swarm */
+};
+
 /*
  * Submits weights to a vector swarm, replacing any earlier submission. They are
  * published in each step until a global model includes them.
  *
- *   error  in  the model's error, 0 or more; NAN if unknown
- *
- * Returns 0, QRES_E_STATE outside a vector swarm, QRES_E_ARG for a wrong
- * length or a value that is not finite, or QRES_E_RANGE for an excessive norm.
+ * Returns 0, QRES_E_STATE outside a vector swarm or if privacy forbids it,
+ * QRES_E_ARG for a wrong length or a value that is not finite, or QRES_E_RANGE
+ * for an excessive norm.
  */
-int membership_submit(struct membership *membership, const double *weights,
-                      size_t count, double error, struct fault *fault);
+int membership_submit(struct membership *membership,
+                      const struct model_submission *submission,
+                      struct fault *fault);
 
 /* Explains why no global model includes the submission yet. */
 void membership_explain_wait(struct membership *membership,
@@ -57,13 +70,15 @@ struct swarm_model {
     uint64_t round;
     uint8_t digest[QRES_BLAKE3_SIZE]; /* of the global model, in either view */
     uint32_t members;
-    uint64_t contributors[QRES_AUTHORS_MAX]; /* serials, ascending */
-    double error;                            /* NAN: unknown, or 1 and above */
+    uint64_t contributors[QRES_TRAINING_MEMBERS_MAX]; /* serials, ascending */
+    double error; /* NAN: unknown, or 1 and above */
     bool is_converged;
-    bool is_estimate; /* not computed from the members' updates */
-    uint64_t peer;    /* the serial of the node that sent an estimate */
+    bool is_certified; /* by a committee */
+    bool is_estimate;  /* not computed from the members' updates */
+    uint64_t peer;     /* the serial of the node that sent an estimate */
     size_t length;
-    const double *weights; /* valid until the next membership_model() */
+    const double *weights;       /* valid until the next membership_model() */
+    const int32_t *coefficients; /* with a projection, instead of `weights` */
 };
 
 /* Reads the newest model. Returns false if there is none yet. */

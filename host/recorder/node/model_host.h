@@ -18,6 +18,15 @@ struct model_host {
 
 /* Requires the member. Returns false, and logs why, if the node cannot run. */
 bool model_host_open(struct node_host *host, const struct settings *settings);
+/* Returns the number of values in a submission; 0 outside a vector swarm. */
+uint32_t model_host_length(const struct node_host *host);
+/* membership_describe() for this node. */
+void model_host_describe(struct node_host *host, struct swarm_info *info);
+/* Sets model->weights from model->length values with `fraction` bits. */
+void model_host_set_weights(struct node_host *host, const int32_t *values,
+                            int fraction, struct swarm_model *model);
+/* Passes a set of enum qres_averager_event to the watchers of a node. */
+void model_host_notify(void *context, unsigned events);
 /* membership_model() for this node, which is not in a neighbourhood. */
 bool model_host_read(struct node_host *host, enum swarm_view view,
                      struct swarm_model *model);

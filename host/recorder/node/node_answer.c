@@ -33,8 +33,21 @@ static void write_peer(const struct node_host *host,
             256.0,
         2);
     json_integer(json, "ahead_s", link->ahead * period_s);
-    json_text(json, "regime", regime_name(link->regime));
+    json_text(json, "regime",
+              host->committee.node != NULL ? NULL : regime_name(link->regime));
     json_close(json, '}');
+}
+
+static void write_peers(const struct node_host *host,
+                        const struct member_status *status, struct json *json) {
+    struct qres_link_report links[MEMBER_LINKS_MAX];
+    size_t count = member_links(host->member, status, links);
+
+    json_open(json, "peers", '[');
+    for (size_t i = 0; i < count; i++) {
+        write_peer(host, &links[i], json);
+    }
+    json_close(json, ']');
 }
 
 /* Bound to all addresses: the first one that others may reach. */
@@ -161,16 +174,16 @@ static void write_vector(struct node_host *host, uint64_t round,
         [QRES_SUBMISSION_PENDING] = "pending",
         [QRES_SUBMISSION_PUBLISHED] = "published",
         [QRES_SUBMISSION_INCLUDED] = "included"};
-    const struct member_vector *vector = member_vector(host->member);
-    unsigned state = vector->averager->submission;
+    struct swarm_info info;
     char reason[MEMBERSHIP_REASON_SIZE];
 
+    model_host_describe(host, &info);
     json_open(json, "vector", '{');
-    json_count(json, "length", qres_policy_length(&host->policy));
-    json_count(json, "step", round / qres_policy_step_rounds(&host->policy));
-    json_text(json, "submission", states[state]);
-    if (state == QRES_SUBMISSION_PENDING ||
-        state == QRES_SUBMISSION_PUBLISHED) {
+    json_count(json, "length", info.length);
+    json_count(json, "step", round / (info.step_us / host->policy.period_us));
+    json_text(json, "submission", states[info.submission]);
+    if (info.submission == QRES_SUBMISSION_PENDING ||
+        info.submission == QRES_SUBMISSION_PUBLISHED) {
         model_host_explain_wait(host, reason);
         json_text(json, "waiting", reason);
     } else {
@@ -228,11 +241,7 @@ void node_host_write(struct node_host *host, uint64_t stamp,
     json_text(json, "state",
               member_state_name(node_host_trouble(host, &status)));
     node_validity_write(host, json);
-    json_open(json, "peers", '[');
-    for (unsigned i = 0; i < report->link_count; i++) {
-        write_peer(host, &report->links[i], json);
-    }
-    json_close(json, ']');
+    write_peers(host, &status, json);
     write_speakers(host, json);
     json_text(json, "regime", regime_name(report->regime));
     json_count(json, "sent_bytes", host->link.sent_bytes);
@@ -245,7 +254,10 @@ void node_host_write(struct node_host *host, uint64_t stamp,
     node_host_write_distrusted(host, json);
     blurring_write(&host->blurring, json, "privacy");
     masked_write(&host->masked, json, "masked");
-    if (qres_policy_length(&host->policy) != 0) {
+    if (host->committee.node != NULL) {
+        committee_host_write(&host->committee, json);
+    }
+    if (model_host_length(host) != 0) {
         write_vector(host, report->round, json);
     }
     if (host->neighbours != NULL) {

@@ -37,7 +37,7 @@
 
 static void is_due(uv_timer_t *timer);
 
-static void set_timer(struct node_host *host) {
+void node_host_schedule(struct node_host *host) {
     uint64_t due_us = member_due(host->member);
     uint64_t census_us = census_due(&host->fleet.census);
 
@@ -126,7 +126,7 @@ static void is_written(uv_work_t *work, int result) {
     if (host->slot != NULL && host->is_open) {
         member_stored(host->member, link_udp_now(),
                       result != 0 ? QRES_E_IO : host->slot_result);
-        set_timer(host);
+        node_host_schedule(host);
     }
     if (host->next != NULL) {
         use_worker(host);
@@ -138,7 +138,7 @@ static void save_now_and_then(struct node_host *host, uint64_t now_ms) {
     bool is_time = now_ms - host->saved_ms >= SAVE_MS;
 
     if (!host->is_busy && (is_time || host->news.waiting.size != 0 ||
-                           member_vector(host->member)->is_unsaved)) {
+                           member_has_unsaved_model(host->member))) {
         if (is_time) {
             host->saved_ms = now_ms;
             host->is_saving = true;
@@ -159,6 +159,20 @@ static void say(void *context, const struct qres_address *to,
     }
     host->sent += size;
     link_udp_send(&host->link, to, bytes, size);
+}
+
+static void reconnect(void *context, const struct qres_address *to) {
+    struct node_host *host = context;
+
+    if (!host->validity.is_expired) {
+        link_udp_reconnect(&host->link, to);
+    }
+}
+
+static int is_revoked(void *context, uint32_t number) {
+    const struct node_host *host = context;
+
+    return link_is_revoked(&host->link.session, number);
 }
 
 static void drop(void *context, const struct qres_drop *peer) {
@@ -216,7 +230,7 @@ static void is_told(void *context, const struct link_effect *effect) {
         }
         if (census_hear(&host->fleet.census, link_udp_now(), &effect->address,
                         effect->bytes, effect->size)) {
-            set_timer(host);
+            node_host_schedule(host);
             return;
         }
     }
@@ -229,7 +243,10 @@ static void is_told(void *context, const struct link_effect *effect) {
         }
     }
     member_link(host->member, link_udp_now(), effect);
-    set_timer(host);
+    if (effect->kind == LINK_DATAGRAM) {
+        committee_host_update(&host->committee);
+    }
+    node_host_schedule(host);
 }
 
 static int is_refused(void *context, uint64_t serial) {
@@ -264,6 +281,9 @@ void node_host_look(struct node_host *host, struct member_status *status) {
     member_look(host->member, &host->link.session.counts, status);
     mark_own_contacts(host, status);
     status->report.regime = host->regime;
+    if (host->committee.node != NULL) {
+        status->report.spoken = host->committee.included;
+    }
     if (link_session_is_revoked(&host->link.session)) {
         status->trouble = MEMBER_REVOKED;
     } else if (host->validity.is_banned) {
@@ -290,7 +310,7 @@ static void tell_trouble(struct node_host *host, uint64_t now_ms) {
         member_words(&status, &host->file, words);
         news("node %" PRIu64 " of swarm %s %s: %s", host->number,
              host->file.name,
-             host->neighbours != NULL || qres_policy_length(&host->policy) != 0
+             host->neighbours != NULL || model_host_length(host) != 0
                  ? "is isolated"
              : status.report.authors == 0 ? "has no global model"
                                           : "is not healthy",
@@ -316,12 +336,15 @@ static void is_due(uv_timer_t *timer) {
     uint64_t now_ms = uv_now(timer->loop);
 
     node_validity_tend(host, now_us);
-    if (member_due(host->member) <= now_us) {
+    /* An early tick lets a committee member notice a clock that went back. */
+    if (member_due(host->member) <= now_us || host->committee.node != NULL) {
         member_tick(host->member, now_us);
+        committee_host_update(&host->committee);
     }
     census_tick(&host->fleet.census, now_us);
     save_now_and_then(host, now_ms);
-    if (node_validity_can_publish(host)) { /* else keep the budget */
+    if (host->committee.node == NULL &&
+        node_validity_can_publish(host)) { /* else keep the budget */
         blurring_tend(&host->blurring, now_us);
     }
     if (now_ms - host->looked_ms >= LOOK_MS) {
@@ -330,7 +353,7 @@ static void is_due(uv_timer_t *timer) {
         revocation_each(host->state, take_revocation, host);
         tell_log(host);
     }
-    set_timer(host);
+    node_host_schedule(host);
 }
 
 /* ---- samples ------------------------------------------------------------ */
@@ -341,7 +364,7 @@ void node_host_learn(struct node_host *host, int64_t sample, bool is_apart) {
     }
     member_sample(host->member, link_udp_now(), sample);
     masked_read(&host->masked);
-    set_timer(host);
+    node_host_schedule(host);
 }
 
 /* ---- open and close ----------------------------------------------------- */
@@ -378,7 +401,7 @@ static bool open_disk(struct node_host *host, const char *state) {
     }
     if (fault.result != QRES_OK ||
         member_disk_open(&host->disk, folder, &fault) != QRES_OK ||
-        (qres_policy_length(&host->policy) != 0 &&
+        (model_host_length(host) != 0 &&
          member_disk_open_model(&host->disk, folder, &fault) != QRES_OK)) {
         news("%s: %s", folder, fault.reason);
     }
@@ -461,7 +484,9 @@ static bool open_masks(struct node_host *host, const struct settings *settings,
     const struct masked_terms terms = {
         host->member, &host->link, &host->blurring, &host->policy,
         &host->file,  path,        host->folder,    settings};
-    bool is_right = masked_open(&host->masked, &terms);
+    bool is_right = host->committee.node != NULL
+                        ? blurring_apply(&host->blurring, NULL)
+                        : masked_open(&host->masked, &terms);
 
     memset(host->file.secret, 0, sizeof host->file.secret);
     return is_right;
@@ -469,7 +494,8 @@ static bool open_masks(struct node_host *host, const struct settings *settings,
 
 static bool open_member(struct node_host *host, const struct settings *settings,
                         const char *state, struct hook *hook) {
-    const struct member_port port = {say, drop, store, node_host_note, host};
+    const struct member_port port = {
+        say, drop, store, node_host_note, reconnect, is_revoked, host};
     const char *column;
     bool has_sensor = settings_has_speaker(settings, &column);
 
@@ -495,6 +521,9 @@ static bool open_member(struct node_host *host, const struct settings *settings,
     if (host->member == NULL || !model_host_open(host, settings)) {
         return false;
     }
+    if (qres_policy_is_committee(&host->policy)) {
+        return committee_host_open(host, settings);
+    }
     blurring_open(&host->blurring, settings, host->member, &host->file,
                   hook->loop);
     return true;
@@ -510,6 +539,7 @@ bool node_host_open(struct node_host *host, const char *file,
     net_address_format(place, text);
     host->work.data = host;
     host->state = state;
+    host->hook = hook;
     if (!read_file(host, file) || !open_disk(host, state) ||
         !open_member(host, settings, state, hook) ||
         !open_masks(host, settings, file) || !open_log(host, settings) ||
@@ -518,7 +548,6 @@ bool node_host_open(struct node_host *host, const char *file,
         return false;
     }
     host->saved_ms = uv_now(hook->loop);
-    host->hook = hook;
     host->looked_ms = host->saved_ms;
     host->joined_ms = host->saved_ms;
     revocation_each(state, take_revocation, host);
@@ -531,7 +560,7 @@ bool node_host_open(struct node_host *host, const char *file,
     member_start(host->member, link_udp_now(), &past);
     node_validity_note_stored_bans(host);
     masked_start(&host->masked, hook->loop);
-    set_timer(host);
+    node_host_schedule(host);
     return true;
 }
 
@@ -574,6 +603,7 @@ void node_host_free(struct node_host *host) {
     estimate_host_free(host);
     fleet_end(host);
     model_host_free(host);
+    committee_host_free(&host->committee);
     free(host->folder);
     free(host->reputation);
 }

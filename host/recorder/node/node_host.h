@@ -10,6 +10,7 @@
 #include <uv.h>
 
 #include "blurring.h"
+#include "committee_host.h"
 #include "estimate_host.h"
 #include "event_log.h"
 #include "fleet_host.h"
@@ -47,6 +48,7 @@ struct node_host {
     struct neighbour_news news;    /* of that */
     struct fleet_host fleet;       /* of a swarm that shares models */
     struct model_host model;
+    struct committee_host committee;
     struct estimate_host estimate;
     const uint8_t *next; /* slot to be stored; NULL: nothing */
     const uint8_t *slot; /* the worker's */
@@ -88,6 +90,8 @@ bool node_host_open(struct node_host *host, const char *file,
                     struct hook *hook);
 /* Trains the node on a sample, after a pause if `is_apart`. */
 void node_host_learn(struct node_host *host, int64_t sample, bool is_apart);
+/* Restarts the timer after the member has changed. */
+void node_host_schedule(struct node_host *host);
 void node_host_look(struct node_host *host, struct member_status *status);
 /* Says goodbye and closes its handles. */
 void node_host_end(struct node_host *host);

@@ -42,10 +42,11 @@ static int read_weights(struct model_request *request, struct qres_cell array,
     struct json_scanner scanner = {.input = array};
     struct json_token token = json_token_next(&scanner);
     struct json_scanner ahead = scanner;
+    const char *name = request->is_change ? "change" : "weights";
 
     if (token.kind != JSON_TOKEN_ARRAY) {
         return fault_set(fault, QRES_E_DATA,
-                         "weights is %.*s: expected an array of numbers",
+                         "%s is %.*s: expected an array of numbers", name,
                          quoted_size(array), (const char *)array.text);
     }
     if (json_token_next(&ahead).kind == JSON_TOKEN_ARRAY_END) {
@@ -61,7 +62,7 @@ static int read_weights(struct model_request *request, struct qres_cell array,
         if (!read_number(token, &value)) {
             return fault_set(
                 fault, QRES_E_DATA,
-                "weights[%zu] is %.*s: expected a finite number%s",
+                "%s[%zu] is %.*s: expected a finite number%s", name,
                 request->count, quoted_size(token.span),
                 (const char *)token.span.text,
                 token.kind == JSON_TOKEN_ARRAY ? "; flatten the array" : "");
@@ -89,6 +90,22 @@ static int read_error(struct model_request *request, struct json_token token,
                      quoted_size(token.span), (const char *)token.span.text);
 }
 
+static int read_initial(struct model_request *request, struct json_token token,
+                        struct fault *fault) {
+    const char *text = (const char *)token.span.text;
+    size_t size = sizeof request->initial;
+
+    request->has_initial = true;
+    if (token.kind == JSON_TOKEN_STRING && token.span.size == 2 * size + 2 &&
+        scalar_read_hex(text + 1, request->initial, size) == size) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "initial is %.*s: expected the digest of the initial "
+                     "weights, as 64 hexadecimal digits",
+                     quoted_size(token.span), text);
+}
+
 int model_request_parse(struct model_request *request, const void *body,
                         size_t size, struct fault *fault) {
     struct json_scanner scanner = {
@@ -99,20 +116,28 @@ int model_request_parse(struct model_request *request, const void *body,
 
     request->count = 0;
     request->error = NAN;
+    request->has_initial = false;
     while (json_token_member(&scanner, &member)) {
+        bool is_change = qres_cell_is(member.key, "\"change\"");
         int result;
 
-        if (!has_weights && qres_cell_is(member.key, "\"weights\"")) {
+        if (!has_weights &&
+            (is_change || qres_cell_is(member.key, "\"weights\""))) {
+            request->is_change = is_change;
             has_weights = true;
             result = read_weights(request, member.value.span,
                                   scanner.at - member.value.span.size, fault);
         } else if (!has_error && qres_cell_is(member.key, "\"error\"")) {
             has_error = true;
             result = read_error(request, member.value, fault);
+        } else if (!request->has_initial &&
+                   qres_cell_is(member.key, "\"initial\"")) {
+            result = read_initial(request, member.value, fault);
         } else {
             result = fault_set(fault, QRES_E_DATA,
                                "unknown or repeated key %.*s: expected "
-                               "\"weights\" and optionally \"error\"",
+                               "\"weights\" or \"change\", and optionally "
+                               "\"error\" and \"initial\"",
                                quoted_size(member.key),
                                (const char *)member.key.text);
         }

@@ -59,6 +59,7 @@ static const struct route {
     {HTTP_GET, "/api/v1/alerts", .page = web_alerts},
     {HTTP_GET, "/api/v1/genes", .write = web_genes, .needs_swarm = true},
     {HTTP_GET, "/api/v1/model", .page = web_get_model},
+    {HTTP_GET, "/api/v1/model/policy", .page = web_get_model_policy},
     {HTTP_POST, "/api/v1/model", .page = web_post_model, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
     {HTTP_POST, "/write", .page = web_ingest_write, .kind = HTTP_WRITE},

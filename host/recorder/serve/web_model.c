@@ -11,6 +11,7 @@
 #include "json_text.h"
 #include "membership_model.h"
 #include "model_request.h"
+#include "scalar_text.h"
 #include "wall_clock.h"
 #include "web_parts.h"
 
@@ -32,8 +33,9 @@ struct web_submission {
     struct model_watcher watcher;
     struct waiter *waiters;
     unsigned waiter_count;
-    bool is_open; /* its result has not been delivered */
-    char *result; /* the first model that included it, as JSON; or NULL */
+    bool is_open;   /* its result has not been delivered */
+    bool is_change; /* `weights` holds a change */
+    char *result;   /* the first model that included it, as JSON; or NULL */
     size_t result_size;
     double *weights; /* [QRES_LENGTH_MAX], in `memory` */
     double *parsed;  /* the same, for the request in hand */
@@ -68,9 +70,17 @@ static char *format_model(const struct swarm_model *model, size_t *size) {
     if (model->is_estimate) {
         json_count(&json, "peer", model->peer);
     }
-    json_open(&json, "weights", '[');
+    if (model->is_certified) {
+        json_bool(&json, "certified", true);
+    }
+    json_open(&json, model->coefficients != NULL ? "coefficients" : "weights",
+              '[');
     for (size_t i = 0; i < model->length; i++) {
-        json_exact(&json, NULL, model->weights[i]);
+        if (model->coefficients != NULL) {
+            json_integer(&json, NULL, model->coefficients[i]);
+        } else {
+            json_exact(&json, NULL, model->weights[i]);
+        }
     }
     json_close(&json, ']');
     json_close(&json, '}');
@@ -111,6 +121,18 @@ static bool find_swarm(struct web *web, struct http_exchange *exchange,
     return false;
 }
 
+static void refuse_missing_model(struct http_exchange *exchange,
+                                 const struct swarm_info *info) {
+    char message[160];
+
+    (void)snprintf(message, sizeof message,
+                   "there is no global model yet: it requires updates from %d "
+                   "members; `qres node status` shows the progress",
+                   info->training != NULL ? 2 * info->training->faults + 1
+                                          : QRES_STATE_AUTHORS_MIN);
+    http_refuse(exchange, 404, "model", message);
+}
+
 void web_get_model(const struct web_call *call) {
     enum swarm_view view = SWARM_VIEW_GLOBAL;
     struct swarm_info info;
@@ -130,17 +152,84 @@ void web_get_model(const struct web_call *call) {
     if (!find_swarm(call->web, call->exchange, &info)) {
         return;
     }
+    if (view == SWARM_VIEW_LOCAL && info.training != NULL) {
+        http_refuse(call->exchange, 409, "swarm",
+                    "a committee swarm has no reputation scores and no local "
+                    "view; request the global model");
+        return;
+    }
     if (!membership_model(call->web->config.status->membership, view, &model) &&
         !(view == SWARM_VIEW_GLOBAL &&
           membership_estimate(call->web->config.status->membership, &model))) {
-        http_refuse(call->exchange, 404, "model",
-                    "there is no global model yet: it requires updates from 5 "
-                    "members; `qres node status` shows the progress");
+        refuse_missing_model(call->exchange, &info);
         return;
     }
     text = format_model(&model, &size);
     answer_model(call->exchange, text, size);
     free(text);
+}
+
+/* ---- the policy --------------------------------------------------------- */
+
+static bool has_projection(const struct swarm_info *info) {
+    return info->training != NULL &&
+           info->training->projection != QRES_PROJECTION_NONE;
+}
+
+static void write_policy(const struct swarm_info *info, struct json *json) {
+    const struct qres_training gossip = {.weights = info->length,
+                                         .gain = 256,
+                                         .fraction_bits = 16,
+                                         .change_bits = 16};
+    bool is_committee = info->training != NULL;
+    const struct qres_training *training =
+        is_committee ? info->training : &gossip;
+
+    json_text(json, "swarm", info->name);
+    json_text(json, "protocol", is_committee ? "committee" : "gossip");
+    json_count(json, "weights", training->weights);
+    json_count(json, "coefficients", info->length);
+    json_text(json, "projection",
+              !has_projection(info)                           ? "none"
+              : training->projection == QRES_PROJECTION_FIXED ? "fixed"
+                                                              : "scaled");
+    json_hex(json, "seed", training->seed, sizeof training->seed);
+    json_hex(json, "initial", training->initial, sizeof training->initial);
+    json_exact(json, "gain", training->gain / 256.0);
+    json_exact(json, "momentum", training->momentum / 256.0);
+    json_exact(json, "norm",
+               is_committee ? ldexp(training->norm, -training->fraction_bits)
+                            : info->norm);
+    json_count(json, "fraction_bits", training->fraction_bits);
+    json_count(json, "bits", training->change_bits);
+    json_bool(json, "masked", training->is_masked);
+    json_exact(json, "step_seconds", (double)info->step_us / 1e6);
+    json_bool(json, "current", info->is_current);
+    json_count(json, "sent_bytes", info->sent_bytes);
+}
+
+static void refuse_built_in(struct http_exchange *exchange) {
+    http_refuse(exchange, 409, "swarm",
+                "this swarm shares the built-in model and accepts no weights; "
+                "create a vector swarm with `qres swarm init --vector N`");
+}
+
+void web_get_model_policy(const struct web_call *call) {
+    char text[2048];
+    struct json json = {.memory = text, .memory_size = sizeof text};
+    struct swarm_info info;
+
+    if (!find_swarm(call->web, call->exchange, &info)) {
+        return;
+    }
+    if (info.length == 0) {
+        refuse_built_in(call->exchange);
+        return;
+    }
+    json_open_compact(&json, NULL, '{');
+    write_policy(&info, &json);
+    json_close(&json, '}');
+    http_answer(call->exchange, 200, HTTP_JSON, text, json.size);
 }
 
 /* ---- waiters ------------------------------------------------------------ */
@@ -287,12 +376,68 @@ static bool read_timeout(const struct http_request *request,
     return *timeout_s >= 0 && *timeout_s <= TIMEOUT_MAX_S;
 }
 
+/* Returns false, and refuses the request, unless it is for this model. */
+static bool check_model(const struct model_request *body,
+                        const struct swarm_info *info,
+                        struct http_exchange *exchange) {
+    char message[320];
+
+    if (info->training == NULL && (body->is_change || body->has_initial)) {
+        http_refuse(exchange, 400, "body",
+                    "\"change\" and \"initial\" require a committee swarm; "
+                    "send \"weights\" to this swarm");
+        return false;
+    }
+    if (!has_projection(info)) {
+        return true;
+    }
+    if (!body->is_change || !body->has_initial) {
+        http_refuse(exchange, 400, "body",
+                    "this swarm trains through a projection: expected "
+                    "\"change\" and \"initial\"; use `qres swarm average` or "
+                    "the Python client of this release");
+        return false;
+    }
+    if (memcmp(body->initial, info->training->initial, sizeof body->initial) ==
+        0) {
+        return true;
+    }
+    (void)snprintf(message, sizeof message,
+                   "the initial weights differ from those of the swarm: their "
+                   "digest begins with %s, expected %s; start from the file "
+                   "that was given to `qres swarm init --model`",
+                   HEX_TEXT(body->initial, 8),
+                   HEX_TEXT(info->training->initial, 8));
+    http_refuse(exchange, 409, "initial", message);
+    return false;
+}
+
+/* Returns false, and refuses the request, if the node does not accept it. */
+static bool pass_to_node(struct web *web, const struct model_request *body,
+                         struct http_exchange *exchange) {
+    const struct model_submission submission = {body->weights, body->count,
+                                                body->error, body->is_change};
+    struct fault fault = {0};
+    int result =
+        membership_submit(web->config.status->membership, &submission, &fault);
+
+    if (result == QRES_E_STATE) {
+        http_refuse(exchange, 409, "privacy", fault.reason);
+    } else if (result != QRES_OK) {
+        http_refuse(exchange, 400, result == QRES_E_RANGE ? "norm" : "length",
+                    fault.reason);
+    }
+    return result == QRES_OK;
+}
+
 /* Starts or joins a submission. Returns false if the request was refused. */
 static bool submit(struct web *web, const struct http_request *request,
-                   size_t length, struct http_exchange *exchange) {
+                   const struct swarm_info *info,
+                   struct http_exchange *exchange) {
     struct web_submission *submission = web->submission;
     struct model_request body = {.weights = submission->parsed,
                                  .capacity = QRES_LENGTH_MAX};
+    size_t length = info->length;
     size_t size = length * sizeof *body.weights;
     struct fault fault = {0};
 
@@ -301,7 +446,11 @@ static bool submit(struct web *web, const struct http_request *request,
         http_refuse(exchange, 400, "body", fault.reason);
         return false;
     }
+    if (!check_model(&body, info, exchange)) {
+        return false;
+    }
     if (body.count == length && submission->is_open &&
+        body.is_change == submission->is_change &&
         memcmp((const void *)body.weights, (const void *)submission->weights,
                size) == 0) {
         return true;
@@ -312,15 +461,12 @@ static bool submit(struct web *web, const struct http_request *request,
                     "each training process its own recorder");
         return false;
     }
-    if (membership_submit(web->config.status->membership, body.weights,
-                          body.count, body.error, &fault) != QRES_OK) {
-        http_refuse(exchange, 400,
-                    fault.result == QRES_E_RANGE ? "norm" : "length",
-                    fault.reason);
+    if (!pass_to_node(web, &body, exchange)) {
         return false;
     }
     close_submission(submission);
     memcpy(submission->weights, body.weights, size);
+    submission->is_change = body.is_change;
     submission->is_open = true;
     return true;
 }
@@ -333,10 +479,7 @@ void web_post_model(const struct web_call *call) {
         return;
     }
     if (info.length == 0) {
-        http_refuse(call->exchange, 409, "swarm",
-                    "this swarm shares the built-in model and accepts no "
-                    "weights; create a vector swarm with `qres swarm init "
-                    "--vector N`");
+        refuse_built_in(call->exchange);
     } else if (info.is_forecast) {
         http_refuse(call->exchange, 409, "swarm",
                     "this is a forecast swarm, whose recorders submit their "
@@ -348,7 +491,7 @@ void web_post_model(const struct web_call *call) {
                     "100000000");
     } else if (!prepare_submission(call->web)) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
-    } else if (!submit(call->web, call->request, info.length, call->exchange)) {
+    } else if (!submit(call->web, call->request, &info, call->exchange)) {
         return;
     } else if (call->web->submission->result != NULL) {
         answer_model(call->exchange, call->web->submission->result,

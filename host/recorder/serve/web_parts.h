@@ -144,6 +144,7 @@ void web_ingest_close(struct web *web);
 
 /* web_model.c */
 web_page web_get_model;
+web_page web_get_model_policy;
 web_page web_post_model;
 void web_free_submission(struct web *web);
 

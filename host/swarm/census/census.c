@@ -157,7 +157,7 @@ static int is_paused(const struct census *census, uint64_t now_us) {
 static void ask(struct census *census, uint64_t now_us, int is_watching) {
     const struct census_port *port = &census->config->port;
     int is_first = is_paused(census, now_us);
-    struct qres_address links[QRES_ACTIVE_MAX];
+    struct qres_address links[CENSUS_LINKS_MAX];
     unsigned loss = 0;
     unsigned count;
 
@@ -209,7 +209,7 @@ enum census_state census_state(const struct census *census, uint64_t now_us) {
 static void flush(struct census *census, struct census_way *way,
                   uint64_t now_us) {
     const struct census_port *port = &census->config->port;
-    struct qres_address links[QRES_ACTIVE_MAX];
+    struct qres_address links[CENSUS_LINKS_MAX];
     unsigned loss = 0;
 
     way->due_us = 0;
@@ -347,7 +347,7 @@ static void hear_question(struct census *census, uint64_t now_us,
 static void hand_on(struct census *census, const struct census_way *way,
                     uint64_t now_us) {
     const struct census_port *port = &census->config->port;
-    struct qres_address links[QRES_ACTIVE_MAX];
+    struct qres_address links[CENSUS_LINKS_MAX];
     uint8_t question[CENSUS_HEAD];
     unsigned loss = 0;
     unsigned count = way->steps >= QUESTION_STEPS

@@ -11,6 +11,10 @@
 
 #include "census_answer.h"
 #include "fleet_view.h"
+#include "qres/training.h"
+
+/* An aggregator of a committee swarm has a link to every member. */
+enum { CENSUS_LINKS_MAX = QRES_TRAINING_MEMBERS_MAX };
 
 enum { CENSUS_WAYS = 32, CENSUS_NAMES = 256, CENSUS_COPIES = 16 };
 
@@ -25,7 +29,7 @@ struct census_port {
     void (*send)(void *context, const struct qres_address *to,
                  const uint8_t *bytes, size_t size);
     /* Peers of its open links. Returns how many; `loss` is theirs, Q0.8. */
-    unsigned (*links)(void *context, struct qres_address out[QRES_ACTIVE_MAX],
+    unsigned (*links)(void *context, struct qres_address out[CENSUS_LINKS_MAX],
                       unsigned *loss);
     /* How the node is, but for serial, turn and signature; 0: it is private. */
     int (*look)(void *context, struct census_answer *own);

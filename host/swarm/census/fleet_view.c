@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "node_number.h"
+#include "qres/training.h"
 
 enum {
     MONTH = 30 * 288, /* as often as a member may be silent */
@@ -17,7 +18,10 @@ enum {
 
 void fleet_view_begin(struct fleet_view *view, uint64_t now_us,
                       const struct qres_swarm_policy *policy, uint32_t speed) {
-    uint64_t turn = 1 + policy->fleet / policy->speakers; /* rounds */
+    /* Rounds between two signs of life; a committee moves by one seat. */
+    uint64_t turn = qres_policy_is_committee(policy)
+                        ? policy->fleet
+                        : 1 + policy->fleet / policy->speakers;
     uint64_t silent_us = FLEET_SILENT_US * speed;
 
     *view = (struct fleet_view){

@@ -142,6 +142,10 @@ void member_start(struct member *member, uint64_t now_us,
         member->learned = member->mind.seen;
         member->config.relays = member->is_blurred || !member->has_sensor;
     }
+    if (member->committee != NULL) {
+        member_committee_start(member, now_us, past);
+        return;
+    }
     take_others(member, past);
     member_vector_unpack(&member->vector, past->model, past->model_size);
     begin(member, now_us, past);
@@ -150,7 +154,9 @@ void member_start(struct member *member, uint64_t now_us,
 void member_stop(struct member *member, uint64_t now_us) {
     struct qres_node_event stop = {.kind = QRES_EVENT_STOP};
 
-    step(member, &stop, now_us);
+    if (member->committee == NULL) {
+        step(member, &stop, now_us);
+    }
 }
 
 /* Before anything else is heard: an address may belong to another peer now. */
@@ -167,6 +173,10 @@ static void tell_gone(struct member *member, uint64_t now_us) {
 void member_tick(struct member *member, uint64_t now_us) {
     struct qres_node_event tick = {.kind = QRES_EVENT_TICK};
 
+    if (member->committee != NULL) {
+        member_committee_tick(member, now_us);
+        return;
+    }
     if (member->is_parked) {
         begin(member, now_us, NULL);
     }
@@ -175,6 +185,9 @@ void member_tick(struct member *member, uint64_t now_us) {
 }
 
 uint64_t member_due(const struct member *member) {
+    if (member->committee != NULL) {
+        return qres_committee_due(member->committee->core);
+    }
     return member->gone_count != 0 || member->is_parked ? 0 : member->due_us;
 }
 
@@ -203,7 +216,9 @@ void member_link(struct member *member, uint64_t now_us,
             }
         }
     }
-    if (effect->kind == LINK_DATAGRAM) {
+    if (member->committee != NULL) {
+        member_committee_link(member, now_us, effect);
+    } else if (effect->kind == LINK_DATAGRAM) {
         tell_gone(member, now_us);
         step(member, &event, now_us);
     } else if (effect->kind == LINK_CLOSED && member->gone_count < GONE &&
@@ -218,7 +233,7 @@ void member_sample(struct member *member, uint64_t now_us, int64_t sample) {
 
     member->samples += member->samples < SAMPLES_LEAST;
     member->learned += member->learned < RELEASE_LEAST;
-    if (member->is_blurred) {
+    if (member->is_blurred || member->committee != NULL) {
         (void)qres_mind_push(&member->mind, &member->desk, sample);
         return;
     }
@@ -240,6 +255,10 @@ void member_stored(struct member *member, uint64_t now_us, int result) {
                                     .bytes = member->spoken,
                                     .size = member->storing};
 
+    if (member->committee != NULL) {
+        member_committee_stored(member, result);
+        return;
+    }
     if (result == QRES_OK) {
         memcpy(member->spoken, member->stored, member->storing);
         member->spoken_size = member->storing;
@@ -273,6 +292,10 @@ void member_renew(struct member *member,
     const struct qres_certificate old = member->config.certificate;
 
     member->config.certificate = *certificate;
+    if (member->committee != NULL) {
+        qres_committee_renew(member->committee->core, certificate);
+        return;
+    }
     member->roster.entries[0].certificate = *certificate;
     if (member->now_us != 0) {
         member->parts.directory.put(member->parts.directory.context, &old);
@@ -327,6 +350,24 @@ struct member_vector *member_vector(struct member *member) {
     return &member->vector;
 }
 
+bool member_has_unsaved_model(const struct member *member) {
+    return member->committee != NULL ? member->committee->is_unsaved
+                                     : member->vector.is_unsaved;
+}
+
+size_t member_pack_model(struct member *member, uint8_t out[MEMBER_MODEL_MAX]) {
+    _Static_assert((size_t)MEMBER_VECTOR_PACKED_MAX <= MEMBER_MODEL_MAX,
+                   "it fits");
+    if (!member_has_unsaved_model(member)) {
+        return 0;
+    }
+    if (member->committee == NULL) {
+        return member_vector_pack(&member->vector, out);
+    }
+    member->committee->is_unsaved = false;
+    return qres_committee_save(member->committee->core, out);
+}
+
 const struct delivery *member_delivery(const struct member *member) {
     return &member->delivery;
 }
@@ -336,6 +377,9 @@ int member_round(const struct member *member, unsigned back,
     const struct qres_node *node = &member->node;
     const struct qres_window *window = member->parts.window;
 
+    if (member->committee != NULL) {
+        return member_committee_round(member, back, round);
+    }
     if (back >= QRES_DIGESTS || back > node->round) {
         return 0;
     }
@@ -354,6 +398,9 @@ int member_next_speaker(const struct member *member, uint32_t *slot,
                         struct member_speaker *speaker) {
     struct qres_window *window = member->parts.window;
 
+    if (member->committee != NULL) {
+        return member_committee_next_speaker(member, slot, speaker);
+    }
     while (*slot < window->count) {
         const struct qres_held *held = qres_window_held(window, (*slot)++);
         uint32_t first = 0;
@@ -393,16 +440,32 @@ static uint32_t wanted(const struct member *member) {
 
 void member_look(struct member *member, const struct link_counts *counts,
                  struct member_status *status) {
-    qres_node_report(&member->node, &member->parts, &status->report);
+    if (member->committee != NULL) {
+        member_committee_report(member, &status->report);
+        status->authors = status->report.authors;
+    } else {
+        qres_node_report(&member->node, &member->parts, &status->report);
+        status->authors = qres_window_authors(member->parts.window);
+    }
     if (status->report.open_count != 0) {
         member->foreign = counts->foreign;
     }
     status->own_contacts = member->own_contacts;
-    status->authors = qres_window_authors(member->parts.window);
     status->wanted = member->has_sensor && member->vector.averager == NULL
                          ? wanted(member)
                          : 0;
     member_diagnose(member, counts, status);
+}
+
+size_t member_links(struct member *member, const struct member_status *status,
+                    struct qres_link_report links[MEMBER_LINKS_MAX]) {
+    size_t count = status->report.link_count;
+
+    if (member->committee != NULL && count != 0) {
+        return member_committee_links(member, links, MEMBER_LINKS_MAX);
+    }
+    memcpy(links, status->report.links, count * sizeof *links);
+    return count;
 }
 
 /* ---- open and close ----------------------------------------------------- */
@@ -452,9 +515,10 @@ struct member *member_open(const struct join_file *file,
         member_close(member);
         return NULL;
     }
-    member->has_sensor = has_sensor && file->column_count == 0 &&
-                         (policy->dimension == QRES_LAG_COUNT ||
-                          qres_policy_length(policy) != 0);
+    member->has_sensor =
+        has_sensor && file->column_count == 0 &&
+        (policy->dimension == QRES_LAG_COUNT ||
+         qres_policy_is_committee(policy) || qres_policy_length(policy) != 0);
     node_keys_derive(&member->keys, file->secret);
     node_keys_random(&config.seed, sizeof config.seed);
     qres_mind_init(&member->mind, &config);
@@ -476,6 +540,11 @@ struct member *member_open(const struct join_file *file,
                              .peer_count = PEERS,
                              .random = node_keys_random};
     noise_pair_derive(&member->link.pair, member->keys.link_secret);
+    if (qres_policy_is_committee(policy) &&
+        !member_committee_open(member, &file->training)) {
+        member_close(member);
+        return NULL;
+    }
     return member;
 }
 
@@ -531,6 +600,7 @@ void member_close(struct member *member) {
         free(member->parts.window);
         known_keys_close(member->known);
         free(member->parts.assemblies);
+        free(member->committee);
         member_vector_close(&member->vector);
         sodium_memzero(member, sizeof *member);
         free(member);

@@ -15,6 +15,7 @@
 #include "link_session.h"
 #include "member_vector.h"
 #include "neighbouring.h"
+#include "qres/committee.h"
 #include "qres/mind.h"
 #include "qres/report.h"
 
@@ -33,6 +34,9 @@ struct member_port {
      */
     void (*store)(void *context, const uint8_t *bytes, uint32_t size);
     void (*note)(void *context, const struct qres_notice *notice);
+    /* Only in a committee swarm: see struct qres_committee_port. */
+    void (*reconnect)(void *context, const struct qres_address *to);
+    int (*is_revoked)(void *context, uint32_t number);
     void *context;
 };
 
@@ -46,7 +50,7 @@ struct member_past {
     uint32_t window_size;
     uint8_t *others; /* of member_pack_others() */
     uint32_t others_size;
-    const uint8_t *model; /* of member_vector_pack() */
+    const uint8_t *model; /* of member_pack_model() */
     uint32_t model_size;
 };
 
@@ -159,6 +163,20 @@ const struct qres_reputation *member_reputation(const struct member *member);
 /* Never NULL, but only a member of a vector swarm has an averager. */
 struct member_vector *member_vector(struct member *member);
 
+/* Whether member_pack_model() has something to write. */
+bool member_has_unsaved_model(const struct member *member);
+/* Writes the global model. Returns its size, or 0 if it has not changed. */
+enum { MEMBER_MODEL_MAX = 256 << 10 };
+size_t member_pack_model(struct member *member, uint8_t out[MEMBER_MODEL_MAX]);
+
+/*
+ * Returns NULL unless this is a committee swarm. Such a member has no gossip
+ * node and no reputation scores. The next function requires one.
+ */
+struct qres_committee *member_committee(const struct member *member);
+/* Returns the set of enum qres_committee_event since the last call. */
+unsigned member_take_events(struct member *member);
+
 const struct delivery *member_delivery(const struct member *member);
 
 /* What it knows of a round. */
@@ -222,5 +240,13 @@ struct member_status {
 /* `counts`: of its session. */
 void member_look(struct member *member, const struct link_counts *counts,
                  struct member_status *status);
+
+/*
+ * Lists all links and returns their number. In a committee swarm, the report
+ * in `status` has room only for the first ones.
+ */
+enum { MEMBER_LINKS_MAX = QRES_TRAINING_MEMBERS_MAX };
+size_t member_links(struct member *member, const struct member_status *status,
+                    struct qres_link_report links[MEMBER_LINKS_MAX]);
 
 #endif

@@ -55,7 +55,7 @@ static enum member_trouble find_trouble(const struct member *member,
     if (member->neighbours != NULL) {
         return MEMBER_WELL; /* each judges by what it hears */
     }
-    if (member->vector.averager != NULL) {
+    if (member->vector.averager != NULL || member->committee != NULL) {
         return MEMBER_WELL; /* it is idle until weights are submitted */
     }
     if (status->report.authors == 0 &&

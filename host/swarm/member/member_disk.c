@@ -19,7 +19,7 @@ enum {
     WINDOW = MIND + QRES_MIND_PACKED_MAX,
     OTHERS = WINDOW + MEMBER_WINDOW_MAX,
     MODEL = OTHERS + MEMBER_OTHERS_MAX,
-    ALL = MODEL + MEMBER_VECTOR_PACKED_MAX
+    ALL = MODEL + MEMBER_MODEL_MAX
 };
 
 static int open_store(struct store_folder *files, struct qres_store *store,
@@ -171,8 +171,7 @@ int member_disk_save(struct member_disk *disk) {
 }
 
 void member_disk_take_model(struct member_disk *disk, struct member *member) {
-    size_t size =
-        member_vector_pack(member_vector(member), disk->bytes + MODEL);
+    size_t size = member_pack_model(member, disk->bytes + MODEL);
 
     if (size != 0) {
         disk->model_size = (uint32_t)size;

@@ -7,7 +7,7 @@
 #define MEMBER_STATE_H
 
 #include "known_keys.h"
-#include "member.h"
+#include "member_committee.h"
 #include "qres/roster.h"
 
 #define SAMPLES_LEAST 64u /* before its weights are worth publishing */
@@ -33,6 +33,7 @@ struct member {
     struct qres_judge judge;
     struct neighbours *neighbours; /* in the place of a mind; or NULL */
     struct member_vector vector;
+    struct member_committee *committee; /* replaces `node`; or NULL */
     struct qres_roster roster;
     struct event_log *log; /* or NULL */
     struct link_config link;

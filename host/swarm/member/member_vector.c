@@ -76,10 +76,14 @@ static int measure(const double *weights, size_t count, double limit,
 }
 
 /* Rounds up, so that an error of 0.01 does not count as converged. */
-static uint16_t encode_error(double error) {
+uint16_t member_encode_error(double error) {
     double units = ceil(error * 65536);
 
     return units < QRES_ERROR_UNKNOWN ? (uint16_t)units : QRES_ERROR_UNKNOWN;
+}
+
+double member_decode_error(uint16_t error) {
+    return error == QRES_ERROR_UNKNOWN ? (double)NAN : error / 65536.0;
 }
 
 int member_vector_submit(struct member_vector *vector, const double *weights,
@@ -119,7 +123,7 @@ int member_vector_submit(struct member_vector *vector, const double *weights,
     }
     if (qres_averager_submit(averager, vector->scratch, count,
                              (unsigned)fraction,
-                             encode_error(error)) != QRES_OK) {
+                             member_encode_error(error)) != QRES_OK) {
         return refuse_norm(norm, limit, fault);
     }
     vector->submissions++;

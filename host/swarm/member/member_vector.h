@@ -32,6 +32,10 @@ bool member_vector_open(struct member_vector *vector,
                         const struct qres_swarm_policy *policy);
 void member_vector_close(struct member_vector *vector);
 
+/* Convert a model's error to Q0.16 and back. NAN means unknown. */
+uint16_t member_encode_error(double error);
+double member_decode_error(uint16_t error);
+
 /*
  * Submits weights, replacing any earlier submission.
  *

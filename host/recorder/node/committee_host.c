@@ -1,0 +1,341 @@
+/*
+ * committee_host.c: takes a submission from the client to the aggregators.
+ *
+ * Module: recorder/node. Spec: spec/committee.md.
+ */
+#include "membership.h"
+
+#ifdef QRES_HAVE_SODIUM
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node_host.h"
+
+#define CONVERGED_ERROR 0.01
+
+static struct qres_committee *core_of(const struct committee_host *committee) {
+    return member_committee(committee->node->member);
+}
+
+/* If so, neither the submission nor its error may leave the node. */
+static bool is_protected(const struct committee_host *committee) {
+    return committee->node->file.training.is_masked ||
+           committee->node->blurring.is_on;
+}
+
+/* ---- fixed point -------------------------------------------------------- */
+
+/* Returns the coefficients to subtract from a submission, or NULL. */
+static const int32_t *find_base(const struct committee_host *committee,
+                                bool is_change) {
+    struct qres_committee_model model;
+
+    return !is_change && qres_committee_get_model(core_of(committee), &model)
+               ? model.coefficients
+               : NULL;
+}
+
+/* The limit keeps the norm of any finite values finite. */
+static double to_units(const struct qres_training *training,
+                       const double *values, const int32_t *base,
+                       size_t index) {
+    double units = ldexp(values[index], training->fraction_bits);
+
+    return fmax(fmin(units, 1e300), -1e300) - (base == NULL ? 0 : base[index]);
+}
+
+static double measure_norm(const struct qres_training *training,
+                           const double *values, const int32_t *base) {
+    double norm = 0;
+
+    for (size_t i = 0; i < training->coefficients; i++) {
+        norm = hypot(norm, to_units(training, values, base, i));
+    }
+    return norm;
+}
+
+/* Computes committee->change, scaled down to the swarm's norm if necessary. */
+static void convert_submission(struct committee_host *committee) {
+    const struct qres_training *training = &committee->node->file.training;
+    const int32_t *base = find_base(committee, committee->is_change);
+    double norm = measure_norm(training, committee->values, base);
+    double limit = training->norm * (1 - 1e-9);
+    double shrink = norm > limit ? limit / norm : 1;
+    /* Near the limit, only rounding towards 0 cannot exceed it. */
+    bool has_margin = norm + sqrt(training->coefficients) < limit;
+
+    committee->vanished = 0;
+    for (size_t i = 0; i < training->coefficients; i++) {
+        double units = to_units(training, committee->values, base, i) * shrink;
+        double rounded = has_margin ? round(units) : trunc(units);
+
+        committee->change[i] = (int32_t)rounded;
+        committee->vanished += committee->change[i] == 0 && units != 0;
+    }
+}
+
+/* ---- submissions -------------------------------------------------------- */
+
+/* Returns why the node cannot protect a submission now, or NULL. */
+static const char *find_refusal(struct committee_host *committee) {
+    struct node_host *host = committee->node;
+
+    if (host->file.training.is_masked) {
+        return "secure aggregation is not running on this node; see its log";
+    }
+    if (is_protected(committee) && !node_validity_can_publish(host)) {
+        return "this node is expired or revoked, and keeps its privacy budget; "
+               "`qres node status` shows the remedy";
+    }
+    return blurring_refusal(&host->blurring);
+}
+
+/* Every submission takes exactly one of these three paths. */
+static void route_change(struct committee_host *committee) {
+    struct node_host *host = committee->node;
+
+    convert_submission(committee);
+    committee->stage = SUBMISSION_PROTECTING;
+    if (host->file.training.is_masked) {
+        return;
+    } else if (host->blurring.is_on) {
+        blurring_submit(&host->blurring, committee->change);
+    } else if (qres_committee_submit(core_of(committee), committee->change,
+                                     committee->error) == QRES_OK) {
+        committee->stage = SUBMISSION_RELEASED;
+    }
+    node_host_schedule(host);
+}
+
+/* Weights become a change only relative to the newest model. */
+static void route_if_ready(struct committee_host *committee) {
+    struct qres_committee_status status;
+
+    qres_committee_get_status(core_of(committee), &status);
+    if ((committee->is_change || status.is_current) &&
+        find_refusal(committee) == NULL) {
+        committee->routed_step = status.step;
+        route_change(committee);
+    }
+}
+
+static int check_submission(const struct committee_host *committee,
+                            const struct model_submission *submission,
+                            struct fault *fault) {
+    const struct qres_training *training = &committee->node->file.training;
+    double norm;
+
+    if (submission->count != training->coefficients) {
+        return fault_set(
+            fault, QRES_E_ARG,
+            "wrong number of %s: expected %u (the swarm's %s), got %zu",
+            submission->is_change ? "values in the change" : "weights",
+            training->coefficients,
+            training->projection == QRES_PROJECTION_NONE ? "--vector"
+                                                         : "--coefficients",
+            submission->count);
+    }
+    norm = measure_norm(training, submission->values,
+                        find_base(committee, submission->is_change));
+    /* A refusal would reveal something about a protected change. */
+    if (!is_protected(committee) && norm > training->norm * (1 + 1e-6)) {
+        return fault_set(
+            fault, QRES_E_RANGE,
+            "the Euclidean norm of the change is %.9g, above the swarm's limit "
+            "of %.9g; lower the learning rate, or create the swarm with a "
+            "larger --norm",
+            ldexp(norm, -training->fraction_bits),
+            ldexp(training->norm, -training->fraction_bits));
+    }
+    return QRES_OK;
+}
+
+int committee_host_submit(struct committee_host *committee,
+                          const struct model_submission *submission,
+                          struct fault *fault) {
+    const char *refusal = find_refusal(committee);
+
+    if (check_submission(committee, submission, fault) != QRES_OK) {
+        return fault->result;
+    }
+    if (refusal != NULL) {
+        return fault_set(fault, QRES_E_STATE, "%s", refusal);
+    }
+    memcpy(committee->values, submission->values,
+           submission->count * sizeof *submission->values);
+    committee->is_change = submission->is_change;
+    committee->error = member_encode_error(submission->error);
+    committee->submissions++;
+    committee->stage = SUBMISSION_HELD;
+    route_if_ready(committee);
+    return QRES_OK;
+}
+
+int committee_host_release(struct committee_host *committee,
+                           const int32_t *change, bool has_submission) {
+    int result =
+        qres_committee_submit(core_of(committee), change, QRES_ERROR_UNKNOWN);
+
+    if (result == QRES_OK && (committee->stage == SUBMISSION_PROTECTING ||
+                              committee->stage == SUBMISSION_RELEASED)) {
+        committee->stage =
+            has_submission ? SUBMISSION_RELEASED : SUBMISSION_PROTECTING;
+    }
+    node_host_schedule(committee->node);
+    return result;
+}
+
+static void on_noised(void *context, const int32_t *change) {
+    (void)committee_host_release(context, change, true);
+}
+
+bool committee_host_locate(struct committee_host *committee, uint32_t number,
+                           bool is_silent, struct qres_address *address) {
+    int is_known =
+        qres_committee_locate(core_of(committee), number, is_silent, address);
+
+    node_host_schedule(committee->node);
+    return is_known != 0;
+}
+
+/* ---- models ------------------------------------------------------------- */
+
+bool committee_host_read(const struct committee_host *committee,
+                         struct swarm_model *model) {
+    struct node_host *host = committee->node;
+    const struct qres_training *training = &host->file.training;
+    struct qres_committee_model certified;
+
+    if (!qres_committee_get_model(core_of(committee), &certified)) {
+        return false;
+    }
+    *model = (struct swarm_model){.step = certified.step,
+                                  .round = certified.step,
+                                  .members = certified.contributors,
+                                  .error = member_decode_error(certified.error),
+                                  .is_certified = true,
+                                  .length = training->coefficients};
+    model->is_converged = model->error < CONVERGED_ERROR;
+    memcpy(model->digest, certified.digest, sizeof model->digest);
+    for (uint32_t i = 0; i < model->members; i++) {
+        model->contributors[i] =
+            qres_committee_contributor(core_of(committee), i);
+    }
+    if (training->projection == QRES_PROJECTION_NONE) {
+        model_host_set_weights(host, certified.coefficients,
+                               training->fraction_bits, model);
+    } else {
+        model->coefficients = certified.coefficients;
+    }
+    return true;
+}
+
+static void take_model(struct committee_host *committee,
+                       const struct swarm_model *model, bool is_included) {
+    unsigned events = QRES_AVERAGER_MODEL;
+
+    if (!committee->has_joined) {
+        const struct qres_notice joined = {.note = QRES_NOTE_JOINED,
+                                           .value = model->members};
+
+        committee->has_joined = true;
+        node_host_note(committee->node, &joined);
+    }
+    if (model->is_converged && !committee->is_converged) {
+        events |= QRES_AVERAGER_CONVERGED;
+    }
+    committee->is_converged = model->is_converged;
+    if (committee->stage == SUBMISSION_RELEASED && is_included) {
+        committee->stage = SUBMISSION_INCLUDED;
+        committee->included = model->step + 1;
+        events |= QRES_AVERAGER_INCLUDED;
+    } else if (committee->stage == SUBMISSION_RELEASED &&
+               !committee->is_change && !is_protected(committee)) {
+        route_change(committee); /* the same weights are now another change */
+    }
+    model_host_notify(committee->node, events);
+}
+
+/* A charge that could not be written is repeated once in each step. */
+static bool is_charge_due(const struct committee_host *committee) {
+    const struct blurring *blurring = &committee->node->blurring;
+    struct qres_committee_status status;
+
+    if (committee->stage != SUBMISSION_PROTECTING ||
+        committee->node->file.training.is_masked || blurring->is_busy ||
+        !blurring->is_failing) {
+        return false;
+    }
+    qres_committee_get_status(core_of(committee), &status);
+    return status.step != committee->routed_step;
+}
+
+void committee_host_update(struct committee_host *committee) {
+    struct swarm_model model;
+    unsigned events;
+
+    if (committee->node == NULL) {
+        return;
+    }
+    events = member_take_events(committee->node->member);
+    if ((events & (QRES_COMMITTEE_MODEL | QRES_COMMITTEE_INCLUDED)) != 0 &&
+        committee_host_read(committee, &model)) {
+        take_model(committee, &model, (events & QRES_COMMITTEE_INCLUDED) != 0);
+    }
+    if (committee->stage == SUBMISSION_HELD || is_charge_due(committee)) {
+        route_if_ready(committee);
+    }
+}
+
+/* ---- open and close ----------------------------------------------------- */
+
+static bool check_settings(const struct node_host *host,
+                           const struct settings *settings) {
+    const char *name = host->file.name;
+
+    if (settings->masked && !host->file.training.is_masked) {
+        news("masked: swarm %s was created without secure aggregation; create "
+             "it with `qres swarm init --masked`, or set `masked = no`, which "
+             "also overrides a preset",
+             name);
+    } else if (settings->first_estimate != NULL) {
+        news("first-estimate: swarm %s is a committee swarm, whose members "
+             "fetch the certified model when they join; remove the setting",
+             name);
+    } else if (settings->record_events != NULL) {
+        news("record-events: swarm %s is a committee swarm, and event logs "
+             "cover only gossip swarms; remove the setting",
+             name);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+bool committee_host_open(struct node_host *host,
+                         const struct settings *settings) {
+    struct committee_host *committee = &host->committee;
+    size_t count = host->file.training.coefficients;
+
+    committee->node = host;
+    committee->values = calloc(count, sizeof *committee->values);
+    committee->change = calloc(count, sizeof *committee->change);
+    if (committee->values == NULL || committee->change == NULL) {
+        news("out of memory");
+        return false;
+    }
+    blurring_open_committee(&host->blurring, settings, &host->file,
+                            &host->policy, host->hook->loop);
+    host->blurring.on_change = on_noised;
+    host->blurring.context = committee;
+    return check_settings(host, settings);
+}
+
+void committee_host_free(struct committee_host *committee) {
+    free(committee->values);
+    free(committee->change);
+}
+
+#endif

@@ -1,0 +1,130 @@
+/*
+ * committee_status.c: reports the progress of a node in a committee swarm.
+ *
+ * Module: recorder/node.
+ */
+#include "membership.h"
+
+#ifdef QRES_HAVE_SODIUM
+
+#include <inttypes.h>
+
+#include "node_host.h"
+#include "wall_clock.h"
+
+static struct qres_committee_status read_status(const struct node_host *host) {
+    struct qres_committee_status status;
+
+    qres_committee_get_status(member_committee(host->member), &status);
+    return status;
+}
+
+static uint32_t quorum_of(const struct node_host *host) {
+    return 2u * host->file.training.faults + 1;
+}
+
+static int64_t step_end_s(const struct node_host *host, uint64_t step) {
+    return (
+        int64_t)((host->policy.start_us + (step + 1) * host->policy.period_us) /
+                 1000000);
+}
+
+void committee_host_describe(const struct committee_host *committee,
+                             struct swarm_info *info) {
+    const struct node_host *host = committee->node;
+    const struct qres_committee_status status = read_status(host);
+
+    info->training = &host->file.training;
+    info->length = info->training->coefficients;
+    info->step_us = host->policy.period_us;
+    info->valid_steps = 1;
+    info->is_current = status.is_current;
+    info->submissions = committee->submissions;
+    info->vanished = committee->vanished;
+    if (committee->stage == SUBMISSION_INCLUDED) {
+        info->submission = QRES_SUBMISSION_INCLUDED;
+    } else if (committee->stage == SUBMISSION_RELEASED &&
+               status.acknowledged != 0) {
+        info->submission = QRES_SUBMISSION_PUBLISHED;
+    } else if (committee->stage != SUBMISSION_NONE) {
+        info->submission = QRES_SUBMISSION_PENDING;
+    }
+}
+
+/* Returns what keeps the submission on this node, or NULL. */
+static const char *explain_local_wait(const struct committee_host *committee) {
+    const struct node_host *host = committee->node;
+
+    if (committee->stage == SUBMISSION_HELD) {
+        return "this node is still fetching the newest model; wait longer";
+    }
+    if (committee->stage != SUBMISSION_PROTECTING) {
+        return NULL;
+    }
+    if (host->file.training.is_masked) {
+        return "no masked sum includes the change yet; submit on the other "
+               "members of its group";
+    }
+    return "the charge to the privacy budget is not on disk yet; if this "
+           "lasts, check the free space and permissions";
+}
+
+void committee_host_explain_wait(const struct committee_host *committee,
+                                 char reason[MEMBERSHIP_REASON_SIZE]) {
+    const struct node_host *host = committee->node;
+    const struct qres_committee_status status = read_status(host);
+    const char *local = explain_local_wait(committee);
+    const char *end = UTC_TEXT(step_end_s(host, status.step), SECOND);
+    uint32_t quorum = quorum_of(host);
+
+    if (local != NULL) {
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s", local);
+    } else if (status.acknowledged == 0) {
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
+                       "no aggregator holds the change yet; it is sent in the "
+                       "first half of each step, and the next step begins at "
+                       "%s; if this lasts, synchronise the clocks",
+                       end);
+    } else if (status.aggregators < quorum) {
+        (void)snprintf(
+            reason, MEMBERSHIP_REASON_SIZE,
+            "only %" PRIu32 " of the required %" PRIu32
+            " aggregators respond; start more of the swarm's %u "
+            "founding nodes, and check that their UDP ports are open",
+            status.aggregators, quorum, (unsigned)host->policy.fleet);
+    } else if (status.updates < quorum) {
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
+                       "only %" PRIu32 " of the required %" PRIu32
+                       " members are known to have submitted in the step that "
+                       "ends at %s; submit on more members",
+                       status.updates, quorum, end);
+    } else {
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
+                       "waiting for %" PRIu32 " aggregators to certify step "
+                       "%" PRIu32 ", which ends at %s; if this lasts several "
+                       "steps, run `qres node status` on the founding nodes",
+                       quorum, status.step, end);
+    }
+}
+
+void committee_host_write(const struct committee_host *committee,
+                          struct json *json) {
+    const struct node_host *host = committee->node;
+    const struct qres_committee_status status = read_status(host);
+
+    json_open(json, "committee", '{');
+    json_count(json, "weights", host->file.training.weights);
+    json_count(json, "size", 3u * host->file.training.faults + 1);
+    json_count(json, "quorum", quorum_of(host));
+    json_count(json, "responding", status.aggregators);
+    json_count(json, "acknowledged", status.acknowledged);
+    json_count(json, "updates", status.updates);
+    json_count(json, "rejected", status.rejected);
+    json_bool(json, "is_aggregator", status.is_aggregator);
+    json_bool(json, "is_current", status.is_current);
+    json_text(json, "step_ends",
+              UTC_TEXT(step_end_s(host, status.step), SECOND));
+    json_close(json, '}');
+}
+
+#endif

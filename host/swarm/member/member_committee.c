@@ -1,0 +1,240 @@
+/*
+ * member_committee.c: connects qres_committee to a member's links and disk.
+ *
+ * Module: swarm/member. Spec: spec/committee.md.
+ */
+#include "member_committee.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "member_state.h"
+
+enum { VOTE_RECORD_SIZE = 4 }; /* next_vote, in the journal */
+
+/* ---- the port ----------------------------------------------------------- */
+
+static void on_send(void *context, const struct qres_address *to,
+                    const uint8_t *bytes, size_t size) {
+    const struct member *member = context;
+
+    member->port.send(member->port.context, to, bytes, size);
+}
+
+static void on_reconnect(void *context, const struct qres_address *to) {
+    const struct member *member = context;
+
+    member->port.reconnect(member->port.context, to);
+}
+
+static int on_is_revoked(void *context, uint32_t number) {
+    const struct member *member = context;
+
+    return member->port.is_revoked(member->port.context, number);
+}
+
+/* One record is written at a time; a newer value follows it. */
+static void on_store(void *context, uint32_t next_vote) {
+    struct member *member = context;
+
+    member->committee->next_vote = next_vote;
+    if (member->storing == 0) {
+        member->storing = VOTE_RECORD_SIZE;
+        qres_store32(member->stored, next_vote);
+        member->port.store(member->port.context, member->stored,
+                           member->storing);
+    }
+}
+
+void member_committee_stored(struct member *member, int result) {
+    struct member_committee *committee = member->committee;
+    uint32_t written = qres_load32(member->stored);
+
+    member->storing = 0;
+    if (written != committee->next_vote) {
+        on_store(member, committee->next_vote);
+    }
+    if (result == QRES_OK) {
+        qres_committee_stored(committee->core, written);
+    }
+}
+
+/* ---- events ------------------------------------------------------------- */
+
+bool member_committee_open(struct member *member,
+                           const struct qres_training *training) {
+    struct qres_committee_config config = {
+        .policy = member->config.policy,
+        .training = *training,
+        .certificate = member->config.certificate,
+        .signer = member->parts.signer,
+        .port = {.send = on_send,
+                 .reconnect = on_reconnect,
+                 .store = on_store,
+                 .is_revoked = on_is_revoked,
+                 .context = member},
+        .contact_count = member->config.contact_count};
+    struct member_committee *committee;
+
+    _Static_assert(sizeof config.contacts == sizeof member->config.contacts,
+                   "all contacts fit");
+    memcpy(config.contacts, member->config.contacts, sizeof config.contacts);
+    node_keys_random(&config.seed, sizeof config.seed);
+    committee = calloc(1, sizeof *committee + qres_committee_size(&config));
+    if (committee == NULL) {
+        return false;
+    }
+    committee->config = config;
+    committee->core = qres_committee_init(committee->memory, &config, 0);
+    QRES_ASSERT(qres_committee_save_bound(committee->core) <= MEMBER_MODEL_MAX);
+    member->committee = committee;
+    member->link.tables = &committee->tables;
+    member->link.peers = committee->peers;
+    member->link.peer_count = COMMITTEE_PEERS;
+    return true;
+}
+
+static void read_model(struct member_committee *committee) {
+    if (!qres_committee_get_model(committee->core, &committee->model)) {
+        committee->model.contributors = 0;
+    }
+}
+
+void member_committee_start(struct member *member, uint64_t now_us,
+                            const struct member_past *past) {
+    struct member_committee *committee = member->committee;
+
+    committee->config.certificate = member->config.certificate;
+    if (past->spoken_size == VOTE_RECORD_SIZE) {
+        committee->config.next_vote = qres_load32(past->spoken);
+    }
+    committee->core =
+        qres_committee_init(committee->memory, &committee->config, now_us);
+    if (past->model_size != 0) { /* if it is invalid, peers have the model */
+        (void)!qres_committee_restore(committee->core, past->model,
+                                      past->model_size);
+    }
+    read_model(committee);
+}
+
+static void note_events(struct member_committee *committee, unsigned events) {
+    committee->events |= events;
+    committee->is_unsaved |= (events & QRES_COMMITTEE_UNSAVED) != 0;
+    if ((events & QRES_COMMITTEE_MODEL) != 0) {
+        read_model(committee);
+    }
+}
+
+void member_committee_tick(struct member *member, uint64_t now_us) {
+    note_events(member->committee,
+                qres_committee_tick(member->committee->core, now_us));
+}
+
+static struct link_peer *find_peer(struct member_committee *committee,
+                                   const struct qres_address *address) {
+    const struct link_peers peers = {.list = committee->peers,
+                                     .count = COMMITTEE_PEERS};
+
+    return link_peers_at(&peers, address);
+}
+
+void member_committee_link(struct member *member, uint64_t now_us,
+                           const struct link_effect *effect) {
+    struct member_committee *committee = member->committee;
+    struct qres_committee_status status;
+    const struct link_peer *peer;
+
+    if (effect->kind != LINK_DATAGRAM ||
+        !qres_committee_is_datagram(effect->bytes, effect->size)) {
+        return;
+    }
+    note_events(committee,
+                qres_committee_receive(committee->core, now_us,
+                                       &effect->address, effect->certificate,
+                                       effect->bytes, effect->size));
+    peer = find_peer(committee, &effect->address);
+    if (peer != NULL) {
+        qres_committee_get_status(committee->core, &status);
+        committee->ahead[peer - committee->peers] =
+            (int64_t)status.peer_step - status.step;
+    }
+}
+
+unsigned member_take_events(struct member *member) {
+    unsigned events = member->committee->events;
+
+    member->committee->events = 0;
+    return events;
+}
+
+/* ---- state -------------------------------------------------------------- */
+
+struct qres_committee *member_committee(const struct member *member) {
+    return member->committee == NULL ? NULL : member->committee->core;
+}
+
+size_t member_committee_links(struct member *member,
+                              struct qres_link_report *links, size_t limit) {
+    struct member_committee *committee = member->committee;
+    struct qres_address addresses[QRES_TRAINING_MEMBERS_MAX];
+    uint32_t numbers[QRES_TRAINING_MEMBERS_MAX];
+    size_t known = qres_committee_peers(committee->core, addresses, numbers,
+                                        QRES_TRAINING_MEMBERS_MAX);
+    size_t count = 0;
+
+    for (size_t i = 0; i < known && count < limit; i++) {
+        struct link_peer *peer = find_peer(committee, &addresses[i]);
+
+        if (peer != NULL) {
+            links[count++] = (struct qres_link_report){
+                .serial = numbers[i],
+                .peer = addresses[i],
+                .is_open = 1,
+                .loss_in = link_peer_loss(peer),
+                .ahead = committee->ahead[peer - committee->peers]};
+        }
+    }
+    return count;
+}
+
+void member_committee_report(struct member *member,
+                             struct qres_report *report) {
+    const struct qres_committee_model *model = &member->committee->model;
+    struct qres_committee_status status;
+    unsigned loss = 0;
+
+    qres_committee_get_status(member->committee->core, &status);
+    *report = (struct qres_report){.round = status.step,
+                                   .refused = status.rejected,
+                                   .authors = (uint16_t)model->contributors};
+    memcpy(report->digest, model->digest, sizeof report->digest);
+    report->link_count =
+        (uint8_t)member_committee_links(member, report->links, QRES_ACTIVE_MAX);
+    report->open_count = report->link_count;
+    for (unsigned i = 0; i < report->link_count; i++) {
+        loss += report->links[i].loss_in;
+        report->loss = (uint8_t)(loss / (i + 1));
+    }
+}
+
+int member_committee_round(const struct member *member, unsigned back,
+                           struct member_round *round) {
+    const struct qres_committee_model *model = &member->committee->model;
+
+    *round = (struct member_round){.round = model->step,
+                                   .words = model->contributors,
+                                   .model = model->digest};
+    return back == 0 && model->contributors != 0;
+}
+
+int member_committee_next_speaker(const struct member *member, uint32_t *slot,
+                                  struct member_speaker *speaker) {
+    const struct member_committee *committee = member->committee;
+
+    if (*slot >= committee->model.contributors) {
+        return 0;
+    }
+    speaker->author = qres_committee_contributor(committee->core, (*slot)++);
+    speaker->round = committee->model.step;
+    return 1;
+}
