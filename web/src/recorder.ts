@@ -157,6 +157,8 @@ export interface Node {
   learning?: { step: number; members: number; error: number | null; converged: boolean };
   /** In a vector swarm; `model` above is then only the digest of the window. */
   vector?: { length: number; model: { step: number; members: number; digest: string } | null };
+  /** In a committee swarm, where `shown` and `same` are always 0. */
+  committee?: { weights: number };
 }
 
 export interface Status {
