@@ -143,6 +143,7 @@ static inline void made_effect(void *context,
         assert_true(end->heard < HEARD);
         end->first[end->heard++] = effect->bytes[0];
         end->serial = effect->serial;
+        assert_int_equal(effect->certificate->serial, effect->serial);
         break;
     case LINK_OPENED:
         end->opened++;

@@ -94,7 +94,7 @@ export interface Peer {
   linked: boolean;
   loss: number;
   ahead_s: number;
-  regime: Regime;
+  regime: Regime | null;
 }
 
 /** A column of a neighbour, as the others see it. */

@@ -189,8 +189,7 @@ static void write_policy(const struct swarm_info *info, struct json *json) {
     json_text(json, "protocol", is_committee ? "committee" : "gossip");
     json_count(json, "weights", training->weights);
     json_count(json, "coefficients", info->length);
-    json_text(json, "projection",
-              has_projection(info) ? "fixed" : "none");
+    json_text(json, "projection", has_projection(info) ? "fixed" : "none");
     json_hex(json, "seed", training->seed, sizeof training->seed);
     json_hex(json, "initial", training->initial, sizeof training->initial);
     json_exact(json, "gain", training->gain / 256.0);

@@ -117,7 +117,9 @@
 <div class="summary">
   {#if said.status.node}
     <Trend title="Model error" {samples} field="error" format={(value) => decimal(value, 4)} />
-    <Trend title="Identical model" {samples} field="agreeing" format={(value) => some(value, "node")} />
+    {#if !said.status.node.committee}
+      <Trend title="Identical model" {samples} field="agreeing" format={(value) => some(value, "node")} />
+    {/if}
   {/if}
   <Trend
     title={node ? "Traffic sent" : "Input"}
