@@ -131,8 +131,8 @@ def gossip_swarm_accepts_no_change(directory):
 
 def refuses_inapplicable_settings(directory):
     with CommitteeSwarm(BUILD, directory, 4, *SMALL) as swarm:
-        for option, *value in ("masked",), ("first-estimate", "x"), ("record-events", "x"):
-            done = swarm.run("qresd", *swarm.arguments(1), f"--{option}", *value)
+        for option in "masked", "first-estimate", "record-events":
+            done = swarm.run("qresd", *swarm.arguments(1), f"--{option}", "yes")
             assert done.returncode != 0 and f"{option}: swarm fleet" in done.stderr, done
 
 

@@ -2,8 +2,9 @@
 """test_committee_acceptance.py: sixteen recorders agree on 54,016 weights.
 
 Usage: test_committee_acceptance.py BUILD [STEPS] [CASE...]. Prints TAP, and the bytes
-that a member sends per step, with IPv4, UDP and link headers. With STEPS, it also
-measures swarms in which no member fails. $QRES_SEED selects the lost datagrams.
+that a member sends per step, with IPv4, UDP and link headers. With STEPS, it runs
+in real time and also measures swarms in which no member fails.
+$QRES_SEED selects the lost datagrams.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ import swarm_package
 from committee_swarm import CommitteeSwarm
 from harness import BUILD, COUNT, HANG_LIMIT_S, NAMES, swarm_directory, tap, wait_until
 
+os.environ["OMP_NUM_THREADS"] = "1"
 try:
     import numpy as np
 except ImportError:
@@ -38,6 +40,7 @@ from qres.projection import Projection  # noqa: E402
 NODES, WEIGHTS, COEFFICIENTS = 16, 54016, 512
 KILLED, RESTARTED, LATE = 2, 5, 16  # the killed member is one of the two contacts
 STEPS = COUNT or 12
+SPEED = 1 if COUNT else 3  # on a fast clock, scheduling delays cause retransmissions
 SEED = int(os.environ.get("QRES_SEED", "1"))
 INITIAL = np.random.default_rng(0).normal(size=WEIGHTS).astype(np.float32)
 
@@ -73,7 +76,7 @@ class Training:
             trained = weights + 0.3 * (self.target - weights) + 0.1 * noise
             while not stop.is_set():
                 with suppress(qres.SwarmTimeoutError):
-                    weights = client.average(trained, timeout=1)
+                    weights = client.average(trained, timeout=10 / SPEED)
                     assert number in client.last.contributors
                     self.note(number, client.last.step, weights)
                     break
@@ -104,7 +107,7 @@ class Training:
 
     def run_until(self, condition):
         def check():
-            threading.Event().wait(0.3)
+            threading.Event().wait(2 / SPEED)
             self.observe()
             return condition()
 
@@ -138,7 +141,7 @@ def start_training(directory, loss, numbers):
     path = directory.parent / "initial.npz"
     qres.save_weights(path, INITIAL)
     with CommitteeSwarm(BUILD, directory, NODES, "--model", str(path), "--gain", "1",
-                        "--coefficients", str(COEFFICIENTS), "--round", "10", speed=5,
+                        "--coefficients", str(COEFFICIENTS), "--round", "10", speed=SPEED,
                         loss=loss, seed=SEED) as swarm, ThreadPoolExecutor(NODES) as pool:
         training = Training(swarm, pool)
         try:
@@ -192,5 +195,6 @@ if __name__ == "__main__":
     CASES = [members_agree_despite_failures]
     if COUNT:
         CASES += [traffic_without_loss, traffic_with_loss]
+    sys.setswitchinterval(1e-4)  # the clients must not delay the network's thread
     print(f"# seed {SEED}")
-    sys.exit(tap.run(CASES, NAMES, fixture=swarm_directory, parallel=len(CASES)))
+    sys.exit(tap.run(CASES, NAMES, fixture=swarm_directory))
