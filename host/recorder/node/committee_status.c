@@ -80,11 +80,12 @@ void committee_host_explain_wait(const struct committee_host *committee,
     if (local != NULL) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s", local);
     } else if (status.acknowledged == 0) {
-        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
-                       "no aggregator holds the change yet; it is sent in the "
-                       "first half of each step, and the next step begins at "
-                       "%s; if this lasts, synchronise the clocks",
-                       end);
+        (void)snprintf(
+            reason, MEMBERSHIP_REASON_SIZE,
+            "no aggregator holds the change yet; it is sent in the "
+            "first half of each step, and the next step begins at "
+            "%s; if this lasts, check the clocks and the founding nodes",
+            end);
     } else if (status.aggregators < quorum) {
         (void)snprintf(
             reason, MEMBERSHIP_REASON_SIZE,

@@ -108,6 +108,19 @@ static void use_worker(struct node_host *host) {
                                   is_written) == 0;
 }
 
+static void tell_disk_state(const struct node_host *host) {
+    const char *task = host->committee.node != NULL ? "voting" : "publishing";
+
+    if (host->is_failing) {
+        news("%s: cannot write the node's state; %s is suspended until it is "
+             "writable; check the free space and permissions",
+             host->folder, task);
+    } else {
+        news("%s: the node's state is writable again; %s resumes", host->folder,
+             task);
+    }
+}
+
 static void is_written(uv_work_t *work, int result) {
     struct node_host *host = work->data;
     bool has_failed = host->slot_result != QRES_OK ||
@@ -117,11 +130,7 @@ static void is_written(uv_work_t *work, int result) {
     host->is_saving = false;
     if (has_failed != host->is_failing) {
         host->is_failing = has_failed;
-        news("%s: %s", host->folder,
-             has_failed
-                 ? "cannot write the node's state; publishing is suspended "
-                   "until it is writable; check the free space and permissions"
-                 : "the node's state is writable again; publishing resumes");
+        tell_disk_state(host);
     }
     if (host->slot != NULL && host->is_open) {
         member_stored(host->member, link_udp_now(),

@@ -10,8 +10,9 @@
 
 #include "node_number.h"
 
-#define SLOW_US           UINT64_C(60000000) /* a round that leaves time for a call */
-#define HASTE_US          UINT64_C(50000) /* the first wait where most is lost */
+#define SLOW_US  UINT64_C(60000000) /* a round that leaves time for a call */
+#define HASTE_US UINT64_C(50000)    /* the first wait where most is lost */
+
 #define FIRST_WAIT_MAX_US UINT64_C(1000000) /* in a committee swarm */
 
 enum { LOSSY_ROUNDS = 16 }; /* of ripening */
