@@ -174,6 +174,18 @@ def reports_its_state(directory):
         assert f"global model {model['digest'][:8]}" in text and "of 4 aggregators" in text
 
 
+def reports_only_a_dead_member_as_overdue(directory):
+    with CommitteeSwarm(BUILD, directory, 8, *SMALL) as swarm:
+        def watch(key):
+            members = swarm.get(8, "/api/status?watch=yes")["node"]["members"]
+            return sorted(each["serial"] for each in members if each.get(key))
+
+        swarm.start_all()
+        wait_until(lambda: watch("detail") == list(swarm.numbers), "all details")
+        swarm.kill(5)
+        wait_until(lambda: watch("is_overdue") == [5], lambda: watch("is_overdue"))
+
+
 def reports_a_wrong_clock(directory):
     with CommitteeSwarm(BUILD, directory, 4, *SMALL) as swarm:
         swarm.start_all(numbers=QUORUM)
@@ -306,7 +318,7 @@ CASES = [
     weights_refer_to_the_newest_model, reports_its_state, reports_a_wrong_clock,
     votes_only_after_a_sync, restart_keeps_the_model_and_the_vote,
     repeats_a_failed_privacy_charge, adds_and_revokes_members, renews_certificates,
-    steps_may_last_days]
+    steps_may_last_days, reports_only_a_dead_member_as_overdue]
 
 if __name__ == "__main__":
     if NAMES == ["slow"]:
