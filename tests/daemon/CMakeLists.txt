@@ -145,6 +145,13 @@ if(sodium AND http_server)
   long_recorder_test(committee training test_committee.py slow)
   long_recorder_test(committee_acceptance training test_committee_acceptance.py 32)
   long_recorder_test(traffic traffic test_traffic.py sweep)
+  recorder_test(masked_training GROUP extended COST 20)
+  recorder_test(private_training GROUP extended COST 60
+    ARGS weather 32 8 --bound 0.04)
+  long_recorder_test(private_training.512 training test_private_training.py
+    weather 512 2)
+  long_recorder_test(private_training.activity training test_private_training.py
+    activity 32 16)
   long_recorder_test(operations member test_operations.py long)
   long_recorder_test(model_api member test_model_api.py slow)
   long_recorder_test(forecast member test_forecast.py traffic)

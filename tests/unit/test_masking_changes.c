@@ -233,9 +233,35 @@ static void retransmissions_to_a_dead_member_end(void **state) {
         assert_true(mask_post_due(&own.post) == i * INTERVAL_US);
         mask_post_tick(&own.post, i * INTERVAL_US);
         assert_int_equal(own.count, 20 + i);
+        assert_int_equal(own.sizes[19 + i],
+                         i < 3 ? QRES_DATAGRAM_MAX : MASK_POST_HEAD);
     }
     assert_true(mask_post_due(&own.post) == UINT64_MAX);
     mask_post_close(&own.post);
+}
+
+static void a_probe_resumes_a_lost_message(void **state) {
+    static const uint8_t message[2 * MASK_POST_BODY] = {1, [2000] = 2};
+    static struct endpoint sender;
+    static struct endpoint receiver;
+    const uint8_t *received;
+
+    (void)state;
+    open_endpoint(&sender);
+    open_endpoint(&receiver);
+    assert_int_equal(mask_post_send(&sender.post, 0, message, sizeof message),
+                     QRES_OK);
+    for (uint64_t i = 0; i < 4; i++) {
+        sender.count = 0;
+        mask_post_tick(&sender.post, i * INTERVAL_US);
+    }
+    assert_null(deliver(&sender, &receiver));
+    assert_null(deliver(&receiver, &sender));
+    received = deliver(&sender, &receiver);
+    assert_non_null(received);
+    assert_memory_equal(received, message, sizeof message);
+    mask_post_close(&sender.post);
+    mask_post_close(&receiver.post);
 }
 
 int main(void) {
@@ -249,5 +275,6 @@ int main(void) {
     ROWS_TEST(&rows, a_change_of_the_last_lane_is_detected);
     ROWS_TEST(&rows, the_largest_round_sends_the_estimated_bytes);
     ROWS_TEST(&rows, retransmissions_to_a_dead_member_end);
+    ROWS_TEST(&rows, a_probe_resumes_a_lost_message);
     return rows_run("masking changes", &rows);
 }

@@ -82,7 +82,7 @@ static void convert_submission(struct committee_host *committee) {
 static const char *find_refusal(struct committee_host *committee) {
     struct node_host *host = committee->node;
 
-    if (host->file.training.is_masked) {
+    if (host->file.training.is_masked && !host->masked.is_on) {
         return "secure aggregation is not running on this node; see its log";
     }
     if (is_protected(committee) && !node_validity_can_publish(host)) {
@@ -99,7 +99,7 @@ static void route_change(struct committee_host *committee) {
     convert_submission(committee);
     committee->stage = SUBMISSION_PROTECTING;
     if (host->file.training.is_masked) {
-        return;
+        masked_submit(&host->masked, committee->change);
     } else if (host->blurring.is_on) {
         blurring_submit(&host->blurring, committee->change);
     } else if (qres_committee_submit(core_of(committee), committee->change,
@@ -178,13 +178,27 @@ int committee_host_release(struct committee_host *committee,
     int result =
         qres_committee_submit(core_of(committee), change, QRES_ERROR_UNKNOWN);
 
-    if (result == QRES_OK && (committee->stage == SUBMISSION_PROTECTING ||
-                              committee->stage == SUBMISSION_RELEASED)) {
-        committee->stage =
-            has_submission ? SUBMISSION_RELEASED : SUBMISSION_PROTECTING;
+    /* A released change is consumed, so a later mean answers its client too. */
+    if (result == QRES_OK && has_submission &&
+        committee->stage == SUBMISSION_PROTECTING) {
+        committee->stage = SUBMISSION_RELEASED;
     }
     node_host_schedule(committee->node);
     return result;
+}
+
+void committee_host_fail(struct committee_host *committee, const char *code,
+                         const char *message) {
+    if (committee->stage != SUBMISSION_PROTECTING) {
+        return; /* another submission has replaced it */
+    }
+    committee->stage = SUBMISSION_NONE;
+    for (struct model_watcher *watcher = committee->node->model.watchers;
+         watcher != NULL; watcher = watcher->next) {
+        if (watcher->on_failure != NULL) {
+            watcher->on_failure(watcher->context, code, message);
+        }
+    }
 }
 
 static void on_noised(void *context, const int32_t *change) {

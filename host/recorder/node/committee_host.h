@@ -54,6 +54,10 @@ int committee_host_submit(struct committee_host *committee,
 int committee_host_release(struct committee_host *committee,
                            const int32_t *change, bool has_submission);
 
+/* Ends a submission that cannot be protected. Both strings are static. */
+void committee_host_fail(struct committee_host *committee, const char *code,
+                         const char *message);
+
 /* qres_committee_locate(), which also schedules the lookup. */
 bool committee_host_locate(struct committee_host *committee, uint32_t number,
                            bool is_silent, struct qres_address *address);

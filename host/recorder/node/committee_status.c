@@ -62,8 +62,7 @@ static const char *explain_local_wait(const struct committee_host *committee) {
         return NULL;
     }
     if (host->file.training.is_masked) {
-        return "no masked sum includes the change yet; submit on the other "
-               "members of its group";
+        return masked_explain_wait(&host->masked);
     }
     return "the charge to the privacy budget is not on disk yet; if this "
            "lasts, check the free space and permissions";

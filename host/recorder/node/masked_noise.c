@@ -80,7 +80,13 @@ static void report_abort(const struct masked_rounds *masked) {
                              "the privacy budget"
                            : "no privacy budget was spent";
 
-    if (reason == MASK_FEW_KEYS || reason == MASK_FEW_UPLOADS) {
+    if (!masked_shares_noise(masked)) {
+        news("secure aggregation round %" PRIu32
+             " ended without a sum for this node (%s); it requires %u of the "
+             "group's %u nodes",
+             round->number, masked_reason(reason), round->threshold,
+             round->count);
+    } else if (reason == MASK_FEW_KEYS || reason == MASK_FEW_UPLOADS) {
         news("secure aggregation round %" PRIu32 " was aborted: too few nodes "
              "took part to guarantee the noise of %" PRIu32 " honest nodes (at "
              "least %u of %u are required); %s",

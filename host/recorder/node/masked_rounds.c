@@ -22,7 +22,10 @@ enum {
     HERE_SIZE = 8 + QRES_ADDRESS_SIZE,
     TURNS = 3,
     READINGS = 64, /* between two updates, so that they differ */
-    STEPS = 4
+    STEPS = 4,
+    /* In a committee swarm, as divisors of the length of a round: */
+    JOIN_DIVISOR = 256, /* KEYS waits for the aggregator to start the round */
+    RETRY_DIVISOR = 128
 };
 
 static void use_worker(struct masked_rounds *masked);
@@ -30,14 +33,39 @@ static void is_due(uv_timer_t *timer);
 
 /* ---- time ---------------------------------------------------------------- */
 
-static uint64_t real_us(const struct masked_rounds *masked) {
-    return uv_now(masked->loop) * 1000;
+/* The clock of retransmissions; they scale with a committee swarm's step. */
+static uint64_t post_us(const struct masked_rounds *masked) {
+    return masked_has_committee(masked) ? link_udp_now()
+                                        : uv_now(masked->loop) * 1000;
 }
 
 static uint64_t step_us(const struct masked_rounds *masked) {
     uint64_t quarter = masked->roster.roster.rules.period_us / STEPS;
 
     return quarter < STEP_MAX_US ? quarter : STEP_MAX_US;
+}
+
+/* The end of a phase, from the start of the round. STEPS is the idle rest. */
+static uint64_t phase_end_us(const struct masked_rounds *masked,
+                             unsigned phase) {
+    static const uint8_t ends[STEPS] = {4, 9, 12, 14}; /* of 32 */
+    uint64_t period_us = masked->roster.roster.rules.period_us;
+
+    if (phase >= STEPS) {
+        return period_us;
+    }
+    return masked_has_committee(masked) ? period_us / 32 * ends[phase]
+                                        : (phase + 1) * step_us(masked);
+}
+
+static uint8_t find_phase(const struct masked_rounds *masked,
+                          uint64_t past_us) {
+    uint8_t phase = 0;
+
+    while (phase < STEPS && past_us >= phase_end_us(masked, phase)) {
+        phase++;
+    }
+    return phase;
 }
 
 /* Since the round began that the clock is in. */
@@ -55,23 +83,40 @@ bool masked_is_over(const struct masked_rounds *masked) {
     return masked->passed >= STEPS;
 }
 
+/* Whether the node is an aggregator that sends HERE. */
+static bool announces(const struct masked_rounds *masked) {
+    return !masked_has_committee(masked) && !masked->is_busy &&
+           masked->outcome.is_gathering;
+}
+
+void masked_wake(struct masked_rounds *masked) {
+    if (masked->is_open) {
+        (void)uv_timer_start(&masked->timer, is_due, 0, 0);
+    }
+}
+
 static void set_timer(struct masked_rounds *masked) {
     uint64_t due_us = mask_post_due(&masked->post);
-    uint64_t now_us = real_us(masked);
-    uint64_t step = step_us(masked);
+    uint64_t now_us = post_us(masked);
+    uint64_t join_us = masked->round.rules.period_us / JOIN_DIVISOR;
     uint32_t number;
     uint64_t past_us = since(masked, &number);
-    uint64_t next_us = masked->passed >= STEPS
-                           ? masked->roster.roster.rules.period_us
-                           : (past_us / step + 1) * step;
-    uint64_t wait_ms =
-        wall_clock_wait_ms(link_udp_now() + (next_us - past_us)) + 1;
+    uint64_t next_us = phase_end_us(masked, masked->passed);
+    uint64_t wait_ms;
 
-    if (masked->outcome.is_gathering && !masked->is_busy && wait_ms > 100) {
+    if (masked_has_committee(masked) && past_us < join_us) {
+        next_us = join_us;
+    }
+    next_us = next_us > past_us ? next_us - past_us : 0;
+    wait_ms = wall_clock_wait_ms(link_udp_now() + next_us) + 1;
+    if (announces(masked) && wait_ms > 100) {
         wait_ms = 100; /* it says so in turns */
     }
     if (due_us != UINT64_MAX) {
-        uint64_t post_ms = due_us <= now_us ? 0 : (due_us - now_us) / 1000 + 1;
+        uint64_t post_ms = masked_has_committee(masked)
+                               ? wall_clock_wait_ms(due_us)
+                           : due_us <= now_us ? 0
+                                              : (due_us - now_us) / 1000 + 1;
 
         wait_ms = post_ms < wait_ms ? post_ms : wait_ms;
     }
@@ -112,6 +157,15 @@ static void put(void *context, uint8_t to, const uint8_t *bytes, size_t size) {
     }
 }
 
+static void put_located(void *context, uint8_t to, const uint8_t *bytes,
+                        size_t size) {
+    struct qres_address address;
+
+    if (masked_locate(context, to, &address)) {
+        put_to(context, &address, bytes, size);
+    }
+}
+
 /* To all links of the node but the one from which it came. */
 static void spread(struct masked_rounds *masked, const uint8_t *bytes,
                    const struct qres_address *from) {
@@ -133,8 +187,7 @@ static void say_here(struct masked_rounds *masked, uint64_t past_us) {
     static const unsigned parts[TURNS] = {0, 1, 4}; /* eighths of a step */
     uint8_t bytes[HERE_SIZE] = {MASK_HERE, masked->turn};
 
-    if (!masked->is_busy && masked->outcome.is_gathering &&
-        masked->turn < TURNS &&
+    if (announces(masked) && masked->turn < TURNS &&
         past_us >= parts[masked->turn] * step_us(masked) / 8) {
         qres_store16(bytes + 2, masked->round.group);
         qres_store32(bytes + 4, masked->round.number);
@@ -196,20 +249,21 @@ bool masked_hear(struct masked_rounds *masked,
     if (!masked->is_open) {
         return true;
     }
-    if (datagram->bytes[0] == MASK_HERE && datagram->size == HERE_SIZE) {
+    if (datagram->bytes[0] == MASK_HERE && datagram->size == HERE_SIZE &&
+        !masked_has_committee(masked)) {
         hear_here(masked, datagram);
     }
     for (uint8_t i = 0; i < masked->round.count; i++) {
         if (masked->round.parties[i].serial == datagram->serial) {
             masked->heard[i] = datagram->address;
-            message = mask_post_hear(&masked->post, real_us(masked), i,
+            message = mask_post_hear(&masked->post, post_us(masked), i,
                                      datagram->bytes, datagram->size, &size);
         }
     }
     if (message != NULL) {
         give_worker(masked, MASKED_HEAR, 0, message, size);
     }
-    set_timer(masked);
+    masked_wake(masked);
     return true;
 }
 
@@ -223,12 +277,28 @@ static void say_mean(struct masked_rounds *masked) {
     for (unsigned i = 0; i < shown->dimension && shown->count != 0; i++) {
         mean[i] = shown->sums[i] / shown->count;
     }
-    if (shown->count != 0) {
+    if (shown->count != 0 && !masked_has_committee(masked)) {
         /* With shared noise, the updates in a sum may exceed the limit. */
         qres_clip(mean, QRES_LAG_COUNT, masked->policy->norm);
         masked->blurring->has_sum = true;
         member_say(masked->member, mean);
     }
+}
+
+static void take_sum(struct masked_rounds *masked) {
+    bool is_in = masked->outcome.is_in;
+
+    masked->done++;
+    masked->last_round = masked->round.number + 1;
+    masked->is_in =
+        is_in && !masked_shares_noise(masked) && !masked_has_committee(masked);
+    if (masked->round.rules.share == 0) {
+        masked->proofs[0] += masked->memory.count - (unsigned)is_in;
+    }
+    if (masked->is_in) {
+        memcpy(masked->own, masked->values, sizeof masked->own);
+    }
+    say_mean(masked);
 }
 
 static void take_outcome(struct masked_rounds *masked) {
@@ -240,7 +310,7 @@ static void take_outcome(struct masked_rounds *masked) {
     if (is_spent) {
         masked->readings = 0;
     }
-    if (masked_shares_noise(masked)) {
+    if (masked_shares_noise(masked) || masked_has_committee(masked)) {
         masked_settle_share(masked);
     }
     masked->proofs[0] += outcome->proved;
@@ -260,19 +330,12 @@ static void take_outcome(struct masked_rounds *masked) {
                  : "the file is writable again; secure aggregation resumes");
     }
     if (outcome->has_sum) {
-        masked->done++;
-        masked->last_round = masked->round.number + 1;
-        masked->is_in = outcome->is_in && !masked_shares_noise(masked);
-        if (masked->round.rules.share == 0) {
-            masked->proofs[0] +=
-                masked->memory.count - (unsigned)outcome->is_in;
-        }
-        if (masked->is_in) {
-            memcpy(masked->own, masked->values, sizeof masked->own);
-        }
-        say_mean(masked);
+        take_sum(masked);
     } else if (outcome->is_over) {
         masked->voids[outcome->reason]++;
+    }
+    if (outcome->is_over && masked->is_open && masked_has_committee(masked)) {
+        masked_settle_change(masked);
     }
 }
 
@@ -378,6 +441,27 @@ static bool make_places(struct masked_rounds *masked, uint16_t groups) {
     return true;
 }
 
+static bool fits_swarm(const struct masked_rounds *masked,
+                       const struct mask_rules *rules) {
+    if ((rules->proof_size == 0 && rules->share == 0) ||
+        mask_sums_changes(rules) != masked_has_committee(masked)) {
+        return false;
+    }
+    return masked_has_committee(masked)
+               ? rules->period_us == masked->policy->period_us &&
+                     rules->dimension == masked->training.policy->coefficients
+               : rules->period_us != 0 && rules->dimension == QRES_LAG_COUNT;
+}
+
+static bool allocate(struct masked_rounds *masked,
+                     const struct mask_roster *roster) {
+    uint32_t slots =
+        norm_proof_slots(roster->rules.dimension, roster->rules.bound);
+
+    return generators_make(&masked->generators, slots) == QRES_OK &&
+           make_places(masked, mask_roster_groups(roster));
+}
+
 static bool read_roster(struct masked_rounds *masked, struct fault *fault) {
     struct qres_signer signer = node_keys_signer(&masked->keys);
     struct mask_roster_file next = {.bytes = NULL};
@@ -391,10 +475,7 @@ static bool read_roster(struct masked_rounds *masked, struct fault *fault) {
     if (next.roster.rules.number < masked->memory.mark.roster) {
         (void)fault_set(fault, QRES_E_STATE,
                         "the roster is older than one that this node has used");
-    } else if (next.roster.rules.period_us == 0 ||
-               next.roster.rules.dimension != QRES_LAG_COUNT ||
-               (next.roster.rules.proof_size == 0 &&
-                next.roster.rules.share == 0)) {
+    } else if (!fits_swarm(masked, &next.roster.rules)) {
         (void)fault_set(fault, QRES_E_DATA,
                         "the roster has parameters that qresd cannot use");
     } else if (next.roster.rules.proof_size == 0 && masked->proofs_always) {
@@ -405,7 +486,7 @@ static bool read_roster(struct masked_rounds *masked, struct fault *fault) {
         (void)fault_set(fault, QRES_E_FOUND,
                         "the roster does not list this node, number %" PRIu64,
                         masked->serial);
-    } else if (!make_places(masked, mask_roster_groups(&next.roster))) {
+    } else if (!allocate(masked, &next.roster)) {
         (void)fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     if (fault->result != QRES_OK) {
@@ -436,8 +517,11 @@ static void renew_roster(struct masked_rounds *masked) {
 static void begin_round(struct masked_rounds *masked, uint32_t number) {
     masked->passed = 0;
     masked->turn = 0;
+    masked->training.has_joined = false;
+    masked->training.is_in_round = false;
     if (find_seat(masked, number)) {
-        enum masked_part part = masked_shares_noise(masked)
+        enum masked_part part = masked_has_committee(masked) ? MASKED_COLLECTS
+                                : masked_shares_noise(masked)
                                     ? masked_draw_share(masked)
                                 : take_values(masked) ? MASKED_SUBMITS
                                                       : MASKED_COLLECTS;
@@ -448,11 +532,21 @@ static void begin_round(struct masked_rounds *masked, uint32_t number) {
     }
 }
 
+/* A client's change enters a round for as long as KEYS is collected. */
+static void join_round(struct masked_rounds *masked, uint64_t past_us) {
+    if (masked->training.has_change && !masked->training.has_joined &&
+        masked->passed == 0 && !masked->is_busy &&
+        past_us >= masked->round.rules.period_us / JOIN_DIVISOR &&
+        masked_draw_change(masked)) {
+        give_worker(masked, MASKED_JOIN, 0, NULL, 0);
+    }
+}
+
 static void is_due(uv_timer_t *timer) {
     struct masked_rounds *masked = timer->data;
     uint32_t number;
     uint64_t past_us = since(masked, &number);
-    uint64_t steps = past_us / step_us(masked);
+    uint8_t steps = find_phase(masked, past_us);
 
     if (number != masked->round.number && masked->passed >= STEPS) {
         /* The worker has the round that is over until it is done with it. */
@@ -461,21 +555,20 @@ static void is_due(uv_timer_t *timer) {
                 renew_roster(masked);
             }
             past_us = since(masked, &number); /* its rounds may be longer */
-            if (past_us < step_us(masked)) {
+            if (find_phase(masked, past_us) == 0) {
                 begin_round(masked, number);
             }
         }
     } else if (steps > masked->passed || number != masked->round.number) {
-        masked->passed = steps < STEPS && number == masked->round.number
-                             ? (uint8_t)steps
-                             : STEPS;
+        masked->passed = number == masked->round.number ? steps : STEPS;
         give_worker(masked, MASKED_PASS, masked->passed, NULL, 0);
         if (masked->passed == STEPS) {
             mask_post_close(&masked->post); /* nobody waits any longer */
         }
     }
+    join_round(masked, past_us);
     say_here(masked, past_us);
-    mask_post_tick(&masked->post, real_us(masked));
+    mask_post_tick(&masked->post, post_us(masked));
     set_timer(masked);
 }
 
@@ -497,17 +590,8 @@ static char *find_beside(const char *path, const char *name) {
     return found;
 }
 
-bool masked_open(struct masked_rounds *masked,
-                 const struct masked_terms *terms) {
-    struct fault fault = {0};
-    uint32_t number;
-
-    terms->blurring->is_masked =
-        terms->settings->masked && terms->file->column_count == 0;
-    if (!terms->blurring->is_masked) {
-        masked_left(terms->folder);
-        return blurring_apply(terms->blurring, NULL);
-    }
+static void take_terms(struct masked_rounds *masked,
+                       const struct masked_terms *terms) {
     masked->member = terms->member;
     masked->link = terms->link;
     masked->blurring = terms->blurring;
@@ -523,14 +607,35 @@ bool masked_open(struct masked_rounds *masked,
     masked->post.put = put;
     masked->post.context = masked;
     masked->work.data = masked;
+    if (terms->file->training.is_masked) {
+        masked->training.committee = terms->committee;
+        masked->training.policy = &terms->file->training;
+        masked->post.put = put_located;
+        masked->post.interval_us = terms->policy->period_us / RETRY_DIVISOR;
+    } else {
+        member_blur(masked->member);
+    }
+}
+
+bool masked_open(struct masked_rounds *masked,
+                 const struct masked_terms *terms) {
+    struct fault fault = {0};
+    uint32_t number;
+
+    terms->blurring->is_masked =
+        terms->file->training.is_masked ||
+        (terms->settings->masked && terms->file->column_count == 0);
+    if (!terms->blurring->is_masked) {
+        masked_left(terms->folder);
+        return blurring_apply(terms->blurring, NULL);
+    }
+    take_terms(masked, terms);
     masked->roster_path = find_beside(terms->join_path, MASK_ROSTER_NAME);
     masked->memory_path = path_join(terms->folder, "masked");
-    if (masked->roster_path == NULL || masked->memory_path == NULL ||
-        generators_make(&masked->generators, GENERATORS_MIN) != QRES_OK) {
+    if (masked->roster_path == NULL || masked->memory_path == NULL) {
         news("out of memory");
         return false;
     }
-    member_blur(masked->member);
     if (mask_memory_read(&masked->memory, masked->memory_path, &fault) !=
         QRES_OK) {
         news("%s: %s; the node publishes no model updates", masked->memory_path,
@@ -549,7 +654,9 @@ bool masked_open(struct masked_rounds *masked,
     }
     masked->shown = masked->memory;
     (void)since(masked, &number);
-    masked->is_on = find_seat(masked, number); /* begins with the next one */
+    /* A step can last days, so a committee member may enter the current one. */
+    masked->is_on =
+        find_seat(masked, masked_has_committee(masked) ? number - 1 : number);
     masked->passed = STEPS;
     return masked->is_on;
 }
@@ -561,7 +668,7 @@ void masked_start(struct masked_rounds *masked, uv_loop_t *loop) {
         masked->timer.data = masked;
         masked->is_open = true;
         say_mean(masked);
-        set_timer(masked);
+        masked_wake(masked);
     }
 }
 
@@ -582,6 +689,7 @@ void masked_free(struct masked_rounds *masked) {
     node_keys_forget(&masked->keys);
     ristretto_wipe(masked->secret, sizeof masked->secret);
     ristretto_wipe(masked->values, sizeof masked->values);
+    ristretto_wipe(masked->training.change, sizeof masked->training.change);
     generators_free(&masked->generators);
     free(masked->places);
     free(masked->roster_path);

@@ -32,7 +32,7 @@ struct masked_note {
     uint8_t bytes[];
 };
 
-enum masked_kind { MASKED_BEGIN = 1, MASKED_HEAR, MASKED_PASS };
+enum masked_kind { MASKED_BEGIN = 1, MASKED_JOIN, MASKED_HEAR, MASKED_PASS };
 
 /* The node's part in a round. */
 enum masked_part {
@@ -66,7 +66,19 @@ struct masked_place {
     uint8_t turn;   /* the last one in which that was said */
 };
 
+/* The state in a committee swarm; zeroed in other swarms. */
+struct masked_training {
+    struct committee_host *committee;
+    const struct qres_training *policy;
+    bool has_change;
+    bool is_in_round; /* the current round's update was drawn from `change` */
+    bool has_joined;  /* the current round has an update */
+    int32_t change[MASK_DIMENSION_MAX]; /* from the client; secret */
+    int32_t mean[MASK_DIMENSION_MAX];   /* of the last sum; set by the worker */
+};
+
 struct masked_rounds {
+    struct masked_training training;
     /* The loop's. */
     struct member *member;
     struct link_udp *link;
@@ -123,6 +135,10 @@ struct masked_rounds {
     int32_t period[MASK_MODEL_DIMENSION_MAX]; /* in which it enters one sum */
 };
 
+static inline bool masked_has_committee(const struct masked_rounds *masked) {
+    return masked->training.policy != NULL;
+}
+
 /* What a node has that takes part. */
 struct masked_terms {
     struct member *member;
@@ -133,11 +149,12 @@ struct masked_terms {
     const char *join_path; /* the roster is beside it */
     const char *folder;    /* of the node's state */
     const struct settings *settings;
+    struct committee_host *committee; /* used in a committee swarm */
 };
 
 /*
- * Reads the roster, if the settings have `masked`; false: it is none for this
- * node, which is said. End and free it in any case.
+ * Reads the roster, if the settings or the training policy ask for masks; false:
+ * it is none for this node, which is said. End and free it in any case.
  */
 bool masked_open(struct masked_rounds *masked,
                  const struct masked_terms *terms);
@@ -151,6 +168,9 @@ bool masked_hear(struct masked_rounds *masked,
 void masked_end(struct masked_rounds *masked);
 /* The loop is over. */
 void masked_free(struct masked_rounds *masked);
+
+/* Reschedules the timer after the client has submitted a change. */
+void masked_wake(struct masked_rounds *masked);
 
 /* Whether the time of the last round is over. */
 bool masked_is_over(const struct masked_rounds *masked);
@@ -183,6 +203,23 @@ enum masked_part masked_draw_share(struct masked_rounds *masked);
 QRES_MUST_CHECK int masked_charge_share(struct masked_rounds *masked);
 /* After the worker: adopts the charge, and logs a round without a sum. */
 void masked_settle_share(struct masked_rounds *masked);
+
+/* ---- masked_training.c: committee swarms --------------------------------- */
+
+/* Copies a change of K values, which replaces any earlier one. */
+void masked_submit(struct masked_rounds *masked, const int32_t *change);
+/* Explains why the change is in no sum yet, or returns NULL. */
+const char *masked_explain_wait(const struct masked_rounds *masked);
+/* Sets `values` from the change. Returns false if the node has no update. */
+bool masked_draw_change(struct masked_rounds *masked);
+/* In the worker: converts a verified sum to training units. */
+void masked_compute_mean(struct masked_rounds *masked,
+                         const struct mask_effect *sum);
+/* When a round is over: passes its outcome to the committee and the client. */
+void masked_settle_change(struct masked_rounds *masked);
+/* Finds a member's address. Returns false if nothing is to be sent to it. */
+bool masked_locate(struct masked_rounds *masked, uint8_t position,
+                   struct qres_address *address);
 
 /* ---- masked_work.c ------------------------------------------------------- */
 

@@ -70,8 +70,10 @@ static int spend(struct masked_rounds *masked) {
     if (result != QRES_OK) {
         return result;
     }
-    mask_memory_spend(&masked->memory, &masked->round,
-                      is_share ? masked->period : masked->values);
+    if (!is_share || !masked_has_committee(masked)) {
+        mask_memory_spend(&masked->memory, &masked->round,
+                          is_share ? masked->period : masked->values);
+    }
     return keep(masked);
 }
 
@@ -98,6 +100,10 @@ static void take_sum(struct masked_rounds *masked,
                      const struct mask_effect *effect) {
     size_t dimension = masked->round.rules.dimension;
 
+    if (masked_has_committee(masked)) {
+        masked_compute_mean(masked, effect);
+        dimension = 0; /* the committee stores the model */
+    }
     masked->memory.dimension = (uint8_t)dimension;
     masked->memory.count = effect->count;
     memcpy(masked->memory.sums, effect->sums, dimension * sizeof(int32_t));
@@ -136,6 +142,19 @@ static int do_effect(void *context, const struct mask_effect *effect) {
 
 /* ---- rounds -------------------------------------------------------------- */
 
+static void send_keys(struct masked_rounds *masked, struct mask_mark mark) {
+    uint8_t fresh[32];
+    const struct mask_event event = {.kind = MASK_BEGIN,
+                                     .values = masked->values,
+                                     .fresh = fresh,
+                                     .mark = mark};
+
+    node_keys_random(fresh, sizeof fresh);
+    /* A failure of the disk is reported through the outcome. */
+    (void)!mask_seat_begin(masked->seat, &event);
+    ristretto_wipe(fresh, sizeof fresh);
+}
+
 /*
  * Who has no update adds nothing, but collects those of the others if it is its
  * turn. After a restart in the middle of a round it does not even that, as it
@@ -143,11 +162,6 @@ static int do_effect(void *context, const struct mask_effect *effect) {
  */
 static void begin(struct masked_rounds *masked, enum masked_part part) {
     const struct mask_seat_port port = {do_effect, masked};
-    uint8_t fresh[32];
-    const struct mask_event event = {.kind = MASK_BEGIN,
-                                     .values = masked->values,
-                                     .fresh = fresh,
-                                     .mark = masked->memory.mark};
     bool speaks = part == MASKED_SUBMITS &&
                   mask_memory_check(
                       &masked->memory, &masked->round,
@@ -169,10 +183,7 @@ static void begin(struct masked_rounds *masked, enum masked_part part) {
         return;
     }
     if (speaks) {
-        node_keys_random(fresh, sizeof fresh);
-        /* It fails with the disk, which is said. */
-        (void)!mask_seat_begin(masked->seat, &event);
-        ristretto_wipe(fresh, sizeof fresh);
+        send_keys(masked, masked->memory.mark);
         return;
     }
     masked->memory.mark.roster = masked->round.rules.number;
@@ -180,6 +191,21 @@ static void begin(struct masked_rounds *masked, enum masked_part part) {
     if (keep(masked) != QRES_OK) {
         mask_seat_close(masked->seat);
         masked->seat = NULL;
+    }
+}
+
+/*
+ * Adds an update to a round that began without one. An aggregator has marked
+ * the round itself, and its seat accepts only one update.
+ */
+static void join(struct masked_rounds *masked) {
+    const struct mask_mark mark = {masked->round.rules.number,
+                                   masked->round.number};
+
+    if (masked->seat == NULL) {
+        begin(masked, MASKED_SUBMITS);
+    } else if (mask_seat_gathers(masked->seat)) {
+        send_keys(masked, mark);
     }
 }
 
@@ -202,14 +228,16 @@ void masked_work(struct masked_rounds *masked) {
          note = note->next) {
         if (note->kind == MASKED_BEGIN) {
             begin(masked, (enum masked_part)note->to);
-            if (masked_shares_noise(masked)) { /* the seat has its own copy */
-                ristretto_wipe(masked->values, sizeof masked->values);
-            }
+        } else if (note->kind == MASKED_JOIN) {
+            join(masked);
         } else if (masked->seat != NULL && note->kind == MASKED_HEAR) {
             hear(masked, note);
         } else if (masked->seat != NULL) {
             mask_seat_pass(masked->seat, note->to);
         }
+    }
+    if (masked_shares_noise(masked)) { /* the seat has its own copy */
+        ristretto_wipe(masked->values, sizeof masked->values);
     }
     if (masked->outcome.proved != 0) {
         (void)keep(masked); /* else they are asked again, and no more */

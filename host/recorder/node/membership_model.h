@@ -100,6 +100,8 @@ struct model_watcher {
      * ended; the watcher is then no longer registered.
      */
     void (*on_model)(void *context, unsigned events);
+    /* Optional: the node discarded the submission. Both strings are static. */
+    void (*on_failure)(void *context, const char *code, const char *message);
     void *context;
     struct model_watcher *next; /* private */
 };

@@ -491,11 +491,13 @@ static bool open_log(struct node_host *host, const struct settings *settings) {
 static bool open_masks(struct node_host *host, const struct settings *settings,
                        const char *path) {
     const struct masked_terms terms = {
-        host->member, &host->link, &host->blurring, &host->policy,
-        &host->file,  path,        host->folder,    settings};
-    bool is_right = host->committee.node != NULL
-                        ? blurring_apply(&host->blurring, NULL)
-                        : masked_open(&host->masked, &terms);
+        host->member,  &host->link, &host->blurring,
+        &host->policy, &host->file, path,
+        host->folder,  settings,    &host->committee};
+    bool is_right =
+        host->committee.node != NULL && !host->file.training.is_masked
+            ? blurring_apply(&host->blurring, NULL)
+            : masked_open(&host->masked, &terms);
 
     memset(host->file.secret, 0, sizeof host->file.secret);
     return is_right;

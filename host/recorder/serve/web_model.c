@@ -37,6 +37,8 @@ struct web_submission {
     bool is_change; /* `weights` holds a change */
     char *result;   /* the first model that included it, as JSON; or NULL */
     size_t result_size;
+    const char *failure_code; /* instead of a result; or NULL */
+    const char *failure;
     double *weights; /* [QRES_LENGTH_MAX], in `memory` */
     double *parsed;  /* the same, for the request in hand */
     double memory[];
@@ -299,7 +301,21 @@ static void add_waiter(struct web *web, struct http_exchange *exchange,
 static void close_submission(struct web_submission *submission) {
     free(submission->result);
     submission->result = NULL;
+    submission->failure_code = NULL;
     submission->is_open = false;
+}
+
+/* Like a result, a failure is kept until a client has received it. */
+static void on_failure(void *context, const char *code, const char *message) {
+    const struct web *web = context;
+    struct web_submission *submission = web->submission;
+
+    submission->failure_code = code;
+    submission->failure = message;
+    while (submission->waiters != NULL) {
+        http_refuse(release(submission->waiters), 409, code, message);
+        close_submission(submission);
+    }
 }
 
 static void on_model(void *context, unsigned events) {
@@ -342,8 +358,8 @@ static bool prepare_submission(struct web *web) {
         }
         submission->weights = submission->memory;
         submission->parsed = submission->memory + QRES_LENGTH_MAX;
-        submission->watcher =
-            (struct model_watcher){.on_model = on_model, .context = web};
+        submission->watcher = (struct model_watcher){
+            .on_model = on_model, .on_failure = on_failure, .context = web};
         web->submission = submission;
     }
     membership_watch(web->config.status->membership, &submission->watcher);
@@ -490,6 +506,10 @@ void web_post_model(const struct web_call *call) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
     } else if (!submit(call->web, call->request, &info, call->exchange)) {
         return;
+    } else if (call->web->submission->failure_code != NULL) {
+        http_refuse(call->exchange, 409, call->web->submission->failure_code,
+                    call->web->submission->failure);
+        close_submission(call->web->submission);
     } else if (call->web->submission->result != NULL) {
         answer_model(call->exchange, call->web->submission->result,
                      call->web->submission->result_size);

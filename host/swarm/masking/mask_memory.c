@@ -40,21 +40,26 @@ void mask_memory_spend(struct mask_memory *memory,
     name_update(round, values, memory->spent);
 }
 
+bool mask_memory_is_spent(const struct mask_memory *memory,
+                          const struct mask_round *round,
+                          const int32_t *values) {
+    uint8_t name[MASK_HASH_SIZE];
+
+    name_update(round, values, name);
+    return memcmp(name, memory->spent, sizeof name) == 0;
+}
+
 int mask_memory_check(const struct mask_memory *memory,
                       const struct mask_round *round, const int32_t *values) {
     const struct mask_mark *mark = &memory->mark;
-    uint8_t name[MASK_HASH_SIZE];
 
     if (mark->roster > round->rules.number ||
         (mark->roster == round->rules.number && mark->round > round->number)) {
         return QRES_E_STATE;
     }
-    if (values == NULL) {
-        return QRES_OK;
-    }
-    name_update(round, values, name);
-    return memcmp(name, memory->spent, sizeof name) == 0 ? QRES_E_FOUND
-                                                         : QRES_OK;
+    return values != NULL && mask_memory_is_spent(memory, round, values)
+               ? QRES_E_FOUND
+               : QRES_OK;
 }
 
 /* ---- the file ------------------------------------------------------------ */

@@ -16,6 +16,7 @@ enum {
     PIECES_MAX = 32,
     MESSAGES_MAX = 60, /* from one member in a round */
     ASKS = 0x80,
+    PROBE_AFTER = 3, /* at a fixed interval: tries before pieces are empty */
     BLIND = 5 /* times that all goes without an answer; then the last piece */
 };
 
@@ -69,6 +70,7 @@ static void put_pieces(const struct mask_post *post, uint8_t to,
                        const struct mask_letter *letter) {
     uint8_t datagram[QRES_DATAGRAM_MAX] = {MASK_PIECE, letter->number};
     unsigned blind = post->interval_us != 0 ? 1 : BLIND;
+    bool is_probe = post->interval_us != 0 && letter->silent >= PROBE_AFTER;
 
     qres_store32(datagram + 4, post->round);
     for (unsigned i = 0; i <= letter->last; i++) {
@@ -83,7 +85,8 @@ static void put_pieces(const struct mask_post *post, uint8_t to,
                 datagram[3] |= ASKS;
             }
             memcpy(datagram + MASK_POST_HEAD, letter->bytes + at, size);
-            post->put(post->context, to, datagram, MASK_POST_HEAD + size);
+            post->put(post->context, to, datagram,
+                      MASK_POST_HEAD + (is_probe ? 0 : size));
         }
     }
 }
@@ -160,11 +163,14 @@ static void empty_basket(struct mask_basket *basket) {
     memset(basket, 0, sizeof *basket);
 }
 
-static int has_shape(const uint8_t *bytes, size_t size) {
+static int has_shape(const struct mask_post *post, const uint8_t *bytes,
+                     size_t size) {
     uint8_t last = bytes[3] & (ASKS - 1);
 
-    return last < PIECES_MAX && bytes[2] <= last && size > MASK_POST_HEAD &&
-           (bytes[2] == last || size == QRES_DATAGRAM_MAX);
+    return last < PIECES_MAX && bytes[2] <= last &&
+           (size == MASK_POST_HEAD
+                ? post->interval_us != 0
+                : bytes[2] == last || size == QRES_DATAGRAM_MAX);
 }
 
 /* The basket of a piece; NULL: it is an old one, or there is no memory. */
@@ -194,7 +200,7 @@ static const uint8_t *hear_piece(struct mask_post *post, uint8_t from,
                                  const uint8_t *bytes, size_t size,
                                  size_t *message_size) {
     struct mask_basket *basket =
-        has_shape(bytes, size) ? find_basket(post, from, bytes) : NULL;
+        has_shape(post, bytes, size) ? find_basket(post, from, bytes) : NULL;
     uint8_t got[MASK_GOT_SIZE] = {MASK_GOT, bytes[1]};
     unsigned index = bytes[2];
     int is_new = 0;
@@ -202,7 +208,7 @@ static const uint8_t *hear_piece(struct mask_post *post, uint8_t from,
     if (basket == NULL) {
         return NULL;
     }
-    if (!basket->is_whole) {
+    if (!basket->is_whole && size != MASK_POST_HEAD) {
         memcpy(basket->bytes + index * (size_t)MASK_POST_BODY,
                bytes + MASK_POST_HEAD, size - MASK_POST_HEAD);
         basket->pieces |= UINT32_C(1) << index;
