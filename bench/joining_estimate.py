@@ -44,7 +44,7 @@ CASES = (Case("linear, 52 weights", False, 0),
          Case("network, 4,356 weights", True, 0),
          Case("network, other initial weights", True, 1))
 
-# ---- the classifiers of examples/python ----
+# ---- classifiers for the Jena task of examples/python ----
 
 
 def initial_weights(is_network: bool, seed: int) -> Floats:
@@ -198,7 +198,7 @@ def measure_case(build: Path, case: Case) -> tuple[str, str]:
 REPORT = f"""\
 ## First estimate for a joining node
 
-A swarm of {MEMBERS} recorders on loopback holds one of the weather classifiers of
+A swarm of {MEMBERS} recorders on loopback holds a classifier for the Jena task of
 `examples/python` after {STEPS} training steps. NumPy averages the earlier steps, and
 the recorders the last one. The gene is trained on the {STEPS} global models of an
 earlier run, in which the same training set was divided differently among the members.

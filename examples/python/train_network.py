@@ -1,50 +1,92 @@
-"""train_network.py: trains a neural network of 4,356 weights with a swarm.
+"""train_network.py: trains a neural network of 57,288 weights with a swarm.
 
-Usage: train_network.py URL MEMBER MEMBERS, on each member of a swarm that was created
-with --vector 4356. The recorders send the weights in 25 shards.
+    train_network.py initial.npz                     writes the initial weights
+    train_network.py initial.npz URL MEMBER MEMBERS  trains until it is interrupted
+
+Create the swarm with --model initial.npz. run_swarm.sh does all this on one machine.
 """
 
+import hashlib
 import sys
+from typing import Any
 
 import numpy as np
 import qres
-from weather_data import CLASSES, FEATURES, Floats, split
+from numpy.typing import NDArray
+from weather_data import HISTORY, PERIODS, Dataset, load_station
 
-HIDDEN = 256
-url, member, members = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
-shares, (test_x, test_y) = split(members)
-x, y = shares[member - 1]
+Array = NDArray[Any]
+Network = list[Array]  # the matrix and the biases of each layer
 
-
-def predict(layers: list[Floats], inputs: Floats) -> tuple[Floats, Floats]:
-    """Returns the hidden activations and the class scores."""
-    hidden = np.maximum(inputs @ layers[0], 0)
-    return hidden, hidden @ layers[1] + layers[2]
+BATCHES = 4  # per step
+BATCH_SIZE = 16
+RATE = 0.015
 
 
-def train(layers: list[Floats]) -> list[Floats]:
-    """Runs 20 epochs of gradient descent on this member's data."""
-    for _ in range(20):
-        hidden, scores = predict(layers, x)
+def create_network(hidden: tuple[int, ...] = (256, 192)) -> Network:
+    random = np.random.RandomState(0)
+    network, inputs = [], HISTORY
+    for outputs in (*hidden, PERIODS):
+        network += [random.normal(0, inputs**-0.5, (inputs, outputs)),
+                    np.zeros(outputs)]
+        inputs = outputs
+    return [array.astype(np.float32) for array in network]
+
+
+def predict(network: Network, x: Array) -> tuple[list[Array], Array]:
+    """Returns the input of each layer, and the class scores."""
+    inputs = [x.astype(np.float32)]
+    for i in range(0, len(network) - 2, 2):
+        inputs.append(np.maximum(inputs[-1] @ network[i] + network[i + 1], 0))
+    return inputs, inputs[-1] @ network[-2] + network[-1]
+
+
+def train(network: Network, data: Dataset, random: np.random.RandomState) -> None:
+    """Runs stochastic gradient descent on the cross-entropy, in place."""
+    x, y = data
+    for batch in random.randint(len(y), size=(BATCHES, BATCH_SIZE)):
+        inputs, scores = predict(network, x[batch])
         odds = np.exp(scores - scores.max(axis=1, keepdims=True))
-        errors = (odds / odds.sum(axis=1, keepdims=True) - np.eye(CLASSES)[y]) / len(y)
-        gradients = [x.T @ (errors @ layers[1].T * (hidden > 0)), hidden.T @ errors,
-                     errors.sum(axis=0)]
-        layers = [layers[i] - 0.1 * gradients[i] for i in range(len(layers))]
-    return layers
+        errors = odds / odds.sum(axis=1, keepdims=True)
+        errors[np.arange(BATCH_SIZE), y[batch]] -= 1
+        errors *= RATE / BATCH_SIZE
+        for layer in reversed(range(len(inputs))):
+            earlier = errors @ network[2 * layer].T * (inputs[layer] > 0)
+            network[2 * layer] -= inputs[layer].T @ errors
+            network[2 * layer + 1] -= errors.sum(axis=0)
+            errors = earlier
 
 
-# Averaging a network requires the same initial weights on all members.
-random = np.random.RandomState(0)
-alone = together = [random.normal(0, 0.1, (FEATURES, HIDDEN)),
-                    random.normal(0, 0.05, (HIDDEN, CLASSES)), np.zeros(CLASSES)]
-swarm = qres.Swarm(url)
-for _ in range(5):
-    alone = train(alone)
-    together = swarm.average(train(together))
+def accuracy(network: Network, data: Dataset) -> float:
+    return float(np.mean(predict(network, data[0])[1].argmax(axis=1) == data[1]))
 
-scores = [np.mean(predict(layers, test_x)[1].argmax(axis=1) == test_y)
-          for layers in (alone, together)]
-assert swarm.last and swarm.last.digest
-print(f"member {member}: alone {scores[0]:.1%}, together {scores[1]:.1%}, "
-      f"step {swarm.last.step}, digest {swarm.last.digest[:16]}")
+
+def run_member(path: str, url: str, member: int, members: int) -> None:
+    """Prints one line for the starting model and one for each step."""
+    data, test = load_station(member, members)
+    random = np.random.RandomState(member)
+    alone = list(qres.load_weights(path).values())
+    swarm = qres.Swarm(url)
+    together = swarm.start(alone)
+    while True:
+        policy = swarm.policy()
+        assert policy is not None
+        digest = hashlib.sha256(b"".join(array.tobytes() for array in together))
+        print(f"step {swarm.last.step if swarm.last else '-'}: "
+              f"alone {accuracy(alone, test):.1%}, "
+              f"together {accuracy(together, test):.1%}, "
+              f"sent {policy.sent_bytes} bytes, "
+              f"{policy.weights} weights with hash {digest.hexdigest():.16}",
+              flush=True)
+        train(alone, data, random)
+        train(together, data, random)
+        together = swarm.average(together)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) == 2:
+        qres.save_weights(sys.argv[1], create_network())
+    elif len(sys.argv) == 5:
+        run_member(sys.argv[1], sys.argv[2], int(sys.argv[3]), int(sys.argv[4]))
+    else:
+        sys.exit(__doc__)
