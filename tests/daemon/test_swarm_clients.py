@@ -8,33 +8,23 @@ a scripted server for responses that a recorder does not give on demand.
 from __future__ import annotations
 
 import json
-import os
 import socket
 import subprocess
 import sys
-import tempfile
 import threading
 from collections import OrderedDict
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
-from pathlib import Path
 
 import swarm_package
 from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, run_program, tap, wait_until
+from swarm_package import raises
 from vector_swarm import MODEL, Swarm
 
-try:
-    import numpy as np
-except ImportError:
-    PYTHON = swarm_package.find_python()
-    os.execv(PYTHON, [PYTHON, "-B", *sys.argv])
+WORK = swarm_package.prepare_import()
 
-TEMPORARY = tempfile.TemporaryDirectory()
-WORK = Path(TEMPORARY.name)
-swarm_package.install(WORK)
-sys.path.insert(0, str(WORK))
-
+import numpy as np  # noqa: E402
 import qres  # noqa: E402
 
 TOKEN = "0123456789abcdef"
@@ -72,15 +62,6 @@ def command(url: str, *words: str, text: str = "") -> subprocess.CompletedProces
 
 def fails(done: subprocess.CompletedProcess[str], code: int, message: str) -> None:
     assert (done.returncode, done.stdout) == (code, "") and message in done.stderr, done
-
-
-def raises(kind: type[Exception], message: str, call, *arguments, **keywords) -> None:
-    try:
-        call(*arguments, **keywords)
-    except kind as error:
-        assert isinstance(error, qres.QresError) and message in str(error), error
-    else:
-        raise AssertionError(f"no {kind.__name__}: {message}")
 
 
 def python_keeps_the_structure(_: Swarm) -> None:
@@ -263,8 +244,7 @@ def clients_survive_a_restart(swarm: Swarm) -> None:
 @contextmanager
 def fixture():
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    with TEMPORARY, Swarm(BUILD, WORK / "swarm", 5, "--vector", "3",
-                          "--norm", "10") as swarm:
+    with Swarm(BUILD, WORK / "swarm", 5, "--vector", "3", "--norm", "10") as swarm:
         yield swarm
 
 

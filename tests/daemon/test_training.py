@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """test_training.py: recorders train the Python examples over a lossy network.
 
-Usage: test_training.py BUILD [classifier|network MEMBERS]. Prints TAP. The network
-loses 30 % of all datagrams. After the first model, one member is killed and the last
-one joins.
+Usage: test_training.py BUILD [classifier|network|shards MEMBERS]. Prints TAP. The
+network loses 30 % of all datagrams. After the first model, one member is killed and the
+last one joins. `network` uses a projection and rotating aggregators; `shards` trains a
+smaller network by gossip.
 """
 
 from __future__ import annotations
@@ -24,9 +25,11 @@ from harness import BUILD, HANG_LIMIT_S, free_ports, swarm_directory, tap, wait_
 from vector_swarm import MODEL, Swarm
 
 EXAMPLE, NODES = (sys.argv[2], int(sys.argv[3])) if sys.argv[2:] else ("classifier", 6)
-SCRIPT, LENGTH = {"classifier": ("train_together.py", 52),
-                  "network": ("train_network.py", 4356)}[EXAMPLE]
-SPEED = 2 if sys.argv[2:] else 4  # rounds per second
+OPTIONS = {"classifier": "--vector 52", "shards": "--vector 4232",
+           "network": "--model ../initial.npz --round 10"}[EXAMPLE].split()
+STEPS = 20 if EXAMPLE == "network" else 5  # the classifier stops by itself
+SPEED = 2 if sys.argv[2:] else 4  # of the clock
+EXAMPLES = swarm_package.ROOT / "examples" / "python"
 PYTHON = swarm_package.find_python()
 KILLED, LATE = 2, NODES  # the killed member is one of the two contacts
 SURVIVORS = [number for number in range(1, NODES + 1) if number != KILLED]
@@ -47,20 +50,39 @@ def traced(self, weights, average=Swarm.average):
 Swarm.average = traced
 """
 
+# Without momentum and with few steps, the smaller network requires more batches.
+CREATE_SMALL = """
+import qres, train_network
+qres.save_weights("initial.npz", train_network.create_network((128,)))
+"""
+TRAIN_SMALL = """
+import sys, train_network
+train_network.BATCHES = 100
+train_network.run_member("initial.npz", sys.argv[1], *map(int, sys.argv[2:]))
+"""
+COMMAND = {"classifier": [EXAMPLES / "train_together.py"],
+           "network": [EXAMPLES / "train_network.py", "initial.npz"],
+           "shards": ["-c", TRAIN_SMALL]}[EXAMPLE]
+
 
 class Training(Swarm):
     """A swarm whose members reach each other only through a FaultyNetwork."""
 
-    def __init__(self, directory: Path, python: str) -> None:
+    def __init__(self, directory: Path) -> None:
+        swarm_package.install(directory, TRACE)
+        self.process_options = {"cwd": directory, "env": {
+            **os.environ, "PYTHONPATH": f"{directory}:{EXAMPLES}",
+            "OMP_NUM_THREADS": "1"}}
+        if EXAMPLE != "classifier":
+            create = COMMAND if EXAMPLE == "network" else ["-c", CREATE_SMALL]
+            subprocess.run([PYTHON, "-B", *create], check=True, **self.process_options)
         ports = free_ports(NODES)
         self.network = FaultyNetwork("127.0.0.1", ports, Faults(loss=0.3), seed=1)
         contacts = ",".join(f"127.0.0.1:{port}" for port in self.network.ports[:2])
-        super().__init__(BUILD, directory, NODES, "--vector", str(LENGTH),
+        super().__init__(BUILD, directory / "swarm", NODES, *OPTIONS,
                          "--contacts", contacts, speed=SPEED)
         self.udp = ports
-        self.python = python
         self.trainers: dict[int, subprocess.Popen[bytes]] = {}
-        swarm_package.install(directory, TRACE)
 
     def __exit__(self, kind: object, *rest: object) -> None:
         for trainer in self.trainers.values():
@@ -75,10 +97,18 @@ class Training(Swarm):
         self.start(number)
         with (self.directory / f"out{number}").open("w") as out:
             self.trainers[number] = subprocess.Popen(
-                [self.python, "-B", swarm_package.ROOT / "examples" / "python" / SCRIPT,
-                 f"http://127.0.0.1:{self.http[number]}", str(number), str(NODES)],
-                stdout=out, env={**os.environ, "PYTHONPATH": str(self.directory),
-                                 "OMP_NUM_THREADS": "1"})
+                [PYTHON, "-B", *COMMAND, f"http://127.0.0.1:{self.http[number]}",
+                 str(number), str(NODES)], stdout=out, **self.process_options)
+
+    def wait_for_trainer(self, number: int) -> None:
+        trainer = self.trainers[number]
+        if EXAMPLE == "classifier":
+            assert trainer.wait(timeout=4 * HANG_LIMIT_S) == 0, number
+            return
+        for step in range(1, STEPS + 1):
+            wait_until(lambda step=step: self.output(number).count("together") > step
+                       or trainer.poll() is not None, f"step {step} of member {number}")
+        assert trainer.poll() is None, number
 
     def output(self, number: int) -> str:
         return (self.directory / f"out{number}").read_text()
@@ -91,12 +121,13 @@ class Training(Swarm):
 def survivors_finish(swarm: Training) -> None:
     for number in range(1, LATE):
         swarm.train(number)
-    wait_until(lambda: swarm.results(KILLED), "the first model")
+    wait_until(lambda: swarm.results(KILLED) or swarm.trainers[KILLED].poll(),
+               "the first model")
     swarm.trainers[KILLED].kill()
     swarm.kill(KILLED)
     swarm.train(LATE)
     for number in SURVIVORS:
-        assert swarm.trainers[number].wait(timeout=4 * HANG_LIMIT_S) == 0, number
+        swarm.wait_for_trainer(number)
         assert all(number in each["contributors"] for each in swarm.results(number))
     assert swarm.results(LATE)[0]["step"] > swarm.results(KILLED)[0]["step"]
 
@@ -133,13 +164,17 @@ def all_end_with_one_model(swarm: Training) -> None:
         return models[0] if is_common and models[0]["step"] >= last["step"] else None
 
     model = wait_until(find_common, "equal models")
-    assert LATE in model["contributors"] and len(model["weights"]) == LENGTH, model
+    if EXAMPLE == "network":
+        assert model["certified"] and len(model["coefficients"]) == 512, model
+    else:
+        assert LATE in model["contributors"], model
+        assert len(model["weights"]) == int(OPTIONS[1]), model
 
 
 def together_beats_alone(swarm: Training) -> None:
-    scores = [re.search(r"alone (\S+)%, together (\S+)%", swarm.output(number))
+    scores = [re.findall(r"alone (\S+)%, together (\S+)%", swarm.output(number))[-1]
               for number in SURVIVORS]
-    alone, together = ([float(score[i]) for score in scores] for i in (1, 2))
+    alone, together = ([float(score[i]) for score in scores] for i in (0, 1))
     for name, values in ("alone", alone), ("together", together):
         print(f"# accuracy {name}: mean {mean(values):.1f} %, "
               f"{min(values)} to {max(values)} %")
@@ -148,7 +183,7 @@ def together_beats_alone(swarm: Training) -> None:
 
 @contextmanager
 def fixture():
-    with swarm_directory() as directory, Training(directory, PYTHON) as swarm:
+    with swarm_directory() as directory, Training(directory) as swarm:
         yield swarm
 
 

@@ -61,7 +61,7 @@ class Projection:
         rotations = hash_range(self.blocks, *keys[:2]) % np.uint32(coefficients)
         grid = (rotations.astype(np.uint16)[:, None]
                 + np.arange(coefficients, dtype=np.uint16)) % np.uint16(coefficients)
-        self.buckets = grid.ravel()[:weights]
+        self.buckets = np.asarray(grid, dtype=np.uint16).ravel()[:weights]
         self.sizes = np.bincount(self.buckets, minlength=coefficients)
         words = hash_range(-(-weights // 32), *keys[2:]).astype("<u4")
         bits = np.unpackbits(words.view(np.uint8), count=weights, bitorder="little")

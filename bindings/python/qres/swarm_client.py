@@ -69,8 +69,8 @@ class SwarmPolicy:
     weights: int
     coefficients: int
     projection: str
-    seed: str | None
-    initial: str | None
+    seed: str
+    initial: str
     gain: float
     fraction_bits: int
     masked: bool
@@ -148,14 +148,14 @@ class ProjectedModel:
             problem = (f"got {initial.size} weights, expected {policy.weights}"
                        if initial.size != policy.weights else
                        f"values, shapes or dtypes differ (digest {self.digest:.16}, "
-                       f"expected {policy.initial!s:.16})")
+                       f"expected {policy.initial:.16})")
             raise UsageError(
                 f"these are not the initial weights of swarm {policy.swarm}: "
                 f"{problem}; use qres.load_weights() on the file that was given to "
                 "`qres swarm init --model`")
         self.policy = policy
         self.projection = Projection(
-            bytes.fromhex(policy.seed or ""), policy.weights, policy.coefficients,
+            bytes.fromhex(policy.seed), policy.weights, policy.coefficients,
             policy.gain, policy.fraction_bits)
         # Training in place must not alter them.
         self.initial = [array.copy() for array in initial.arrays]

@@ -1,0 +1,323 @@
+#!/usr/bin/env python3
+"""test_python_models.py: qres.Swarm with projected models, and weight files.
+
+Usage: test_python_models.py BUILD [CASE...]. Prints TAP. A scripted server gives the
+responses that a recorder does not give on demand.
+"""
+
+from __future__ import annotations
+
+import json
+import sys
+import threading
+import warnings
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import swarm_package
+from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, tap, wait_until
+from swarm_package import ROOT, raises
+from vector_swarm import MODEL, Swarm
+
+WORK = swarm_package.prepare_import()
+sys.path.insert(0, str(ROOT / "spec" / "reference"))
+
+import numpy as np  # noqa: E402
+import projected as reference  # noqa: E402
+import qres  # noqa: E402
+from qres.projection import Projection, digest  # noqa: E402
+from qres.weights import SharedArrays, flatten  # noqa: E402
+
+SEED = bytes(range(16))
+
+
+def small_model() -> dict:
+    return {"w": np.arange(6, dtype="f4").reshape(2, 3), "epoch": 7,
+            "norm": {"running_var": np.ones(3, "f4"), "count": np.array(2**62 + 1)}}
+
+
+class Handler(BaseHTTPRequestHandler):
+    """A recorder whose swarm adds each change to the coefficients."""
+
+    def respond(self, status: int, content: object) -> None:
+        self.wfile.write(b"HTTP/1.0 %d X\r\n\r\n" % status
+                         + json.dumps(content).encode())
+
+    def do_GET(self) -> None:
+        server = self.server
+        if self.path == f"{MODEL}/policy":
+            server.lag -= 1
+            if server.policy is None:
+                return self.respond(404, {"code": "path", "message": "no such path"})
+            return self.respond(200, {**server.policy, "current": server.lag < 0})
+        if server.model is None or server.lag >= 0:
+            return self.respond(404, {"code": "model", "message": "no model"})
+        self.respond(200, {"swarm": "s", "step": 3, "round": 3, "members": 3,
+                           "contributors": [1, 2, 3], "digest": "ab" * 32,
+                           "error": None, "converged": False, "estimate": False,
+                           **server.model})
+
+    def do_POST(self) -> None:
+        server = self.server
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        server.posts.append((self.path, body))
+        if server.script:
+            return self.respond(*server.script.pop(0))
+        z = np.array(body["change"]) * 256 + (server.model or {}).get("coefficients", 0)
+        server.model = {"coefficients": z.astype(int).tolist()}
+        self.do_GET()
+
+
+@contextmanager
+def scripted(**policy):
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.policy = {
+            "swarm": "s", "protocol": "committee", "weights": 6, "coefficients": 6,
+            "projection": "fixed", "seed": SEED.hex(), "gain": 1, "fraction_bits": 8,
+            "initial": digest([small_model()["w"]]), "masked": False,
+            "step_seconds": 10, "sent_bytes": 0, **policy}
+        server.model, server.lag, server.posts, server.script = None, 0, [], []
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        try:
+            yield server, qres.Swarm(f"127.0.0.1:{server.server_port}")
+        finally:
+            server.shutdown()
+
+
+@contextmanager
+def notice(message: str):
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always", qres.Notice)
+        yield
+    assert [message in str(each.message) for each in caught] == [True], caught
+
+
+def projection_matches_the_golden_vectors() -> None:
+    checked = 0
+    text = (ROOT / "tests/golden/1.4/projection.txt").read_text()
+    for block in text.split("\n\n")[1:]:
+        fields = dict(line.split(" ", 1) for line in block.splitlines())
+        seed, *numbers = fields.pop("policy").split()
+        n, k, bits, gain = map(int, numbers)
+        code, _, _, count = fields.pop("span").split()
+        if code not in "efd" or int(count) != n:  # only C has integer types and spans
+            continue
+        initial, base, trained = (np.frombuffer(bytes.fromhex(fields[name]), f"<{code}")
+                                  for name in ("initial", "base", "trained"))
+        z = np.frombuffer(bytes.fromhex(fields["coefficients"]), "<i4")
+        projection = Projection(bytes.fromhex(seed), n, k, gain / 256, bits)
+        assert projection.rebuild([initial], z)[0].tobytes() == base.tobytes(), block
+        change = projection.project([trained], [base])
+        assert change.astype("<i4").tobytes().hex() == fields["change"], block
+        checked += 1
+    assert checked >= 9, checked
+
+
+def layouts_match_the_reference() -> None:
+    random = np.random.RandomState(1)
+    model = {"l10.w": random.randn(90, 100).astype(">f4").T, "l2/é": np.array(0.5),
+             "l2.w": random.randn(9).astype("f2"), "l02.w": np.zeros((0, 3)),
+             "l2-w": random.randn(8)[::2], "l2.running_var": np.ones(2),
+             "n": np.arange(3)}
+    plain = {name: reference.Array(a.dtype.char, a.shape, a.ravel().tolist())
+             for name, a in model.items()}
+    shared = SharedArrays(model)
+    assert shared.names == reference.shared_names(plain)
+    assert digest(shared.arrays) == reference.digest(plain)
+    for k in 1, 511, 8192:
+        ours = Projection(SEED, shared.size, k, 1001 / 256)
+        theirs = reference.Projection(SEED, shared.size, k, 20, 1001)
+        z = random.randint(-2**20, 2**20, k)
+        base = ours.rebuild(shared.arrays, z)
+        sums = iter(theirs.rebuild(flatten(shared.arrays).tolist(), z.tolist()))
+        assert flatten(base).tolist() == [reference.narrow(next(sums), a.dtype.char)
+                                          for a in base for _ in range(a.size)]
+        assert ours.project(shared.arrays, base).tolist() == theirs.project(
+            flatten(base).tolist(), flatten(shared.arrays).tolist())
+
+
+def weight_files_restore_the_model() -> None:
+    path = WORK / "saved.npz"
+    layers = [np.full(2, float(i)) for i in range(12)]
+    for weights in small_model(), layers, layers[1], {"file": (0.5, np.float16(2))}:
+        qres.save_weights(path, weights, replace=True)
+        shared = SharedArrays(weights)
+        blank = shared.replace([np.zeros_like(array) for array in shared.arrays])
+        assert repr(qres.load_weights(path, blank)) == repr(weights) != repr(blank)
+    np.savez_compressed(path, *layers)
+    assert repr(qres.load_weights(path, layers[::-1])) == repr(layers)
+    raises(FileExistsError, "replace=True", qres.save_weights, path, layers)
+    raises(OSError, "cannot write", qres.save_weights, WORK / "no" / "w.npz", layers)
+    raises(ValueError, "got 0 weights", qres.save_weights, path, [np.arange(3)])
+    raises(ValueError, "both have the name 'a.0'", qres.save_weights, path,
+           {"a": [1.0], "a.0": 1.0})
+    raises(ValueError, "got 11 shared arrays", qres.load_weights, path, layers[1:])
+    raises(FileNotFoundError, "cannot read", qres.load_weights, WORK / "absent")
+    path.write_bytes(path.read_bytes()[:-30])
+    raises(qres.DataError, "not a valid .npz", qres.load_weights, path)
+    np.savez(path, pickled=np.array([{}]))
+    raises(qres.DataError, "not a valid .npz", qres.load_weights, path)
+
+
+def other_models_are_refused() -> None:
+    w = small_model()["w"]
+    with scripted() as (server, client):
+        for other in w + 1, w.astype("f8"), w.reshape(3, 2):
+            raises(ValueError, "not the initial weights of", client.start, other)
+        raises(ValueError, "got 3 weights, expected 6", client.start, w[0])
+        raises(ValueError, "load_weights('w.npz')", client.start, "w.npz")
+        server.model = {"coefficients": [0] * 6}
+        raises(ValueError, "call start", client.model)
+        client.start(w)
+        for other, message in ((w.T, "shape (3, 2)"), (w.astype("f2"), "is float16"),
+                               ([w, w], "got 2 shared"), (w * np.nan, "[0, 0] is nan"),
+                               (w + 2.0**23, "diverged"),
+                               (np.full(w.shape, 1e308), "diverged")):
+            raises(ValueError, message, client.average, other)
+        for bad in [0] * 5, [0.5] * 6, [2**31] * 6, None:
+            server.model = {"coefficients": bad}
+            raises(ConnectionError, "unexpected response", client.model)
+        server.policy["seed"] = "00" * 16
+        raises(ValueError, "another swarm", client.average, w)
+        server.policy["projection"] = "future"
+        raises(ValueError, "upgrade", client.start, w)
+        assert server.posts == []
+
+
+def only_the_local_change_is_submitted() -> None:
+    with scripted() as (server, client):
+        initial, expected = small_model(), small_model()
+        weights = client.start(initial)
+        initial["w"] += 100
+        for _ in range(2):
+            for each in weights, expected:
+                each["w"] += 0.5
+                each["norm"]["running_var"] *= 2
+                each["norm"]["count"] += 1
+            weights = client.average(weights)
+            assert repr(weights) == repr(expected), weights
+        assert initial["norm"]["count"] == 2**62 + 1
+        server.model = {"coefficients": [0] * 6}  # the swarm moves on during training
+        assert repr(client.model().weights_like(small_model())) == repr(small_model())
+        client.average(weights)
+        assert server.posts[-1][1]["change"] == [0] * 6
+
+
+def start_waits_for_peers_but_not_forever() -> None:
+    w = small_model()["w"]
+    with scripted() as (server, client):
+        server.model, server.lag = {"coefficients": [256] * 6}, 2
+        weights = client.start(w, timeout=HANG_LIMIT_S)
+        assert (abs(weights - w) == 1).all() and client.last.step == 3
+        assert (client.average(weights) == weights).all()
+        server.lag = float("inf")
+        with notice("has not caught up"):
+            assert (client.start(w, timeout=0.1) == w).all() and client.last is None
+
+
+def start_accepts_release_0_4() -> None:
+    with scripted() as (server, client):
+        server.policy = None
+        assert client.start([1.0]) == [1] and client.policy() is None
+        server.model = {"weights": [2], "estimate": True}
+        assert client.start([1.0]) == [1]
+        server.model = {"weights": [2]}
+        assert client.start([1.0]) == [2] and not client.last.certified
+
+
+def long_steps_outlast_proxies() -> None:
+    with scripted(step_seconds=30 * 86400) as (server, client):
+        trained = client.start(small_model()["w"]) + 1
+        server.script = [(504, "Gateway Timeout"), (502, "Bad Gateway"),
+                         (504, {"code": "timeout", "message": "no quorum"})]
+        raises(TimeoutError, "no quorum", client.average, trained)
+        assert (client.average(trained) == trained).all() and len(server.posts) == 4
+        for path, body in server.posts:
+            assert round(float(path.split("=")[1]) / 86400) == 240, path
+            assert body == server.posts[0][1]
+
+
+def consumed_change_is_discarded() -> None:
+    with scripted(masked=True) as (server, client):
+        weights = client.start(small_model()["w"])
+        for _ in range(2):  # before and after the first model
+            server.script = [(409, {"code": "consumed", "message": "round failed"})]
+            with notice("round failed"):
+                assert (client.average(weights + 5) == weights).all()
+            weights = client.average(weights + 1)
+        assert (weights == small_model()["w"] + 2).all()
+        server.script = [(409, {"code": "privacy", "message": "budget spent"})]
+        raises(ValueError, "budget spent", client.average, weights)
+
+
+def connect(swarm: Swarm, number: int, port: int = 0) -> qres.Swarm:
+    swarm.start(number, port=port)
+    return qres.Swarm(f"127.0.0.1:{swarm.http[number]}", timeout=HANG_LIMIT_S)
+
+
+def million_weights_survive_a_restart() -> None:
+    """Three of four members are the quorum, so one step includes all three."""
+    random = np.random.RandomState(2)
+    initial = {**small_model(), "big": random.randn(1000, 1000).astype("f4"),
+               "layers": [random.randn(i).astype("f2") for i in range(12)]}
+    qres.save_weights(WORK / "million.npz", initial)
+    with Swarm(BUILD, WORK / "million", 4, "--model", str(WORK / "million.npz"),
+               speed=1) as swarm, ThreadPoolExecutor(3) as pool:
+        port, = free_ports(1)
+        first = connect(swarm, 1, port)
+        for weights in initial, np.zeros(512):
+            raises(ValueError, "start(", first.average, weights)
+        raises(ValueError, "not the initial weights of swarm fleet", first.start,
+               {**initial, "w": -initial["w"]})
+        with notice("first member"):
+            trained = first.start(initial, timeout=0)
+        trained["big"] += 0.001
+        raises(TimeoutError, "", first.average, trained, timeout=0.1)
+        waiting = [pool.submit(first.average, trained)]
+        clients = [connect(swarm, number) for number in (2, 3)]
+        for client in clients:
+            client.start(initial, timeout=HANG_LIMIT_S)
+        swarm.kill(1)
+        swarm.start(1, port=port)
+        waiting += [pool.submit(client.average, trained) for client in clients]
+        results = [each.result() for each in waiting]
+        late = connect(swarm, 4)
+        results.append(late.start(initial, timeout=HANG_LIMIT_S))
+        assert len({flatten(each).tobytes() for each in results}) == 1
+        assert late.last.certified and late.last.contributors == (1, 2, 3)
+        # The projection is unbiased, with a relative deviation of sqrt(2 / 512).
+        assert 0.0006 < np.mean(results[0]["big"] - initial["big"]) < 0.0014
+        assert repr(results[0]["norm"]) == repr(initial["norm"])
+        wait_until(lambda: late.policy().sent_bytes > 0, "counted traffic")
+
+
+def start_works_with_vector_swarms() -> None:
+    initial = {"w": np.array([1.0, -2, 3]), "count": np.array(5)}
+    for protocol, quorum, speed, options in (("gossip", 5, 10, ()),
+                                             ("committee", 3, 1, ("--faults", "1"))):
+        with Swarm(BUILD, WORK / protocol, quorum + 1, "--vector", "3", *options,
+                   speed=speed) as swarm, ThreadPoolExecutor(quorum) as pool:
+            clients = [connect(swarm, number) for number in swarm.numbers]
+            idle = clients.pop()
+            assert idle.policy().protocol == protocol
+            raises(ValueError, "swarm fleet has 3", idle.start, [1.0])
+            for client in clients:
+                assert repr(client.start(initial, HANG_LIMIT_S)) == repr(initial)
+            for result in pool.map(qres.Swarm.average, clients, [initial] * quorum):
+                assert np.allclose(result["w"], initial["w"], atol=0.1), result
+                assert result["count"] == 5
+            wait_until(idle.model, "the model")
+            joined = idle.start({**initial, "w": np.zeros(3)}, HANG_LIMIT_S)
+            assert repr(joined) == repr(result), joined
+
+
+CASES = (projection_matches_the_golden_vectors, layouts_match_the_reference,
+         weight_files_restore_the_model, other_models_are_refused,
+         only_the_local_change_is_submitted, start_waits_for_peers_but_not_forever,
+         start_accepts_release_0_4, long_steps_outlast_proxies,
+         consumed_change_is_discarded, million_weights_survive_a_restart,
+         start_works_with_vector_swarms)
+
+if __name__ == "__main__":
+    sys.exit(tap.run(CASES, NAMES))
