@@ -15,12 +15,14 @@ import tempfile
 import threading
 import warnings
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from unittest import mock
 
 import swarm_package
-from harness import NAMES, run_program, tap
+from committee_swarm import CommitteeSwarm
+from harness import BUILD, NAMES, run_program, tap, wait_until
 
 try:
     import numpy as np
@@ -34,7 +36,6 @@ swarm_package.install(WORK)
 sys.path[:0] = [str(WORK), str(swarm_package.ROOT / "spec" / "reference")]
 
 import projected as reference  # noqa: E402
-
 import qres  # noqa: E402
 
 K, BITS, GAIN, SEED = 13, 20, 4321, bytes(range(16))
@@ -298,10 +299,51 @@ def malformed_responses_are_refused() -> None:
         command(FETCH, IO, "unexpected response")
 
 
+def average_among_idle_members(swarm: CommitteeSwarm) -> dict:
+    """The others submit zeros in every step, so member 1 always finds a quorum."""
+    with ThreadPoolExecutor(1) as pool:
+        result = pool.submit(command, AVERAGE + " --json", url=swarm.url(1))
+
+        def is_done() -> bool:
+            for number in 2, 3, 4:
+                swarm.submit(number, [0] * 512, timeout=0.05)
+            return result.done()
+
+        wait_until(is_done, "a global model")
+    return json.loads(result.result())
+
+
+def recorders_train_a_million_weights() -> None:
+    initial = small_model() | {"large": RANDOM.normal(size=(1024, 1024)).astype("f4")}
+    direction = RANDOM.normal(0, 0.001, (1024, 1024)).astype("f4")
+    np.savez(WORK / "initial.npz", **initial)
+    with CommitteeSwarm(BUILD, WORK / "swarm", 4, "--model", str(WORK / "initial.npz"),
+                        "--coefficients", "512", "--gain", "2048", "--momentum", "0",
+                        "--aggregation", "mean") as swarm:
+        swarm.start_all()
+        command(FETCH, 0, "initial model", swarm.url(1))
+        assert bits(load()) == bits(initial)
+        for _ in range(2):
+            base = load()
+            trained = base | {"large": base["large"] + direction}
+            np.savez(WORK / "trained.npz", **trained)
+            model = average_among_idle_members(swarm)
+            # With a gain of n / K, the change arrives in full, with a deviation of 6 %.
+            moved = (load()["large"] - base["large"]) * model["members"]
+            assert 0.6 < (moved * direction).sum() / (direction**2).sum() < 1.4
+            swarm.common_model(swarm.numbers, model["step"] - 1)
+            command(FETCH.replace("out", "other"), url=swarm.url(2))
+            assert bits(load("other.npz")) == bits(load())
+            assert bits(qres.Swarm(swarm.url(3)).start(initial)) == bits(load())
+        np.savez(WORK / "initial.npz", **load())
+        command(FETCH, DATA, "differs from the swarm's initial weights", swarm.url(4))
+
+
 CASES = (every_file_layout_gives_the_reference_bits, every_float16_is_rounded_once,
          a_saved_list_keeps_its_order, model_waits_until_the_recorder_is_current,
          pipes_carry_models, bad_files_submit_and_overwrite_nothing,
-         wrong_usage_names_the_remedy, malformed_responses_are_refused)
+         wrong_usage_names_the_remedy, malformed_responses_are_refused,
+         recorders_train_a_million_weights)
 
 if __name__ == "__main__":
     threading.Thread(target=server.serve_forever, daemon=True).start()
