@@ -29,13 +29,26 @@ class CommitteeSwarm(Swarm):
 
     hosts = itertools.count(1)
 
-    def __init__(self, build: Path, directory: Path, nodes: int, *options: str,
-                 speed: int = 1, loss: float = 0, seed: int = 1, spare: int = 0) -> None:
+    def __init__(
+        self,
+        build: Path,
+        directory: Path,
+        nodes: int,
+        *options: str,
+        speed: int = 1,
+        loss: float = 0,
+        seed: int = 1,
+        spare: int = 0,
+    ) -> None:
         # With its own address, no other test takes the port of a killed node.
         pid = os.getpid()
         self.host = f"127.{pid // 250 % 250 + 1}.{pid % 250}.{next(self.hosts)}"
-        self.network = FaultyNetwork(self.host, free_ports(nodes + spare, self.host),
-                                     Faults(loss, delay_s=0, jitter_s=0.001), seed)
+        self.network = FaultyNetwork(
+            self.host,
+            free_ports(nodes + spare, self.host),
+            Faults(loss, delay_s=0, jitter_s=0.001),
+            seed,
+        )
         super().__init__(build, directory, nodes, *options, speed=speed)
         self.udp = self.network.nodes
         if speed == 1:
@@ -53,15 +66,22 @@ class CommitteeSwarm(Swarm):
 
     def arguments(self, number: int) -> list[str]:
         digits = 2 if len(self.numbers) < 100 else 3
-        return ["--state", f"state{number}",
-                "--join", f"fleet/node-{number:0{digits}}.join",
-                "--listen", f"{self.host}:{self.udp[number - 1]}"]
+        return [
+            "--state",
+            f"state{number}",
+            "--join",
+            f"fleet/node-{number:0{digits}}.join",
+            "--listen",
+            f"{self.host}:{self.udp[number - 1]}",
+        ]
 
     def start_all(self, *options: str, numbers: Iterable[int] | None = None) -> None:
         """Starts members, and waits until each has heard from a peer."""
         for number in self.numbers if numbers is None else numbers:
             self.start(number, *options)
-        wait_until(lambda: all(self.policy(n)["current"] for n in self.members), "peers")
+        wait_until(
+            lambda: all(self.policy(n)["current"] for n in self.members), "peers"
+        )
 
     def url(self, number: int) -> str:
         return f"http://127.0.0.1:{self.http[number]}"
@@ -80,15 +100,27 @@ class CommitteeSwarm(Swarm):
         """Over all runs of the member, with IPv4 and UDP headers, before loss."""
         return self.network.sent[number - 1]
 
-    def submit(self, number: int, change: Sequence[float], error: float | None = None,
-               timeout: float = HANG_LIMIT_S) -> tuple[int, Any]:
+    def submit(
+        self,
+        number: int,
+        change: Sequence[float],
+        error: float | None = None,
+        timeout: float = HANG_LIMIT_S,
+    ) -> tuple[int, Any]:
         """With a timeout of 0, it returns 504 at once and the submission stays."""
-        body = {"change": list(change), "initial": self.policy(number)["initial"],
-                "error": error}
+        body = {
+            "change": list(change),
+            "initial": self.policy(number)["initial"],
+            "error": error,
+        }
         return self.request(number, f"{MODEL}?timeout={timeout}", json.dumps(body))
 
-    def step(self, changes: Mapping[int, Sequence[float]], error: float | None = None,
-             limit_s: float = HANG_LIMIT_S) -> Any:
+    def step(
+        self,
+        changes: Mapping[int, Sequence[float]],
+        error: float | None = None,
+        limit_s: float = HANG_LIMIT_S,
+    ) -> Any:
         """Submits on these members, and returns their next common model.
 
         It does not wait for every change to be included: members that miss the
@@ -97,25 +129,35 @@ class CommitteeSwarm(Swarm):
         before = max((self.model(n) or {"step": -1})["step"] for n in changes)
         with ThreadPoolExecutor(len(changes)) as pool:
             for status, answer in pool.map(
-                    lambda n: self.submit_anew(n, changes[n], error), changes):
+                lambda n: self.submit_anew(n, changes[n], error), changes
+            ):
                 assert status in (200, 504), answer
         return self.common_model(changes, before, limit_s)
 
-    def submit_anew(self, number: int, change: Sequence[float],
-                    error: float | None) -> tuple[int, Any]:
+    def submit_anew(
+        self, number: int, change: Sequence[float], error: float | None
+    ) -> tuple[int, Any]:
         """A repeated change first collects the result of the earlier submission."""
         answer = self.submit(number, change, error, 0)
         return self.submit(number, change, error, 0) if answer[0] == 200 else answer
 
-    def common_model(self, numbers: Iterable[int], after: int = -1,
-                     limit_s: float = HANG_LIMIT_S) -> Any:
+    def common_model(
+        self, numbers: Iterable[int], after: int = -1, limit_s: float = HANG_LIMIT_S
+    ) -> Any:
         """Waits until these members have the same model, of a step above `after`."""
         members = list(numbers)
 
         def find() -> Any:
             first = self.model(members[0])
-            return (first is not None and first["step"] > after
-                    and all(self.model(n) == first for n in members[1:]) and first)
+            return (
+                first is not None
+                and first["step"] > after
+                and all(self.model(n) == first for n in members[1:])
+                and first
+            )
 
         return wait_until(
-            find, lambda: json.dumps({n: self.node(n)["vector"] for n in members}), limit_s)
+            find,
+            lambda: json.dumps({n: self.node(n)["vector"] for n in members}),
+            limit_s,
+        )

@@ -83,7 +83,9 @@ def explains_waits_and_joins_retries(directory):
         assert swarm.metric(1, "qres_model_submissions_total") == 1
 
         waiting = swarm.send(1, f"{MODEL}?timeout=1e8", json.dumps({"change": CHANGE}))
-        wait_until(lambda: swarm.metric(1, "qres_model_submissions_total") == 2, "a POST")
+        wait_until(
+            lambda: swarm.metric(1, "qres_model_submissions_total") == 2, "a POST"
+        )
         expect_refusal(swarm, {"weights": CHANGE}, 409, "busy", "another client")
         swarm.stop(1)
         assert receive(waiting)[1]["code"] == "stopping"
@@ -91,35 +93,42 @@ def explains_waits_and_joins_retries(directory):
 
 def refuses_invalid_requests(directory):
     path = directory.parent / "initial.npz"
-    header = b"{'descr': '<f4', 'fortran_order': False, 'shape': (9,), }".ljust(117) + b"\n"
+    header = (
+        b"{'descr': '<f4', 'fortran_order': False, 'shape': (9,), }".ljust(117) + b"\n"
+    )
     with zipfile.ZipFile(path, "w") as archive:
         archive.writestr("w.npy", b"\x93NUMPY\1\0\x76\0" + header + bytes(36))
-    with CommitteeSwarm(BUILD, directory, 4, "--model", str(path), "--coefficients", "3",
-                        "--bits", "8") as swarm:
+    with CommitteeSwarm(
+        BUILD, directory, 4, "--model", str(path), "--coefficients", "3", "--bits", "8"
+    ) as swarm:
         swarm.start_all()
         policy = ask(swarm, 1, POLICY)[1]
         assert (policy["weights"], policy["coefficients"]) == (9, 3)
         valid = {"change": CHANGE, "initial": policy["initial"].upper()}
         for body, *refusal in (
-                ({"weights": CHANGE}, 400, "body", "projection"),
-                ({"change": CHANGE}, 400, "body", '"initial"'),
-                (valid | {"weights": CHANGE}, 400, "body", "repeated key"),
-                (valid | {"initial": "0" * 64}, 409, "initial", policy["initial"][:16]),
-                (valid | {"initial": "0" * 63 + "g"}, 400, "body", "hexadecimal"),
-                (valid | {"change": [0, None, 0]}, 400, "body", "change[1]"),
-                (valid | {"change": [0] * 9000}, 400, "length", "expected 3"),
-                (valid | {"change": [600, 801, 0]}, 400, "norm", "limit of 1000"),
-                (valid | {"change": [1e308] * 3}, 400, "norm", "limit of 1000"),
-                (valid | {"change": [600, 800, 0]}, 504, "timeout", "")):
+            ({"weights": CHANGE}, 400, "body", "projection"),
+            ({"change": CHANGE}, 400, "body", '"initial"'),
+            (valid | {"weights": CHANGE}, 400, "body", "repeated key"),
+            (valid | {"initial": "0" * 64}, 409, "initial", policy["initial"][:16]),
+            (valid | {"initial": "0" * 63 + "g"}, 400, "body", "hexadecimal"),
+            (valid | {"change": [0, None, 0]}, 400, "body", "change[1]"),
+            (valid | {"change": [0] * 9000}, 400, "length", "expected 3"),
+            (valid | {"change": [600, 801, 0]}, 400, "norm", "limit of 1000"),
+            (valid | {"change": [1e308] * 3}, 400, "norm", "limit of 1000"),
+            (valid | {"change": [600, 800, 0]}, 504, "timeout", ""),
+        ):
             expect_refusal(swarm, body, *refusal)
         wait_for_reason(swarm, 1, "only 1 of the required 3 members")
         assert ask(swarm, 1, f"{MODEL}?view=local")[0] == 409
         step(swarm, (2, 3, 4))
         model = ask(swarm, 2, MODEL)[1]
         assert "weights" not in model
-        assert_close([z / 2**policy["fraction_bits"] for z in model["coefficients"]], CHANGE)
-        assert "9 weights in 3 coefficients" in swarm.qres("node", "status", "--state",
-                                                           "state1")
+        assert_close(
+            [z / 2 ** policy["fraction_bits"] for z in model["coefficients"]], CHANGE
+        )
+        assert "9 weights in 3 coefficients" in swarm.qres(
+            "node", "status", "--state", "state1"
+        )
 
 
 def gossip_swarm_accepts_no_change(directory):
@@ -133,7 +142,9 @@ def refuses_inapplicable_settings(directory):
     with CommitteeSwarm(BUILD, directory, 4, *SMALL) as swarm:
         for option in "masked", "first-estimate", "record-events":
             done = swarm.run("qresd", *swarm.arguments(1), f"--{option}", "yes")
-            assert done.returncode != 0 and f"{option}: swarm fleet" in done.stderr, done
+            assert done.returncode != 0 and f"{option}: swarm fleet" in done.stderr, (
+                done
+            )
 
 
 def weights_refer_to_the_newest_model(directory):
@@ -148,7 +159,9 @@ def weights_refer_to_the_newest_model(directory):
         for number in 2, 3, 4:
             assert swarm.post(number, [3, 1, 0], timeout=0)[0] == 504
         swarm.network.faults = faults
-        assert_close(swarm.common_model(swarm.numbers, first["step"])["weights"], [3, 1, 0])
+        assert_close(
+            swarm.common_model(swarm.numbers, first["step"])["weights"], [3, 1, 0]
+        )
 
 
 def reports_its_state(directory):
@@ -160,7 +173,10 @@ def reports_its_state(directory):
         node = ask(swarm, 1, "/api/status")[1]["node"]
         assert model["digest"].startswith(node["model"]) and node["authors"] == 3
         assert [each["serial"] for each in node["speakers"]] == [1, 2, 3]
-        assert node["vector"]["submission"] == "included" and node["spoken"] == model["step"]
+        assert (
+            node["vector"]["submission"] == "included"
+            and node["spoken"] == model["step"]
+        )
         assert (node["committee"]["size"], node["committee"]["quorum"]) == (4, 3)
         assert swarm.metric(1, "qres_model_step") == model["step"]
         for name in "peers", "rounds", "reputation", "genes":
@@ -168,14 +184,19 @@ def reports_its_state(directory):
         assert "joined swarm fleet" in swarm.log(1) and "has converged" in swarm.log(1)
         assert swarm.common_model(swarm.numbers) == model
         wait_until(lambda: swarm.node(8)["fleet"]["calm"] == 8, "a complete census")
-        wait_until(lambda: swarm.policy(1)["sent_bytes"] == swarm.sent_bytes(1), "equal counts")
+        wait_until(
+            lambda: swarm.policy(1)["sent_bytes"] == swarm.sent_bytes(1), "equal counts"
+        )
         wait_until(lambda: swarm.node(1)["state"] == "healthy", "a healthy node")
         text = swarm.qres("node", "peers", "--state", "state1")
-        assert f"global model {model['digest'][:8]}" in text and "of 4 aggregators" in text
+        assert (
+            f"global model {model['digest'][:8]}" in text and "of 4 aggregators" in text
+        )
 
 
 def reports_only_a_dead_member_as_overdue(directory):
     with CommitteeSwarm(BUILD, directory, 8, *SMALL) as swarm:
+
         def watch(key):
             members = swarm.get(8, "/api/status?watch=yes")["node"]["members"]
             return sorted(each["serial"] for each in members if each.get(key))
@@ -192,12 +213,14 @@ def reports_a_wrong_clock(directory):
         now = int(swarm.environment["QRES_CLOCK"].split(",")[0])
         swarm.environment["QRES_CLOCK"] = f"{now},{now + 20},1"
         swarm.start(4)
-        wait_until(lambda: "20 s ahead" in str(swarm.node(4)["trouble"]), "a clock error")
+        wait_until(
+            lambda: "20 s ahead" in str(swarm.node(4)["trouble"]), "a clock error"
+        )
 
 
 def stored_vote(swarm, number):
     journal = next((swarm.directory / f"state{number}").glob("swarm/*/spoken.0"))
-    return max(vote for vote, in struct.iter_unpack("<16xI12x", journal.read_bytes()))
+    return max(vote for (vote,) in struct.iter_unpack("<16xI12x", journal.read_bytes()))
 
 
 def votes_only_after_a_sync(directory):
@@ -214,7 +237,9 @@ def votes_only_after_a_sync(directory):
             wait_steps(swarm, 3)
             assert swarm.model(3) == model  # the loop still serves requests
             if fault.name == "broken":
-                wait_until(lambda: swarm.node(3)["state"] == "cannot_write", "the error")
+                wait_until(
+                    lambda: swarm.node(3)["state"] == "cannot_write", "the error"
+                )
             fault.unlink()
             model = swarm.common_model(QUORUM, model["step"] if model else -1)
 
@@ -270,8 +295,10 @@ def adds_and_revokes_members(directory):
         assert step(swarm, (3, 4, 5))["contributors"] == [3, 4, 5]
         swarm.qres("cert", "revoke", "fleet", "4")
         install(swarm, 1, "node-04.revoked")
-        wait_until(lambda: all(swarm.node(n)["revoked"] == [4] for n in swarm.members),
-                   "the revocation")
+        wait_until(
+            lambda: all(swarm.node(n)["revoked"] == [4] for n in swarm.members),
+            "the revocation",
+        )
         assert swarm.node(4)["state"] == "revoked" and swarm.node(4)["peers"] == []
         assert "revoked" in swarm.submit_anew(4, CHANGE, None)[1]["message"]
         assert step(swarm, (1, 2, 5))["contributors"] == [1, 2, 5]
@@ -297,28 +324,47 @@ def renews_certificates(directory):
 
 
 def steps_may_last_days(directory):
-    with CommitteeSwarm(BUILD, directory, 4, *SMALL, "--round", "259200", speed=259200,
-                        loss=0.3) as swarm:
+    with CommitteeSwarm(
+        BUILD, directory, 4, *SMALL, "--round", "259200", speed=259200, loss=0.3
+    ) as swarm:
         swarm.start_all()
         assert swarm.policy(1)["step_seconds"] == 259200
         assert_close(step(swarm)["weights"], CHANGE)
 
 
 def includes_256_members(directory):
-    with CommitteeSwarm(BUILD, directory, 256, "--vector", "3", "--faults", "10",
-                        "--round", "60") as swarm:
+    with CommitteeSwarm(
+        BUILD, directory, 256, "--vector", "3", "--faults", "10", "--round", "60"
+    ) as swarm:
         swarm.start_all()
-        wait_until(lambda: swarm.step(dict.fromkeys(swarm.numbers, CHANGE), limit_s=600)[
-            "contributors"] == list(swarm.numbers), "256 contributors", 1200)
+        wait_until(
+            lambda: (
+                swarm.step(dict.fromkeys(swarm.numbers, CHANGE), limit_s=600)[
+                    "contributors"
+                ]
+                == list(swarm.numbers)
+            ),
+            "256 contributors",
+            1200,
+        )
 
 
 CASES = [
-    explains_waits_and_joins_retries, refuses_invalid_requests,
-    gossip_swarm_accepts_no_change, refuses_inapplicable_settings,
-    weights_refer_to_the_newest_model, reports_its_state, reports_a_wrong_clock,
-    votes_only_after_a_sync, restart_keeps_the_model_and_the_vote,
-    repeats_a_failed_privacy_charge, adds_and_revokes_members, renews_certificates,
-    steps_may_last_days, reports_only_a_dead_member_as_overdue]
+    explains_waits_and_joins_retries,
+    refuses_invalid_requests,
+    gossip_swarm_accepts_no_change,
+    refuses_inapplicable_settings,
+    weights_refer_to_the_newest_model,
+    reports_its_state,
+    reports_a_wrong_clock,
+    votes_only_after_a_sync,
+    restart_keeps_the_model_and_the_vote,
+    repeats_a_failed_privacy_charge,
+    adds_and_revokes_members,
+    renews_certificates,
+    steps_may_last_days,
+    reports_only_a_dead_member_as_overdue,
+]
 
 if __name__ == "__main__":
     if NAMES == ["slow"]:

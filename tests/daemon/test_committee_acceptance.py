@@ -59,9 +59,10 @@ class Training:
         self.swarm.start(number)
         if self.target is None:
             seed = bytes.fromhex(self.swarm.policy(number)["seed"])
-            offsets = np.random.default_rng(1).integers(-2**20, 2**20, COEFFICIENTS)
+            offsets = np.random.default_rng(1).integers(-(2**20), 2**20, COEFFICIENTS)
             self.target = Projection(seed, WEIGHTS, COEFFICIENTS, 1, 20).rebuild(
-                [INITIAL], offsets)[0]
+                [INITIAL], offsets
+            )[0]
         stop = threading.Event()
         self.clients[number] = stop, self.pool.submit(self.train, number, stop)
 
@@ -91,7 +92,10 @@ class Training:
     def note(self, number, step, weights):
         assert weights.shape == (WEIGHTS,)
         self.hashes[step][number] = hashlib.sha256(weights.tobytes()).hexdigest()
-        assert len(set(self.hashes[step].copy().values())) == 1, (step, self.hashes[step])
+        assert len(set(self.hashes[step].copy().values())) == 1, (
+            step,
+            self.hashes[step],
+        )
 
     def observe(self):
         """Also hashes the models to which a member did not contribute."""
@@ -111,8 +115,9 @@ class Training:
             self.observe()
             return condition()
 
-        wait_until(check, lambda: str({n: self.swarm.node(n)["vector"]
-                                       for n in self.clients}))
+        wait_until(
+            check, lambda: str({n: self.swarm.node(n)["vector"] for n in self.clients})
+        )
 
     def run(self, steps):
         for goal in range(len(self.models), len(self.models) + steps):
@@ -120,6 +125,7 @@ class Training:
 
     def measure(self, title, steps):
         """Prints the traffic of these steps, and returns its mean."""
+
         def count():
             return np.array([self.swarm.sent_bytes(n) for n in self.clients])
 
@@ -128,11 +134,15 @@ class Training:
         elapsed = max(self.models) - first
         sent = (count() - before) / elapsed
         certified = [step for step in self.models if step > first]
-        print(f"# {title}: {sent.mean():.0f} bytes per member and step, at most "
-              f"{sent.max():.0f}; {len(certified)} of {elapsed} steps certified, with "
-              f"{np.mean([self.models[s]['members'] for s in certified]):.1f} "
-              f"contributors and {np.mean([len(self.hashes[s]) for s in certified[:-1]]):.1f}"
-              f" of {len(sent)} members seen to hold each", flush=True)
+        holders = np.mean([len(self.hashes[step]) for step in certified[:-1]])
+        print(
+            f"# {title}: {sent.mean():.0f} bytes per member and step, at most "
+            f"{sent.max():.0f}; {len(certified)} of {elapsed} steps certified, with "
+            f"{np.mean([self.models[s]['members'] for s in certified]):.1f} "
+            f"contributors and {holders:.1f} of {len(sent)} members "
+            "seen to hold each",
+            flush=True,
+        )
         return sent.mean()
 
 
@@ -140,9 +150,25 @@ class Training:
 def start_training(directory, loss, numbers):
     path = directory.parent / "initial.npz"
     qres.save_weights(path, INITIAL)
-    with CommitteeSwarm(BUILD, directory, NODES, "--model", str(path), "--gain", "1",
-                        "--coefficients", str(COEFFICIENTS), "--round", "10", speed=SPEED,
-                        loss=loss, seed=SEED) as swarm, ThreadPoolExecutor(NODES) as pool:
+    with (
+        CommitteeSwarm(
+            BUILD,
+            directory,
+            NODES,
+            "--model",
+            str(path),
+            "--gain",
+            "1",
+            "--coefficients",
+            str(COEFFICIENTS),
+            "--round",
+            "10",
+            speed=SPEED,
+            loss=loss,
+            seed=SEED,
+        ) as swarm,
+        ThreadPoolExecutor(NODES) as pool,
+    ):
         training = Training(swarm, pool)
         try:
             for number in numbers:
@@ -167,15 +193,27 @@ def members_agree_despite_failures(directory):
         joined = max(training.models)
         training.measure("30 % loss, one member dead", STEPS - 4)
         survivors = set(training.clients)
-        training.run_until(lambda: survivors == {
-            number for step, model in training.models.items() if step > joined
-            for number in model["contributors"]})
-        training.run_until(lambda: any(
-            step > joined and set(training.hashes[step]) == survivors
-            for step in training.models))
+        training.run_until(
+            lambda: (
+                survivors
+                == {
+                    number
+                    for step, model in training.models.items()
+                    if step > joined
+                    for number in model["contributors"]
+                }
+            )
+        )
+        training.run_until(
+            lambda: any(
+                step > joined and set(training.hashes[step]) == survivors
+                for step in training.models
+            )
+        )
         weights = training.readers[LATE].model().weights
-        assert (np.linalg.norm(weights - training.target)
-                < 0.5 * np.linalg.norm(INITIAL - training.target))
+        assert np.linalg.norm(weights - training.target) < 0.5 * np.linalg.norm(
+            INITIAL - training.target
+        )
 
 
 def traffic_without_loss(directory):

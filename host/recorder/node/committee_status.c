@@ -75,9 +75,17 @@ void committee_host_explain_wait(const struct committee_host *committee,
     const char *local = explain_local_wait(committee);
     const char *end = UTC_TEXT(step_end_s(host, status.step), SECOND);
     uint32_t quorum = quorum_of(host);
+    struct qres_committee_model model;
 
     if (local != NULL) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s", local);
+    } else if (qres_committee_get_model(member_committee(host->member),
+                                        &model) &&
+               model.step == status.step) {
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
+                       "this step is already certified; the change enters the "
+                       "next one, which begins at %s",
+                       end);
     } else if (status.acknowledged == 0) {
         (void)snprintf(
             reason, MEMBERSHIP_REASON_SIZE,

@@ -12,6 +12,9 @@
 
 enum { VOTE_RECORD_SIZE = 4 }; /* next_vote, in the journal */
 
+/* An idle member polls only a few times per step, and all may be lost. */
+enum { RECENT_STEPS = 4 };
+
 /* ---- the port ----------------------------------------------------------- */
 
 static void on_send(void *context, const struct qres_address *to,
@@ -130,17 +133,11 @@ void member_committee_tick(struct member *member, uint64_t now_us) {
                 qres_committee_tick(member->committee->core, now_us));
 }
 
-static struct link_peer *find_peer(struct member_committee *committee,
-                                   const struct qres_address *address) {
-    const struct link_peers peers = {.list = committee->peers,
-                                     .count = COMMITTEE_PEERS};
-
-    return link_peers_at(&peers, address);
-}
-
 void member_committee_link(struct member *member, uint64_t now_us,
                            const struct link_effect *effect) {
     struct member_committee *committee = member->committee;
+    const struct link_peers peers = {.list = committee->peers,
+                                     .count = COMMITTEE_PEERS};
     struct qres_committee_status status;
     const struct link_peer *peer;
 
@@ -152,11 +149,11 @@ void member_committee_link(struct member *member, uint64_t now_us,
                 qres_committee_receive(committee->core, now_us,
                                        &effect->address, effect->certificate,
                                        effect->bytes, effect->size));
-    peer = find_peer(committee, &effect->address);
+    peer = link_peers_at(&peers, &effect->address);
     if (peer != NULL) {
         qres_committee_get_status(committee->core, &status);
-        committee->ahead[peer - committee->peers] =
-            (int64_t)status.peer_step - status.step;
+        committee->activity[peer - committee->peers] =
+            (struct peer_activity){peer->serial, status.step, status.peer_step};
     }
 }
 
@@ -176,22 +173,22 @@ struct qres_committee *member_committee(const struct member *member) {
 size_t member_committee_links(struct member *member,
                               struct qres_link_report *links, size_t limit) {
     struct member_committee *committee = member->committee;
-    struct qres_address addresses[QRES_TRAINING_MEMBERS_MAX];
-    uint32_t numbers[QRES_TRAINING_MEMBERS_MAX];
-    size_t known = qres_committee_peers(committee->core, addresses, numbers,
-                                        QRES_TRAINING_MEMBERS_MAX);
+    struct qres_committee_status status;
     size_t count = 0;
 
-    for (size_t i = 0; i < known && count < limit; i++) {
-        struct link_peer *peer = find_peer(committee, &addresses[i]);
+    qres_committee_get_status(committee->core, &status);
+    for (size_t i = 0; i < COMMITTEE_PEERS && count < limit; i++) {
+        const struct peer_activity *last = &committee->activity[i];
+        struct link_peer *peer = &committee->peers[i];
 
-        if (peer != NULL) {
+        if (peer->is_used && peer->serial == last->serial &&
+            status.step - last->step <= RECENT_STEPS) {
             links[count++] = (struct qres_link_report){
-                .serial = numbers[i],
-                .peer = addresses[i],
+                .serial = peer->serial,
+                .peer = peer->address,
                 .is_open = 1,
                 .loss_in = link_peer_loss(peer),
-                .ahead = committee->ahead[peer - committee->peers]};
+                .ahead = (int64_t)last->peer_step - last->step};
         }
     }
     return count;

@@ -12,14 +12,21 @@
 /* The spare entries hold replaced nodes. */
 enum { COMMITTEE_PEERS = QRES_TRAINING_MEMBERS_MAX + 16 };
 
+/* The last datagram of the committee protocol from a peer. */
+struct peer_activity {
+    uint64_t serial;    /* the entry of the link may have changed hands since */
+    uint32_t step;      /* by this member's clock */
+    uint32_t peer_step; /* by that of the peer */
+};
+
 struct member_committee {
     struct qres_committee *core; /* in `memory` */
     struct qres_committee_config config;
     struct link_tables tables;
     struct link_peer peers[COMMITTEE_PEERS];
-    int64_t ahead[COMMITTEE_PEERS]; /* their clocks minus this one, in steps */
-    uint32_t next_vote;             /* the newest value that is to be stored */
-    unsigned events;                /* for member_take_events() */
+    struct peer_activity activity[COMMITTEE_PEERS]; /* of each of `peers` */
+    uint32_t next_vote; /* the newest value that is to be stored */
+    unsigned events;    /* for member_take_events() */
     struct qres_committee_model model; /* the newest; no contributors: none */
     bool is_unsaved;
     uint64_t memory[];
@@ -34,7 +41,7 @@ void member_committee_tick(struct member *member, uint64_t now_us);
 void member_committee_link(struct member *member, uint64_t now_us,
                            const struct link_effect *effect);
 void member_committee_stored(struct member *member, int result);
-/* Lists up to `limit` recent peers, aggregators first. Returns their number. */
+/* Lists up to `limit` recent peers, and returns their number. */
 size_t member_committee_links(struct member *member,
                               struct qres_link_report *links, size_t limit);
 void member_committee_report(struct member *member, struct qres_report *report);
