@@ -23,9 +23,11 @@ if(TARGET qresd)
   endif()
 endif()
 if(TARGET qresd AND sodium AND http_server)
-  qres_test(long.mixed_recorders LABELS long:mixed-recorders TIMEOUT 3600
-    COMMAND ${Python3_EXECUTABLE} ${here}/test_mixed_recorders.py
-            ${PROJECT_BINARY_DIR})
+  foreach(release 0.3 0.4)
+    qres_test(long.mixed_recorders.${release} LABELS long:mixed-recorders
+      TIMEOUT 3600 COMMAND ${Python3_EXECUTABLE}
+      ${here}/test_mixed_recorders.py ${PROJECT_BINARY_DIR} ${release})
+  endforeach()
 endif()
 if(NOT QRES_SANITIZE)
   qres_test(compat.inventory GROUP main COMMAND ${Python3_EXECUTABLE}

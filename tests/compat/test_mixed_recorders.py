@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""test_mixed_recorders.py: qresd 0.3 and this version form one swarm.
+"""test_mixed_recorders.py: released recorders and this version form one swarm.
 
-Usage: test_mixed_recorders.py BUILD [OLD-QRESD]. Prints TAP. Without OLD-QRESD, it
-builds that program from the history of this repository.
+Usage: test_mixed_recorders.py BUILD 0.3|0.4 [OLD-BUILD]. Prints TAP. Without
+OLD-BUILD, it builds that release from the history of this repository.
 """
 
+import ctypes
 import os
 import subprocess
 import sys
@@ -15,25 +16,27 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "daemon"))
 
 from harness import tap
 from test_operations import STRIDE, expiry_s, install, set_clock, start_learning
-from vector_swarm import Swarm, calm_readings, free_ports, post_rows, wait_until
+from vector_swarm import MODEL, Swarm, calm_readings, free_ports, post_rows, wait_until
 
 BUILD = Path(sys.argv[1]).resolve()
 ROOT = Path(__file__).resolve().parents[2]
-OLD_COMMIT = "6396a73a54b3e6c398243bbca3fa7b07fd162dc9"
+COMMITS = {"0.3": "6396a73a54b3e6c398243bbca3fa7b07fd162dc9",
+           "0.4": "33d22f356dfae7e4c0436fe6ee843f8d9847c0dd"}
+E_VERSION = -5
 NODES = 6
 ROUNDS = 10  # with a different model each, on which all members must agree
 
 
-def build_old_recorder(work):
+def build_old_recorder(work, release):
     """Returns None if the commit is not available."""
     archive = subprocess.run(["git", "-C", ROOT, "archive", "-o", work / "tree.tar",
-                              OLD_COMMIT], check=False)
+                              COMMITS[release]], check=False)
     if archive.returncode != 0:
         return None
     for command in (["tar", "-xf", "tree.tar"],
                     ["cmake", "-S", ".", "-B", "build", "-DBUILD_TESTING=OFF",
                      "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_C_FLAGS=-w"],
-                    ["cmake", "--build", "build", "-t", "qresd", "-j",
+                    ["cmake", "--build", "build", "-t", "qresd", "qres", "-j",
                      str(os.cpu_count() or 1)]):
         subprocess.run(command, cwd=work, check=True, stdout=subprocess.DEVNULL)
     return work / "build/qresd"
@@ -113,11 +116,64 @@ def old_recorder_refuses_new_options(work, old):
         assert "listening" not in done.stderr, done
 
 
+def vector_swarm_continues_during_an_upgrade(work, old):
+    """Created by either release; its members are upgraded two at a time."""
+    for index, creator in enumerate((old.parent, BUILD)):
+        with Swarm(creator, work / f"upgrade{index}", NODES, "--vector", "200",
+                   "--aggregation", "mean", "--no-freshness", speed=4) as swarm:
+            swarm.build = BUILD
+            for number in swarm.numbers:
+                swarm.start(number, qresd=old)
+            model = None
+            for step, upgraded in enumerate(((), (1, 4), (2, 5), (3, 6))):
+                for number in upgraded:
+                    assert swarm.request(number, f"{MODEL}/policy")[0] == 404
+                    swarm.stop(number)
+                    swarm.start(number)
+                    assert swarm.get(number, f"{MODEL}/policy")["protocol"] == "gossip"
+                    assert swarm.get(number, MODEL)["weights"] == model["weights"]
+                model = swarm.average({n: [step + n] * 200 for n in swarm.numbers})
+                assert model["weights"] == [step + (NODES + 1) / 2] * 200, model
+
+
+def old_programs_refuse_committee_swarms(work, old):
+    """The recorder has one message for every invalid join file."""
+    subprocess.run([os.environ.get("CC", "cc"), "-shared", "-o", work / "old.so",
+                    "-Wl,-u,qres_policy_read", old.parent / "core/libqres.a"],
+                   check=True)
+    read_policy = ctypes.CDLL(str(work / "old.so")).qres_policy_read
+    for index, option in enumerate(("--faults=1", "--masked")):
+        swarm = Swarm(BUILD, work / f"committee{index}", NODES, "--vector", "8",
+                      "--round", "10", option)
+        files = sorted(swarm.directory.glob("fleet/*"))
+        done = swarm.run(old, *swarm.arguments(1))
+        assert done.returncode == 3 and "node-01.join: corrupt" in done.stderr, done
+        assert "listening" not in done.stderr, done
+        for command in ("swarm add fleet", "cert renew fleet"):
+            done = swarm.run(old.with_name("qres"), *command.split())
+            assert done.returncode != 0 and "from a newer release" in done.stderr, done
+        for command in ("swarm replace fleet/node-01.join", "swarm roster fleet"):
+            done = swarm.run(old.with_name("qres"), *command.split())
+            assert done.returncode != 0 and ".join: " in done.stderr, done
+        assert sorted(swarm.directory.glob("fleet/*")) == files
+        policy = (swarm.directory / "fleet/node-01.join").read_bytes()[40:216]
+        assert read_policy(ctypes.create_string_buffer(256), None, policy) == E_VERSION
+
+
+CASES = {
+    "0.3": (versions_agree, old_peers_accept_added_and_renewed_nodes,
+            old_members_ignore_census_details, old_recorder_refuses_new_options),
+    "0.4": (old_programs_refuse_committee_swarms,
+            vector_swarm_continues_during_an_upgrade),
+}
+
+
 def main():
-    cases = (versions_agree, old_peers_accept_added_and_renewed_nodes,
-             old_members_ignore_census_details, old_recorder_refuses_new_options)
+    release = sys.argv[2]
+    cases = CASES[release]
     with tap.temporary_directory() as work:
-        old = Path(sys.argv[2]).resolve() if sys.argv[2:] else build_old_recorder(work)
+        old = (Path(sys.argv[3], "qresd").resolve() if sys.argv[3:]
+               else build_old_recorder(work, release))
         if old is None:
             print("1..0 # SKIP the repository's history is not available")
             return 77
