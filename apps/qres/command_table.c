@@ -351,7 +351,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "create a swarm, or average a model through it",
          "A swarm is a group of recorders that train a model together, or "
          "check each other's sensors, without a server. A vector swarm (init "
-         "--vector) averages the weights of your own model.\n"
+         "--vector) averages the weights of your own model. For a large model "
+         "(init --model), nodes exchange a few coefficients through rotating "
+         "aggregators.\n"
          "init\tcreate the directory NAME with the key of the certificate "
          "authority and one join file per node. A join file contains the "
          "node's secret key and the swarm's policy. The policy cannot be "
@@ -374,7 +376,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "the noise for differential privacy\n"
          "replace\tcreate a join file for a device that replaces the node with "
          "the join file FILE. authority.key must be in the same directory as "
-         "FILE",
+         "FILE. With rotating aggregators, the new device inherits any seat, "
+         "and FILE may have been lost",
          1, 2,
          "qres swarm init greenhouse --nodes 8 --contacts 192.0.2.7:7300\n"
          "qres swarm add greenhouse --nodes 2\n"
@@ -388,7 +391,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "192.0.2.7:7300\n"
          "qres swarm average weights.npy --error 0.2 > global.txt\n"
          "qres swarm model --json\n"
-         "# Train in a swarm that was created with --model w0.npz\n"
+         "# Create a swarm for a large model, and train on each node\n"
+         "qres swarm init gait --model w0.npz --coefficients 512\n"
          "qres swarm model --model w0.npz -o w.npz\n"
          "qres swarm average trained.npz --model w0.npz --base w.npz -o "
          "w.npz\n"},

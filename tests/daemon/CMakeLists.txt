@@ -152,6 +152,8 @@ if(sodium AND http_server)
     weather 512 2)
   long_recorder_test(private_training.activity training test_private_training.py
     activity 32 16)
+  long_recorder_test(traffic.committees traffic test_traffic.py committees)
+  recorder_tests(extended committee_seats)
   long_recorder_test(operations member test_operations.py long)
   long_recorder_test(model_api member test_model_api.py slow)
   long_recorder_test(forecast member test_forecast.py traffic)

@@ -9,6 +9,7 @@ that they pass to the kernel.
 from __future__ import annotations
 
 import heapq
+import json
 import mmap
 import re
 import socket
@@ -17,14 +18,14 @@ import subprocess
 import sys
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from faulty_network import HEADERS
 from recorder_group import RecorderGroup
-from vector_swarm import Swarm, calm_readings
+from vector_swarm import MODEL, Swarm, calm_readings
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
@@ -73,7 +74,7 @@ class SteppedSwarm(Swarm):
                                                addresses, *options)
         self.round_s = self.policy.round_us / 1e6
         # Timers have a resolution of `speed` ms, and a lower speed costs more steps.
-        self.speed = speed = int(2 * self.round_s)
+        self.speed = speed = min(int(2 * self.round_s), 10**6)
         self.by_port = dict(zip(self.udp, self.numbers))
         self.sent: list[tuple[float, int, int, int]] = []  # time, node, bytes, kind
         self.controls: dict[int, socket.socket] = {}
@@ -129,6 +130,16 @@ class SteppedSwarm(Swarm):
         self.controls[number] = self.listener.accept()[0]
         self.controls[number].settimeout(HANG_LIMIT_S)
         self.settle([number])
+
+    def kill(self, number: int) -> None:
+        super().kill(number)
+        self.controls.pop(number).close()
+        self.timers[number] = -1
+
+    def reserve_ports(self, count: int) -> None:
+        """For the next node numbers."""
+        self.udp += free_ports(count)
+        self.by_port = {port: index + 1 for index, port in enumerate(self.udp)}
 
     def start_all(self, *options: str) -> None:
         for number in self.numbers:
@@ -186,6 +197,16 @@ class SteppedSwarm(Swarm):
             assert self.now_s < end_s, f"{rounds_max} rounds passed without {what}"
             self.settle(self.controls)  # requests may have set timers
             self.advance(self.now_s + self.round_s / 2)
+
+    def train(self, changes: Mapping[int, list[float]]) -> list[Any]:
+        """Submits changes to a committee, and returns the models a step later."""
+        for number, change in changes.items():
+            body = json.dumps({"change": change})
+            answer = self.request(number, f"{MODEL}?timeout=0", body)
+            assert answer[0] == 504, answer
+        self.settle(changes)
+        self.advance(self.now_s + self.round_s)
+        return [self.request(number, MODEL)[1] for number in changes]
 
     def bytes_sent(self, from_s: float, until_s: float) -> Counter[int]:
         """Per node, with the headers of IPv4 and UDP."""

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """test_traffic.py: recorders send what `qres swarm init` predicts, and keep its budget.
 
-Usage: test_traffic.py BUILD [sweep [INDEX...]]. Prints TAP. `sweep` compares the
-predictions with many swarms, and with qres-sim.
+Usage: test_traffic.py BUILD [sweep|committees [INDEX...]]. Prints TAP. `sweep` compares
+the predictions with many swarms and with qres-sim, `committees` with committee swarms.
 """
 
 import math
@@ -161,6 +161,61 @@ def matches_the_prediction(nodes, options, days):
         assert not budget or peak <= int(budget[1]) << (20 if budget[2] else 0)
 
 
+def measure_steps(swarm, length, count):
+    """The bytes of each node in each step. Every step must include every node."""
+    steps = []
+    for step in range(count):
+        begin = swarm.now_s
+        found = swarm.train({number: [(number + step) / 1000] * length
+                             for number in swarm.numbers})
+        assert found[0].get("contributors") == list(swarm.numbers), (step, found[0])
+        assert found[0]["step"] == step + 1 and found == found[:1] * len(found), step
+        steps.append(swarm.bytes_sent(begin, swarm.now_s))
+    return steps
+
+
+def committee_keeps_8000_bytes(nodes, length, options, count):
+    """The keys of all links are renewed in step 64."""
+    words = f"--daily-bytes 8000 --vector {length} {options}".split()
+    with (tap.temporary_directory() as directory,
+          SteppedSwarm(BUILD, Path(directory) / "s", nodes, *words) as swarm):
+        for number in swarm.numbers:
+            swarm.start(number)
+        swarm.advance(0.98 * swarm.round_s)
+        steps = measure_steps(swarm, length, count)
+    mean = statistics.mean(sent for step in steps for sent in step.values())
+    busiest = max(max(step.values()) for step in steps)
+    daily = max(sum(step[number] for step in steps[first:first + nodes])
+                for first in range(count - nodes + 1) for number in swarm.numbers
+                ) * DAY_S / (nodes * swarm.round_s)
+    ratios = [value / swarm.printed(pattern, UNITS_BYTES) for value, pattern in
+              ((mean, "mean %,"), (busiest, "busiest step %"), (daily, "most % as"))]
+    print(f"# steps of {swarm.round_s / 3600:g} h: mean {mean:.0f} bytes, busiest "
+          f"{busiest}, highest daily mean {daily:.0f}; relative to the predictions:",
+          *(f"{ratio:.2f}" for ratio in ratios), flush=True)
+    assert daily <= 8000
+    assert 0.85 < ratios[0] < 1.15
+    assert max(ratios[1:]) <= 1.05  # predictions are rounded to two digits
+
+
+def committee_of_8_keeps_its_budget():
+    committee_keeps_8000_bytes(8, 174, "", 16)
+
+
+def committee_of_16_keeps_its_budget():
+    """Its datagrams equal those of --model with 512 coefficients."""
+    committee_keeps_8000_bytes(16, 512, "--bits 4", 16)
+
+
+def masked_committee_keeps_its_budget():
+    committee_keeps_8000_bytes(5, 2, "--masked", 5)
+
+
+COMMITTEES = [
+    (8, 174, "", 80), (16, 512, "--bits 4", 80), (64, 512, "--bits 4", 70),
+    (4, 9, "", 72), (16, 2048, "--bits 4", 16), (16, 32, "--epsilon 8", 16),
+    (11, 2, "--masked --group 9 --faults 1", 22), (9, 2, "--masked --audit 25", 27),
+]
 SWEEP = [
     (5, "--daily-bytes 8000", 32), (8, "--daily-bytes 8000", 32),
     (16, "--daily-bytes 8000", 20), (64, "--daily-bytes 8000", 14),
@@ -175,6 +230,11 @@ SWEEP = [
 
 
 def main():
+    if NAMES[:1] == ["committees"]:
+        chosen = [COMMITTEES[int(index)] for index in NAMES[1:]] or COMMITTEES
+        return tap.run([("{} nodes, {} values {}".format(*case[:3]),
+                         partial(committee_keeps_8000_bytes, *case))
+                        for case in chosen], [])
     if sys.argv[2:3] == ["sweep"]:
         chosen = [SWEEP[int(index)] for index in sys.argv[3:]] or SWEEP
         cases = {f"{case[0]} nodes, {case[1]}": partial(matches_the_prediction, *case)
@@ -182,7 +242,9 @@ def main():
     else:
         cases = {case.__name__: case for case in (
             keeps_a_budget_of_8000_bytes, polls_the_swarm_only_on_request,
-            one_publisher_per_round_keeps_a_model, calm_day_has_a_policy_from_init)}
+            one_publisher_per_round_keeps_a_model, calm_day_has_a_policy_from_init,
+            committee_of_8_keeps_its_budget, committee_of_16_keeps_its_budget,
+            masked_committee_keeps_its_budget)}
     return tap.run(cases.items(), [] if NAMES[:1] == ["sweep"] else NAMES)
 
 

@@ -239,13 +239,13 @@ enum {
     GET_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 7,
     STATUS_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 2,
     VOTE_BYTES = LINK_HEADERS + COMMITTEE_HEAD + QRES_SIGNATURE_SIZE,
-    LOOKUP_BYTES = 2 * STATUS_BYTES + 9 + QRES_ADDRESS_SIZE,
-    /* Of two nodes that call each other at once, one also answers. */
-    HANDSHAKE_BYTES_MAX = ANSWERER_BYTES + LINK_CALL_SIZE + UDP_HEADERS
+    /* To renew keys, both ends call. One repeats its call; the other answers both. */
+    REKEY_BYTES =
+        LINK_CALL_SIZE + LINK_ANSWER_SIZE + 2 * UDP_HEADERS + ANSWERER_BYTES
 };
 
-/* Covers the uneven division of lookups and results among the nodes. */
-#define COMMITTEE_MARGIN 1.03
+/* Covers the lookups of addresses and certificates. */
+#define COMMITTEE_MARGIN 1.02
 
 struct transfer {
     double pieces;
@@ -287,27 +287,30 @@ count_messages(const struct qres_swarm_policy *policy,
     double mean = contributor + (proposer + voters * voter +
                                  (members - voters - 1) * delivery) /
                                     policy->fleet;
+    /* In a rotation, a voter delivers at most one result to each member. */
+    double uneven = members > voters + 1 ? voters * delivery : 0;
 
     return (struct step_traffic){
-        mean, mean,
+        mean, mean + uneven / policy->fleet,
         contributor +
             fmax(proposer, voter + ceil(members / voters) * delivery)};
 }
 
 /*
  * Two nodes have one handshake in each epoch in which either is an aggregator.
- * A seat meets all members within one rotation, and when it joins a committee.
+ * A seat meets all members when it joins a committee. A rotation of more than
+ * half an epoch can contain the handshakes of two epochs.
  */
 static void add_handshakes(struct step_traffic *traffic, double seats,
                            double ranks, double members) {
     double unused = fmax(0, 1 - (QRES_EPOCH_ROUNDS + ranks - 1) / seats);
-    double epoch = (seats - 1) * (1 - unused * unused) *
-                       (CALLER_BYTES + ANSWERER_BYTES) / 2 +
-                   (members - seats) * (1 - unused) * ANSWERER_BYTES;
-    double all = (members - 1) * (HANDSHAKE_BYTES_MAX + LOOKUP_BYTES);
+    double peers =
+        (seats - 1) * (1 - unused * unused) + (members - seats) * (1 - unused);
+    double epochs = fmin(2, fmax(1, 3 - QRES_EPOCH_ROUNDS / seats));
+    double all = (members - 1) * REKEY_BYTES;
 
-    traffic->mean += epoch / QRES_EPOCH_ROUNDS;
-    traffic->rotation += all / seats;
+    traffic->mean += peers * REKEY_BYTES / QRES_EPOCH_ROUNDS;
+    traffic->rotation += epochs * all / seats;
     traffic->busiest += all;
 }
 
