@@ -146,8 +146,10 @@ if(sodium AND http_server)
   long_recorder_test(committee_acceptance training test_committee_acceptance.py 32)
   long_recorder_test(traffic traffic test_traffic.py sweep)
   recorder_test(masked_training GROUP extended COST 20)
-  recorder_test(private_training GROUP extended COST 60
-    ARGS weather 32 8 --bound 0.04)
+  if(NOT QRES_SANITIZE) # daemon.masked_training covers the same code
+    recorder_test(private_training GROUP extended COST 60
+      ARGS weather 32 8 --bound 0.04)
+  endif()
   long_recorder_test(private_training.512 training test_private_training.py
     weather 512 2)
   long_recorder_test(private_training.activity training test_private_training.py

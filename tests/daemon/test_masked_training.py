@@ -16,6 +16,7 @@ from contextlib import contextmanager
 from functools import partial
 from http.client import HTTPConnection
 from pathlib import Path
+from statistics import fmean
 from typing import Any
 
 from committee_swarm import CommitteeSwarm
@@ -36,14 +37,16 @@ Changes = dict[int, list[float]]
 def running_swarm(*options: str) -> Iterator[MaskedSwarm]:
     """Six members, of which a sum requires five, with steps of two days."""
     with tap.temporary_directory() as parent, MaskedSwarm(
-            BUILD, parent / "swarm", 6, *OPTIONS, "--round", "172800", *options) as swarm:
+            BUILD, parent / "swarm", 6, *OPTIONS, "--round", "172800",
+            *options) as swarm:
         swarm.connect()
         yield swarm
 
 
 def make_changes(swarm: MaskedSwarm, numbers: Iterable[int]) -> Changes:
     """They differ over time, and some exceed the bound."""
-    return {n: [n * n / 20, math.cos(swarm.now_s / swarm.round_s / 20 + 0.5) / 2] for n in numbers}
+    drift = 0.5 - swarm.now_s / swarm.round_s / 30
+    return {n: [n * n / 20, drift] for n in numbers}
 
 
 def post(swarm: MaskedSwarm, changes: Changes) -> list[HTTPConnection]:
@@ -76,7 +79,7 @@ def expect_refusal(requests: list[HTTPConnection], code: str) -> None:
 def expect_mean(model: Any, before: list[float], changes: Changes) -> None:
     """The tolerance is that of two roundings to 8 bits."""
     for i, weight in enumerate(model["weights"]):
-        mean = sum(c[i] / max(1, math.hypot(*c)) for c in changes.values()) / len(changes)
+        mean = fmean(c[i] / max(1, math.hypot(*c)) for c in changes.values())
         assert abs(weight - before[i] - mean) < 0.01, (model, before, mean)
 
 
@@ -106,7 +109,7 @@ def adds_the_mean_of_the_clipped_changes(swarm: MaskedSwarm) -> None:
     train(swarm)
     for number in swarm.numbers:
         masked = swarm.node(number)["masked"]
-        assert (masked["done"], masked["updates"], masked["own"]) == (1, 6, None), masked
+        assert (masked["done"], masked["updates"], masked["own"]) == (1, 6, None)
 
 
 def uses_no_change_twice_even_after_a_restart(swarm: MaskedSwarm) -> None:
@@ -127,7 +130,8 @@ def keeps_changes_until_enough_members_submit(swarm: MaskedSwarm) -> None:
     requests = post(swarm, early)
     swarm.finish_step()
     assert read_weights(swarm) == before  # four would suffice for the committee
-    status, answer = swarm.request(1, f"{MODEL}?timeout=0", json.dumps({"change": early[1]}))
+    status, answer = swarm.request(1, f"{MODEL}?timeout=0",
+                                   json.dumps({"change": early[1]}))
     assert status == 504 and "too few members" in str(answer), answer
     swarm.advance_to(swarm.step + 1 + 1 / 32)
     late = make_changes(swarm, [5, 6])
@@ -212,13 +216,15 @@ def sums_at_30_percent_loss() -> None:
 CASES: list[tap.Case | tap.Chain] = [
     tap.Chain(running_swarm, [
         adds_the_mean_of_the_clipped_changes, uses_no_change_twice_even_after_a_restart,
-        keeps_changes_until_enough_members_submit, an_abort_consumes_the_uploaded_changes,
+        keeps_changes_until_enough_members_submit,
+        an_abort_consumes_the_uploaded_changes,
         a_dead_aggregator_costs_one_cheap_step, added_members_form_two_groups]),
     tap.Chain(partial(running_swarm, "--epsilon", "8", "--releases", "2"),
               [with_noise_an_abort_is_charged_and_retried]),
     tap.Chain(partial(running_swarm, "--epsilon", "8", "--releases", "1"),
               [the_end_of_the_budget_ends_the_wait]),
-    tap.Chain(partial(running_swarm, "--audit", "100"), [audited_members_supply_their_proofs]),
+    tap.Chain(partial(running_swarm, "--audit", "100"),
+              [audited_members_supply_their_proofs]),
     sums_at_30_percent_loss,
 ]
 

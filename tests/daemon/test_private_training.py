@@ -4,20 +4,19 @@
 usage: test_private_training.py BUILD TASK COEFFICIENTS STEPS [INIT_OPTION...]
 
 Sixteen recorders train a network with secure aggregation, norm proofs and shared noise,
-until epsilon 8 is spent. Bytes are counted where each process passes them to the kernel,
+until epsilon 8 is spent. Bytes are counted at the socket of each process,
 with IPv4 and UDP headers. TASK is `weather`, the network of train_network.py in
 examples/python, or `activity`, which requires the data of bench/federated/activity.py.
 """
+# ruff: noqa: E402
 
 from __future__ import annotations
 
-import importlib.util
 import math
 import os
 import re
 import struct
 import sys
-import tempfile
 from contextlib import suppress
 from pathlib import Path
 
@@ -25,14 +24,8 @@ import swarm_package
 from masked_swarm import MaskedSwarm
 from stepped_swarm import DAY_S
 
-if importlib.util.find_spec("numpy") is None:
-    python = swarm_package.find_python()
-    os.execv(python, [python, *sys.argv])
-
-PACKAGE = tempfile.TemporaryDirectory()
-swarm_package.install(Path(PACKAGE.name))
-sys.path[:0] = [PACKAGE.name, str(swarm_package.ROOT / "examples" / "python"),
-                str(swarm_package.ROOT / "bench")]
+swarm_package.prepare_import()
+sys.path += [str(swarm_package.ROOT / name) for name in ("examples/python", "bench")]
 os.environ["OMP_NUM_THREADS"] = "1"
 
 import numpy as np
@@ -63,7 +56,7 @@ class WeatherTask:
         return network
 
     def accuracy(self, network: Network) -> float:
-        return float(np.mean([accuracy(network, test) for _, test in self.stations[:6]]))
+        return sum(accuracy(network, test) for _, test in self.stations[:6]) / 6
 
 
 class ActivityTask:
@@ -126,14 +119,23 @@ def run_steps(swarm: MaskedSwarm, members: list[Member]) -> None:
 
 
 def check_traffic(swarm: MaskedSwarm, start_s: float) -> None:
-    """A node's own mean must fit once it has had each role equally often."""
-    days = (swarm.now_s - start_s) / DAY_S
+    """The budget limits the mean over a rotation, in which each node has each role.
+
+    The first step also opens links and fetches certificates. A run that is shorter
+    than a rotation is therefore extended with the mean of its later steps.
+    """
+    days = swarm.round_s / DAY_S
     sent = swarm.bytes_sent(start_s, swarm.now_s)
-    mean, most = sent.total() / MEMBERS / days, max(sent.values()) / days
-    print(f"# {swarm.round_s / DAY_S:.2f} days per step; {mean:.0f} bytes per member and "
-          f"day, {most:.0f} on the busiest; joining took "
-          f"{swarm.bytes_sent(0, start_s).total() / MEMBERS:.0f} bytes per member")
-    assert 0.6 * DAILY_BYTES < mean <= DAILY_BYTES
+    joining = swarm.bytes_sent(0, start_s).total() / MEMBERS
+    first = swarm.bytes_sent(start_s, start_s + swarm.round_s).total() / MEMBERS
+    later = (sent.total() / MEMBERS - first) / (STEPS - 1)
+    rotation = (first + (MEMBERS - 1) * later) / MEMBERS / days
+    most = max(sent.values()) / STEPS / days
+    print(f"# {days:.2f} days per step; bytes per member: {joining:.0f} to join, "
+          f"{first:.0f} in the first step, {later:.0f} per later step")
+    print(f"# bytes per day: mean {sent.total() / MEMBERS / STEPS / days:.0f}, "
+          f"busiest member {most:.0f}, mean over a rotation {rotation:.0f}")
+    assert 0.6 * DAILY_BYTES < rotation <= DAILY_BYTES
     assert most <= DAILY_BYTES or STEPS % MEMBERS != 0
 
 
@@ -168,7 +170,8 @@ def trains_within_both_budgets(directory: Path) -> None:
     with MaskedSwarm(
             BUILD, directory / "swarm", MEMBERS, "--model", "../initial.npz",
             "--coefficients", str(COEFFICIENTS), "--daily-bytes", str(DAILY_BYTES),
-            "--epsilon", str(EPSILON), "--releases", str(STEPS), *sys.argv[5:]) as swarm:
+            "--epsilon", str(EPSILON), "--releases", str(STEPS),
+            *sys.argv[5:]) as swarm:
         swarm.connect()
         members, start_s = [Member(swarm, n) for n in swarm.numbers], swarm.now_s
         run_steps(swarm, members)

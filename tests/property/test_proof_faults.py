@@ -30,6 +30,8 @@ SOURCES = ["host/swarm/crypto/ristretto.c", "host/swarm/crypto/public_sum.c",
                "commitment", "norm_equation", "norm_prove", "norm_relation",
                "norm_verify", "proof_context", "transcript"))]
 MASKING = ["host/swarm/crypto/modelled_signer.c",
+           *(f"host/swarm/privacy/{name}.c" for name in (
+               "change_lanes", "noise_share", "privacy_budget")),
            *(f"host/swarm/masking/{name}.c" for name in (
                "mask_aggregator", "mask_audit", "mask_complaint", "mask_hash",
                "mask_member", "mask_message", "mask_norm", "mask_opening",
@@ -184,7 +186,9 @@ class Build:
              str(made), "-DQRES_SLOW_BUILD", "-DQRES_HAVE_SODIUM=1",
              "-DQRES_CHECKED", "-D_POSIX_C_SOURCE=200809L", "-Iinclude",
              "-Itests/support", "-Itests/unit", "-Ihost/swarm/crypto", "-Ihost/swarm/proof",
-             "-Ihost/swarm/masking", *self.options], check=True)
+             "-Ihost/swarm/masking", "-Ihost/swarm/privacy", "-Ihost/base/io",
+             "-Ihost/base/collections", "-ffunction-sections",
+             *self.options], check=True)
         return made
 
     def failures(self, program: str, path: str = "", text: str = "") -> str:
@@ -199,7 +203,7 @@ class Build:
                    for other in (*sources, PROGRAMS[program])]
         made = self.folder / "program"
         subprocess.run([self.compiler, "-o", str(made), *map(str, objects),
-                        *self.libraries, "-lm"], check=True)
+                        *self.libraries, "-lm", "-Wl,--gc-sections"], check=True)
         run = subprocess.run([str(made)], stdout=subprocess.PIPE, text=True,
                              stderr=subprocess.DEVNULL, check=False,
                              env={**os.environ,

@@ -153,8 +153,8 @@ struct masked_terms {
 };
 
 /*
- * Reads the roster, if the settings or the training policy ask for masks; false:
- * it is none for this node, which is said. End and free it in any case.
+ * Reads the roster, if the settings or training policy ask for masks. Logs
+ * the problem and returns false if it is unusable. End and free it in any case.
  */
 bool masked_open(struct masked_rounds *masked,
                  const struct masked_terms *terms);

@@ -72,7 +72,7 @@ enum mask_reason {
 
 #define MASK_PROVE_MAX (MASK_BODY + MASK_PROOF_MAX + QRES_SIGNATURE_SIZE)
 
-/* The longest message that a member sends, and the longest entry of MANIFEST. */
+/* The longest message from a member, and the longest entry of MANIFEST. */
 #define MASK_UPLOAD_MAX MASK_UPLOAD_SIZE(MASK_DIMENSION_MAX, MASK_PROOF_MAX)
 #define MASK_ENTRY_MAX  MASK_SUMMARY_SIZE(MASK_PROOF_MAX)
 

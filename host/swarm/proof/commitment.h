@@ -22,7 +22,7 @@
 #include "qres/hash.h"
 #include "public_sum.h"
 
-#define GENERATORS_MIN        512 /* of each kind; the id is the hash of these */
+#define GENERATORS_MIN        512 /* of each kind; the id covers these */
 #define GENERATORS_MAX        16384
 #define COMMITMENT_VALUES_MAX GENERATORS_MIN
 
