@@ -232,6 +232,9 @@ static const char *find_lack(const struct sim_scenario *scenario,
     if (deed->kind == SIM_DEED_MOVE && scenario->zone.radius == 0) {
         return "there is no storm zone to move; set zone.radius";
     }
+    if (deed->kind == SIM_DEED_LIARS && scenario->committee.coefficients != 0) {
+        return "use committee.attackers in a committee swarm";
+    }
     return deed->kind == SIM_DEED_LIARS && scenario->privacy.epsilon != 0
                ? "attackers cannot be combined with privacy.epsilon; remove "
                  "one of them"

@@ -77,9 +77,9 @@ struct shard {
     uint32_t stuck; /* with QRES_E_LIMIT: the host whose program spins */
     int result;
     struct sim_news news[SIM_NEWS_MAX];
-    struct quotes quotes;                /* slots and sums */
-    struct quotes talk;                  /* datagrams that name all old slots */
-    uint8_t datagram[QRES_DATAGRAM_MAX]; /* that a host hears */
+    struct quotes quotes;               /* slots and sums */
+    struct quotes talk;                 /* datagrams that name all old slots */
+    uint8_t datagram[SIM_DATAGRAM_MAX]; /* that a host hears */
     struct qres_effects effects;
 };
 
@@ -100,6 +100,12 @@ struct sim_world {
 static inline struct hardship *hardship_of(const struct shard *shard,
                                            const struct host *host) {
     return &shard->world->hardships[host->number];
+}
+
+/* The size of a program's datagram with all headers. */
+static inline uint32_t wire_size(const struct shard *shard, uint32_t size) {
+    return size + SIM_WIRE_BYTES -
+           (shard->world->program->is_sealed ? SIM_SEAL_BYTES : 0);
 }
 
 /* 1 with a chance of `share` in 2^32, by 32 random bits. */
@@ -135,8 +141,6 @@ void host_cut(struct shard *shard, struct host *host, uint64_t time_us,
 /* Begins and ends the sleep and the next crash of a host that has power. */
 void power_begin(struct shard *shard, struct host *host, uint64_t time_us);
 void power_sleep(struct shard *shard, struct host *host, uint64_t time_us);
-/* 1 if faults happen at this time. */
-int faults_strike(const struct sim_scenario *scenario, uint64_t time_us);
 
 struct disk *disk_at(const struct shard *shard, const struct host *host,
                      unsigned which);
@@ -151,6 +155,6 @@ const struct disk *disk_read(struct shard *shard, struct host *host);
 
 /* A datagram leaves a host. */
 void network_send(struct shard *shard, struct host *host, uint64_t time_us,
-                  const struct qres_send *send);
+                  const struct sim_datagram *send);
 
 #endif

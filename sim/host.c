@@ -153,11 +153,20 @@ static void step(struct shard *shard, struct host *host, uint64_t time_us,
     }
     QRES_ASSERT(effects->send_count <= QRES_SENDS_MAX);
     for (uint32_t i = 0; i < effects->send_count; i++) {
-        network_send(shard, host, time_us, &effects->sends[i]);
+        const struct qres_send *send = &effects->sends[i];
+        const struct sim_datagram datagram = {&send->to, send->bytes,
+                                              send->size};
+
+        network_send(shard, host, time_us, &datagram);
     }
     if (host->power == SIM_POWER_ON) {
         set_timer(shard, host, time_us, effects->timer_us);
     }
+}
+
+uint64_t sim_world_time(const struct sim_world *world, uint32_t host,
+                        uint64_t clock_us) {
+    return clock_us - world->hosts[host].clock_us;
 }
 
 /* By how much a clock is wrong: the hosts with such are spread evenly. */
@@ -298,7 +307,7 @@ static void hear(struct shard *shard, struct host *host,
         return;
     }
     shard->tally.ends[SIM_END_ARRIVED]++;
-    shard->tally.received_bytes += size + SIM_WIRE_BYTES;
+    shard->tally.received_bytes += wire_size(shard, size);
     trace(host, event->sequence ^ event->source);
     if (size != message->size) {
         quotes_unpack(&sender->talk, message->bytes, shard->datagram, size,

@@ -182,15 +182,7 @@ static void begin_counting(struct sim_run *run, uint64_t time_us) {
     }
 }
 
-void watch_look(struct sim_run *run) {
-    struct sim_row *row = &run->rows[run->row_count];
-    const struct sim_row *before = run->row_count != 0 ? row - 1 : NULL;
-    struct sim_tally total;
-
-    QRES_ASSERT(run->row_count < run->row_max);
-    row->time_us = sim_world_now(run->world);
-    row->events = sim_world_events(run->world);
-    begin_counting(run, row->time_us);
+static void look_at_gossip(struct sim_run *run, struct sim_row *row) {
     for (uint32_t i = 0; i < run->scenario->world.nodes; i++) {
         uint64_t round = run->faces[i].round;
 
@@ -212,6 +204,22 @@ void watch_look(struct sim_run *run) {
     stations_look(run);
     count_votes(run, row);
     row->cost = run->scenario->swarm.learns != 0 ? median_cost(run) : 0;
+}
+
+void watch_look(struct sim_run *run) {
+    struct sim_row *row = &run->rows[run->row_count];
+    const struct sim_row *before = run->row_count != 0 ? row - 1 : NULL;
+    struct sim_tally total;
+
+    QRES_ASSERT(run->row_count < run->row_max);
+    row->time_us = sim_world_now(run->world);
+    row->events = sim_world_events(run->world);
+    begin_counting(run, row->time_us);
+    if (run->protocol != NULL) {
+        run->protocol->look(run, row);
+    } else {
+        look_at_gossip(run, row);
+    }
     row->changed = before == NULL ||
                    memcmp(row->digest, before->digest, sizeof row->digest) != 0;
     sim_world_total(run->world, &total);

@@ -447,6 +447,13 @@ void sim_run_judge(struct sim_run *run) {
     }
     judge_conservation(run);
     judge_agreement(run);
+    if (run->protocol != NULL) {
+        judge_change(run);
+        judge_joined(run);
+        judge_bytes(run);
+        run->protocol->judge(run);
+        return;
+    }
     judge_ripening(run);
     judge_change(run);
     judge_joined(run);

@@ -336,7 +336,7 @@ static void expect(void *context, uint32_t host) {
 }
 
 struct sim_program sim_members_program(struct sim_members *members) {
-    struct sim_program program = {step, members, expect};
+    struct sim_program program = {step, members, expect, 0};
 
     return program;
 }

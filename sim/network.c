@@ -55,7 +55,7 @@ static uint64_t queue_up(struct hardship *own, uint64_t time_us, uint32_t rate,
  * Returns 1 if an OLD follows them and ends it: many hosts say such a datagram
  * at the same time, to the byte.
  */
-static int note_sums(struct shard *shard, const struct qres_send *send,
+static int note_sums(struct shard *shard, const struct sim_datagram *send,
                      uint64_t now_us) {
     const struct qres_swarm_policy policy = {
         .ripening = (uint16_t)shard->world->scenario->swarm.ripening};
@@ -80,10 +80,11 @@ static int note_sums(struct shard *shard, const struct qres_send *send,
 
 /* NULL if there is no memory. */
 static struct sim_message *write_message(struct shard *shard,
-                                         const struct qres_send *send,
+                                         const struct sim_datagram *send,
                                          uint64_t now_us, uint64_t until_us) {
-    uint8_t packed[QUOTES_BOUND(QRES_DATAGRAM_MAX)];
-    int is_talk = note_sums(shard, send, now_us);
+    uint8_t packed[QUOTES_BOUND(SIM_DATAGRAM_MAX)];
+    int is_talk =
+        !shard->world->program->is_sealed && note_sums(shard, send, now_us);
     struct sim_message *message;
     size_t size;
 
@@ -103,7 +104,7 @@ static struct sim_message *write_message(struct shard *shard,
 
 /* A datagram goes, after `wait_us`. */
 static void carry(struct shard *shard, struct host *host, uint64_t time_us,
-                  uint64_t wait_us, const struct qres_send *send) {
+                  uint64_t wait_us, const struct sim_datagram *send) {
     const struct sim_link_part *links = &shard->world->scenario->links;
     struct sim_message *message;
     struct sim_event event;
@@ -121,7 +122,7 @@ static void carry(struct shard *shard, struct host *host, uint64_t time_us,
         return;
     }
     event.time_us = time_us + way;
-    event.host = sim_address_host(&send->to);
+    event.host = sim_address_host(send->to);
     event.source = host->number;
     event.sequence = host->sequence++ << EVENT_KIND_BITS | EVENT_DATAGRAM;
     event.of.message = message;
@@ -136,9 +137,10 @@ static int is_split(const struct sim_world *world, uint32_t from, uint32_t to) {
 }
 
 static enum sim_end find_end(struct shard *shard, struct host *host,
-                             uint64_t time_us, const struct qres_send *send) {
+                             uint64_t time_us,
+                             const struct sim_datagram *send) {
     const struct sim_scenario *scenario = shard->world->scenario;
-    uint32_t to = sim_address_host(&send->to);
+    uint32_t to = sim_address_host(send->to);
 
     if (to >= scenario->world.nodes || to == host->number ||
         !sim_layout_reaches(scenario, host->number, to)) {
@@ -152,7 +154,8 @@ static enum sim_end find_end(struct shard *shard, struct host *host,
     if (is_split(shard->world, host->number, to)) {
         return SIM_END_PARTED;
     }
-    if (send->size > scenario->links.mtu) {
+    if (wire_size(shard, send->size) >
+        (uint64_t)scenario->links.mtu + SIM_WIRE_BYTES) {
         return SIM_END_LARGE;
     }
     return happens(qres_rng_u32(&host->network_draws), scenario->links.loss)
@@ -175,9 +178,9 @@ static uint64_t hash_bytes(const uint8_t *bytes, size_t size) {
 }
 
 void network_send(struct shard *shard, struct host *host, uint64_t time_us,
-                  const struct qres_send *send) {
+                  const struct sim_datagram *send) {
     const struct sim_link_part *links = &shard->world->scenario->links;
-    uint32_t size = send->size + SIM_WIRE_BYTES;
+    uint32_t size = wire_size(shard, send->size);
     uint64_t wait =
         queue_up(hardship_of(shard, host), time_us, links->rate, size);
     enum sim_end end;
@@ -201,4 +204,11 @@ void network_send(struct shard *shard, struct host *host, uint64_t time_us,
         shard->tally.copies++;
         carry(shard, host, time_us, wait, send);
     }
+}
+
+void sim_world_send(struct sim_world *world, uint32_t host, uint64_t time_us,
+                    const struct sim_datagram *datagram) {
+    QRES_ASSERT(datagram->size <= SIM_DATAGRAM_MAX);
+    network_send(&world->shards[host % world->shard_count], &world->hosts[host],
+                 time_us, datagram);
 }

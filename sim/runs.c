@@ -13,6 +13,9 @@
 void sim_run_close(struct sim_run *run) {
     sim_world_close(run->world);
     sim_members_close(run->members);
+    if (run->protocol != NULL) {
+        run->protocol->close(run);
+    }
     free(run->rows);
     free(run->faces);
     free(run->sent_before);
@@ -22,10 +25,31 @@ void sim_run_close(struct sim_run *run) {
     memset(run, 0, sizeof *run);
 }
 
-int sim_run_open(struct sim_run *run, const struct sim_scenario *scenario,
-                 const struct sim_crew *crew) {
+/* Leaves run->world NULL if there is no memory. */
+static void open_world(struct sim_run *run, const struct sim_crew *crew) {
+    const struct sim_scenario *scenario = run->scenario;
     uint32_t workers =
         crew != NULL && crew->worker_count > 1 ? crew->worker_count : 1;
+
+#ifdef SIM_HAVE_COMMITTEE
+    if (scenario->committee.coefficients != 0) {
+        run->protocol = &sim_committee_protocol;
+        if (run->protocol->open(run) == QRES_OK) {
+            /* One thread, because all members write to one ledger. */
+            run->world = sim_world_open(scenario, &run->program, NULL);
+        }
+        return;
+    }
+#endif
+    run->members = sim_members_open(scenario, workers);
+    if (run->members != NULL) {
+        run->program = sim_members_program(run->members);
+        run->world = sim_world_open(scenario, &run->program, crew);
+    }
+}
+
+int sim_run_open(struct sim_run *run, const struct sim_scenario *scenario,
+                 const struct sim_crew *crew) {
     size_t nodes = scenario->world.nodes;
 
     memset(run, 0, sizeof *run);
@@ -38,11 +62,7 @@ int sim_run_open(struct sim_run *run, const struct sim_scenario *scenario,
     run->burden.sent = calloc(nodes, sizeof *run->burden.sent);
     run->stormed_us = calloc(nodes, sizeof *run->stormed_us);
     run->exclusions = calloc(nodes, sizeof *run->exclusions);
-    run->members = sim_members_open(scenario, workers);
-    if (run->members != NULL) {
-        run->program = sim_members_program(run->members);
-        run->world = sim_world_open(scenario, &run->program, crew);
-    }
+    open_world(run, crew);
     if (run->rows == NULL || run->faces == NULL || run->sent_before == NULL ||
         run->burden.sent == NULL || run->stormed_us == NULL ||
         run->exclusions == NULL || run->world == NULL) {
@@ -103,7 +123,7 @@ int sim_run_step(struct sim_run *run, uint64_t until_us) {
     if (result == QRES_OK) {
         result = sim_world_run(run->world, to);
     }
-    if (result == QRES_OK) {
+    if (result == QRES_OK && run->members != NULL) {
         result = sim_members_result(run->members);
     }
     if (result == QRES_E_LIMIT) {

@@ -90,9 +90,26 @@ struct sim_verdict {
     struct sim_tally total;
 };
 
+struct sim_run;
+
+/* A protocol that runs on the hosts in place of the gossip node. */
+struct sim_protocol {
+    /* Sets run->program. Returns 0 or QRES_E_MEMORY. */
+    int (*open)(struct sim_run *run);
+    /* Fills in the members' part of a row. */
+    void (*look)(struct sim_run *run, struct sim_row *row);
+    void (*judge)(struct sim_run *run);
+    /* Also called after `open` has failed. */
+    void (*close)(struct sim_run *run);
+};
+
+/* committee/committee_swarm.c; only in builds with libsodium. */
+extern const struct sim_protocol sim_committee_protocol;
+
 struct sim_run {
     const struct sim_scenario *scenario;
-    struct sim_members *members;
+    const struct sim_protocol *protocol; /* NULL: gossip */
+    struct sim_members *members;         /* with gossip only */
     struct sim_program program;
     struct sim_world *world;
     struct sim_row *rows;

@@ -12,13 +12,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "qres/training.h"
 #include "scenario_table.h"
 #include "signer.h"
 #include "releasing.h"
 #include "stations.h"
 
 #define PERIOD_US 5000000 /* the table's first entry */
-#define KEYS_MAX  128
+#define KEYS_MAX  160
 
 #define WRONG_BY_MAX_US (UINT64_C(18250) * 86400000000) /* 50 years */
 
@@ -205,6 +206,8 @@ static int has_faults(const struct sim_scenario *scenario) {
 
     return faults->partitions > 1 || faults->sleep_us != 0 ||
            faults->crash_us != 0 || faults->write_cut != 0 ||
+           scenario->committee.attackers != 0 ||
+           scenario->committee.splits != 0 ||
            (scenario->attack.kind != 0 && scenario->attack.share != 0);
 }
 
@@ -237,6 +240,54 @@ static const char *mask_problem(const struct sim_scenario *scenario) {
                    swarm->norm == 0 || scenario->world.nodes > UINT16_MAX
                ? "masks.group must be at least 9, and requires swarm.dimension "
                  "up to 16, swarm.norm above 0 and world.nodes up to 65535"
+               : NULL;
+}
+
+/* Returns 1 if a key that only gossip swarms implement is set. */
+static int needs_gossip(const struct sim_scenario *scenario) {
+    const struct sim_swarm_part *swarm = &scenario->swarm;
+    const struct sim_check_part *check = &scenario->check;
+
+    return (swarm->learns | swarm->judges | swarm->hourly |
+            scenario->attack.kind | scenario->masks.group |
+            scenario->privacy.epsilon | check->distrusted | check->regained |
+            check->merged | check->merged_min | check->gain | check->drift |
+            check->healed | check->sick | check->season | check->seasonless |
+            check->burden) != 0;
+}
+
+static const char *committee_problem(const struct sim_scenario *scenario) {
+    const struct sim_committee_part *committee = &scenario->committee;
+    const struct sim_check_part *check = &scenario->check;
+    uint32_t nodes = scenario->world.nodes;
+    uint32_t seats = scenario->swarm.fleet != 0 ? scenario->swarm.fleet : nodes;
+
+    if (committee->coefficients == 0) {
+        return (committee->attackers | committee->splits | check->certified |
+                check->included | check->bytes_step) != 0
+                   ? "committee.attackers, committee.splits, check.certified, "
+                     "check.included and check.bytes_step require "
+                     "committee.coefficients"
+                   : NULL;
+    }
+    if (!sim_signer_knows(SIM_SIGNATURES_ED25519)) {
+        return "committee.coefficients requires a build with libsodium";
+    }
+    if (nodes > QRES_TRAINING_MEMBERS_MAX || seats > nodes) {
+        return "a committee swarm requires world.nodes up to 256 and "
+               "swarm.fleet up to world.nodes";
+    }
+    if (seats <= 3 * committee->faults || seats <= committee->attackers) {
+        return "the number of seats (swarm.fleet or world.nodes) must exceed "
+               "both 3 times committee.faults and committee.attackers";
+    }
+    if (scenario->swarm.datagram < QRES_TRAINING_DATAGRAM_MIN) {
+        return "a committee swarm requires a swarm.datagram of at least 256";
+    }
+    return needs_gossip(scenario)
+               ? "committee swarms do not support swarm.learns, swarm.judges, "
+                 "swarm.hourly, attack.kind, masks.group, privacy.epsilon or "
+                 "their checks; remove these keys"
                : NULL;
 }
 
@@ -273,6 +324,9 @@ static const char *find_problem(const struct sim_scenario *scenario) {
     }
     if (scenario->join.from_us > scenario->join.until_us) {
         return "join.from must not be later than join.until";
+    }
+    if (committee_problem(scenario) != NULL) {
+        return committee_problem(scenario);
     }
     if (check_problem(scenario) != NULL) {
         return check_problem(scenario);

@@ -203,6 +203,9 @@ struct sim_check_part {
     uint32_t estimate;        /* most that their guesses are off, hundredths */
     uint64_t blamed;          /* most verdicts against stations that are well */
     uint64_t verdicts;        /* least share of members that know the same */
+    uint64_t certified;       /* minimum share of a committee swarm's steps */
+    uint64_t included;        /* minimum share of its nodes in each result */
+    uint32_t bytes_step;      /* maximum mean per honest node and step */
 };
 
 /* Groups that add up updates which nobody sees: ghost.h. */
@@ -212,6 +215,32 @@ struct sim_mask_part {
     uint64_t lies;   /* share of a group's rounds in which somebody lies */
     uint64_t
         audits; /* share of updates proved afterwards; 0: all are, at once */
+};
+
+/* The behaviour of malicious aggregators: committee/committee_attacks.c. */
+enum sim_committee_attack {
+    SIM_COMMITTEE_SILENT,
+    SIM_COMMITTEE_TWINS,
+    SIM_COMMITTEE_EQUIVOCATE,
+    SIM_COMMITTEE_CENSOR,
+    SIM_COMMITTEE_SHUN,
+    SIM_COMMITTEE_WITHHOLD,
+    SIM_COMMITTEE_RELEASE_LATE,
+    SIM_COMMITTEE_STALL,
+    SIM_COMMITTEE_FORGE_RESULTS,
+    SIM_COMMITTEE_FORGE_VOTES,
+    SIM_COMMITTEE_FORGE_ADDRESSES,
+    SIM_COMMITTEE_CORRUPT
+};
+
+/* A swarm with rotating aggregators: spec/committee.md. */
+struct sim_committee_part {
+    uint32_t coefficients; /* 0: nodes gossip */
+    uint32_t bits;
+    uint32_t faults;
+    uint32_t attackers;
+    uint32_t attack; /* enum sim_committee_attack */
+    uint64_t splits; /* share of steps with a partition during the vote */
 };
 
 struct sim_scenario {
@@ -228,6 +257,7 @@ struct sim_scenario {
     struct sim_check_part check;
     struct sim_station_part stations;
     struct sim_mask_part masks;
+    struct sim_committee_part committee;
     struct sim_privacy_part privacy;
     struct sim_deeds deeds;
     struct sim_files *files; /* what it takes from files: sim_files_open */

@@ -313,6 +313,17 @@ const struct scenario_key scenario_keys[] = {
     {"check", "verdicts", "0 %", NULL,
      "minimum share of comparisons in which nodes agree on all sensors",
      IN(check.verdicts), KEY_SHARE},
+    {"check", "certified", "0 %", NULL,
+     "minimum share of a committee swarm's steps whose result reaches an "
+     "honest node",
+     IN(check.certified), KEY_SHARE},
+    {"check", "included", "0 %", NULL,
+     "minimum share of nodes in each certified result", IN(check.included),
+     KEY_SHARE},
+    {"check", "bytes_step", "0", NULL,
+     "maximum bytes sent per step of a committee swarm, averaged over honest "
+     "nodes",
+     IN(check.bytes_step), KEY_COUNT},
     {"privacy", "epsilon", "0", "from 0 to 1000000",
      "privacy budget of a node, in thousandths; 0: no noise",
      IN(privacy.epsilon), KEY_COUNT},
@@ -349,6 +360,25 @@ const struct scenario_key scenario_keys[] = {
     {"masks", "audits", "0 %", NULL,
      "updates audited after the sum; 0: all are proved in advance",
      IN(masks.audits), KEY_SHARE},
+    {"committee", "coefficients", "0", "from 0 to 8192",
+     "size of a model that is trained through rotating aggregators; the first "
+     "swarm.fleet nodes hold seats; 0: nodes gossip",
+     IN(committee.coefficients), KEY_COUNT},
+    {"committee", "bits", "4", "from 2 to 8",
+     "bits per coefficient of an update", IN(committee.bits), KEY_COUNT},
+    {"committee", "faults", "3", "from 1 to 10",
+     "number of malicious aggregators that a committee tolerates",
+     IN(committee.faults), KEY_COUNT},
+    {"committee", "attackers", "0", "from 0 to 255",
+     "number of malicious aggregators, in consecutive seats of the rotation",
+     IN(committee.attackers), KEY_COUNT},
+    {"committee", "attack", "silent",
+     "silent twins equivocate censor shun withhold release-late stall "
+     "forge-results forge-votes forge-addresses corrupt",
+     "their behaviour", IN(committee.attack), KEY_CHOICE},
+    {"committee", "splits", "0 %", NULL,
+     "steps in which a random partition starts during the vote",
+     IN(committee.splits), KEY_SHARE},
 };
 const size_t scenario_key_count =
     sizeof scenario_keys / sizeof scenario_keys[0];

@@ -30,6 +30,7 @@ struct sim_program {
     void *context;
     /* The next event is at this host: its memory will be wanted. Or NULL. */
     void (*expect)(void *context, uint32_t host);
+    int is_sealed; /* its datagrams include the link's header and tag */
 };
 
 /* Where a datagram can end. */
@@ -48,6 +49,15 @@ enum sim_end {
 
 #define SIM_NOTES      11 /* bits of enum qres_note */
 #define SIM_WIRE_BYTES 52 /* IP, UDP and AEAD around each datagram */
+#define SIM_SEAL_BYTES 24 /* the AEAD part of that */
+
+#define SIM_DATAGRAM_MAX (QRES_DATAGRAM_MAX + SIM_SEAL_BYTES)
+
+struct sim_datagram {
+    const struct qres_address *to;
+    const uint8_t *bytes;
+    uint16_t size;
+};
 
 /* What hosts did; all sums. */
 struct sim_tally {
@@ -93,6 +103,15 @@ QRES_MUST_CHECK int sim_world_run(struct sim_world *world, uint64_t until_us);
  * others are not the world's.
  */
 void sim_world_act(struct sim_world *world, const struct sim_deed *deed);
+
+/* Converts a reading of a host's clock to the time of the world. */
+uint64_t sim_world_time(const struct sim_world *world, uint32_t host,
+                        uint64_t clock_us);
+/* Sends during the host's step, without the limits of struct qres_effects. */
+void sim_world_send(struct sim_world *world, uint32_t host, uint64_t time_us,
+                    const struct sim_datagram *datagram);
+/* 1 if faults happen at this time. */
+int faults_strike(const struct sim_scenario *scenario, uint64_t time_us);
 
 /* The host that QRES_E_LIMIT was about. */
 uint32_t sim_world_stuck(const struct sim_world *world);

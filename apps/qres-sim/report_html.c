@@ -112,7 +112,9 @@ static void put_plots(FILE *file, const struct outcome *outcome) {
                   &(struct plot){"Nodes awake", "--amber", awake_count,
                                  scenario->world.nodes});
     }
-    plot_kinds(file, outcome);
+    if (scenario->committee.coefficients == 0) {
+        plot_kinds(file, outcome);
+    }
     plot_ends(file, outcome);
     (void)fputs("</div>\n", file);
 }

@@ -303,8 +303,10 @@ static void take(struct outcome *outcome, struct sim_run *run) {
                                  ? run->verdict.bytes_mean
                                  : run->bytes_without;
     outcome->events = sim_world_events(run->world);
-    sim_members_sizes(run->members, &outcome->sizes);
-    sim_members_kinds(run->members, outcome->kinds);
+    if (run->members != NULL) {
+        sim_members_sizes(run->members, &outcome->sizes);
+        sim_members_kinds(run->members, outcome->kinds);
+    }
     outcome->first_costs =
         calloc(run->scenario->world.nodes, sizeof *outcome->first_costs);
     for (uint32_t i = 0; i < run->scenario->world.nodes; i++) {
@@ -347,6 +349,11 @@ enum exit_code outcome_make(struct outcome *outcome,
             EXIT_CODE_USAGE,
             "%s: --reputation requires a scenario with swarm.judges = yes",
             scenario->name);
+    }
+    if (options->view && scenario->committee.coefficients != 0) {
+        return say(
+            EXIT_CODE_USAGE,
+            "--view does not support committee swarms; run without --view");
     }
     if (scenario->masks.group != 0) {
         return outcome_mask(outcome, scenario, options);

@@ -109,6 +109,9 @@ static void keep_promises(struct session *session) {
                                          .changed = check->changed,
                                          .joined = check->joined,
                                          .blamed = SIM_ALL};
+        if (session->scenarios.runs[i].committee.coefficients != 0) {
+            memset(check, 0, sizeof *check); /* only safety is unconditional */
+        }
     }
 }
 
@@ -141,7 +144,15 @@ static enum exit_code draw_run(struct session *session, struct draw *draw,
     for (uint32_t i = 0; i < draw->options.change_count; i++) {
         (void)session_change(&drawn, draw->options.changes[i], error);
     }
-    keep_pace(draw, &calm, &drawn);
+    if (calm.committee.coefficients != 0) {
+        /* An aggregator that forgets its vote counts as Byzantine. */
+        add_draw(draw, "faults.disk_old", 0, "%");
+        add_draw(draw, "faults.until",
+                 (uint32_t)(calm.world.time_us / calm.swarm.period_us),
+                 " rounds");
+    } else {
+        keep_pace(draw, &calm, &drawn);
+    }
     return session_open(session, &draw->options, name);
 }
 

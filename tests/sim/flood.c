@@ -80,7 +80,7 @@ static void step(void *context, uint32_t number, uint32_t worker,
 }
 
 struct sim_program flood_program(struct flood *flood) {
-    struct sim_program program = {step, flood, NULL};
+    struct sim_program program = {step, flood, NULL, 0};
 
     return program;
 }

@@ -39,6 +39,7 @@ check() {
     shift 2
     case $size-$name in
     small-agree-* | small-calm-* | small-liars* | small-sybils-* | small-insiders | small-framing | small-flood | small-mended | small-inliers | small-eclipse | small-neighbours | small-byzantine* | small-storm-* | small-season* | small-old-names-* | small-masked-proofs | small-masked-audits | small-private | small-won) return ;;
+    small-committee-large-*) return ;;
     usual-agree-loss-50 | usual-calm-crowd | usual-sybils-at-once) return ;;
     esac
     count=$((count + 1))
@@ -211,6 +212,27 @@ if "$sim" list --quiet | grep -qx ghost; then # it needs libsodium
     check masked-audits 0 run ghost --only audited --nodes 18 --time "5 rounds"
     check masked-bytes 1 run ghost --only calm --nodes 9 --time '1 rounds' \
         --set check.bytes_day=2000
+fi
+if "$sim" list --quiet | grep -qx committee; then # it needs libsodium
+    check committee 0 run committee --only nodes-16 --time '4 rounds' \
+        --set swarm.signatures=ed25519 --json c.json --html c.html
+    check committee-replay 0 replay c.json --threads 2
+    check committee-large-64 0 run committee --only nodes-64 --time '12 rounds'
+    check committee-large-256 0 run committee --only nodes-256 --time '4 rounds'
+    check committee-large-faults 0 run committee-faults
+    check committee-large-attacks 0 run committee-attack
+    control four-twins 'honest nodes adopted both in [1-9]' committee-attack \
+        --only twins --set committee.attackers=4
+    control forgotten-votes 'cast [1-9][0-9]* double votes' committee-attack \
+        --only restarts --time '13 rounds' --set faults.disk_old=100%
+    control no-quorum 'steps delivered' committee-attack --only silent \
+        --set committee.attackers=4
+    control step-bytes 'bytes in a step' committee --only nodes-16 \
+        --time '4 rounds' --set committee.bits=8
+    check committee-seats 2 run committee --nodes 9
+    check committee-members 2 run committee --nodes 257
+    check committee-gossip-key 2 run committee --set swarm.learns=yes
+    check committee-key-alone 2 run agree --set check.certified=50%
 fi
 # Each with what newcomers save, where there is time for it.
 for attack in $("$sim" attack list | cut -d' ' -f1); do

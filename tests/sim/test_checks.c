@@ -89,7 +89,7 @@ static void run_with(const char *text,
     fault->run = run;
     fault->program = run->program;
     if (step != NULL) {
-        run->program = (struct sim_program){step, fault, NULL};
+        run->program = (struct sim_program){step, fault, NULL, 0};
     }
     finish(run);
 }
@@ -159,7 +159,7 @@ static void burdens_are_noticed(void **state) {
         run.bytes_without = without;
         fault.program = run.program;
         if (repeats) {
-            run.program = (struct sim_program){repeat_step, &fault, NULL};
+            run.program = (struct sim_program){repeat_step, &fault, NULL, 0};
         }
         finish(&run);
         assert_int_equal(is_found(&run, "peers of a node with a wrong clock"),

@@ -126,7 +126,7 @@ static void step(void *context, uint32_t host, uint32_t worker,
 static void run(struct sim_scenario *scenario, uint32_t signatures,
                 struct record *record) {
     static struct recorder recorder;
-    const struct sim_program program = {step, &recorder, NULL};
+    const struct sim_program program = {step, &recorder, NULL, 0};
     struct sim_members *members;
     struct sim_world *world;
 
