@@ -87,5 +87,6 @@ void conform_quick(struct conform *c);
 void conform_brief(struct conform *c);
 void conform_projection(struct conform *c);
 void conform_training(struct conform *c);
+void conform_committee(struct conform *c);
 
 #endif

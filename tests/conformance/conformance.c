@@ -142,6 +142,7 @@ int main(void) {
     conform_brief(&c);
     conform_projection(&c);
     conform_training(&c);
+    conform_committee(&c);
     conform_section(&c, NULL);
     return 0;
 }

@@ -471,6 +471,28 @@ def seed_model_requests():
         put("model_request", name, body)
 
 
+def seed_committees():
+    run, inject, alter, partition, restart, submit = range(6)
+    to_vote, to_end = bytes([submit, 7, run, 79]), bytes([run, 49])
+    bodies = {
+        "query": bytes([0, 2, 0, 0, 0, 1, 5, 0, 0, 0]),
+        "status": bytes(26),
+        "push": bytes(40),
+        "ack": bytes([245, 0]),
+        "get": bytes([3, 2, 0, 0, 0, 0, 0]),
+        "piece": bytes([1, 0, 0, 0, 0, 0, 0, 60, 0]) + bytes(60),
+        "vote": bytes(64),
+    }
+    for kind, (name, body) in enumerate(bodies.items(), 1):
+        put("committee", name,
+            bytes([alter, kind, 18, 1, 9]) + to_vote + bytes([inject, 1])
+            + part(bytes([kind]) + bytes(8) + body) + to_end + to_vote + to_end)
+    put("committee", "restarts",
+        (to_vote + to_end) * 4 + to_vote
+        + bytes([partition, 3, run, 3, restart, 0, 0, 6, 1, 0, 0, restart, 2,
+                 partition, 0]) + to_end + to_vote)
+
+
 def main():
     golden = [(name, bytes.fromhex(file["bytes"]))
               for name, file in examples("files.txt")]
@@ -496,6 +518,7 @@ def main():
     seed_weights()
     seed_packets()
     seed_swarms()
+    seed_committees()
     seed_genes()
     seed_streams()
     seed_stores()

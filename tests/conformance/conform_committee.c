@@ -1,0 +1,104 @@
+/*
+ * conform_committee.c: encoded changes, and the results of a committee swarm.
+ *
+ * Tests: conformance. Spec: spec/change.md and spec/committee.md. Datagrams are
+ * left out of the digest, because retransmission is not specified.
+ */
+#include "conform.h"
+
+#include "committee_net.h"
+#include "scratch.h"
+
+enum {
+    CHANGE_COUNT = 37,
+    CHANGE_MEMBERS = 6,
+    CHANGE_SIZE = QRES_CHANGE_SIZE(CHANGE_COUNT, 8)
+};
+
+static const uint8_t *get_change(const void *context, size_t member) {
+    return (const uint8_t *)context +
+           member % (CHANGE_MEMBERS - 1) * CHANGE_SIZE;
+}
+
+static void fold_changes(struct conform *c, unsigned trial) {
+    const struct qres_training training = {.norm = INT32_MAX,
+                                           .coefficients = CHANGE_COUNT,
+                                           .change_bits =
+                                               (uint8_t)(2 + trial % 7),
+                                           .momentum = (uint8_t)(trial * 37),
+                                           .rule = (uint8_t)(trial % 3),
+                                           .faults = 1,
+                                           .is_masked = trial % 5 == 0};
+    uint8_t encoded[CHANGE_MEMBERS][CHANGE_SIZE] = {{0}};
+    int32_t values[CHANGE_COUNT + 2 * CHANGE_MEMBERS];
+    const struct qres_changes changes = {get_change, encoded, CHANGE_MEMBERS,
+                                         values};
+    uint8_t delta[CHANGE_SIZE];
+
+    for (unsigned i = 0; i < CHANGE_MEMBERS; i++) {
+        for (unsigned k = 0; k < CHANGE_COUNT; k++) {
+            values[k] =
+                qres_asr32(qres_int32((uint32_t)conform_wild(c)), trial % 32);
+        }
+        conform_i32(c, qres_change_encode(&training, values, i, encoded[i]));
+        conform_i32(c, qres_change_is_valid(&training, encoded[i]));
+        conform_bytes(c, encoded[i], CHANGE_SIZE);
+    }
+    conform_i32(c,
+                qres_change_aggregate(&training, &changes, encoded[0], delta));
+    for (unsigned k = 0; k < CHANGE_COUNT; k++) {
+        values[k] = qres_change_value(encoded[1], CHANGE_COUNT, 8, k);
+    }
+    qres_change_apply(&training, delta, values);
+    for (unsigned k = 0; k < CHANGE_COUNT; k++) {
+        conform_i32(c, values[k]);
+    }
+}
+
+static void fold_member(struct conform *c, struct qres_committee *member) {
+    struct qres_committee_model model;
+    struct qres_committee_status status;
+    struct qres_address address;
+
+    conform_i32(c, qres_committee_get_model(member, &model));
+    conform_bytes(c, model.digest, sizeof model.digest);
+    conform_i32(c, model.coefficients[NET_COEFFICIENTS - 1]);
+    for (uint32_t i = 0; i < model.contributors; i++) {
+        conform_u32(c, qres_committee_contributor(member, i));
+    }
+    qres_committee_get_status(member, &status);
+    conform_u32(c, status.acknowledged);
+    conform_u64(c, qres_committee_peers(member, &address, NULL, 1));
+    conform_i32(c, qres_committee_locate(member, 1, 0, &address));
+}
+
+void conform_committee(struct conform *c) {
+    struct committee_net *net = (void *)conform_scratch;
+    struct net_node *added = &net->nodes[5];
+    uint8_t *saved = (uint8_t *)(net + 1);
+
+    conform_section(c, "change");
+    for (unsigned trial = 0; trial < 64; trial++) {
+        fold_changes(c, trial);
+    }
+    conform_section(c, "committee");
+    net_open(net, NET_SEATS);
+    net_step(net);
+    net_start(added);
+    conform_i32(c, qres_committee_size(&added->config) <= sizeof added->memory);
+    for (uint32_t step = 1; step < 4; step++) {
+        size_t size;
+
+        conform_u32(c, qres_committee_seat(&added->config.policy, step, 1));
+        net_step(net);
+        fold_member(c, added->member);
+        size = qres_committee_save(added->member, saved);
+        conform_i32(c, size <= qres_committee_save_bound(added->member));
+        conform_i32(c, qres_committee_is_datagram(saved, size));
+        net_start(added);
+        conform_i32(c, qres_committee_restore(added->member, saved, size));
+        qres_committee_unreachable(added->member, &net->nodes[7].address);
+        qres_committee_renew(added->member, &added->config.certificate);
+        fold_member(c, added->member);
+    }
+}

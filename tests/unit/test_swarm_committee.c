@@ -1,0 +1,818 @@
+/*
+ * test_swarm_committee.c: the rules of a committee member, one at a time.
+ *
+ * Tests: module swarm. Spec: spec/committee.md. The committee scenarios of the
+ * simulator cover large swarms and combined faults.
+ */
+#include "rows.h"
+
+#include <stdio.h>
+
+#include "../conformance/committee_net.h"
+
+enum { QUERY = 1, STATUS, PUSH, ACK, GET, PIECE, VOTE };
+enum { RESULT, PROPOSAL, UPDATE, CERTIFICATE };
+enum { AT_BODY = 9, AT_PIECE = 18, ALL = 0xff };
+enum {
+    UPDATE_SIZE =
+        2 + QRES_CHANGE_SIZE(NET_COEFFICIENTS, 8) + QRES_SIGNATURE_SIZE
+};
+
+/* Offsets in a result with one run of contributors. */
+enum {
+    AT_DELTA = 17,
+    AT_VOTES = AT_DELTA + QRES_CHANGE_SIZE(NET_COEFFICIENTS, 8),
+    VOTE_SIZE = 4 + QRES_SIGNATURE_SIZE,
+    RESULT_SIZE = AT_VOTES + 3 * VOTE_SIZE + 4 * NET_COEFFICIENTS
+};
+
+/* Drops the matching datagrams, or flips bits in them. */
+struct fault {
+    uint8_t type; /* 0: any */
+    uint8_t from; /* one bit per node */
+    uint8_t to;
+    uint8_t object; /* of a PIECE */
+    uint8_t at;
+    uint8_t flip; /* 0: drop */
+};
+
+static struct committee_net net;
+static struct net_node *const nodes = net.nodes;
+static struct fault fault;
+static unsigned votes[NET_NODES_MAX]; /* received from others */
+static unsigned pieces[CERTIFICATE + 1];
+static uint8_t updates[NET_NODES_MAX][UPDATE_SIZE]; /* last sent */
+static uint8_t saved[NET_SAVED_SIZE];
+
+static int apply_fault(void *context, struct net_datagram *datagram) {
+    uint8_t *bytes = datagram->bytes;
+
+    (void)context;
+    votes[datagram->to] += bytes[0] == VOTE && datagram->size > AT_BODY;
+    if (bytes[0] == PIECE) {
+        pieces[bytes[AT_BODY]]++;
+    } else if (bytes[0] == PUSH) {
+        memcpy(updates[datagram->from] + qres_load16(bytes + AT_BODY),
+               bytes + AT_BODY + 2, datagram->size - AT_BODY - 2);
+    }
+    if ((fault.from >> datagram->from & fault.to >> datagram->to & 1) == 0 ||
+        (fault.type != 0 && fault.type != bytes[0]) ||
+        (fault.type == PIECE && fault.object != bytes[AT_BODY])) {
+        return 1;
+    }
+    bytes[fault.at] ^= fault.flip;
+    return fault.flip != 0;
+}
+
+static void drop(uint8_t type, uint8_t from, uint8_t to) {
+    fault = (struct fault){.type = type, .from = from, .to = to};
+}
+
+static void open_swarm(unsigned count) {
+    net_open(&net, count);
+    net.filter = apply_fault;
+    drop(0, 0, 0);
+    memset(votes, 0, sizeof votes);
+    memset(pieces, 0, sizeof pieces);
+}
+
+static struct qres_committee_model model_of(unsigned node) {
+    struct qres_committee_model model;
+
+    (void)qres_committee_get_model(nodes[node].member, &model);
+    return model;
+}
+
+static struct qres_committee_status status_of(unsigned node) {
+    struct qres_committee_status status;
+
+    qres_committee_get_status(nodes[node].member, &status);
+    return status;
+}
+
+/* One bit per node; 0 without a model. */
+static unsigned contributors_of(unsigned node) {
+    unsigned set = 0;
+
+    for (uint32_t i = 0; i < model_of(node).contributors; i++) {
+        set |= 1u << (qres_committee_contributor(nodes[node].member, i) - 1);
+    }
+    return set;
+}
+
+/* All running nodes hold the same result. */
+static void expect_result(uint32_t step, unsigned contributors) {
+    const struct qres_committee_model expected = model_of(1);
+
+    assert_int_equal(contributors_of(1), contributors);
+    assert_int_equal(expected.step, step);
+    for (unsigned i = 0; i < NET_NODES_MAX; i++) {
+        if (nodes[i].member != NULL) {
+            const struct qres_committee_model model = model_of(i);
+
+            assert_memory_equal(model.digest, expected.digest,
+                                sizeof model.digest);
+            assert_memory_equal(model.coefficients, expected.coefficients,
+                                NET_COEFFICIENTS * sizeof(int32_t));
+        }
+    }
+}
+
+static void seal_saved(size_t size) {
+    qres_store32(saved + size - 4, qres_crc32c(0, saved, size - 4));
+}
+
+static int restart_from_saved(unsigned node, size_t size) {
+    net_start(&nodes[node]);
+    return qres_committee_restore(nodes[node].member, saved, size);
+}
+
+/* ---- steps --------------------------------------------------------------- */
+
+static void committee_slides_over_all_seats(void **state) {
+    (void)state;
+    for (uint32_t seats = 4; seats <= QRES_TRAINING_MEMBERS_MAX; seats++) {
+        const struct qres_swarm_policy policy = {.swarm = {210, 0, 0, 0, 9},
+                                                 .fleet = seats};
+        uint8_t turns[QRES_TRAINING_MEMBERS_MAX] = {0};
+
+        for (uint32_t step = UINT32_MAX - seats; step != UINT32_MAX; step++) {
+            uint32_t seat = qres_committee_seat(&policy, step, 3);
+
+            assert_in_range(seat, 0, seats - 1);
+            assert_int_equal(++turns[seat], 1);
+            assert_int_equal(seat, qres_committee_seat(&policy, step + 1, 2));
+        }
+    }
+}
+
+static void steps_add_the_mean_and_momentum(void **state) {
+    (void)state;
+    open_swarm(5);
+    assert_int_equal(net_submit(&nodes[4], 100000), QRES_E_RANGE);
+    assert_false(status_of(4).has_submission || status_of(4).is_current);
+    net_step(&net);
+    expect_result(0, 0x1f);
+    assert_int_equal(model_of(4).coefficients[0], 36);
+    assert_int_equal(model_of(4).error, 2);
+    assert_true(nodes[4].events & QRES_COMMITTEE_INCLUDED);
+    assert_int_equal(status_of(4).acknowledged, 4);
+    assert_int_equal(status_of(4).aggregators, 4);
+    assert_true(status_of(4).is_current && !status_of(4).is_aggregator);
+    net_run(&net, NET_STEP); /* an included change is not sent again */
+    expect_result(0, 0x1f);
+    net_step(&net);
+    expect_result(2, 0x1f);
+    assert_int_equal(model_of(4).coefficients[0], 36 + 36 + 18);
+}
+
+static void submissions_wait_for_a_quorum(void **state) {
+    (void)state;
+    open_swarm(4);
+    assert_int_equal(net_submit(&nodes[0], 1) | net_submit(&nodes[1], 2), 0);
+    net_run(&net, NET_STEP / 2);
+    assert_int_equal(net_submit(&nodes[3], 6), 0); /* too late for this step */
+    net_run(&net, NET_STEP / 2);
+    expect_result(0, 0);
+    net_run(&net, NET_STEP);
+    expect_result(1, 0x0b);
+    assert_int_equal(model_of(2).coefficients[0], 3);
+    assert_false(nodes[2].events & QRES_COMMITTEE_INCLUDED);
+}
+
+static void replaced_submission_stays_pending(void **state) {
+    (void)state;
+    open_swarm(4);
+    net_submit_all(&net);
+    net_run(&net, 32);
+    assert_int_equal(net_submit(&nodes[2], 100), 0);
+    net_run(&net, NET_STEP - 32);
+    assert_int_equal(model_of(2).coefficients[0], 30);
+    assert_true(status_of(2).has_submission);
+}
+
+static void masked_step_needs_equal_changes(void **state) {
+    (void)state;
+    open_swarm(0);
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        nodes[i].config.training.is_masked = 1;
+        net_start(&nodes[i]);
+    }
+    net_step(&net);
+    expect_result(0, 0);
+    assert_int_equal(net_submit(&nodes[3], 12), 0);
+    net_run(&net, NET_STEP);
+    assert_int_equal(model_of(2).coefficients[0], 12);
+}
+
+/* ---- votes --------------------------------------------------------------- */
+
+/* Six nodes. Node 0 proposes first, then node 1. */
+static const struct vote_case {
+    const char *name;
+    struct fault fault;
+    uint8_t is_accepted;  /* node 0 is sent votes */
+    uint8_t contributors; /* of the result at node 1 */
+} vote_cases[] = {
+    {"lost proposal", {PIECE, 1, ALL, PROPOSAL, 0, 0}, 0, 0x3f},
+    {"lost votes", {VOTE, ALL, 1, 0, 0, 0}, 1, 0x3f},
+    {"only two votes", {VOTE, 0x0c, ALL, 0, 0, 0}, 1, 0},
+    {"two forged votes", {VOTE, 0x0c, ALL, 0, AT_BODY, 1}, 1, 0},
+    {"votes of another step", {VOTE, 0x0c, ALL, 0, 1, 1}, 1, 0},
+    {"one omitted update", {PUSH, 0x10, 1, 0, 0, 0}, 1, 0x2f},
+    {"two omitted updates", {PUSH, 0x30, 1, 0, 0, 0}, 0, 0x3f},
+    {"author known only to the proposer", {0, 0x20, 0x0e, 0, 0, 0}, 1, 0x3f},
+    {"altered update", {PUSH, 0x20, ALL, 0, 30, 1}, 1, 0x1f},
+    {"update of another step", {PUSH, 0x20, ALL, 0, 1, 1}, 1, 0x1f},
+    {"proposal of another step", {PIECE, 1, ALL, PROPOSAL, 1, 1}, 0, 0x3f},
+    {"wrong digest", {PIECE, 1, ALL, PROPOSAL, AT_PIECE, 1}, 0, 0x3f},
+    {"unknown parent", {PIECE, 1, ALL, PROPOSAL, AT_PIECE + 32, 1}, 0, 0x3f},
+};
+
+static void check_vote(void **state) {
+    const struct vote_case *row = *state;
+
+    open_swarm(6);
+    fault = row->fault;
+    net_step(&net);
+    assert_int_equal(votes[0] != 0, row->is_accepted);
+    expect_result(0, row->contributors);
+}
+
+static const struct list_case {
+    const char *name;
+    uint8_t count;
+    uint8_t authors[3]; /* nodes 0, 2 and 4 have submitted */
+    uint8_t revoked;
+    uint8_t is_accepted;
+} list_cases[] = {
+    {"control: proposal built from the specification", 3, {0, 2, 4}, 0, 1},
+    {"too few contributors", 2, {0, 2}, 0, 0},
+    {"contributor counted twice", 3, {0, 0, 2}, 0, 0},
+    {"revoked contributor", 3, {0, 2, 4}, 0x10, 0},
+};
+
+/* Each author forms a run, and the mean needs only scale 1. */
+static void digest_list(const struct list_case *row, uint8_t *digest) {
+    uint8_t bytes[QRES_SWARM_ID_SIZE + RESULT_SIZE] = {1};
+    uint8_t *at = bytes + QRES_SWARM_ID_SIZE;
+    size_t scales = QRES_CHANGE_SIZE(NET_COEFFICIENTS, 8) - NET_COEFFICIENTS;
+    struct qres_blake3 hash;
+    int mean = 0;
+
+    qres_store32(at, 1);
+    qres_store16(at + 8, row->authors[row->count / 2]);
+    qres_store16(at + 10, row->count);
+    at += 12;
+    for (unsigned i = 0; i < row->count; i++, at += 5) {
+        qres_store32(at, row->authors[i] + 1u);
+        mean += 12 * (row->authors[i] + 1) / row->count;
+    }
+    memset(at, 1, scales);
+    memset(at + scales, mean, NET_COEFFICIENTS);
+    at += scales + NET_COEFFICIENTS;
+    for (unsigned k = 0; k < NET_COEFFICIENTS; k++, at += 4) {
+        qres_store32(at, (uint32_t)mean);
+    }
+    qres_blake3_init(&hash);
+    qres_blake3_push(&hash, bytes, (size_t)(at - bytes));
+    qres_blake3_pull(&hash, 0, digest, QRES_BLAKE3_SIZE);
+}
+
+/* The digest and the ids are correct, so only the list can be at fault. */
+static void check_list(void **state) {
+    const struct list_case *row = *state;
+    uint8_t size = (uint8_t)(36 + 8 * row->count);
+    struct net_datagram piece = {(size_t)AT_PIECE + size,
+                                 0,
+                                 3,
+                                 {PIECE, [AT_BODY] = PROPOSAL, [16] = size}};
+    uint8_t *proposal = piece.bytes + AT_PIECE;
+
+    open_swarm(5);
+    for (int32_t i = 0; i <= 4; i += 2) {
+        assert_int_equal(net_submit(&nodes[i], 12 * (i + 1)), 0);
+    }
+    net_run(&net, 80);
+    nodes[0].member = NULL;
+    net.revoked = row->revoked;
+    digest_list(row, proposal);
+    for (size_t i = 0; i < row->count; i++) {
+        const struct qres_part parts[] = {
+            {proposal, QRES_BLAKE3_SIZE},
+            {&updates[row->authors[i]][UPDATE_SIZE - QRES_SIGNATURE_SIZE],
+             QRES_SIGNATURE_SIZE}};
+        uint8_t id[QRES_BLAKE3_SIZE];
+
+        qres_blake3_short(parts, 2, id);
+        qres_store32(proposal + 36 + 8 * i, row->authors[i] + 1u);
+        memcpy(proposal + 40 + 8 * i, id, 4);
+    }
+    net_deliver(&net, &piece);
+    net_run(&net, 8);
+    assert_int_equal(votes[0], row->is_accepted);
+}
+
+static void long_proposal_is_fetched_in_pieces(void **state) {
+    struct net_datagram piece = {
+        NET_DATAGRAM_SIZE,
+        0,
+        3,
+        {PIECE, [AT_BODY] = PROPOSAL, [16] = 36 + 8 * 26}};
+    const uint8_t *get;
+
+    (void)state;
+    open_swarm(3);
+    nodes[3].config.capacity = 26;
+    net_start(&nodes[3]);
+    net_run(&net, 80);
+    get = net.queue[net.sent % NET_QUEUE_COUNT].bytes;
+    net_deliver(&net, &piece);
+    assert_true(get[0] == GET && get[AT_BODY] == PROPOSAL);
+    assert_int_equal(qres_load16(get + AT_BODY + 5),
+                     NET_DATAGRAM_SIZE - AT_PIECE);
+}
+
+static int replay_node_4(void *context, struct net_datagram *datagram) {
+    uint8_t *body = datagram->bytes + AT_BODY;
+
+    (void)context;
+    if (datagram->from == 4 && datagram->bytes[0] == PUSH) {
+        memcpy(body + 2, updates[4] + qres_load16(body),
+               datagram->size - AT_BODY - 2);
+    }
+    return 1;
+}
+
+static void replayed_update_is_refused(void **state) {
+    (void)state;
+    open_swarm(5);
+    net_step(&net);
+    net.filter = replay_node_4;
+    net_step(&net);
+    expect_result(1, 0x0f);
+}
+
+static void update_requires_the_member_role(void **state) {
+    (void)state;
+    open_swarm(3);
+    nodes[3].config.certificate.roles = QRES_ROLE_GATEWAY;
+    net_certify(&nodes[3]);
+    net_start(&nodes[3]);
+    net_step(&net);
+    expect_result(0, 0x07);
+}
+
+static void wrong_aggregate_is_refused(void **state) {
+    (void)state;
+    open_swarm(4);
+    nodes[0].config.training.rule = QRES_RULE_TRIMMED;
+    net_start(&nodes[0]);
+    net_submit_all(&net);
+    assert_int_equal(net_submit(&nodes[3], 120), 0);
+    net_run(&net, NET_STEP);
+    assert_int_equal(votes[0], 0);
+    assert_int_equal(model_of(0).coefficients[0], 48);
+}
+
+static void update_above_the_norm_is_refused(void **state) {
+    (void)state;
+    open_swarm(4);
+    net_submit_all(&net);
+    nodes[4].config.training.norm = INT32_MAX;
+    net_start(&nodes[4]);
+    assert_int_equal(net_submit(&nodes[4], 100000), 0);
+    net_run(&net, NET_STEP);
+    expect_result(0, 0x0f);
+}
+
+static void proposer_decides_between_two_updates(void **state) {
+    (void)state;
+    open_swarm(5);
+    net_submit_all(&net);
+    drop(PUSH, 0x10, 1);
+    net_run(&net, 32);
+    drop(0, 0, 0);
+    net_start(&nodes[4]);
+    assert_int_equal(net_submit(&nodes[4], -20), 0);
+    net_run(&net, NET_STEP - 32);
+    expect_result(0, 0x1f);
+    assert_int_equal(model_of(2).coefficients[0], 20);
+    assert_int_not_equal(pieces[UPDATE], 0);
+}
+
+static void vote_waits_for_the_disk(void **state) {
+    (void)state;
+    open_swarm(3);
+    nodes[2].has_stuck_disk = 1;
+    net_submit_all(&net);
+    net_run(&net, 100);
+    assert_int_equal(votes[0], 1);
+    expect_result(0, 0);
+    nodes[2].has_stuck_disk = 0;
+    net_run(&net, 1);
+    expect_result(0, 0x07);
+}
+
+static const struct restart_case {
+    const char *name;
+    uint32_t next_vote; /* 2 was stored */
+    uint32_t step;      /* of the last result */
+} restart_cases[] = {
+    {"no second vote after a restart", 2, 0},
+    {"no second vote after losing the disk", 0, 0},
+    {"control: a disk that was rolled back permits one", 1, 1},
+};
+
+static void check_restart(void **state) {
+    const struct restart_case *row = *state;
+
+    open_swarm(3);
+    net_step(&net);
+    net_submit_all(&net);
+    drop(VOTE, 1, ALL);
+    net_run(&net, 84);
+    assert_int_equal(nodes[0].config.next_vote, 2);
+    nodes[0].config.next_vote = row->next_vote;
+    net_start(&nodes[0]);
+    drop(0, 0, 0);
+    net_run(&net, NET_STEP - 84);
+    expect_result(row->step, 0x07);
+}
+
+static void no_second_vote_after_the_clock_goes_back(void **state) {
+    (void)state;
+    open_swarm(4);
+    drop(VOTE, ALL, ALL);
+    net_step(&net);
+    net_run(&net, 1);
+    drop(0, 0, 0);
+    net.now_us = 0;
+    net_step(&net);
+    expect_result(0, 0);
+    net_step(&net);
+    expect_result(1, 0x0f);
+}
+
+/* ---- results ------------------------------------------------------------- */
+
+static const struct forgery_case {
+    const char *name;
+    size_t at;
+    uint8_t flip;
+    int signer; /* if not 0, node `signer - 1` signs the last vote */
+    int is_adopted;
+} forgery_cases[] = {
+    {"control: another valid voter", 0, 0, 1, 1},
+    {"repeated voter", 0, 0, 2, 0},
+    {"voter without a seat", 0, 0, 5, 0},
+    {"unknown voter", AT_VOTES, 0x40, 0, 0},
+    {"forged signature", AT_VOTES + 2 * VOTE_SIZE + 4, 1, 0, 0},
+    {"forged height", 0, 4, 0, 0},
+    {"forged error", 8, 1, 0, 0},
+    {"forged contributors", AT_DELTA - 1, 1, 0, 0},
+    {"forged delta", AT_VOTES - 1, 1, 0, 0},
+    {"forged coefficient", RESULT_SIZE - 1, 1, 0, 0},
+};
+
+/* Node 0 restores an altered result and is the only peer of a joining node. */
+static void check_forgery(void **state) {
+    const struct forgery_case *row = *state;
+    uint8_t text[23 + QRES_BLAKE3_SIZE] = "qres/1/committee-result";
+    struct qres_committee_model model;
+    uint8_t *result;
+    size_t size;
+
+    open_swarm(5);
+    net_step(&net);
+    drop(VOTE, 1, ALL);
+    net_step(&net);
+    model = model_of(0);
+    size = qres_committee_save(nodes[0].member, saved);
+    result = saved + size - 4 - RESULT_SIZE;
+    result[row->at] ^= row->flip;
+    if (row->signer != 0) {
+        uint8_t *vote = result + AT_VOTES + (size_t)2 * VOTE_SIZE;
+
+        memcpy(text + 23, model.digest, sizeof model.digest);
+        qres_store32(vote, (uint32_t)row->signer);
+        conform_sign(nodes[row->signer - 1].config.certificate.key, text,
+                     sizeof text, vote + 4);
+    }
+    seal_saved(size);
+    assert_int_equal(restart_from_saved(0, size), 0);
+    net_start(&nodes[5]);
+    drop(0, 0xfe, 0x20);
+    net_run(&net, NET_STEP);
+    assert_int_equal(contributors_of(5) != 0, row->is_adopted);
+    drop(0, 0, 0);
+    net_step(&net);
+    assert_int_equal(model_of(5).step, 3);
+}
+
+static void joining_node_verifies_certificates(void **state) {
+    (void)state;
+    open_swarm(4);
+    net_step(&net);
+    nodes[2].member = nodes[3].member = NULL;
+    fault = (struct fault){PIECE, ALL, ALL, CERTIFICATE, AT_PIECE + 80, 1};
+    net_start(&nodes[4]);
+    net_run(&net, NET_STEP);
+    assert_int_equal(contributors_of(4), 0);
+    assert_int_not_equal(status_of(4).rejected, 0);
+    drop(0, 0, 0);
+    net_run(&net, 2 * NET_STEP);
+    expect_result(0, 0x0f);
+}
+
+/* ---- membership ---------------------------------------------------------- */
+
+static void replacement_inherits_the_seat(void **state) {
+    (void)state;
+    open_swarm(4);
+    net_step(&net);
+    net.revoked = 0x04; /* a voter of the parent, which keeps running */
+    nodes[3].member = NULL;
+    nodes[6].config.certificate.roles |= QRES_ROLE_AGGREGATOR;
+    net_certify(&nodes[6]);
+    net_start(&nodes[6]);
+    net_step(&net);
+    nodes[2].member = NULL;
+    expect_result(1, 0x43);
+}
+
+static void result_of_revoked_voters_is_refused(void **state) {
+    (void)state;
+    open_swarm(3);
+    net_step(&net);
+    net.revoked = 0x06;
+    net_start(&nodes[4]);
+    net_run(&net, NET_STEP);
+    assert_int_equal(contributors_of(4), 0);
+    assert_int_not_equal(status_of(4).rejected, 0);
+}
+
+static void expired_members_count_after_renewal(void **state) {
+    (void)state;
+    open_swarm(5);
+    net_step(&net);
+    net.now_us *= QRES_EPOCH_ROUNDS;
+    net_step(&net);
+    expect_result(0, 0x1f);
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        nodes[i].config.certificate.serial += QRES_SERIAL_STRIDE;
+        nodes[i].config.certificate.last_epoch = 1;
+        net_certify(&nodes[i]);
+        qres_committee_renew(nodes[i].member, &nodes[i].config.certificate);
+    }
+    net_step(&net);
+    expect_result(QRES_EPOCH_ROUNDS + 1, 0x0f);
+}
+
+static void small_member_follows_a_larger_swarm(void **state) {
+    struct qres_committee_config unlimited;
+
+    (void)state;
+    open_swarm(NET_NODES_MAX);
+    unlimited = nodes[3].config;
+    unlimited.capacity = 0;
+    nodes[3].config.capacity = NET_SEATS;
+    assert_true(qres_committee_size(&nodes[3].config) <
+                qres_committee_size(&unlimited) / 4);
+    net_start(&nodes[3]);
+    for (uint32_t step = 0; step < 6; step++) {
+        net_step(&net);
+        expect_result(step, ALL);
+    }
+}
+
+static void departed_member_frees_its_entry(void **state) {
+    (void)state;
+    open_swarm(0);
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        nodes[i].config.capacity = NET_SEATS + 1;
+        net_start(&nodes[i]);
+    }
+    for (uint32_t step = 0; step < 4; step++) {
+        net_start(&nodes[NET_SEATS + step]);
+        net_step(&net);
+        expect_result(step, 0x0fu | 0x10u << step);
+        nodes[NET_SEATS + step].member = NULL;
+    }
+}
+
+static void moved_aggregator_is_found(void **state) {
+    (void)state;
+    open_swarm(5);
+    net_step(&net);
+    nodes[3].member = NULL;
+    for (unsigned i = 0; i < 5; i++) {
+        net_step(&net);
+    }
+    assert_int_equal(status_of(4).acknowledged, 3);
+    assert_int_not_equal(nodes[4].reconnects, 0);
+    nodes[3].address.bytes[17]++;
+    net_start(&nodes[3]);
+    net_step(&net);
+    net_step(&net);
+    expect_result(7, 0x1f);
+    assert_int_equal(status_of(4).acknowledged, 4);
+}
+
+static void unreachable_address_is_skipped(void **state) {
+    (void)state;
+    open_swarm(5);
+    net_step(&net);
+    net_submit_all(&net);
+    net_run(&net, 1);
+    qres_committee_unreachable(nodes[4].member, &nodes[3].address);
+    net_run(&net, 32);
+    assert_int_equal(status_of(4).acknowledged, 3);
+}
+
+static void peers_are_listed_and_located(void **state) {
+    struct qres_address found[NET_NODES_MAX];
+    uint32_t numbers[NET_NODES_MAX];
+
+    (void)state;
+    open_swarm(6);
+    net_step(&net);
+    assert_int_equal(qres_committee_peers(nodes[3].member, found, NULL, 2), 2);
+    assert_int_equal(
+        qres_committee_peers(nodes[3].member, found, numbers, NET_NODES_MAX),
+        5);
+    for (unsigned i = 0; i < 5; i++) {
+        assert_int_equal(numbers[i] <= NET_SEATS, i < 3);
+        assert_memory_equal(&found[i], &nodes[numbers[i] - 1].address,
+                            sizeof found[i]);
+    }
+    net_run(&net, 1);
+    for (uint32_t number = 6; number <= 7; number++) {
+        assert_false(qres_committee_locate(nodes[4].member, number, 0, found));
+        net_run(&net, 16);
+        assert_int_equal(
+            qres_committee_locate(nodes[4].member, number, 0, &found[number]),
+            number == 6);
+    }
+    assert_memory_equal(&found[6], &nodes[5].address, sizeof found[6]);
+    assert_true(qres_committee_locate(nodes[4].member, 1, 1, found));
+    net_step(&net);
+    assert_true(qres_committee_locate(nodes[4].member, 1, 0, found));
+    assert_memory_equal(found, &nodes[0].address, sizeof *found);
+}
+
+/* ---- datagrams ----------------------------------------------------------- */
+
+static void malformed_datagrams_get_no_response(void **state) {
+    static const struct net_datagram cases[] = {
+        {0, 1, 0, {0}},      {8, 1, 0, {QUERY}},
+        {9, 1, 0, {0}},      {9, 1, 0, {VOTE + 1}},
+        {9, 0, 0, {QUERY}},  {10, 1, 0, {STATUS}},
+        {11, 1, 0, {PUSH}},  {12, 1, 0, {ACK}},
+        {15, 1, 0, {GET}},   {18, 1, 0, {PIECE}},
+        {19, 1, 0, {PIECE}}, {19, 1, 0, {PIECE, [16] = 2}},
+        {72, 1, 0, {VOTE}}};
+
+    (void)state;
+    open_swarm(4);
+    net_run(&net, 8);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        net_deliver(&net, &cases[i]);
+        assert_int_equal(net.sent, net.delivered);
+    }
+    assert_int_equal(status_of(0).rejected, 8);
+    net_step(&net);
+    expect_result(0, 0x0f);
+}
+
+static void served_bytes_are_limited(void **state) {
+    const struct net_datagram get = {16, 4, 0, {GET, [10] = 1}};
+
+    (void)state;
+    open_swarm(4);
+    net_step(&net);
+    pieces[RESULT] = 0;
+    for (unsigned i = 0; i < 1000; i++) {
+        net_deliver(&net, &get);
+        net_run(&net, i % 10 == 0);
+    }
+    assert_in_range(pieces[RESULT], 6, 120);
+}
+
+static int corrupt_node_0(void *context, struct net_datagram *datagram) {
+    uint64_t draw = random_u64(context) >> 8;
+
+    if (datagram->from == 0 && draw % 3 == 0) {
+        datagram->bytes[(draw >> 8) % (draw % 2 ? 32 : datagram->size)] ^=
+            (uint8_t)(1u << (draw >> 32) % 8);
+    }
+    return (draw >> 40) % 5 != 0;
+}
+
+static void swarm_recovers_from_loss_and_corruption(void **state) {
+    (void)state;
+    for (uint64_t trial = 1; trial <= 70 / THINNED; trial++) {
+        static uint64_t seed;
+
+        seed = trial;
+        open_swarm(6);
+        net.context = &seed;
+        for (unsigned step = 0; step < 20; step++) {
+            net.filter = step < 16 ? corrupt_node_0 : NULL;
+            net_step(&net);
+        }
+        expect_result(19, 0x3f);
+    }
+}
+
+/* ---- saved state --------------------------------------------------------- */
+
+/* Node 4 of five saved the file after two steps. */
+static size_t load_frozen(void) {
+    FILE *file = fopen("tests/golden/1.4/committee.state", "rb");
+    size_t size;
+
+    assert_non_null(file);
+    size = fread(saved, 1, sizeof saved, file);
+    (void)fclose(file);
+    return size;
+}
+
+static void frozen_state_restores_the_swarm(void **state) {
+    static uint8_t again[NET_SAVED_SIZE];
+    size_t size = load_frozen();
+
+    (void)state;
+    open_swarm(4);
+    net_run(&net, 2 * NET_STEP);
+    nodes[4].config.contact_count = 0; /* it needs the saved addresses */
+    assert_int_equal(restart_from_saved(4, size), 0);
+    assert_int_equal(model_of(4).coefficients[NET_COEFFICIENTS - 1], 90);
+    assert_in_range(qres_committee_save_bound(nodes[4].member), size,
+                    sizeof again);
+    assert_int_equal(qres_committee_save(nodes[4].member, again), size);
+    assert_memory_equal(again, saved, size);
+    net_step(&net);
+    expect_result(2, 0x1f);
+    assert_int_equal(model_of(0).coefficients[0], 90 + 36 + 27);
+}
+
+static void damaged_state_is_refused(void **state) {
+    size_t size = load_frozen();
+
+    (void)state;
+    open_swarm(0);
+    for (size_t at = 0; at < size; at++) {
+        saved[at] ^= 2;
+        assert_int_equal(restart_from_saved(4, size), at < 4 ? QRES_E_DATA
+                                                      : at < 6
+                                                          ? QRES_E_VERSION
+                                                          : QRES_E_CHECKSUM);
+        saved[at] ^= 2;
+    }
+    nodes[5].config.policy.swarm[31]++;
+    assert_int_equal(restart_from_saved(5, size), QRES_E_DATA);
+    for (size_t rest = size - 1; rest >= 4; rest--) {
+        seal_saved(rest);
+        assert_int_equal(restart_from_saved(4, rest),
+                         rest == size - RESULT_SIZE ? QRES_OK : QRES_E_DATA);
+        assert_int_equal(contributors_of(4), 0);
+    }
+}
+
+int main(void) {
+    static struct rows rows;
+
+    ROWS_TEST(&rows, committee_slides_over_all_seats);
+    ROWS_TEST(&rows, steps_add_the_mean_and_momentum);
+    ROWS_TEST(&rows, submissions_wait_for_a_quorum);
+    ROWS_TEST(&rows, replaced_submission_stays_pending);
+    ROWS_TEST(&rows, masked_step_needs_equal_changes);
+    ROWS_TABLE(&rows, check_vote, vote_cases);
+    ROWS_TABLE(&rows, check_list, list_cases);
+    ROWS_TEST(&rows, long_proposal_is_fetched_in_pieces);
+    ROWS_TEST(&rows, replayed_update_is_refused);
+    ROWS_TEST(&rows, update_requires_the_member_role);
+    ROWS_TEST(&rows, wrong_aggregate_is_refused);
+    ROWS_TEST(&rows, update_above_the_norm_is_refused);
+    ROWS_TEST(&rows, proposer_decides_between_two_updates);
+    ROWS_TEST(&rows, vote_waits_for_the_disk);
+    ROWS_TABLE(&rows, check_restart, restart_cases);
+    ROWS_TEST(&rows, no_second_vote_after_the_clock_goes_back);
+    ROWS_TABLE(&rows, check_forgery, forgery_cases);
+    ROWS_TEST(&rows, joining_node_verifies_certificates);
+    ROWS_TEST(&rows, replacement_inherits_the_seat);
+    ROWS_TEST(&rows, result_of_revoked_voters_is_refused);
+    ROWS_TEST(&rows, expired_members_count_after_renewal);
+    ROWS_TEST(&rows, small_member_follows_a_larger_swarm);
+    ROWS_TEST(&rows, departed_member_frees_its_entry);
+    ROWS_TEST(&rows, moved_aggregator_is_found);
+    ROWS_TEST(&rows, unreachable_address_is_skipped);
+    ROWS_TEST(&rows, peers_are_listed_and_located);
+    ROWS_TEST(&rows, malformed_datagrams_get_no_response);
+    ROWS_TEST(&rows, served_bytes_are_limited);
+    ROWS_TEST(&rows, swarm_recovers_from_loss_and_corruption);
+    ROWS_TEST(&rows, frozen_state_restores_the_swarm);
+    ROWS_TEST(&rows, damaged_state_is_refused);
+    return rows_run("committee", &rows);
+}
