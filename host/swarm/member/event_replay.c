@@ -40,6 +40,9 @@ static int check_node(const struct event_node *node,
     const struct qres_signer signer = {verify, NULL, NULL};
     int result = qres_policy_read(policy, &signer, node->file.policy);
 
+    if (result == QRES_OK && qres_policy_is_committee(policy)) {
+        return QRES_E_DATA; /* its members record no events */
+    }
     return result != QRES_OK ? result
            : qres_certificate_check(&node->file.certificate, policy, &signer)
                ? QRES_OK
