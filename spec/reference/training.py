@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# mypy: allow-untyped-calls
 """training.py: the policies and the join file of a committee swarm.
 
 Usage: training.py [--check] writes or compares tests/golden/1.4/training.txt. It

@@ -19,7 +19,7 @@ STEPS_MAX = 6  # to recover, because a silent seat is tried in every fourth step
 @contextmanager
 def running():
     with (tap.temporary_directory() as directory,
-          SteppedSwarm(BUILD, Path(directory) / "s", 4, "--vector", "1", "--faults", "1",
+          SteppedSwarm(BUILD, Path(directory) / "s", 4, "--vector=1", "--faults=1",
                        "--round", str(3 * DAY_S), "--validity", "30d") as swarm):
         swarm.reserve_ports(5)
         for number in swarm.numbers:

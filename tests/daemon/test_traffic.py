@@ -174,6 +174,14 @@ def measure_steps(swarm, length, count):
     return steps
 
 
+def highest_daily_mean(swarm, steps):
+    """Of any node over any rotation."""
+    seats = swarm.policy.fleet
+    most = max(sum(step[number] for step in steps[first:first + seats])
+               for first in range(len(steps) - seats + 1) for number in swarm.numbers)
+    return most * DAY_S / (seats * swarm.round_s)
+
+
 def committee_keeps_8000_bytes(nodes, length, options, count):
     """The keys of all links are renewed in step 64."""
     words = f"--daily-bytes 8000 --vector {length} {options}".split()
@@ -185,9 +193,7 @@ def committee_keeps_8000_bytes(nodes, length, options, count):
         steps = measure_steps(swarm, length, count)
     mean = statistics.mean(sent for step in steps for sent in step.values())
     busiest = max(max(step.values()) for step in steps)
-    daily = max(sum(step[number] for step in steps[first:first + nodes])
-                for first in range(count - nodes + 1) for number in swarm.numbers
-                ) * DAY_S / (nodes * swarm.round_s)
+    daily = highest_daily_mean(swarm, steps)
     ratios = [value / swarm.printed(pattern, UNITS_BYTES) for value, pattern in
               ((mean, "mean %,"), (busiest, "busiest step %"), (daily, "most % as"))]
     print(f"# steps of {swarm.round_s / 3600:g} h: mean {mean:.0f} bytes, busiest "
@@ -209,6 +215,22 @@ def committee_of_16_keeps_its_budget():
 
 def masked_committee_keeps_its_budget():
     committee_keeps_8000_bytes(5, 2, "--masked", 5)
+
+
+def add_predicts_the_traffic_of_seats():
+    with (tap.temporary_directory() as directory,
+          SteppedSwarm(BUILD, Path(directory) / "s", 4, "--vector", "174",
+                       "--daily-bytes", "8000") as swarm):
+        swarm.report = swarm.run("qres", "swarm", "add", "fleet", "--nodes", "6").stderr
+        swarm.reserve_ports(6)
+        swarm.numbers = range(1, 11)
+        for number in swarm.numbers:
+            swarm.start(number)
+        swarm.advance(0.98 * swarm.round_s)
+        daily = highest_daily_mean(swarm, measure_steps(swarm, 174, 4))
+    predicted = swarm.printed("up to % per day", UNITS_BYTES)
+    print(f"# {daily:.0f} bytes per day, predicted at most {predicted:.0f}")
+    assert 8000 < daily <= predicted < 2 * daily
 
 
 COMMITTEES = [
@@ -244,7 +266,7 @@ def main():
             keeps_a_budget_of_8000_bytes, polls_the_swarm_only_on_request,
             one_publisher_per_round_keeps_a_model, calm_day_has_a_policy_from_init,
             committee_of_8_keeps_its_budget, committee_of_16_keeps_its_budget,
-            masked_committee_keeps_its_budget)}
+            masked_committee_keeps_its_budget, add_predicts_the_traffic_of_seats)}
     return tap.run(cases.items(), [] if NAMES[:1] == ["sweep"] else NAMES)
 
 

@@ -314,18 +314,31 @@ static void add_handshakes(struct step_traffic *traffic, double seats,
     traffic->busiest += all;
 }
 
+/* A round carries the proofs of two random audits, and may have many. */
+static struct mask_traffic count_busy_round(struct mask_rules rules,
+                                            uint32_t members) {
+    double deviation =
+        sqrt(rules.share * (256.0 - rules.share) / (2 * members));
+
+    rules.share =
+        (uint16_t)fmin(256, rules.share + BUSY_DEVIATIONS * deviation);
+    return mask_traffic_estimate(&rules, members, LINK_HEADERS);
+}
+
 /* Groups differ in size by at most one, and their members take turns. */
 static void add_masks(struct step_traffic *traffic, double seats,
                       const struct mask_rules *rules, uint32_t members) {
     uint32_t groups = (members + rules->most - 1) / rules->most;
     uint32_t smallest = members / groups;
     uint32_t largest = (members + groups - 1) / groups;
-    struct mask_traffic round =
+    struct mask_traffic usual =
         mask_traffic_estimate(rules, largest, LINK_HEADERS);
-    double member = (double)round.member;
-    double turn = (double)round.aggregator - member;
+    struct mask_traffic busy = count_busy_round(*rules, largest);
+    double member = (double)busy.member;
+    double turn = (double)busy.aggregator - member;
 
-    traffic->mean += member + turn / largest;
+    traffic->mean +=
+        (double)((largest - 1) * usual.member + usual.aggregator) / largest;
     traffic->rotation += member + turn * ceil(seats / smallest) / seats;
     traffic->busiest += member + turn;
 }
