@@ -36,13 +36,13 @@ static void prepare_sums(struct generators *generators) {
     (void)result;
 }
 
-static void derive_generators(struct generators *generators) {
+static void derive_generators(struct generators *generators, uint32_t points) {
     static const char purpose[] = "qres/1/gens";
     struct qres_blake3 hash;
 
     generators->h = make_generator('H', 0);
     generators->u = make_generator('U', 0);
-    for (uint32_t i = 0; i < generators->count; i++) {
+    for (uint32_t i = 0; i < points; i++) {
         generators->g[i] = make_generator('G', i);
         generators->k[i] = make_generator('K', i);
     }
@@ -58,22 +58,22 @@ static void derive_generators(struct generators *generators) {
 }
 
 int generators_make(struct generators *generators, uint32_t slots) {
-    struct generators made = {.count = slots < GENERATORS_MIN ? GENERATORS_MIN
-                                                              : slots};
+    uint32_t points = slots < GENERATORS_MIN ? GENERATORS_MIN : slots;
+    struct generators made = {.count = slots != 0 ? slots : 1};
     int result = ristretto_start();
 
     QRES_ASSERT(slots <= GENERATORS_MAX);
     if (result != QRES_OK || generators->count >= made.count) {
         return result;
     }
-    made.g = calloc(made.count, sizeof *made.g);
-    made.k = calloc(made.count, sizeof *made.k);
+    made.g = calloc(points, sizeof *made.g);
+    made.k = calloc(points, sizeof *made.k);
     made.sum = calloc(2 + 2 * (size_t)made.count, sizeof *made.sum);
     if (made.g == NULL || made.k == NULL || made.sum == NULL) {
         generators_free(&made);
         return QRES_E_MEMORY;
     }
-    derive_generators(&made);
+    derive_generators(&made, points);
     generators_free(generators);
     *generators = made;
     return QRES_OK;

@@ -33,17 +33,17 @@
 struct generators {
     struct point h;               /* blinds */
     struct point u;               /* inner products */
-    struct point *g;              /* [count] values */
-    struct point *k;              /* [count] the proof's second half */
+    struct point *g;              /* values; at least GENERATORS_MIN */
+    struct point *k;              /* as many for the proof's second half */
     uint8_t id[QRES_BLAKE3_SIZE]; /* names them in every proof */
-    /* [2 + 2 count] All of them in this order, for verifiers. */
+    /* [2 + 2 count] H, U, G and K, for verifiers. */
     struct public_point *sum;
-    uint32_t count;
+    uint32_t count; /* the most slots of a proof */
 };
 
 /*
  * Ensures that there are generators for proofs of `slots` slots, at most
- * GENERATORS_MAX, and always for GENERATORS_MIN. `generators` is zeroed or was
+ * GENERATORS_MAX, and for any commitment. `generators` is zeroed or was
  * made before. Returns 0, QRES_E_MEMORY, or QRES_E_IO if libsodium does not
  * start; `generators` is then unchanged.
  */
