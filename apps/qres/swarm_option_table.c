@@ -68,7 +68,7 @@ static const struct cli_option swarm_option_table[] = {
     {"gain", "X", NULL,
      "for init with --model: factor applied to each projected change; lower it "
      "if training diverges (default: the number of weights divided by max(K, "
-     "256), but at least 1)",
+     "256), or by K with --epsilon, but at least 1)",
      FIELD(gain), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"momentum", "X", NULL,
      "for init: share of the previous step that is added to the next, from 0 "

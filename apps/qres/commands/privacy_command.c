@@ -137,8 +137,9 @@ static void say_groups(const struct privacy_fleet *fleet,
 
 static void say_training(const struct privacy_plan *plan) {
     static const char *const texts[] = {
-        "useful: expect a clearly better model than one node trains alone",
-        "weak: expect a slightly better model than one node trains alone",
+        "useful: expect a better model than one node trains alone",
+        "weak: only a small model with a tuned --bound is likely to beat one "
+        "node alone",
         "useless: the swarm is too small for this epsilon; one node alone "
         "trains a better model"};
     enum privacy_verdict verdict = privacy_verdict(plan);

@@ -171,8 +171,10 @@ static void choose_units(struct qres_training *training, uint32_t norm) {
 static void set_defaults(struct qres_training *training,
                          const struct options *options, uint32_t nodes) {
     bool is_projected = training->projection != QRES_PROJECTION_NONE;
-    double gain = fmax(1, training->weights / fmax(training->coefficients,
-                                                   GAIN_COEFFICIENTS_MIN));
+    /* With noise, clipping limits a step, and a shorter one wastes signal. */
+    double least = has_shared_noise(options) ? 1 : GAIN_COEFFICIENTS_MIN;
+    double gain =
+        fmax(1, training->weights / fmax(training->coefficients, least));
 
     training->gain = (uint32_t)llround(Q8_ONE * fmin(gain, GAIN_MAX));
     if (is_projected && !has_shared_noise(options)) {
