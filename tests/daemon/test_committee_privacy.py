@@ -1,0 +1,141 @@
+#!/usr/bin/env python3
+"""test_committee_privacy.py: `qresd --privacy` in a committee swarm.
+
+Usage: test_committee_privacy.py BUILD [CASE...]. Prints TAP.
+
+Three of four members run, so a result includes all three or does not exist. Two
+submit zeros without noise, so the plain mean shows exactly what the third sent.
+"""
+
+from __future__ import annotations
+
+import math
+import statistics
+import sys
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "spec/reference"))
+
+from committee_swarm import CommitteeSwarm
+from harness import (
+    BUILD,
+    CONTROLLED_DISK,
+    NAMES,
+    compile_library,
+    swarm_directory,
+    tap,
+    wait_until,
+)
+from store import crc32c
+
+COUNT = 512
+OPTIONS = "--vector", str(COUNT), "--faults", "1", "--aggregation", "mean"
+ZEROS = [0.0] * COUNT
+HUGE = [1e30] * COUNT  # far above the swarm's norm limit
+
+
+def publish(swarm, change):
+    """Returns the update of member 1, as its peers received it."""
+    before = swarm.model(2) or {"weights": ZEROS}
+    assert swarm.submit(1, change, 0.25, timeout=0)[0] == 504
+    model = swarm.step({2: ZEROS, 3: ZEROS})
+    assert swarm.submit(1, change, 0.25) == (200, model)  # a retry is free
+    assert model["error"] is None, model
+    return [3 * (new - old) for new, old in zip(model["weights"], before["weights"])]
+
+
+def expect_refusal(swarm, text):
+    status, answer = swarm.submit(1, [1.0] * swarm.policy(1)["coefficients"])
+    assert status == 409 and text in str(answer), answer
+
+
+def peers_receive_the_full_noise(directory):
+    with CommitteeSwarm(BUILD, directory, 4, *OPTIONS) as swarm:
+        swarm.start(1, "--privacy", "8")
+        swarm.start_all(numbers=(2, 3))
+        first, second = publish(swarm, HUGE), publish(swarm, ZEROS)
+        # 0.25 sqrt(4 / 2 rho), with rho = 1.052. Limits are 7 standard errors.
+        assert abs(statistics.stdev(first + second) / 0.345 - 1) < 0.16
+        assert abs(statistics.correlation(first, second)) < 0.31, "reused noise"
+        privacy = swarm.node(1)["privacy"]
+        assert (privacy["releases"], privacy["releases_left"]) == (2, 2), privacy
+        assert "too small for epsilon 8" in privacy["warning"], privacy
+
+
+def clips_and_stops_when_the_budget_is_spent(directory):
+    terms = "--privacy", "1000", "--privacy-releases", "1", "--privacy-bound", "2"
+    with CommitteeSwarm(BUILD, directory, 4, *OPTIONS) as swarm:
+        swarm.start(1, *terms)
+        swarm.start_all(numbers=(2, 3))
+        length = sum(publish(swarm, HUGE)) / math.sqrt(COUNT)
+        assert abs(length - 2) < 0.35, length  # the noise is 0.05
+        expect_refusal(swarm, "budget is spent")
+        swarm.kill(1)
+        swarm.start(1, *terms)
+        expect_refusal(swarm, "budget is spent")
+
+        # The member still aggregates, and follows the model.
+        swarm.start_all(numbers=(4,))
+        model = swarm.step(dict.fromkeys((2, 3, 4), ZEROS))
+        assert model["contributors"] == [2, 3, 4], model
+        wait_until(lambda: swarm.model(1) == model, "the model")
+
+
+def sends_nothing_before_the_charge_is_durable(directory):
+    with CommitteeSwarm(BUILD, directory, 4, *OPTIONS) as swarm:
+        swarm.start_all(numbers=(2, 3, 4))
+        swarm.preloads[-1] = compile_library(CONTROLLED_DISK)
+        swarm.start_all("--privacy", "8", numbers=(1,))
+        (directory / "slow").touch()
+        assert swarm.submit(1, HUGE, timeout=0)[0] == 504
+        for _ in range(2):
+            model = swarm.step(dict.fromkeys((2, 3, 4), ZEROS))
+            assert model["contributors"] == [2, 3, 4], model
+        (directory / "slow").unlink()
+        assert swarm.step({2: ZEROS, 3: ZEROS})["contributors"] == [1, 2, 3]
+        assert swarm.node(1)["privacy"]["releases"] == 1
+
+
+def restored_budget_counts_as_spent(directory):
+    terms = "--privacy", "8", "--privacy-releases", "1000"
+    with CommitteeSwarm(BUILD, directory, 4, *OPTIONS, "--round", "3600") as swarm:
+        swarm.start(1, *terms)
+        assert swarm.submit(1, HUGE, timeout=0)[0] == 504
+        wait_until(lambda: swarm.node(1)["privacy"]["releases"] == 1, "the charge")
+        swarm.stop(1)
+        budget = next(directory.glob("state1/swarm/*/budget"))
+        body = bytearray(budget.read_bytes()[:-4])
+        assert not any(body[56:]), "the file contains an update"
+        body[48:56] = (int(budget.stat().st_ctime) - 600).to_bytes(8, "little")
+        budget.write_bytes(body + crc32c(body).to_bytes(4, "little"))
+        swarm.start(1, *terms)
+        expect_refusal(swarm, "budget is spent")
+
+
+def refuses_a_roster_with_too_little_noise(directory):
+    with CommitteeSwarm(BUILD, directory, 5, "--vector", "3", "--masked",
+                        "--round", "60") as swarm:
+        for epsilon, reason in ("off", "adds no noise"), ("9", "exceeds this node's"):
+            swarm.qres("swarm", "roster", "fleet", "--epsilon", epsilon)
+            swarm.start(1, "--privacy", "8")
+            expect_refusal(swarm, "does not satisfy its `privacy`")
+            assert reason in swarm.log(1), swarm.log(1)
+            swarm.stop(1)
+        swarm.qres("swarm", "roster", "fleet", "--epsilon", "8")
+        swarm.start(1, "--privacy", "8")
+        assert swarm.submit(1, [1, 2, 3], timeout=0)[0] == 504
+        assert swarm.node(1)["privacy"]["releases_left"] == 30
+
+
+def refuses_too_many_coefficients(directory):
+    with CommitteeSwarm(BUILD, directory, 4, "--vector", "513", "--faults", "1") as swarm:
+        done = swarm.run("qresd", *swarm.arguments(1), "--privacy", "8")
+        assert done.returncode != 0 and "at most 512 coefficients" in done.stderr, done
+
+
+CASES = [peers_receive_the_full_noise, clips_and_stops_when_the_budget_is_spent,
+         sends_nothing_before_the_charge_is_durable, restored_budget_counts_as_spent,
+         refuses_a_roster_with_too_little_noise, refuses_too_many_coefficients]
+
+if __name__ == "__main__":
+    sys.exit(tap.run(CASES, NAMES, fixture=swarm_directory, parallel=6))
