@@ -119,6 +119,15 @@ if(Python3_FOUND AND TARGET qres_host_privacy AND NOT CMAKE_CROSSCOMPILING)
     COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/run_noise_accuracy.py
             $<TARGET_FILE:noise_accuracy>)
+
+  # The same for a user's model; skipped without the dataset.
+  add_executable(private_steps private_steps.c)
+  target_link_libraries(private_steps PRIVATE qres_host_privacy libqres
+                        qres_flags m)
+  qres_test(bench.private_training LABELS long:federated TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE}
+            ${CMAKE_CURRENT_SOURCE_DIR}/run_private_training.py
+            $<TARGET_FILE:private_steps> --check)
 endif()
 
 # Exact counts of instructions: byte code against the native neuron.
