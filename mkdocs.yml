@@ -92,6 +92,7 @@ nav:
           - guides/swarm-privacy.md
           - guides/secure-aggregation.md
           - guides/share-the-noise.md
+          - guides/train-privately.md
           - guides/norm-proofs.md
           - guides/debug-a-swarm.md
           - guides/simulate.md
