@@ -33,6 +33,7 @@ import qres
 import tap
 from federated import activity
 from qres.projection import Projection
+from recorder_fixture import HANG_LIMIT_S
 from train_network import Array, Network, accuracy, create_network, train
 from weather_data import load_station
 
@@ -173,6 +174,8 @@ def trains_within_both_budgets(directory: Path) -> None:
             "--epsilon", str(EPSILON), "--releases", str(STEPS),
             *sys.argv[5:]) as swarm:
         swarm.connect()
+        for control in swarm.controls.values():  # all members prove at once
+            control.settimeout(HANG_LIMIT_S * max(1, COEFFICIENTS / 32))
         members, start_s = [Member(swarm, n) for n in swarm.numbers], swarm.now_s
         run_steps(swarm, members)
         report_accuracy(members)
