@@ -66,7 +66,7 @@ def run_member(path: str, url: str, member: int, members: int) -> None:
     data, test = load_station(member, members)
     random = np.random.RandomState(member)
     alone = list(qres.load_weights(path).values())
-    swarm = qres.Swarm(url)
+    swarm = qres.Swarm(url, timeout=600)
     together = swarm.start(alone)
     while True:
         policy = swarm.policy()

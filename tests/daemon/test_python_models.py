@@ -219,11 +219,11 @@ def start_waits_for_peers_but_not_forever() -> None:
 def start_accepts_release_0_4() -> None:
     with scripted() as (server, client):
         server.policy = None
-        assert client.start([1.0]) == [1] and client.policy() is None
+        assert client.start([1.0], timeout=0) == [1] and client.policy() is None
         server.model = {"weights": [2], "estimate": True}
-        assert client.start([1.0]) == [1]
-        server.model = {"weights": [2]}
-        assert client.start([1.0]) == [2] and not client.last.certified
+        assert client.start([1.0], timeout=0) == [1]
+        server.model, server.lag = {"weights": [2]}, 3
+        assert client.start([1.0], HANG_LIMIT_S) == [2] and not client.last.certified
 
 
 def long_steps_outlast_proxies() -> None:
@@ -294,21 +294,21 @@ def million_weights_survive_a_restart() -> None:
 
 def start_works_with_vector_swarms() -> None:
     initial = {"w": np.array([1.0, -2, 3]), "count": np.array(5)}
-    for protocol, quorum, speed, options in (("gossip", 5, 10, ()),
+    for protocol, quorum, speed, options in (("gossip", 5, 2, ()),
                                              ("committee", 3, 1, ("--faults", "1"))):
         with Swarm(BUILD, WORK / protocol, quorum + 1, "--vector", "3", *options,
                    speed=speed) as swarm, ThreadPoolExecutor(quorum) as pool:
-            clients = [connect(swarm, number) for number in swarm.numbers]
-            idle = clients.pop()
-            assert idle.policy().protocol == protocol
-            raises(ValueError, "swarm fleet has 3", idle.start, [1.0])
+            clients = [connect(swarm, number) for number in swarm.numbers[:quorum]]
+            assert clients[0].policy().protocol == protocol
+            raises(ValueError, "swarm fleet has 3", clients[0].start, [1.0])
             for client in clients:
-                assert repr(client.start(initial, HANG_LIMIT_S)) == repr(initial)
+                wait_until(lambda client=client: client.policy().current, "a peer")
+                assert repr(client.start(initial, timeout=0)) == repr(initial)
             for result in pool.map(qres.Swarm.average, clients, [initial] * quorum):
                 assert np.allclose(result["w"], initial["w"], atol=0.1), result
                 assert result["count"] == 5
-            wait_until(idle.model, "the model")
-            joined = idle.start({**initial, "w": np.zeros(3)}, HANG_LIMIT_S)
+            late = connect(swarm, quorum + 1)
+            joined = late.start({**initial, "w": np.zeros(3)}, HANG_LIMIT_S)
             assert repr(joined) == repr(result), joined
 
 

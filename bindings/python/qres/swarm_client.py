@@ -256,7 +256,8 @@ class Swarm:
                 with `--vector`, only their number is checked.
             timeout: Seconds to wait for the recorder to catch up with its peers, 10
                 by default. After that, the call issues a `Notice` and uses the model
-                that the recorder has, because the first member has no peers.
+                that the recorder has, because the first member has no peers. In a
+                gossip swarm without a model, the call always waits this long.
 
         Returns:
             The newest global model in the structure of `initial`, or a copy of
@@ -282,10 +283,7 @@ class Swarm:
                                  f"has {policy.weights}; use the same model on all "
                                  "members")
             weights = unflatten(vector, initial)
-        self._catch_up(policy, CATCH_UP_S if wait_s is None else wait_s)
-        model = self._read_model(self._request("", None, self.timeout), projected)
-        if model is not None and model.estimate:
-            model = None
+        model = self._catch_up(projected, CATCH_UP_S if wait_s is None else wait_s)
         if model is not None:
             weights = model.weights_like(initial)
         self._policy, self._projected = policy, projected
@@ -379,16 +377,26 @@ class Swarm:
         """Returns the swarm's parameters, or None if the recorder runs QRES 0.4."""
         return self._request_policy(self.timeout)
 
-    def _catch_up(self, policy: SwarmPolicy | None, wait_s: float) -> None:
+    def _catch_up(self, projected: ProjectedModel | None,
+                  wait_s: float) -> SwarmModel | None:
         deadline = time.monotonic() + wait_s
-        while policy is not None and not policy.current:
-            if time.monotonic() >= deadline:
-                notify(f"{self.url}: the recorder has not caught up with a peer after "
-                       f"{wait_s:g} s, so its model may be out of date; unless it is "
-                       "the first member, check `qres node status`")
-                return
-            time.sleep(RETRY_INTERVAL_S)
+        while True:
+            is_late = time.monotonic() >= deadline
             policy = self.policy()
+            if policy is None or policy.current or is_late:
+                response = self._request("", None, self.timeout)
+                model = self._read_model(response, projected)
+                if model is not None and model.estimate:
+                    model = None
+                # A gossip node cannot tell whether its peers have a model.
+                if model or is_late or (policy and policy.protocol != "gossip"):
+                    break
+            time.sleep(RETRY_INTERVAL_S)
+        if policy is not None and not policy.current:
+            notify(f"{self.url}: the recorder has not caught up with a peer after "
+                   f"{wait_s:g} s, so its model may be out of date; unless it is the "
+                   "first member, check `qres node status`")
+        return model
 
     def _discard_change(self, weights: Weights) -> Weights:
         model = self.model()
@@ -524,7 +532,7 @@ class Swarm:
         if code == "consumed":
             raise ChangeConsumed(message)
         if code in ("body", "initial") and self._policy is None:
-            message += f"; {START_FIRST}"
+            message = f"{message.partition(';')[0]}; {START_FIRST}"
         if status == 401:
             problem = "wrong" if "Authorization" in self._headers else "missing"
             raise SwarmAccessError(f"{self.url}: {problem} token; pass the content of "
