@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-# mypy: allow-untyped-calls
 """training.py: the policies and the join file of a committee swarm.
 
 Usage: training.py [--check] writes or compares tests/golden/1.4/training.txt. It
 follows spec/protocol.md 1 and 2 and spec/join_file.md. The join file has no secret.
 """
+# mypy: allow-untyped-calls
 import struct
 import sys
 

@@ -239,7 +239,7 @@ enum {
     GET_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 7,
     STATUS_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 2,
     VOTE_BYTES = LINK_HEADERS + COMMITTEE_HEAD + QRES_SIGNATURE_SIZE,
-    /* To renew keys, both ends call. One repeats its call; the other answers both. */
+    /* Both ends call to renew keys, and one of them answers twice. */
     REKEY_BYTES =
         LINK_CALL_SIZE + LINK_ANSWER_SIZE + 2 * UDP_HEADERS + ANSWERER_BYTES
 };
