@@ -3,7 +3,8 @@
  *
  * Benchmark: bench/run_private_training.py. Spec: spec/privacy.md 8.
  *
- * usage: private_steps NODES GROUP K EPSILON STEPS BOUND MOMENTUM ATTACKERS SEED
+ * usage: private_steps NODES GROUP K EPSILON STEPS BOUND MOMENTUM ATTACKERS
+ *                      SEED
  *
  * For each step, it reads K int32 changes per node and writes the K
  * coefficients. It clips, adds noise, quantises and aggregates with the

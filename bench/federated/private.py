@@ -99,7 +99,8 @@ def train(setting: Setting, seed: int) -> tuple[float, float]:
                 projection.project([task.train(i, weights, i < flippers)], [weights])
                 for task in tasks for i in range(MEMBERS)])
             corrupt(changes, setting.attack, direction)
-            swarm.stdin.write(changes.clip(-2**31, 2**31 - 1).astype(np.int32).tobytes())
+            units = changes.clip(-2**31, 2**31 - 1).astype(np.int32)
+            swarm.stdin.write(units.tobytes())
             swarm.stdin.flush()
             model = np.frombuffer(swarm.stdout.read(4 * count), np.int32, count)
             weights, = projection.rebuild([initial], model.astype(np.int64))
@@ -171,7 +172,8 @@ def print_epsilons(base: Setting) -> None:
 def print_groups(base: Setting) -> None:
     print_header("Members", "Groups", "Epsilon 2", "Epsilon 8")
     for groups, size in (2, 16), (4, 16), (1, 32), (2, 32), (8, 32):
-        each = replace(base, nodes=groups * size, group=size, seeds=3 if groups > 4 else 5)
+        each = replace(base, nodes=groups * size, group=size,
+                       seeds=3 if groups > 4 else 5)
         print_row(each.nodes, f"{groups} of {size}", cell(each, epsilon=2), cell(each))
 
 

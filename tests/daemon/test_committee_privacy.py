@@ -128,7 +128,8 @@ def refuses_a_roster_with_too_little_noise(directory):
 
 
 def refuses_too_many_coefficients(directory):
-    with CommitteeSwarm(BUILD, directory, 4, "--vector", "513", "--faults", "1") as swarm:
+    with CommitteeSwarm(BUILD, directory, 4, "--vector", "513",
+                        "--faults", "1") as swarm:
         done = swarm.run("qresd", *swarm.arguments(1), "--privacy", "8")
         assert done.returncode != 0 and "at most 512 coefficients" in done.stderr, done
 

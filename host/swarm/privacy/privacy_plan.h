@@ -17,7 +17,8 @@
 
 /*
  * The noise ratio above which a user's model is no better than that of the best
- * member alone, in bench/run_private_training.py. Above half of it, only the small model is better.
+ * member alone, in bench/run_private_training.py. Above half of it, only the
+ * small model is better.
  */
 #define PRIVACY_RATIO_MAX 0.1
 
