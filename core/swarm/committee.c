@@ -12,7 +12,7 @@ static size_t place_areas(const struct qres_committee_config *config,
     const struct qres_training *training = &config->training;
     size_t has_seat = (config->certificate.roles & QRES_ROLE_AGGREGATOR) != 0;
     size_t peers = committee_peers_max(config);
-    size_t capacity = config->capacity;
+    size_t capacity = committee_capacity(config);
     size_t update = committee_update_size(training);
     size_t result =
         qres_committee_layout(training, QRES_TRAINING_MEMBERS_MAX).end;
@@ -39,25 +39,17 @@ static size_t place_areas(const struct qres_committee_config *config,
     return offset;
 }
 
-static void complete_config(struct qres_committee_config *config) {
-    if (config->capacity == 0) {
-        config->capacity = QRES_TRAINING_MEMBERS_MAX;
-    }
+size_t qres_committee_size(const struct qres_committee_config *config) {
+    uint32_t areas[AREA_COUNT];
+
     QRES_ASSERT(config->capacity <= QRES_TRAINING_MEMBERS_MAX);
-    QRES_ASSERT(config->capacity >= config->policy.fleet);
+    QRES_ASSERT(committee_capacity(config) >= config->policy.fleet);
     QRES_ASSERT(config->contact_count <= QRES_COMMITTEE_CONTACTS_MAX);
     QRES_ASSERT(config->policy.datagram >= QRES_TRAINING_DATAGRAM_MIN);
     QRES_ASSERT(config->training.faults >= 1 &&
                 config->training.faults <= QRES_TRAINING_FAULTS_MAX);
     QRES_ASSERT(committee_ranks(&config->training) <= config->policy.fleet);
-}
-
-size_t qres_committee_size(const struct qres_committee_config *config) {
-    struct qres_committee_config complete = *config;
-    uint32_t areas[AREA_COUNT];
-
-    complete_config(&complete);
-    return place_areas(&complete, areas);
+    return place_areas(config, areas);
 }
 
 /* ---- time ---------------------------------------------------------------- */
@@ -128,7 +120,7 @@ qres_committee_init(void *memory, const struct qres_committee_config *config,
 
     memset(memory, 0, qres_committee_size(config));
     member->config = *config;
-    complete_config(&member->config);
+    member->config.capacity = committee_capacity(config);
     (void)place_areas(&member->config, member->areas);
     routes = committee_area(member, AREA_ROUTES);
     for (uint32_t i = 0; i < config->contact_count; i++) {

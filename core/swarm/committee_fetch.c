@@ -159,7 +159,7 @@ void qres_committee_run_fetch(struct qres_committee *member) {
 
     if (member->download_height == 0 ||
         !qres_committee_try(member, &download->retry,
-                            1u << download->retry.tries / 3)) {
+                            2u << download->retry.tries / 5)) {
         return;
     }
     if (download->retry.tries > FETCH_TRIES) {

@@ -28,17 +28,9 @@ static int is_same_address(const struct qres_address *a,
     return memcmp(a, b, sizeof *a) == 0;
 }
 
-static int can_use_address(const struct committee_route *route) {
-    return qres_address_is_set(&route->address) && !route->step.is_unreachable;
-}
-
-static int can_use_hint(const struct committee_route *route) {
-    return qres_address_is_set(&route->hint) &&
-           !route->step.is_hint_unreachable;
-}
-
-static int can_use_route(const struct committee_route *route) {
-    return can_use_address(route) || can_use_hint(route);
+static int has_address(const struct committee_route *route) {
+    return qres_address_is_set(&route->address) ||
+           qres_address_is_set(&route->hint);
 }
 
 static struct committee_route *contact_route(struct qres_committee *member,
@@ -71,7 +63,6 @@ static void revive_route(struct committee_route *route) {
     route->silent_steps = 0;
     route->has_responded = 1;
     route->step.is_heard = 1;
-    route->step.is_unreachable = 0;
 }
 
 void qres_committee_mark_heard(struct qres_committee *member,
@@ -110,24 +101,9 @@ void qres_committee_age_routes(struct qres_committee *member) {
     }
 }
 
-void qres_committee_unreachable(struct qres_committee *member,
-                                const struct qres_address *address) {
-    struct committee_route *routes = committee_area(member, AREA_ROUTES);
-    uint32_t count = member->config.policy.fleet + member->config.contact_count;
-
-    for (uint32_t i = 0; i < count; i++) {
-        if (is_same_address(&routes[i].hint, address)) {
-            routes[i].step.is_hint_unreachable = 1;
-        } else if (is_same_address(&routes[i].address, address)) {
-            routes[i].step.is_unreachable = 1;
-        }
-    }
-    member->due_us = 0;
-}
-
 static unsigned route_tries(const struct committee_route *route,
                             int is_important) {
-    if (!can_use_route(route)) {
+    if (!has_address(route)) {
         return 0;
     }
     if (route->silent_steps == 0) {
@@ -149,8 +125,9 @@ unsigned qres_committee_tries_max(struct qres_committee *member,
 const struct qres_address *qres_committee_use(struct qres_committee *member,
                                               struct committee_route *route) {
     const struct qres_committee_port *port = &member->config.port;
-    int is_hinted = can_use_hint(route) &&
-                    (!can_use_address(route) || route->unanswered % 2 != 0);
+    int is_hinted =
+        qres_address_is_set(&route->hint) &&
+        (!qres_address_is_set(&route->address) || route->unanswered % 2 != 0);
     const struct qres_address *to = is_hinted ? &route->hint : &route->address;
 
     QRES_ASSERT(qres_address_is_set(to));
@@ -167,7 +144,7 @@ const struct qres_address *qres_committee_use(struct qres_committee *member,
 
 static int needs_hint(const struct committee_route *route) {
     return route->step.is_needed &&
-           (!can_use_route(route) || route->unanswered >= ROUTE_SUSPECT ||
+           (!has_address(route) || route->unanswered >= ROUTE_SUSPECT ||
             route->silent_steps != 0);
 }
 
@@ -226,6 +203,17 @@ static void query_any(struct qres_committee *member, int prefers_contact) {
     }
 }
 
+/* A step can last days, but its contact probably starts within minutes. */
+static void hasten_greeting(struct qres_committee *member,
+                            struct committee_retry *retry) {
+    uint64_t due_us = member->now_us + (UINT64_C(4000000) << 2 * retry->tries);
+
+    if (!member->has_peer && due_us < retry->due_us) {
+        retry->due_us = due_us;
+        (void)qres_committee_is_due(member, due_us);
+    }
+}
+
 /*
  * Every contact must learn of the member, or groups that started with different
  * contacts might never meet. Once a model exists, they have.
@@ -242,6 +230,7 @@ static void greet_contacts(struct qres_committee *member) {
         route->step.is_needed = 1;
         if (retry->tries < tries &&
             qres_committee_try(member, retry, 2u << retry->tries)) {
+            hasten_greeting(member, retry);
             send_query(member, route);
         }
     }
@@ -385,7 +374,6 @@ static void apply_hint(struct qres_committee *member, const uint8_t *entry,
             !is_same_address(address, &route->hint)) {
             route->hint = *address;
             route->silent_steps = 0;
-            route->step.is_hint_unreachable = 0;
             memset(&rank->push, 0, sizeof rank->push);
         } else if (entry[QUERY_ENTRY_SIZE] == 1) {
             route->silent_steps = 0;
@@ -410,7 +398,12 @@ void qres_committee_on_status(struct qres_committee *member,
     const struct qres_address *from = &message->peer->address;
     struct committee_step *step = &member->step;
     uint16_t updates = qres_load16(message->body);
+    unsigned rank = qres_committee_rank(member, message->peer, step->index);
 
+    /* An aggregator whose clock is two steps off will not accept the update. */
+    if (rank != RANK_NONE && member->peer_step - step->index + 1 > 2) {
+        step->ranks[rank].push.tries = ROUTE_TRIES;
+    }
     if (!redeem_query(member, from)) {
         return;
     }

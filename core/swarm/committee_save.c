@@ -46,11 +46,11 @@ size_t qres_committee_save(const struct qres_committee *member, uint8_t *out) {
 }
 
 static void restore_peer(struct qres_committee *member, const uint8_t *in) {
-    struct qres_certificate certificate;
+    struct qres_certificate *certificate = &member->unpacked;
     struct qres_address address;
     struct committee_peer *peer =
-        qres_certificate_unpack(&certificate, in) == QRES_OK
-            ? qres_committee_admit(member, &certificate)
+        qres_certificate_unpack(certificate, in) == QRES_OK
+            ? qres_committee_admit(member, certificate)
             : NULL;
 
     if (peer != NULL && !qres_committee_is_revoked(member, peer->number)) {

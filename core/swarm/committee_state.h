@@ -83,8 +83,6 @@ struct committee_route {
     struct {
         uint8_t is_needed;
         uint8_t is_heard;
-        uint8_t is_unreachable;
-        uint8_t is_hint_unreachable;
     } step;
 };
 
@@ -163,7 +161,9 @@ struct qres_committee {
     struct qres_committee_config config;
     struct committee_step step;
     struct committee_transfer download;
-    struct qres_blake3 hash; /* scratch */
+    struct qres_blake3 hash;               /* scratch */
+    struct qres_certificate unpacked;      /* scratch */
+    uint8_t packed[QRES_CERTIFICATE_SIZE]; /* scratch */
     struct qres_rng rng;
     uint64_t now_us;
     uint64_t due_us;
@@ -230,10 +230,15 @@ committee_update_size(const struct qres_training *training) {
            QRES_SIGNATURE_SIZE;
 }
 
+static inline uint32_t
+committee_capacity(const struct qres_committee_config *config) {
+    return config->capacity != 0 ? config->capacity : QRES_TRAINING_MEMBERS_MAX;
+}
+
 /* The voters of an old result may have been replaced since. */
 static inline uint32_t
 committee_peers_max(const struct qres_committee_config *config) {
-    return config->capacity + config->training.faults;
+    return committee_capacity(config) + config->training.faults;
 }
 
 static inline int committee_is_certified(const struct qres_committee *member) {

@@ -119,6 +119,15 @@ void qres_committee_on_vote(struct qres_committee *member,
 
 /* ---- examining a proposal ------------------------------------------------ */
 
+/* Whether the member holds another update of the peer than an entry lists. */
+static int is_other_update(struct qres_committee *member,
+                           const struct committee_peer *peer, size_t index) {
+    const uint8_t *update = qres_committee_update(member, peer);
+
+    return update != NULL && update_id(member, update) !=
+                                 qres_load32(proposal_entry(member, index) + 4);
+}
+
 static int is_acceptable_list(struct qres_committee *member, size_t count) {
     const struct qres_training *training = &member->config.training;
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
@@ -134,7 +143,8 @@ static int is_acceptable_list(struct qres_committee *member, size_t count) {
             return 0;
         }
         previous = number;
-        listed += peer != NULL && peer->step.is_timely;
+        listed += peer != NULL && peer->step.is_timely &&
+                  !is_other_update(member, peer, i);
     }
     for (uint32_t i = 0; i < member->peer_count; i++) {
         timely += peers[i].step.is_timely;
@@ -151,8 +161,7 @@ static int gather_update(struct qres_committee *member, size_t index) {
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
     struct committee_transfer *transfer = &member->step.proposal;
     uint16_t *order = committee_area(member, AREA_ORDER);
-    const uint8_t *entry = proposal_entry(member, index);
-    uint32_t number = qres_load32(entry);
+    uint32_t number = qres_load32(proposal_entry(member, index));
     struct committee_peer *peer =
         qres_committee_find_valid(member, number, member->step.index);
     const uint8_t *update;
@@ -164,7 +173,7 @@ static int gather_update(struct qres_committee *member, size_t index) {
         return 1;
     }
     update = qres_committee_update(member, peer);
-    if (update != NULL && update_id(member, update) == qres_load32(entry + 4)) {
+    if (update != NULL && !is_other_update(member, peer, index)) {
         order[index] = (uint16_t)(peer - peers);
         return 1;
     }

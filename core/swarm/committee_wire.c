@@ -93,8 +93,7 @@ static struct committee_piece parse_request(const uint8_t *body) {
 /* Sets `bytes` and `total` if the sender may have the object. */
 static void find_object(struct qres_committee *member,
                         const struct committee_message *message,
-                        int is_aggregator, struct committee_piece *piece,
-                        uint8_t packed[QRES_CERTIFICATE_SIZE]) {
+                        int is_aggregator, struct committee_piece *piece) {
     const struct committee_peer *peer =
         qres_committee_find(member, piece->subject);
     int may_examine = is_aggregator && member->step.ballot >= BALLOT_STORING;
@@ -114,8 +113,8 @@ static void find_object(struct qres_committee *member,
         piece->bytes = qres_committee_update(member, peer);
         piece->total = committee_update_size(&member->config.training);
     } else if (piece->object == OBJECT_CERTIFICATE && peer != NULL) {
-        qres_certificate_pack(&peer->certificate, packed);
-        piece->bytes = packed;
+        qres_certificate_pack(&peer->certificate, member->packed);
+        piece->bytes = member->packed;
         piece->total = QRES_CERTIFICATE_SIZE;
     }
 }
@@ -142,9 +141,8 @@ static void on_get(struct qres_committee *member,
         message->is_same_step &&
         qres_committee_rank(member, peer, member->step.index) != RANK_NONE;
     struct committee_piece piece = parse_request(message->body);
-    uint8_t packed[QRES_CERTIFICATE_SIZE];
 
-    find_object(member, message, is_aggregator, &piece, packed);
+    find_object(member, message, is_aggregator, &piece);
     if (piece.bytes == NULL || piece.offset >= piece.total) {
         qres_committee_send_status(member, &peer->address);
     } else if (peer->step.served < served_max(member, is_aggregator)) {
@@ -184,21 +182,21 @@ static int accept_certificate(struct qres_committee *member,
                               const struct committee_piece *piece) {
     const struct committee_peer *known =
         qres_committee_find(member, piece->subject);
-    struct qres_certificate certificate;
+    struct qres_certificate *certificate = &member->unpacked;
 
     if (piece->count != QRES_CERTIFICATE_SIZE ||
-        qres_certificate_unpack(&certificate, piece->bytes) != QRES_OK ||
-        certificate.serial % QRES_SERIAL_STRIDE != piece->subject ||
+        qres_certificate_unpack(certificate, piece->bytes) != QRES_OK ||
+        certificate->serial % QRES_SERIAL_STRIDE != piece->subject ||
         (known != NULL &&
-         known->certificate.last_epoch >= certificate.last_epoch)) {
+         known->certificate.last_epoch >= certificate->last_epoch)) {
         return 0;
     }
-    if (!qres_certificate_check(&certificate, &member->config.policy,
+    if (!qres_certificate_check(certificate, &member->config.policy,
                                 &member->config.signer)) {
         member->rejected++;
         return 0;
     }
-    return qres_committee_admit(member, &certificate) != NULL;
+    return qres_committee_admit(member, certificate) != NULL;
 }
 
 static void route_piece(struct qres_committee *member,

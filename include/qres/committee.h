@@ -100,10 +100,6 @@ QRES_API unsigned qres_committee_receive(struct qres_committee *member,
                                          const struct qres_certificate *sender,
                                          const uint8_t *bytes, size_t size);
 
-/* Reports a failed handshake, so that the member retries less. Optional. */
-QRES_API void qres_committee_unreachable(struct qres_committee *member,
-                                         const struct qres_address *address);
-
 /* Reports that `next_vote` is durable. */
 QRES_API void qres_committee_stored(struct qres_committee *member,
                                     uint32_t next_vote);

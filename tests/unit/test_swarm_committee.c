@@ -619,17 +619,6 @@ static void moved_aggregator_is_found(void **state) {
     assert_int_equal(status_of(4).acknowledged, 4);
 }
 
-static void unreachable_address_is_skipped(void **state) {
-    (void)state;
-    open_swarm(5);
-    net_step(&net);
-    net_submit_all(&net);
-    net_run(&net, 1);
-    qres_committee_unreachable(nodes[4].member, &nodes[3].address);
-    net_run(&net, 32);
-    assert_int_equal(status_of(4).acknowledged, 3);
-}
-
 static void peers_are_listed_and_located(void **state) {
     struct qres_address found[NET_NODES_MAX];
     uint32_t numbers[NET_NODES_MAX];
@@ -807,7 +796,6 @@ int main(void) {
     ROWS_TEST(&rows, small_member_follows_a_larger_swarm);
     ROWS_TEST(&rows, departed_member_frees_its_entry);
     ROWS_TEST(&rows, moved_aggregator_is_found);
-    ROWS_TEST(&rows, unreachable_address_is_skipped);
     ROWS_TEST(&rows, peers_are_listed_and_located);
     ROWS_TEST(&rows, malformed_datagrams_get_no_response);
     ROWS_TEST(&rows, served_bytes_are_limited);
