@@ -12,28 +12,19 @@ from __future__ import annotations
 import hashlib
 import os
 import sys
-import tempfile
 import threading
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
-from pathlib import Path
 
 import swarm_package
 from committee_swarm import CommitteeSwarm
 from harness import BUILD, COUNT, HANG_LIMIT_S, NAMES, swarm_directory, tap, wait_until
 
 os.environ["OMP_NUM_THREADS"] = "1"
-try:
-    import numpy as np
-except ImportError:
-    PYTHON = swarm_package.find_python()
-    os.execv(PYTHON, [PYTHON, "-B", *sys.argv])
+WORK = swarm_package.prepare_import()
 
-TEMPORARY = tempfile.TemporaryDirectory()
-swarm_package.install(Path(TEMPORARY.name))
-sys.path.insert(0, TEMPORARY.name)
-
+import numpy as np  # noqa: E402
 import qres  # noqa: E402
 from qres.projection import Projection  # noqa: E402
 
