@@ -27,7 +27,8 @@ def class_members(name, kind):
     if issubclass(kind, BaseException):
         yield from (f"{name} is {base.__name__}" for base in kind.__mro__[1:-1])
     if dataclasses.is_dataclass(kind):
-        yield from (f"{name} has {field.name}" for field in dataclasses.fields(kind))
+        yield from (f"{name} has {field.name}" for field in dataclasses.fields(kind)
+                    if not field.name.startswith("_"))
     public = {member for base in kind.__mro__ if base.__module__.startswith("qres")
               for member in vars(base) if not member.startswith("_")}
     for member in public | PROTOCOLS & set(dir(kind)):
