@@ -88,6 +88,14 @@ static uint32_t step_at(const struct qres_swarm_policy *policy,
     return step < UINT32_MAX ? (uint32_t)step : UINT32_MAX - 1;
 }
 
+/* Returns the step with these low bits that is nearest to the current one. */
+static uint32_t expand_step(const struct qres_committee *member, uint16_t low) {
+    uint32_t index = member->step.index;
+    uint32_t first = index < 0x8000 ? 0 : index - 0x8000;
+
+    return first + (uint16_t)(low - first);
+}
+
 static void enter_step(struct qres_committee *member, uint32_t index) {
     const struct qres_swarm_policy *policy = &member->config.policy;
     struct committee_peer *peers = committee_area(member, AREA_PEERS);
@@ -195,7 +203,8 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
         return finish_event(member);
     }
     member->has_peer = 1;
-    member->peer_step = qres_load32(bytes + 1);
+    member->peer_step = expand_step(member, qres_load16(bytes + 1));
+    message.depth = qres_load16(bytes + 3);
     message.is_same_step = member->peer_step == member->step.index;
     message.height = qres_load32(bytes + 5);
     message.body = bytes + COMMITTEE_HEADER_SIZE;

@@ -8,7 +8,13 @@
  */
 #include "committee_state.h"
 
-enum { FETCH_TRIES = 10, FETCH_STALLED_TRIES = 6, STRIKES_INVALID = 16 };
+enum {
+    FETCH_TRIES = 10,
+    FETCH_STALLED_TRIES = 6,
+    STRIKES_DOUBTFUL = 2,
+    STRIKES_INVALID = 16,
+    FUTURE_STEPS_MAX = 8 /* a later result would suspend training */
+};
 
 static void abandon_download(struct qres_committee *member, unsigned strikes) {
     struct committee_peer *source =
@@ -39,7 +45,9 @@ void qres_committee_on_height(struct qres_committee *member,
                               const struct committee_message *message) {
     const struct committee_peer *peer = message->peer;
 
-    if (message->height <= member->height || peer->step.has_failed) {
+    if (!committee_is_newer(member, message->depth, message->height) ||
+        message->height - 1 > (uint64_t)member->step.index + FUTURE_STEPS_MAX ||
+        peer->step.has_failed) {
         return;
     }
     if (member->download_height != 0) {
@@ -51,6 +59,7 @@ void qres_committee_on_height(struct qres_committee *member,
     member->download = (struct committee_transfer){.from = peer->address,
                                                    .source = peer->number};
     member->download_height = message->height;
+    member->is_download_doubtful = peer->strikes >= STRIKES_DOUBTFUL;
 }
 
 void qres_committee_announce(struct qres_committee *member, int is_proposer) {
@@ -93,6 +102,45 @@ static uint16_t request_voters(struct qres_committee *member,
     return requests;
 }
 
+static void add_witness(struct qres_committee *member, uint32_t number) {
+    struct committee_route *routes = committee_area(member, AREA_ROUTES);
+    const struct committee_peer *peer = qres_committee_find(member, number);
+    uint32_t seat =
+        peer == NULL ? UINT32_MAX : qres_committee_seat_of(member, peer);
+
+    if (seat != UINT32_MAX && !qres_committee_is_revoked(member, number)) {
+        routes[seat].is_witness = 1;
+    }
+}
+
+/*
+ * Revoked keys may be stolen, so f + 1 current seat holders must have signed
+ * the result or have served it. The sources of one result add up.
+ */
+static int has_witnesses(struct qres_committee *member, const uint8_t *result,
+                         const uint8_t digest[QRES_BLAKE3_SIZE]) {
+    const struct qres_training *training = &member->config.training;
+    const uint8_t *votes =
+        result + qres_committee_layout_of(member, result).votes;
+    struct committee_route *routes = committee_area(member, AREA_ROUTES);
+    unsigned count = 0;
+
+    if (memcmp(member->witnessed, digest, QRES_BLAKE3_SIZE) != 0) {
+        memcpy(member->witnessed, digest, QRES_BLAKE3_SIZE);
+        for (uint32_t i = 0; i < member->config.policy.fleet; i++) {
+            routes[i].is_witness = 0;
+        }
+    }
+    add_witness(member, member->download.source);
+    for (size_t i = 0; i < committee_quorum(training); i++) {
+        add_witness(member, qres_load32(votes + i * COMMITTEE_VOTE_SIZE));
+    }
+    for (uint32_t i = 0; i < member->config.policy.fleet; i++) {
+        count += routes[i].is_witness;
+    }
+    return count > training->faults;
+}
+
 static int has_quorum(struct qres_committee *member, const uint8_t *result) {
     const struct qres_training *training = &member->config.training;
     const struct qres_signer *signer = &member->config.signer;
@@ -102,7 +150,6 @@ static int has_quorum(struct qres_committee *member, const uint8_t *result) {
     uint8_t digest[QRES_BLAKE3_SIZE];
     uint8_t text[COMMITTEE_SIGNED_SIZE];
     uint32_t ranks = 0;
-    unsigned revoked = 0;
 
     qres_committee_digest(member, result, digest);
     qres_committee_vote_text(digest, text);
@@ -120,9 +167,8 @@ static int has_quorum(struct qres_committee *member, const uint8_t *result) {
             return 0;
         }
         ranks |= UINT32_C(1) << rank;
-        revoked += qres_committee_is_revoked(member, voter->number) != 0;
     }
-    return revoked <= training->faults;
+    return has_witnesses(member, result, digest);
 }
 
 /* Returns 0 if the complete download is invalid. */
@@ -132,7 +178,9 @@ static int check_download(struct qres_committee *member) {
     struct committee_peer *source;
 
     if (!qres_committee_is_well_formed(member, result, download->size) ||
-        qres_load32(result) != member->download_height) {
+        qres_load32(result) != member->download_height ||
+        !committee_is_newer(member, qres_load16(result + RESULT_AT_DEPTH),
+                            member->download_height)) {
         return 0;
     }
     download->requests = request_voters(member, result);

@@ -131,27 +131,6 @@ static int is_aggregating(const struct qres_committee *member,
     return qres_committee_rank(member, peer, member->step.index) != RANK_NONE;
 }
 
-size_t qres_committee_peers(const struct qres_committee *member,
-                            struct qres_address *addresses, uint32_t *numbers,
-                            size_t limit) {
-    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
-    size_t count = 0;
-
-    for (int aggregators = 1; aggregators >= 0; aggregators--) {
-        for (uint32_t i = 1; i < member->peer_count && count < limit; i++) {
-            if (!is_active_peer(member, &peers[i]) ||
-                is_aggregating(member, &peers[i]) != aggregators) {
-                continue;
-            }
-            if (numbers != NULL) {
-                numbers[count] = peers[i].number;
-            }
-            addresses[count++] = peers[i].address;
-        }
-    }
-    return count;
-}
-
 void qres_committee_get_status(const struct qres_committee *member,
                                struct qres_committee_status *status) {
     const struct qres_training *training = &member->config.training;
@@ -167,8 +146,12 @@ void qres_committee_get_status(const struct qres_committee *member,
         .updates = updates > member->reported ? updates : member->reported,
         .rejected = member->rejected,
         .is_aggregator = step->rank != RANK_NONE,
+        .is_in_flight = member->has_submission &&
+                        member->submitted_height != 0 && step->has_update &&
+                        !committee_is_certified(member),
         .has_submission = member->has_submission,
-        .is_current = member->has_peer && member->download_height == 0};
+        .is_current = member->has_peer && (member->download_height == 0 ||
+                                           member->is_download_doubtful)};
     for (uint32_t i = 1; i < member->peer_count; i++) {
         if (is_active_peer(member, &peers[i])) {
             status->peers++;

@@ -151,6 +151,8 @@ int qres_committee_compute(struct qres_committee *member, size_t count,
     QRES_ASSERT(count >= 1 && count <= member->config.capacity);
     qres_store32(result, member->step.index + 1);
     qres_store32(result + RESULT_AT_PARENT, member->height);
+    qres_store16(result + RESULT_AT_DEPTH,
+                 (uint16_t)(member->depth + (member->depth != UINT16_MAX)));
     write_contributors(member, count, result);
     if (qres_change_aggregate(
             &member->config.training, &changes, previous,
@@ -171,8 +173,11 @@ void qres_committee_adopt(struct qres_committee *member,
     struct committee_layout at = qres_committee_layout_of(member, result);
     struct committee_retry *examination = &member->step.proposal.retry;
     int32_t *coefficients = committee_area(member, AREA_COEFFICIENTS);
+    uint16_t depth = qres_load16(result + RESULT_AT_DEPTH);
 
-    QRES_ASSERT(qres_load32(result) > member->height);
+    if (!committee_is_newer(member, depth, qres_load32(result))) {
+        return;
+    }
     memcpy(committee_area(member, AREA_RESULT), result, at.end);
     for (size_t i = 0; i < member->config.training.coefficients; i++) {
         coefficients[i] =
@@ -180,6 +185,7 @@ void qres_committee_adopt(struct qres_committee *member,
     }
     qres_committee_digest(member, result, member->digest);
     member->height = qres_load32(result);
+    member->depth = depth;
     member->download_height = 0;
     memset(examination, 0, sizeof *examination); /* it may await its parent */
     member->events |= QRES_COMMITTEE_MODEL | QRES_COMMITTEE_UNSAVED;

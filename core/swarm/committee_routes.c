@@ -11,7 +11,8 @@ enum {
     QUERY_SEAT,
     QUERY_NUMBER,
     QUERY_ENTRY_SIZE = 5,
-    HINT_SIZE = QUERY_ENTRY_SIZE + 1 + QRES_ADDRESS_SIZE
+    HINT_SIZE = QUERY_ENTRY_SIZE + 1 + QRES_ADDRESS_SIZE,
+    HINTED_SIZE_MAX = 16 * RANKS_MAX * HINT_SIZE /* per peer and step */
 };
 
 enum {
@@ -347,9 +348,12 @@ void qres_committee_on_query(struct qres_committee *member,
     qres_writer_init(&out, body + 2,
                      (size_t)member->config.policy.datagram -
                          COMMITTEE_HEADER_SIZE - 2);
-    for (size_t i = 0; i < message->size / QUERY_ENTRY_SIZE; i++) {
+    for (size_t i = 0; i < message->size / QUERY_ENTRY_SIZE &&
+                       message->peer->step.hinted < HINTED_SIZE_MAX;
+         i++) {
         write_hint(member, message->body + i * QUERY_ENTRY_SIZE, to, &out);
     }
+    message->peer->step.hinted += (uint32_t)out.position;
     qres_committee_send(member, to, COMMITTEE_STATUS, 2 + out.position);
 }
 

@@ -48,7 +48,8 @@ enum {
     COMMITTEE_HEADER_SIZE = 9,
     COMMITTEE_VOTE_SIZE = 4 + QRES_SIGNATURE_SIZE,
     COMMITTEE_SIGNED_SIZE = 23 + QRES_BLAKE3_SIZE,
-    RESULT_HEADER_SIZE = 12,
+    RESULT_AT_DEPTH = 12,
+    RESULT_HEADER_SIZE = 14,
     RESULT_RUN_SIZE = 5,
     PROPOSAL_HEADER_SIZE = QRES_BLAKE3_SIZE + 4,
     PROPOSAL_ENTRY_SIZE = 8,
@@ -64,7 +65,8 @@ struct committee_peer {
     uint32_t number;
     uint32_t heard; /* step of its last datagram, plus 1 */
     struct {
-        uint32_t served; /* bytes */
+        uint32_t served; /* bytes of objects */
+        uint32_t hinted; /* bytes of addresses */
         uint16_t held;   /* bytes of its update, which is valid if complete */
         uint8_t is_timely;
         uint8_t is_wanted;  /* the update is being fetched from a proposer */
@@ -80,6 +82,7 @@ struct committee_route {
     uint8_t unanswered;   /* requests since its last datagram */
     uint8_t silent_steps; /* in which it was needed and sent nothing */
     uint8_t has_responded;
+    uint8_t is_witness; /* its holder vouches for the result `witnessed` */
     struct {
         uint8_t is_needed;
         uint8_t is_heard;
@@ -169,6 +172,7 @@ struct qres_committee {
     uint64_t due_us;
     uint32_t areas[AREA_COUNT]; /* offsets */
     uint8_t digest[QRES_BLAKE3_SIZE];
+    uint8_t witnessed[QRES_BLAKE3_SIZE];
     uint32_t height;
     uint32_t download_height; /* 0: nothing is being fetched */
     uint32_t next_vote;
@@ -181,6 +185,8 @@ struct qres_committee {
     struct qres_address lookup_hint;
     struct qres_address queried[2]; /* the latest two that may send hints */
     uint16_t reported;              /* of the previous step */
+    uint16_t depth;
+    uint8_t is_download_doubtful; /* its source has failed repeatedly */
     uint8_t is_looking_up;
     uint8_t has_submission;
     uint8_t has_peer;
@@ -193,6 +199,7 @@ struct committee_message {
     const uint8_t *body;
     size_t size;
     uint32_t height;
+    uint16_t depth;
     int is_same_step;
 };
 
@@ -238,11 +245,19 @@ committee_capacity(const struct qres_committee_config *config) {
 /* The voters of an old result may have been replaced since. */
 static inline uint32_t
 committee_peers_max(const struct qres_committee_config *config) {
-    return committee_capacity(config) + config->training.faults;
+    return committee_capacity(config) + committee_quorum(&config->training);
 }
 
 static inline int committee_is_certified(const struct qres_committee *member) {
-    return member->height > member->step.index;
+    return member->height > member->step.index ||
+           member->step.votes == committee_quorum(&member->config.training);
+}
+
+/* Whether a result takes precedence over the member's own (3). */
+static inline int committee_is_newer(const struct qres_committee *member,
+                                     uint16_t depth, uint32_t height) {
+    return depth != member->depth ? depth > member->depth
+                                  : height > member->height;
 }
 
 static inline struct committee_route *
@@ -276,7 +291,7 @@ void qres_committee_send_get(struct qres_committee *member,
                              const struct qres_address *to,
                              enum committee_object object, uint32_t subject,
                              size_t offset);
-/* `piece->bytes` is the whole object. Returns the bytes of it that were sent. */
+/* `piece->bytes` is the whole object. Returns how much of it was sent. */
 size_t qres_committee_send_piece(struct qres_committee *member,
                                  const struct qres_address *to,
                                  const struct committee_piece *piece);
@@ -383,7 +398,7 @@ void qres_committee_vote_text(const uint8_t digest[QRES_BLAKE3_SIZE],
 /* Computes the candidate from `count` peers in AREA_ORDER, or returns 0. */
 int qres_committee_compute(struct qres_committee *member, size_t count,
                            uint8_t digest[QRES_BLAKE3_SIZE]);
-/* Makes a certified result the member's own. */
+/* Makes a certified result the member's own, if it is newer. */
 void qres_committee_adopt(struct qres_committee *member, const uint8_t *result);
 
 /* ---- committee_fetch.c --------------------------------------------------- */

@@ -201,7 +201,8 @@ static int check_proposal(struct qres_committee *member) {
         ((size_t)transfer->size - PROPOSAL_HEADER_SIZE) / PROPOSAL_ENTRY_SIZE;
     uint8_t digest[QRES_BLAKE3_SIZE];
 
-    if (parent < member->height || !is_acceptable_list(member, count)) {
+    if ((parent < member->height && member->download_height == 0) ||
+        !is_acceptable_list(member, count)) {
         return 0;
     }
     transfer->requests = 0;

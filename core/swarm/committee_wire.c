@@ -30,7 +30,8 @@ void qres_committee_send(struct qres_committee *member,
 
     QRES_ASSERT(size <= member->config.policy.datagram);
     datagram[0] = (uint8_t)type;
-    qres_store32(datagram + 1, member->step.index);
+    qres_store16(datagram + 1, (uint16_t)member->step.index);
+    qres_store16(datagram + 3, member->depth);
     qres_store32(datagram + 5, member->height);
     port->send(port->context, to, datagram, size);
 }

@@ -140,7 +140,7 @@ qres_committee_contributor(const struct qres_committee *member, uint32_t index);
 
 struct qres_committee_status {
     uint32_t step;          /* by the member's clock */
-    uint32_t peer_step;     /* in the latest datagram from a peer */
+    uint32_t peer_step;     /* in the latest datagram, exact within 32,767 */
     uint32_t peers;         /* that sent a datagram in this step or the last */
     uint32_t aggregators;   /* of this step among them, or the member itself */
     uint32_t acknowledged;  /* aggregators that hold its update of this step */
@@ -148,20 +148,12 @@ struct qres_committee_status {
     uint32_t rejected;      /* invalid messages since the start */
     uint8_t is_aggregator;  /* in this step */
     uint8_t has_submission; /* that no certified model includes yet */
+    uint8_t is_in_flight;   /* it was sent in this step, which has no result */
     uint8_t is_current;     /* a peer has responded; no newer model is known */
 };
 
 QRES_API void qres_committee_get_status(const struct qres_committee *member,
                                         struct qres_committee_status *status);
-
-/*
- * Writes the addresses of up to `limit` peers that sent a datagram in this step
- * or the last, starting with aggregators, and returns their number. `numbers`
- * receives their node numbers and may be NULL.
- */
-QRES_API size_t qres_committee_peers(const struct qres_committee *member,
-                                     struct qres_address *addresses,
-                                     uint32_t *numbers, size_t limit);
 
 /*
  * Looks up the address of any node for another protocol, and returns 1 if one

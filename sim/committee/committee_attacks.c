@@ -20,6 +20,7 @@ enum { RESULT, PROPOSAL };
 /* Offsets in a datagram. */
 enum {
     AT_STEP = 1,
+    AT_DEPTH = 3,
     AT_HEIGHT = 5,
     AT_BODY = 9,
     AT_SUBJECT = 10,
@@ -70,6 +71,7 @@ static void add_to_field(uint8_t *field, uint32_t amount) {
 
 /* Hides the attacker's result, but lets it fetch those of others. */
 static int withhold_result(struct sim_plaintext *datagram) {
+    qres_store16(datagram->bytes + AT_DEPTH, 0);
     qres_store32(datagram->bytes + AT_HEIGHT, 0);
     return !is_about(datagram, PIECE, RESULT);
 }
@@ -80,7 +82,7 @@ static int release_late(const struct sim_committee *swarm,
     return (phase_of(swarm) >= PHASE_PROPOSE - 1 &&
             side_of(datagram->peer) == 0 &&
             qres_load32(datagram->bytes + AT_HEIGHT) <=
-                qres_load32(datagram->bytes + AT_STEP)) ||
+                qres_load16(datagram->bytes + AT_STEP)) ||
            withhold_result(datagram);
 }
 
@@ -160,7 +162,7 @@ static int tamper(struct sim_replica *sender, struct sim_plaintext *datagram) {
     case SIM_COMMITTEE_SHUN: /* the proposers then appear to censor */
         return datagram->bytes[0] != PUSH ||
                sim_committee_rank(datagram->peer,
-                                  qres_load32(datagram->bytes + AT_STEP)) >
+                                  qres_load16(datagram->bytes + AT_STEP)) >
                    part->faults;
     case SIM_COMMITTEE_WITHHOLD:
         return withhold_result(datagram);
@@ -199,7 +201,8 @@ uint64_t sim_committee_announce(struct sim_trainer *trainer) {
     if (trainer->now_us < trainer->announce_us) {
         return trainer->announce_us;
     }
-    qres_store32(status + AT_STEP, step);
+    qres_store16(status + AT_STEP, (uint16_t)step);
+    qres_store16(status + AT_DEPTH, UINT16_MAX);
     qres_store32(status + AT_HEIGHT, step + 1);
     for (uint32_t i = 0; i < scenario->world.nodes; i++) {
         struct qres_address to;

@@ -68,7 +68,6 @@ static void fold_member(struct conform *c, struct qres_committee *member) {
     }
     qres_committee_get_status(member, &status);
     conform_u32(c, status.acknowledged);
-    conform_u64(c, qres_committee_peers(member, &address, NULL, 1));
     conform_i32(c, qres_committee_locate(member, 1, 0, &address));
 }
 

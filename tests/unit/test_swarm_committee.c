@@ -20,7 +20,7 @@ enum {
 
 /* Offsets in a result with one run of contributors. */
 enum {
-    AT_DELTA = 17,
+    AT_DELTA = 19,
     AT_VOTES = AT_DELTA + QRES_CHANGE_SIZE(NET_COEFFICIENTS, 8),
     VOTE_SIZE = 4 + QRES_SIGNATURE_SIZE,
     RESULT_SIZE = AT_VOTES + 3 * VOTE_SIZE + 4 * NET_COEFFICIENTS
@@ -263,7 +263,8 @@ static void digest_list(const struct list_case *row, uint8_t *digest) {
     qres_store32(at, 1);
     qres_store16(at + 8, row->authors[row->count / 2]);
     qres_store16(at + 10, row->count);
-    at += 12;
+    qres_store16(at + 12, 1);
+    at += 14;
     for (unsigned i = 0; i < row->count; i++, at += 5) {
         qres_store32(at, row->authors[i] + 1u);
         mean += 12 * (row->authors[i] + 1) / row->count;
@@ -469,6 +470,7 @@ static const struct forgery_case {
     {"unknown voter", AT_VOTES, 0x40, 0, 0},
     {"forged signature", AT_VOTES + 2 * VOTE_SIZE + 4, 1, 0, 0},
     {"forged height", 0, 4, 0, 0},
+    {"forged depth", 12, 4, 0, 0},
     {"forged error", 8, 1, 0, 0},
     {"forged contributors", AT_DELTA - 1, 1, 0, 0},
     {"forged delta", AT_VOTES - 1, 1, 0, 0},
@@ -525,6 +527,59 @@ static void joining_node_verifies_certificates(void **state) {
     expect_result(0, 0x0f);
 }
 
+static void deeper_result_prevails(void **state) {
+    (void)state;
+    open_swarm(4);
+    for (unsigned i = 0; i < 3; i++) {
+        net_step(&net);
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        net_start(&nodes[i]); /* a quorum loses the model */
+    }
+    drop(0, 0x08, ALL);
+    net_step(&net);
+    assert_int_equal(model_of(0).step, 3);
+    assert_int_equal(model_of(3).step, 2);
+    drop(0, 0, 0);
+    net_run(&net, 2 * NET_STEP);
+    expect_result(2, 0x0f);
+    net_step(&net);
+    expect_result(6, 0x0f);
+}
+
+static void false_heights_do_not_suspend_a_member(void **state) {
+    struct net_datagram status = {11, 4, 0, {STATUS, [3] = 1, [5] = 100}};
+
+    (void)state;
+    open_swarm(4);
+    net_run(&net, 8);
+    net_deliver(&net, &status); /* too far ahead to be fetched */
+    assert_true(status_of(0).is_current);
+    for (uint8_t height = 1; height <= 4; height++) {
+        status.bytes[5] = height;
+        net_deliver(&net, &status);
+        assert_int_equal(status_of(0).is_current, height > 2);
+    }
+}
+
+static void steps_continue_beyond_16_bits(void **state) {
+    (void)state;
+    open_swarm(0);
+    net.now_us = (uint64_t)UINT16_MAX * NET_STEP * NET_PHASE_US;
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        nodes[i].config.certificate.last_epoch = 2000;
+        net_certify(&nodes[i]);
+        net_start(&nodes[i]);
+    }
+    net_step(&net);
+    net_submit_all(&net);
+    assert_false(status_of(0).is_in_flight);
+    net_run(&net, NET_STEP / 2);
+    assert_true(status_of(0).is_in_flight);
+    net_run(&net, NET_STEP / 2);
+    expect_result(UINT16_MAX + 1, 0x0f);
+}
+
 /* ---- membership ---------------------------------------------------------- */
 
 static void replacement_inherits_the_seat(void **state) {
@@ -550,6 +605,24 @@ static void result_of_revoked_voters_is_refused(void **state) {
     net_run(&net, NET_STEP);
     assert_int_equal(contributors_of(4), 0);
     assert_int_not_equal(status_of(4).rejected, 0);
+}
+
+static void replacements_of_most_voters_keep_the_model(void **state) {
+    (void)state;
+    open_swarm(4);
+    drop(VOTE, 0x08, ALL);
+    net_step(&net);
+    drop(0, 0, 0);
+    net.revoked = 0x05;
+    for (unsigned i = 0; i <= 2; i += 2) {
+        nodes[i].member = NULL;
+        nodes[4 + i].config.certificate.roles |= QRES_ROLE_AGGREGATOR;
+        net_certify(&nodes[4 + i]);
+        net_start(&nodes[4 + i]);
+    }
+    net_step(&net);
+    expect_result(1, 0x5a);
+    assert_int_equal(model_of(4).coefficients[0], 30 + 54 + 15);
 }
 
 static void expired_members_count_after_renewal(void **state) {
@@ -619,22 +692,12 @@ static void moved_aggregator_is_found(void **state) {
     assert_int_equal(status_of(4).acknowledged, 4);
 }
 
-static void peers_are_listed_and_located(void **state) {
+static void peers_are_located(void **state) {
     struct qres_address found[NET_NODES_MAX];
-    uint32_t numbers[NET_NODES_MAX];
 
     (void)state;
     open_swarm(6);
     net_step(&net);
-    assert_int_equal(qres_committee_peers(nodes[3].member, found, NULL, 2), 2);
-    assert_int_equal(
-        qres_committee_peers(nodes[3].member, found, numbers, NET_NODES_MAX),
-        5);
-    for (unsigned i = 0; i < 5; i++) {
-        assert_int_equal(numbers[i] <= NET_SEATS, i < 3);
-        assert_memory_equal(&found[i], &nodes[numbers[i] - 1].address,
-                            sizeof found[i]);
-    }
     net_run(&net, 1);
     for (uint32_t number = 6; number <= 7; number++) {
         assert_false(qres_committee_locate(nodes[4].member, number, 0, found));
@@ -792,11 +855,15 @@ int main(void) {
     ROWS_TEST(&rows, joining_node_verifies_certificates);
     ROWS_TEST(&rows, replacement_inherits_the_seat);
     ROWS_TEST(&rows, result_of_revoked_voters_is_refused);
+    ROWS_TEST(&rows, replacements_of_most_voters_keep_the_model);
+    ROWS_TEST(&rows, deeper_result_prevails);
+    ROWS_TEST(&rows, false_heights_do_not_suspend_a_member);
+    ROWS_TEST(&rows, steps_continue_beyond_16_bits);
     ROWS_TEST(&rows, expired_members_count_after_renewal);
     ROWS_TEST(&rows, small_member_follows_a_larger_swarm);
     ROWS_TEST(&rows, departed_member_frees_its_entry);
     ROWS_TEST(&rows, moved_aggregator_is_found);
-    ROWS_TEST(&rows, peers_are_listed_and_located);
+    ROWS_TEST(&rows, peers_are_located);
     ROWS_TEST(&rows, malformed_datagrams_get_no_response);
     ROWS_TEST(&rows, served_bytes_are_limited);
     ROWS_TEST(&rows, swarm_recovers_from_loss_and_corruption);

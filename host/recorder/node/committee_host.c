@@ -249,7 +249,9 @@ bool committee_host_read(const struct committee_host *committee,
 static void take_model(struct committee_host *committee,
                        const struct swarm_model *model, bool is_included) {
     unsigned events = QRES_AVERAGER_MODEL;
+    struct qres_committee_status status;
 
+    qres_committee_get_status(core_of(committee), &status);
     if (!committee->has_joined) {
         const struct qres_notice joined = {.note = QRES_NOTE_JOINED,
                                            .value = model->members};
@@ -266,7 +268,8 @@ static void take_model(struct committee_host *committee,
         committee->included = model->step + 1;
         events |= QRES_AVERAGER_INCLUDED;
     } else if (committee->stage == SUBMISSION_RELEASED &&
-               !committee->is_change && !is_protected(committee)) {
+               !committee->is_change && !is_protected(committee) &&
+               !status.is_in_flight) {
         route_change(committee); /* the same weights are now another change */
     }
     model_host_notify(committee->node, events);

@@ -76,12 +76,17 @@ void committee_host_explain_wait(const struct committee_host *committee,
     const char *end = UTC_TEXT(step_end_s(host, status.step), SECOND);
     uint32_t quorum = quorum_of(host);
     struct qres_committee_model model;
+    bool has_model =
+        qres_committee_get_model(member_committee(host->member), &model);
 
     if (local != NULL) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s", local);
-    } else if (qres_committee_get_model(member_committee(host->member),
-                                        &model) &&
-               model.step == status.step) {
+    } else if (has_model && model.step > status.step) {
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
+                       "the model is from a future step, so training is "
+                       "suspended until %s; check the clocks",
+                       UTC_TEXT(step_end_s(host, model.step), SECOND));
+    } else if (has_model && model.step == status.step) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
                        "this step is already certified; the change enters the "
                        "next one, which begins at %s",

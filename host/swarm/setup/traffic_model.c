@@ -273,7 +273,7 @@ count_messages(const struct qres_swarm_policy *policy,
               PUSH_HEAD);
     struct transfer proposal = split(policy, 36 + 8 * members, PIECE_HEAD);
     struct transfer result =
-        split(policy, 17 + QRES_CHANGE_SIZE(count, QRES_DELTA_BITS) + votes,
+        split(policy, 19 + QRES_CHANGE_SIZE(count, QRES_DELTA_BITS) + votes,
               PIECE_HEAD);
     double voters = 3.0 * training->faults; /* other than the proposer */
     double delivery = STATUS_BYTES + result.bytes;
