@@ -62,9 +62,16 @@ int qres_committee_submit(struct qres_committee *member, const int32_t *change,
     qres_store16(submission, error);
     member->rng = rng;
     member->has_submission = 1;
-    member->submitted_height = 0;
+    member->submitted_height =
+        member->config.training.is_masked ? member->step.index + 1 : 0;
     member->due_us = 0;
     return QRES_OK;
+}
+
+/* In another step, a group's mean could count twice. */
+static int is_expired(const struct qres_committee *member) {
+    return member->config.training.is_masked &&
+           member->submitted_height != member->step.index + 1;
 }
 
 static void sign_submission(struct qres_committee *member) {
@@ -121,7 +128,7 @@ void qres_committee_run_update(struct qres_committee *member) {
     if (committee_is_certified(member)) {
         return;
     }
-    if (member->has_submission && !step->has_update &&
+    if (member->has_submission && !is_expired(member) && !step->has_update &&
         step->ballot == BALLOT_NONE &&
         member->now_us < qres_committee_time(member, PHASE_CLOSE) &&
         qres_committee_is_due(member,

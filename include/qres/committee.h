@@ -108,6 +108,7 @@ QRES_API void qres_committee_stored(struct qres_committee *member,
  * Submits a change, replacing any earlier submission. It enters the current
  * step if less than half of that has passed and the member has sent no update
  * in it. It is sent again in each step until a certified model includes it.
+ * In a masked swarm it is sent only in the step of the last tick or datagram.
  *
  *   change  in  [K]  in the units of the training policy
  *   error   in       of the member's model, Q0.16; UINT16_MAX if unknown

@@ -5,7 +5,10 @@ Time stands still while a member computes a proof, so no deadline depends on the
 
 from __future__ import annotations
 
+import signal
 import struct
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from stepped_swarm import SteppedSwarm
@@ -38,6 +41,18 @@ class MaskedSwarm(SteppedSwarm):
         """Advances to the next time at which 99 % of a step has passed."""
         position = (self.now_s - self.origin_s) / self.round_s
         self.advance_to(int(position + 0.02) + 0.99)
+
+    @contextmanager
+    def suspended(self, number: int) -> Iterator[None]:
+        """Time passes without this member, which then receives its datagrams late."""
+        control = self.controls.pop(number)
+        self.timers[number] = -1
+        self.members[number].send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.members[number].send_signal(signal.SIGCONT)
+            self.controls[number] = control
 
     def roster(self) -> bytes:
         return (self.directory / "fleet" / "masked.roster").read_bytes()

@@ -12,7 +12,7 @@ import math
 import select
 import sys
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from functools import partial
 from http.client import HTTPConnection
 from pathlib import Path
@@ -110,6 +110,10 @@ def adds_the_mean_of_the_clipped_changes(swarm: MaskedSwarm) -> None:
     for number in swarm.numbers:
         masked = swarm.node(number)["masked"]
         assert (masked["done"], masked["updates"], masked["own"]) == (1, 6, None)
+    with closing(swarm.send(1, "/metrics")) as request:
+        metrics = request.getresponse().read()
+    assert b"\nqres_model_submissions" in metrics
+    assert b"\nqres_model_vanished" not in metrics
 
 
 def uses_no_change_twice_even_after_a_restart(swarm: MaskedSwarm) -> None:
@@ -123,6 +127,36 @@ def uses_no_change_twice_even_after_a_restart(swarm: MaskedSwarm) -> None:
     swarm.finish_step()
     expect_refusal(requests + post(swarm, {6: changes[6]}), "consumed")
     assert read_weights(swarm) == before
+
+
+def uses_no_weights_twice_with_another_model(swarm: MaskedSwarm) -> None:
+    bodies = {n: json.dumps({"weights": [n / 8, -0.25]}) for n in swarm.numbers}
+    requests = [swarm.send(n, MODEL, body) for n, body in bodies.items()]
+    swarm.finish_step()
+    expect_model(requests)
+    swarm.kill(3)
+    swarm.connect()
+    requests = [swarm.send(n, MODEL, body) for n, body in bodies.items()]
+    swarm.finish_step()
+    expect_refusal(requests, "consumed")
+
+
+def an_uncertified_mean_expires(swarm: MaskedSwarm) -> None:
+    """Two members keep the mean: too few to certify it, and a sum requires one."""
+    before, step = read_weights(swarm), swarm.step + 1
+    requests = post(swarm, make_changes(swarm, swarm.numbers))
+    swarm.advance_to(step + 1 / 2)
+    for number in 6, 5, 4, 3:
+        swarm.kill(number)
+        requests.pop().close()
+    swarm.advance_to(step + 1 + 1 / 32)
+    assert not select.select([request.sock for request in requests], [], [], 0)[0]
+    swarm.advance_to(step + 1 + 3 / 32)
+    expect_refusal(requests, "consumed")
+    swarm.connect()
+    swarm.finish_step()
+    assert read_weights(swarm) == before
+    train(swarm)
 
 
 def keeps_changes_until_enough_members_submit(swarm: MaskedSwarm) -> None:
@@ -182,6 +216,46 @@ def with_noise_an_abort_is_charged_and_retried(swarm: MaskedSwarm) -> None:
         assert swarm.node(n)["privacy"]["releases"] == (1 if n in others else 2)
 
 
+def three_charged_aborts_end_the_wait(swarm: MaskedSwarm) -> None:
+    steps = range(swarm.step + 1, swarm.step + 4)
+    aggregators = set(map(swarm.aggregator, steps))
+    idle, victim = sorted(set(swarm.numbers) - aggregators)[-2:]
+    changes = make_changes(swarm, set(swarm.numbers) - {idle, victim})
+    requests = post(swarm, changes)
+    for step in steps:
+        with closing(post(swarm, make_changes(swarm, [victim]))[0]):
+            swarm.advance_to(step + 3 / 32)
+            swarm.kill(victim)
+        swarm.advance_to(step + 1 / 2)
+        swarm.connect()
+    expect_refusal(requests, "aborted")
+    assert [swarm.node(n)["privacy"]["releases"] for n in changes] == [3] * 4
+
+
+def a_late_upload_is_not_charged(swarm: MaskedSwarm) -> None:
+    step = swarm.step + 1
+    idle, late = [n for n in swarm.numbers if n != swarm.aggregator(step)][-2:]
+    changes = make_changes(swarm, set(swarm.numbers) - {idle})
+    before = {n: swarm.node(n)["privacy"]["releases"] for n in changes}
+    requests = post(swarm, changes)
+    swarm.advance_to(step + 3 / 32)
+    with swarm.suspended(late):
+        swarm.advance_to(step + 10 / 32)
+    swarm.finish_step()
+    for n, request in zip(changes, requests):
+        request.close()
+        assert swarm.node(n)["privacy"]["releases"] == before[n] + (n != late)
+    swarm.settle(changes)
+
+
+def removing_the_noise_discards_pending_changes(swarm: MaskedSwarm) -> None:
+    requests = post(swarm, make_changes(swarm, swarm.numbers))
+    swarm.qres("swarm", "roster", "fleet", "--epsilon", "off", "--bound", "1")
+    swarm.finish_step()
+    expect_refusal(requests, "privacy")
+    train(swarm)
+
+
 def the_end_of_the_budget_ends_the_wait(swarm: MaskedSwarm) -> None:
     expect_refusal(abort_after_upload(swarm)[0], "privacy")
 
@@ -216,6 +290,7 @@ def sums_at_30_percent_loss() -> None:
 CASES: list[tap.Case | tap.Chain] = [
     tap.Chain(running_swarm, [
         adds_the_mean_of_the_clipped_changes, uses_no_change_twice_even_after_a_restart,
+        uses_no_weights_twice_with_another_model, an_uncertified_mean_expires,
         keeps_changes_until_enough_members_submit,
         an_abort_consumes_the_uploaded_changes,
         a_dead_aggregator_costs_one_cheap_step, added_members_form_two_groups]),
@@ -223,6 +298,9 @@ CASES: list[tap.Case | tap.Chain] = [
               [with_noise_an_abort_is_charged_and_retried]),
     tap.Chain(partial(running_swarm, "--epsilon", "8", "--releases", "1"),
               [the_end_of_the_budget_ends_the_wait]),
+    tap.Chain(partial(running_swarm, "--epsilon", "8"), [
+        three_charged_aborts_end_the_wait, a_late_upload_is_not_charged,
+        removing_the_noise_discards_pending_changes]),
     tap.Chain(partial(running_swarm, "--audit", "100"),
               [audited_members_supply_their_proofs]),
     sums_at_30_percent_loss,

@@ -264,6 +264,45 @@ static void a_probe_resumes_a_lost_message(void **state) {
     mask_post_close(&receiver.post);
 }
 
+static void requests_without_progress_are_limited(void **state) {
+    static const uint8_t message[20 * MASK_POST_BODY];
+    static const uint8_t got[MASK_GOT_SIZE] = {MASK_GOT, 1};
+    static struct endpoint own;
+    size_t pieces = 0;
+    size_t size;
+
+    (void)state;
+    open_endpoint(&own);
+    assert_int_equal(mask_post_send(&own.post, 0, message, sizeof message),
+                     QRES_OK);
+    for (unsigned i = 0; i < 100; i++) {
+        own.count = 0;
+        assert_null(mask_post_hear(&own.post, 0, 0, got, sizeof got, &size));
+        pieces += own.count;
+    }
+    assert_int_equal(pieces, 4 * 20);
+    mask_post_close(&own.post);
+}
+
+static void the_norm_of_a_sum_is_bounded(void **state) {
+    struct mask_total total = {
+        .count = 5, .blinding = scalar_unsigned(5), .sums = {300, -400}};
+
+    (void)state;
+    made_masks_open(&masks, MADE_COUNT, 3);
+    masks.round.rules.bound = 100 * 100;
+    masks.round.rules.clip = 1;
+    for (int32_t excess = 0; excess < 2; excess++) {
+        total.sums[2] = excess;
+        assert_int_equal(commitment_make(&total.commitments, &masks.generators,
+                                         total.sums, 3, &total.blinding),
+                         QRES_OK);
+        assert_int_equal(
+            mask_total_check(&total, &masks.round, &masks.generators),
+            excess == 0 ? QRES_OK : QRES_E_DATA);
+    }
+}
+
 int main(void) {
     struct rows rows = {0};
 
@@ -276,5 +315,7 @@ int main(void) {
     ROWS_TEST(&rows, the_largest_round_sends_the_estimated_bytes);
     ROWS_TEST(&rows, retransmissions_to_a_dead_member_end);
     ROWS_TEST(&rows, a_probe_resumes_a_lost_message);
+    ROWS_TEST(&rows, requests_without_progress_are_limited);
+    ROWS_TEST(&rows, the_norm_of_a_sum_is_bounded);
     return rows_run("masking changes", &rows);
 }

@@ -191,18 +191,52 @@ static void replaced_submission_stays_pending(void **state) {
     assert_true(status_of(2).has_submission);
 }
 
-static void masked_step_needs_equal_changes(void **state) {
-    (void)state;
+static void open_masked_swarm(unsigned count) {
     open_swarm(0);
-    for (unsigned i = 0; i < NET_SEATS; i++) {
+    for (unsigned i = 0; i < count; i++) {
         nodes[i].config.training.is_masked = 1;
         net_start(&nodes[i]);
     }
+}
+
+static void masked_step_needs_equal_changes(void **state) {
+    (void)state;
+    open_masked_swarm(NET_SEATS);
     net_step(&net);
     expect_result(0, 0);
+    net_run(&net, 1);
+    net_submit_all(&net);
     assert_int_equal(net_submit(&nodes[3], 12), 0);
     net_run(&net, NET_STEP);
     assert_int_equal(model_of(2).coefficients[0], 12);
+}
+
+/* Three nodes miss the step, and would suffice to certify the next one. */
+static void masked_mean_counts_once(void **state) {
+    (void)state;
+    open_masked_swarm(7);
+    drop(PUSH, 0x70, ALL);
+    for (unsigned i = 0; i < 7; i++) {
+        assert_int_equal(net_submit(&nodes[i], 12), 0);
+    }
+    net_run(&net, NET_STEP);
+    drop(0, 0, 0);
+    net_run(&net, 2 * NET_STEP);
+    expect_result(0, 0x0f);
+}
+
+static void late_result_includes_a_masked_mean(void **state) {
+    (void)state;
+    open_masked_swarm(5);
+    drop(PIECE, ALL, 0x10);
+    for (unsigned i = 0; i < 5; i++) {
+        assert_int_equal(net_submit(&nodes[i], 12), 0);
+    }
+    net_run(&net, NET_STEP + 1);
+    assert_false(nodes[4].events & QRES_COMMITTEE_INCLUDED);
+    drop(0, 0, 0);
+    net_run(&net, NET_STEP);
+    assert_true(nodes[4].events & QRES_COMMITTEE_INCLUDED);
 }
 
 /* ---- votes --------------------------------------------------------------- */
@@ -840,6 +874,8 @@ int main(void) {
     ROWS_TEST(&rows, submissions_wait_for_a_quorum);
     ROWS_TEST(&rows, replaced_submission_stays_pending);
     ROWS_TEST(&rows, masked_step_needs_equal_changes);
+    ROWS_TEST(&rows, masked_mean_counts_once);
+    ROWS_TEST(&rows, late_result_includes_a_masked_mean);
     ROWS_TABLE(&rows, check_vote, vote_cases);
     ROWS_TABLE(&rows, check_list, list_cases);
     ROWS_TEST(&rows, long_proposal_is_fetched_in_pieces);

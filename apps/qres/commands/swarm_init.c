@@ -457,6 +457,7 @@ static enum exit_code read_masks(struct swarm_founding *founding,
                                  struct roster_founding *roster) {
     enum exit_code code = read_roster_options(options, 0, roster);
 
+    roster->removes_noise = !(roster->noise.epsilon > 0);
     founding->masks.share = roster->share;
     founding->masks.group_max = roster->most != 0           ? roster->most
                                 : has_shared_noise(options) ? MASK_GROUP_MAX

@@ -364,7 +364,7 @@ static void charge(uv_work_t *work) {
     blurring->result = privacy_budget_charge(&blurring->next, &fault);
 }
 
-void blurring_submit(struct blurring *blurring, const int32_t *change) {
+bool blurring_submit(struct blurring *blurring, const int32_t *change) {
     const struct qres_random random = {privacy_random, NULL};
     const struct qres_training *training = blurring->training;
     double clip = ldexp(blurring->own.bound, training->fraction_bits);
@@ -375,9 +375,8 @@ void blurring_submit(struct blurring *blurring, const int32_t *change) {
 
     QRES_ASSERT(blurring->is_on && !blurring->is_masked);
     if (change_lanes_draw(&lanes, change, update, &random) != QRES_OK) {
-        news("the system's random number generator failed, so the submitted "
-             "change was discarded; no privacy budget was spent");
-        return;
+        news(BLURRING_NO_RANDOMNESS);
+        return false;
     }
     change_lanes_mean(&lanes, update, 1, training->norm, blurring->noised);
     /* A change that is replaced here has not left, so one charge suffices. */
@@ -386,6 +385,7 @@ void blurring_submit(struct blurring *blurring, const int32_t *change) {
         blurring->is_busy = uv_queue_work(blurring->loop, &blurring->work,
                                           charge, is_kept) == 0;
     }
+    return true;
 }
 
 /* ---- shutdown and status ------------------------------------------------- */

@@ -14,6 +14,10 @@
 #include "settings.h"
 #include "json_writer.h"
 
+#define BLURRING_NO_RANDOMNESS                                                 \
+    "the system's random number generator failed, so the change was "          \
+    "discarded; repair it and submit again"
+
 enum blurring_mode {
     BLURRING_ALONE,    /* the node adds the full noise to its updates */
     BLURRING_SHARED,   /* it adds a share: masked_noise.c */
@@ -92,9 +96,10 @@ const char *blurring_refusal(struct blurring *blurring);
 /*
  * Clips a change of K values, adds the full noise and charges the budget. Calls
  * on_change() once the charge is durable. A failure is logged, and nothing is
- * published. Requires `is_on`, no masks and no refusal.
+ * published. Requires `is_on`, no masks and no refusal. Returns false, without
+ * a charge, if the random number generator fails.
  */
-void blurring_submit(struct blurring *blurring, const int32_t *change);
+bool blurring_submit(struct blurring *blurring, const int32_t *change);
 void blurring_end(struct blurring *blurring);
 void blurring_free(struct blurring *blurring);
 

@@ -72,11 +72,23 @@ static void convert_submission(struct committee_host *committee) {
         double rounded = has_margin ? round(units) : trunc(units);
 
         committee->change[i] = (int32_t)rounded;
-        committee->vanished += committee->change[i] == 0 && units != 0;
+        committee->vanished +=
+            !is_protected(committee) && committee->change[i] == 0 && units != 0;
     }
 }
 
 /* ---- submissions -------------------------------------------------------- */
+
+static void fail_submission(struct committee_host *committee, const char *code,
+                            const char *message) {
+    committee->stage = SUBMISSION_NONE;
+    for (struct model_watcher *watcher = committee->node->model.watchers;
+         watcher != NULL; watcher = watcher->next) {
+        if (watcher->on_failure != NULL) {
+            watcher->on_failure(watcher->context, code, message);
+        }
+    }
+}
 
 /* Returns why the node cannot protect a submission now, or NULL. */
 static const char *find_refusal(struct committee_host *committee) {
@@ -99,9 +111,12 @@ static void route_change(struct committee_host *committee) {
     convert_submission(committee);
     committee->stage = SUBMISSION_PROTECTING;
     if (host->file.training.is_masked) {
-        masked_submit(&host->masked, committee->change);
+        masked_submit(&host->masked, committee->change, committee->values,
+                      committee->expects_noise);
     } else if (host->blurring.is_on) {
-        blurring_submit(&host->blurring, committee->change);
+        if (!blurring_submit(&host->blurring, committee->change)) {
+            fail_submission(committee, "privacy", BLURRING_NO_RANDOMNESS);
+        }
     } else if (qres_committee_submit(core_of(committee), committee->change,
                                      committee->error) == QRES_OK) {
         committee->stage = SUBMISSION_RELEASED;
@@ -111,11 +126,13 @@ static void route_change(struct committee_host *committee) {
 
 /* Weights become a change only relative to the newest model. */
 static void route_if_ready(struct committee_host *committee) {
+    const char *refusal = find_refusal(committee);
     struct qres_committee_status status;
 
     qres_committee_get_status(core_of(committee), &status);
-    if ((committee->is_change || status.is_current) &&
-        find_refusal(committee) == NULL) {
+    if (refusal != NULL) {
+        fail_submission(committee, "privacy", refusal);
+    } else if (committee->is_change || status.is_current) {
         committee->routed_step = status.step;
         route_change(committee);
     }
@@ -167,42 +184,90 @@ int committee_host_submit(struct committee_host *committee,
            submission->count * sizeof *submission->values);
     committee->is_change = submission->is_change;
     committee->error = member_encode_error(submission->error);
+    committee->expects_noise =
+        committee->node->blurring.mode == BLURRING_SHARED;
     committee->submissions++;
     committee->stage = SUBMISSION_HELD;
     route_if_ready(committee);
-    return QRES_OK;
-}
-
-int committee_host_release(struct committee_host *committee,
-                           const int32_t *change, bool has_submission) {
-    int result =
-        qres_committee_submit(core_of(committee), change, QRES_ERROR_UNKNOWN);
-
-    /* A released change is consumed, so a later mean answers its client too. */
-    if (result == QRES_OK && has_submission &&
-        committee->stage == SUBMISSION_PROTECTING) {
-        committee->stage = SUBMISSION_RELEASED;
-    }
-    node_host_schedule(committee->node);
-    return result;
+    return committee->stage == SUBMISSION_NONE
+               ? fault_set(fault, QRES_E_STATE, BLURRING_NO_RANDOMNESS)
+               : QRES_OK;
 }
 
 void committee_host_fail(struct committee_host *committee, const char *code,
                          const char *message) {
-    if (committee->stage != SUBMISSION_PROTECTING) {
-        return; /* another submission has replaced it */
-    }
-    committee->stage = SUBMISSION_NONE;
-    for (struct model_watcher *watcher = committee->node->model.watchers;
-         watcher != NULL; watcher = watcher->next) {
-        if (watcher->on_failure != NULL) {
-            watcher->on_failure(watcher->context, code, message);
-        }
+    /* Otherwise another submission has replaced it. */
+    if (committee->stage == SUBMISSION_PROTECTING) {
+        fail_submission(committee, code, message);
     }
 }
 
+static void release_change(struct committee_host *committee,
+                           const int32_t *change) {
+    /* A protected change is within the policy's norm, so this cannot fail. */
+    (void)!qres_committee_submit(core_of(committee), change,
+                                 QRES_ERROR_UNKNOWN);
+    node_host_schedule(committee->node);
+}
+
 static void on_noised(void *context, const int32_t *change) {
-    (void)committee_host_release(context, change, true);
+    struct committee_host *committee = context;
+
+    if (committee->stage == SUBMISSION_PROTECTING) {
+        committee->stage = SUBMISSION_RELEASED;
+    }
+    release_change(committee, change);
+}
+
+static void fail_expired(struct committee_host *committee) {
+    fail_submission(committee, "consumed",
+                    "this change entered a secure aggregation sum, but the "
+                    "node has no certified model of that step that lists it; "
+                    "train again from the current model");
+}
+
+void committee_host_release_mean(struct committee_host *committee,
+                                 const int32_t *mean, uint32_t step,
+                                 bool has_submission) {
+    struct qres_committee_status status;
+
+    if (committee->stage == SUBMISSION_RELEASED) {
+        fail_expired(committee); /* it belongs to the previous mean */
+    } else if (has_submission && committee->stage == SUBMISSION_PROTECTING) {
+        committee->stage = SUBMISSION_RELEASED;
+    }
+    committee->mean_step = step;
+    qres_committee_get_status(core_of(committee), &status);
+    if (status.step == step) {
+        release_change(committee, mean);
+    } else if (committee->stage == SUBMISSION_RELEASED) {
+        fail_expired(committee);
+    }
+}
+
+void committee_host_expire_mean(struct committee_host *committee) {
+    const struct qres_swarm_policy *policy = &committee->node->policy;
+    uint64_t end_us = policy->start_us +
+                      (committee->mean_step + UINT64_C(1)) * policy->period_us;
+    struct qres_committee_status status;
+    struct qres_committee_model model;
+
+    if (committee->stage != SUBMISSION_RELEASED ||
+        !committee->node->file.training.is_masked) {
+        return;
+    }
+    qres_committee_get_status(core_of(committee), &status);
+    if (!status.has_submission) {
+        return; /* it is included, and the event is pending */
+    }
+    /* A result that is being fetched may be the missing one. */
+    end_us += status.is_current ? policy->period_us / COMMITTEE_GRACE_DIVISOR
+                                : policy->period_us;
+    if (link_udp_now() >= end_us ||
+        (qres_committee_get_model(core_of(committee), &model) &&
+         model.step >= committee->mean_step)) {
+        fail_expired(committee);
+    }
 }
 
 bool committee_host_locate(struct committee_host *committee, uint32_t number,
@@ -301,6 +366,7 @@ void committee_host_update(struct committee_host *committee) {
         committee_host_read(committee, &model)) {
         take_model(committee, &model, (events & QRES_COMMITTEE_INCLUDED) != 0);
     }
+    committee_host_expire_mean(committee);
     if (committee->stage == SUBMISSION_HELD || is_charge_due(committee)) {
         route_if_ready(committee);
     }

@@ -13,6 +13,9 @@
 
 struct node_host;
 
+/* A client waits for a late result during this fraction of the next step. */
+enum { COMMITTEE_GRACE_DIVISOR = 16 };
+
 enum submission_stage {
     SUBMISSION_NONE,
     SUBMISSION_HELD,       /* weights, until the node has the newest model */
@@ -28,10 +31,12 @@ struct committee_host {
     uint64_t submissions;   /* accepted since the start */
     uint64_t included;      /* the last step that included one, plus 1 */
     enum submission_stage stage;
-    uint32_t vanished;    /* values of the submission that were rounded to 0 */
+    uint32_t vanished;    /* values rounded to 0; 0 if they are protected */
     uint32_t routed_step; /* in which route_change() last ran */
+    uint32_t mean_step;   /* of the last masked mean */
     uint16_t error;
-    bool is_change; /* false: `values` are weights */
+    bool expects_noise; /* the roster had noise when it was accepted */
+    bool is_change;     /* false: `values` are weights */
     bool has_joined;
     bool is_converged;
 };
@@ -47,12 +52,15 @@ int committee_host_submit(struct committee_host *committee,
                           struct fault *fault);
 
 /*
- * Passes a noised change or the mean of a masked group to the aggregators. If
- * it `has_submission`, the model that includes it answers the client. Returns
- * the result of qres_committee_submit().
+ * Passes the mean of a step's masked round to the aggregators, unless the step
+ * is over. If it `has_submission`, the step's result answers the client.
  */
-int committee_host_release(struct committee_host *committee,
-                           const int32_t *change, bool has_submission);
+void committee_host_release_mean(struct committee_host *committee,
+                                 const int32_t *mean, uint32_t step,
+                                 bool has_submission);
+
+/* Fails a submission whose masked mean can no longer be certified. */
+void committee_host_expire_mean(struct committee_host *committee);
 
 /* Ends a submission that cannot be protected. Both strings are static. */
 void committee_host_fail(struct committee_host *committee, const char *code,

@@ -105,6 +105,7 @@ void masked_settle_share(struct masked_rounds *masked) {
     if (outcome->is_charged) {
         masked->blurring->budget = masked->budget;
         masked->is_charged = true;
+        masked->training.charges += masked_has_committee(masked);
     }
     if (!outcome->is_over) {
         return;

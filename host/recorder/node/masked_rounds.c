@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "archive_paths.h"
+#include "committee_host.h"
 #include "link_address.h"
 #include "hook.h"
 #include "wall_clock.h"
@@ -23,6 +24,7 @@ enum {
     TURNS = 3,
     READINGS = 64, /* between two updates, so that they differ */
     STEPS = 4,
+    UPLOAD_PHASE = 1,
     /* In a committee swarm, as divisors of the length of a round: */
     JOIN_DIVISOR = 256, /* KEYS waits for the aggregator to start the round */
     RETRY_DIVISOR = 128
@@ -99,13 +101,14 @@ static void set_timer(struct masked_rounds *masked) {
     uint64_t due_us = mask_post_due(&masked->post);
     uint64_t now_us = post_us(masked);
     uint64_t join_us = masked->round.rules.period_us / JOIN_DIVISOR;
+    uint64_t grace_us = masked->round.rules.period_us / COMMITTEE_GRACE_DIVISOR;
     uint32_t number;
     uint64_t past_us = since(masked, &number);
     uint64_t next_us = phase_end_us(masked, masked->passed);
     uint64_t wait_ms;
 
-    if (masked_has_committee(masked) && past_us < join_us) {
-        next_us = join_us;
+    if (masked_has_committee(masked) && past_us < grace_us) {
+        next_us = past_us < join_us ? join_us : grace_us;
     }
     next_us = next_us > past_us ? next_us - past_us : 0;
     wait_ms = wall_clock_wait_ms(link_udp_now() + next_us) + 1;
@@ -538,6 +541,10 @@ static void join_round(struct masked_rounds *masked, uint64_t past_us) {
         masked->passed == 0 && !masked->is_busy &&
         past_us >= masked->round.rules.period_us / JOIN_DIVISOR &&
         masked_draw_change(masked)) {
+        masked->upload_end_us =
+            masked->policy->start_us +
+            masked->round.number * masked->round.rules.period_us +
+            phase_end_us(masked, UPLOAD_PHASE);
         give_worker(masked, MASKED_JOIN, 0, NULL, 0);
     }
 }
@@ -565,6 +572,9 @@ static void is_due(uv_timer_t *timer) {
         if (masked->passed == STEPS) {
             mask_post_close(&masked->post); /* nobody waits any longer */
         }
+    }
+    if (masked_has_committee(masked)) {
+        committee_host_expire_mean(masked->training.committee);
     }
     join_round(masked, past_us);
     say_here(masked, past_us);

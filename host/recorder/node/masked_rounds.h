@@ -71,8 +71,11 @@ struct masked_training {
     struct committee_host *committee;
     const struct qres_training *policy;
     bool has_change;
-    bool is_in_round; /* the current round's update was drawn from `change` */
-    bool has_joined;  /* the current round has an update */
+    bool is_in_round;   /* the current round's update was drawn from `change` */
+    bool has_joined;    /* the current round has an update */
+    bool expects_noise; /* `change` must not enter a sum without noise */
+    unsigned charges;   /* to the budget since an update last entered a sum */
+    uint8_t hash[MASK_HASH_SIZE]; /* of the values that the client submitted */
     int32_t change[MASK_DIMENSION_MAX]; /* from the client; secret */
     int32_t mean[MASK_DIMENSION_MAX];   /* of the last sum; set by the worker */
 };
@@ -130,6 +133,9 @@ struct masked_rounds {
     struct masked_outcome outcome;
     int32_t values[MASK_DIMENSION_MAX];
     bool is_release; /* `values`: with noise of their own */
+    /* In a committee swarm: */
+    uint64_t upload_end_us;
+    uint8_t submission_hash[MASK_HASH_SIZE]; /* of the source of `values` */
     /* With shared noise: */
     struct privacy_budget budget;             /* a copy of that in `blurring` */
     int32_t period[MASK_MODEL_DIMENSION_MAX]; /* in which it enters one sum */
@@ -206,8 +212,12 @@ void masked_settle_share(struct masked_rounds *masked);
 
 /* ---- masked_training.c: committee swarms --------------------------------- */
 
-/* Copies a change of K values, which replaces any earlier one. */
-void masked_submit(struct masked_rounds *masked, const int32_t *change);
+/*
+ * Copies a change of K values, which replaces any earlier one. `submitted` are
+ * the client's K values, from which it was computed.
+ */
+void masked_submit(struct masked_rounds *masked, const int32_t *change,
+                   const double *submitted, bool expects_noise);
 /* Explains why the change is in no sum yet, or returns NULL. */
 const char *masked_explain_wait(const struct masked_rounds *masked);
 /* Sets `values` from the change. Returns false if the node has no update. */

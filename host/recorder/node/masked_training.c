@@ -15,6 +15,8 @@
 
 #include "committee_host.h"
 
+enum { CHARGED_ABORTS_MAX = 3 };
+
 static struct change_lanes find_lanes(const struct mask_round *round) {
     return change_lanes_of(&round->rules.noise, round->rules.clip,
                            round->rules.dimension, round->count);
@@ -22,13 +24,35 @@ static struct change_lanes find_lanes(const struct mask_round *round) {
 
 /* ---- the client's change ------------------------------------------------- */
 
-void masked_submit(struct masked_rounds *masked, const int32_t *change) {
+/* Unlike the update, these values depend on neither the model nor the bound. */
+static void hash_submission(const double *values, size_t count,
+                            uint8_t hash[MASK_HASH_SIZE]) {
+    uint8_t bytes[8 * MASK_DIMENSION_MAX];
+    const struct qres_part part = {bytes, 8 * count};
+
+    for (size_t i = 0; i < count; i++) {
+        uint64_t bits;
+
+        memcpy(&bits, &values[i], sizeof bits);
+        qres_store64(bytes + 8 * i, values[i] == 0 ? 0 : bits);
+    }
+    mask_hash(MASK_HASH_UPDATE, &part, 1, hash, MASK_HASH_SIZE);
+    ristretto_wipe(bytes, sizeof bytes);
+}
+
+void masked_submit(struct masked_rounds *masked, const int32_t *change,
+                   const double *submitted, bool expects_noise) {
     struct masked_training *training = &masked->training;
     size_t size = training->policy->coefficients * sizeof *change;
+    uint8_t hash[MASK_HASH_SIZE];
 
     QRES_ASSERT(size <= sizeof training->change);
-    if (!training->has_change || memcmp(training->change, change, size) != 0) {
+    hash_submission(submitted, training->policy->coefficients, hash);
+    if (!training->has_change ||
+        memcmp(training->hash, hash, sizeof hash) != 0) {
         memcpy(training->change, change, size);
+        memcpy(training->hash, hash, sizeof hash);
+        training->expects_noise = expects_noise;
         training->has_change = true;
         training->is_in_round = false;
         masked_wake(masked);
@@ -41,37 +65,38 @@ static void discard_change(struct masked_training *training) {
     training->is_in_round = false;
 }
 
-/* Whether the change yields the noiseless update of the last UPLOAD. */
-static bool is_consumed(const struct masked_rounds *masked) {
-    const struct change_lanes lanes = find_lanes(&masked->round);
-    int32_t update[MASK_DIMENSION_MAX];
-    bool is_spent =
-        !masked_shares_noise(masked) &&
-        change_lanes_draw(&lanes, masked->training.change, update, NULL) ==
-            QRES_OK &&
-        mask_memory_is_spent(&masked->shown, &masked->round, update);
-
-    ristretto_wipe(update, sizeof update);
-    return is_spent;
+static void fail_change(struct masked_training *training, const char *code,
+                        const char *message) {
+    discard_change(training);
+    training->charges = 0;
+    committee_host_fail(training->committee, code, message);
 }
 
 /* Notifies the client if no further round can use its change. */
 static void discard_if_unusable(struct masked_rounds *masked) {
     struct masked_training *training = &masked->training;
     const char *refusal = blurring_refusal(masked->blurring);
+    bool has_noise = masked_shares_noise(masked);
 
     if (refusal != NULL) {
-        discard_change(training);
-        committee_host_fail(training->committee, "privacy", refusal);
-    } else if (is_consumed(masked)) {
-        discard_change(training);
-        committee_host_fail(
-            training->committee, "consumed",
-            "this change was already sent in a secure aggregation round, which "
-            "may have been aborted, and a second sum could reveal it; train "
-            "again "
-            "from the current model, and use random batches so that changes "
-            "differ");
+        fail_change(training, "privacy", refusal);
+    } else if (!has_noise && training->expects_noise) {
+        fail_change(training, "privacy",
+                    "the new roster adds no noise, so the pending change was "
+                    "discarded; restore the noise with `qres swarm roster DIR "
+                    "--epsilon E`, or submit again to train without it");
+    } else if (training->charges >= CHARGED_ABORTS_MAX) {
+        fail_change(training, "aborted",
+                    "three secure aggregation rounds in a row spent privacy "
+                    "budget without a sum that includes this node; check the "
+                    "members' logs and connections before you submit again");
+    } else if (!has_noise && memcmp(training->hash, masked->shown.spent,
+                                    MASK_HASH_SIZE) == 0) {
+        fail_change(training, "consumed",
+                    "this change was already sent in a secure aggregation "
+                    "round, which may have been aborted, and a second sum "
+                    "could reveal it; train again from the current model, and "
+                    "use random batches so that changes differ");
     }
 }
 
@@ -114,10 +139,15 @@ bool masked_draw_change(struct masked_rounds *masked) {
         return false;
     }
     masked->budget = masked->blurring->budget;
+    memcpy(masked->submission_hash, training->hash, MASK_HASH_SIZE);
+    training->expects_noise = masked_shares_noise(masked);
     training->has_joined = true;
     training->is_in_round =
         change_lanes_draw(&lanes, training->change, masked->values, &random) ==
         QRES_OK;
+    if (!training->is_in_round) {
+        fail_change(training, "privacy", BLURRING_NO_RANDOMNESS);
+    }
     return training->is_in_round;
 }
 
@@ -138,10 +168,12 @@ void masked_settle_change(struct masked_rounds *masked) {
     if (is_summed) {
         discard_change(training);
     }
+    if (outcome->is_in) {
+        training->charges = 0;
+    }
     if (outcome->has_sum) {
-        /* The mean is within the policy's norm, so this cannot fail. */
-        (void)!committee_host_release(training->committee, training->mean,
-                                      is_summed);
+        committee_host_release_mean(training->committee, training->mean,
+                                    masked->round.number, is_summed);
     }
     if (training->has_change) {
         discard_if_unusable(masked);

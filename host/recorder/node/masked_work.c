@@ -70,9 +70,11 @@ static int spend(struct masked_rounds *masked) {
     if (result != QRES_OK) {
         return result;
     }
-    if (!is_share || !masked_has_committee(masked)) {
+    if (!masked_has_committee(masked)) {
         mask_memory_spend(&masked->memory, &masked->round,
                           is_share ? masked->period : masked->values);
+    } else if (!is_share) {
+        memcpy(masked->memory.spent, masked->submission_hash, MASK_HASH_SIZE);
     }
     return keep(masked);
 }
@@ -83,7 +85,10 @@ static int give_out(struct masked_rounds *masked,
     int result = QRES_OK;
 
     if (effect->bytes[0] == MASK_UPLOAD) {
-        result = spend(masked);
+        bool is_late = masked_has_committee(masked) &&
+                       link_udp_now() >= masked->upload_end_us;
+
+        result = is_late ? QRES_E_STATE : spend(masked);
     }
     if (result != QRES_OK || effect->to == masked->sitter.position) {
         return result;

@@ -166,7 +166,8 @@ static void count_committee(const struct node_host *node,
 
     counts->peers = (double)member_links(node->member, status, links);
     counts->submissions = (double)node->committee.submissions;
-    if (node->committee.submissions != 0) {
+    if (node->committee.submissions != 0 && !node->file.training.is_masked &&
+        !node->blurring.is_on) {
         counts->vanished = node->committee.vanished;
     }
 }

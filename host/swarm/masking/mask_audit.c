@@ -140,6 +140,7 @@ int mask_audit_hear(struct mask_audit *audit, const struct mask_ports *ports,
     struct mask_claim claim;
     int type =
         mask_message_check(bytes, size, audit->round, &ports->signer, NULL);
+    int result;
 
     if (type != MASK_PROVE) {
         return type < 0 ? type : QRES_E_DATA;
@@ -149,8 +150,9 @@ int mask_audit_hear(struct mask_audit *audit, const struct mask_ports *ports,
     }
     claim = claim_late(audit, &round, bytes[1]);
     claim.proof = bytes + MASK_BODY;
-    if (ports->prover.verify(ports->prover.context, &claim, 1) != QRES_OK) {
-        return QRES_E_RANGE;
+    result = ports->prover.verify(ports->prover.context, &claim, 1);
+    if (result != QRES_OK) {
+        return result == QRES_E_MEMORY ? result : QRES_E_RANGE;
     }
     audit->proved |= UINT32_C(1) << bytes[1];
     return QRES_OK;

@@ -70,6 +70,7 @@ QRES_MUST_CHECK int mask_audit_prove(const struct mask_audit *audit,
  *   QRES_E_DATA, QRES_E_STATE, QRES_E_CHECKSUM  as mask_message_check();
  *                 QRES_E_STATE also if the sender was not drawn
  *   QRES_E_RANGE  the sender has signed a proof that is false
+ *   QRES_E_MEMORY the proof could not be checked
  */
 QRES_MUST_CHECK int mask_audit_hear(struct mask_audit *audit,
                                     const struct mask_ports *ports,

@@ -305,10 +305,10 @@ static int hear_partners(struct mask_member *member,
 
 /* Adds up the commitments. Returns who is listed, or 0 if one may not be. */
 static uint32_t read_manifest(struct mask_member *member,
-                              const struct mask_event *event) {
+                              const struct mask_event *event,
+                              struct mask_upload uploads[MASK_GROUP_MAX]) {
     const struct mask_round *round = member->round;
     size_t part = mask_entry_size(&round->rules);
-    struct mask_upload uploads[MASK_GROUP_MAX];
     struct mask_total *total = &member->total;
     uint32_t listed = 0;
 
@@ -327,10 +327,7 @@ static uint32_t read_manifest(struct mask_member *member,
         total->commitments =
             point_add(&total->commitments, &upload->commitment);
     }
-    return total->count >=
-                       mask_round_uploads_min(round, member->partner_count) &&
-                   mask_upload_prove(uploads, total->count, round,
-                                     &member->ports->prover) == QRES_OK
+    return total->count >= mask_round_uploads_min(round, member->partner_count)
                ? listed
                : 0;
 }
@@ -359,7 +356,9 @@ static void send_unmask(struct mask_member *member, uint32_t listed) {
 
 static int hear_manifest(struct mask_member *member,
                          const struct mask_event *event, const uint8_t *hash) {
+    struct mask_upload uploads[MASK_GROUP_MAX];
     uint32_t listed;
+    int result;
 
     if (member->phase == MASK_ANSWERED) {
         if (memcmp(hash, member->manifest, MASK_HASH_SIZE) != 0) {
@@ -370,8 +369,15 @@ static int hear_manifest(struct mask_member *member,
     if (member->phase != MASK_UPLOADED) {
         return QRES_E_STATE;
     }
-    listed = read_manifest(member, event);
-    if (listed == 0) {
+    listed = read_manifest(member, event, uploads);
+    result = listed == 0
+                 ? QRES_E_DATA
+                 : mask_upload_prove(uploads, member->total.count,
+                                     member->round, &member->ports->prover);
+    if (result == QRES_E_MEMORY) {
+        return end_void(member, MASK_LEFT_OUT);
+    }
+    if (result != QRES_OK) {
         return give_up(member, MASK_FAULT_LIST);
     }
     memcpy(member->manifest, hash, MASK_HASH_SIZE);

@@ -40,9 +40,8 @@ void mask_memory_spend(struct mask_memory *memory,
     name_update(round, values, memory->spent);
 }
 
-bool mask_memory_is_spent(const struct mask_memory *memory,
-                          const struct mask_round *round,
-                          const int32_t *values) {
+static bool is_spent(const struct mask_memory *memory,
+                     const struct mask_round *round, const int32_t *values) {
     uint8_t name[MASK_HASH_SIZE];
 
     name_update(round, values, name);
@@ -57,9 +56,8 @@ int mask_memory_check(const struct mask_memory *memory,
         (mark->roster == round->rules.number && mark->round > round->number)) {
         return QRES_E_STATE;
     }
-    return values != NULL && mask_memory_is_spent(memory, round, values)
-               ? QRES_E_FOUND
-               : QRES_OK;
+    return values != NULL && is_spent(memory, round, values) ? QRES_E_FOUND
+                                                             : QRES_OK;
 }
 
 /* ---- the file ------------------------------------------------------------ */

@@ -24,11 +24,6 @@ struct mask_memory {
 void mask_memory_spend(struct mask_memory *memory,
                        const struct mask_round *round, const int32_t *values);
 
-/* Whether this is the update that was spent last. */
-bool mask_memory_is_spent(const struct mask_memory *memory,
-                          const struct mask_round *round,
-                          const int32_t *values);
-
 /*
  * Whether a member may take part in a round with an update, or without one
  * (NULL). Returns 0, or

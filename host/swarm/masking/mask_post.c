@@ -16,6 +16,7 @@ enum {
     PIECES_MAX = 32,
     MESSAGES_MAX = 60, /* from one member in a round */
     ASKS = 0x80,
+    RESENDS_PER_PIECE = 4,
     PROBE_AFTER = 3, /* at a fixed interval: tries before pieces are empty */
     BLIND = 5 /* times that all goes without an answer; then the last piece */
 };
@@ -31,6 +32,7 @@ struct mask_letter {
     size_t size;
     uint32_t missing; /* pieces */
     unsigned silent;  /* times that it went since the last answer */
+    unsigned credit;  /* pieces that GOT may still request */
     uint8_t number;
     uint8_t last;
     uint8_t bytes[];
@@ -58,6 +60,7 @@ int mask_post_send(struct mask_post *post, uint8_t to, const uint8_t *bytes,
     letter->wait_us = WAIT_US;
     letter->last = (uint8_t)((size - 1) / MASK_POST_BODY);
     letter->missing = all_pieces(letter->last);
+    letter->credit = RESENDS_PER_PIECE * (letter->last + 1u) + MASK_POST_TRIES;
     letter->number = ++post->numbers[to];
     while (*end != NULL) {
         end = &(*end)->next;
@@ -143,13 +146,20 @@ uint64_t mask_post_due(const struct mask_post *post) {
 static void hear_got(struct mask_post *post, uint8_t from,
                      const uint8_t *bytes) {
     struct mask_letter *letter = post->letters[from];
+    unsigned count = 0;
 
     if (letter == NULL || letter->number != bytes[1]) {
         return;
     }
     letter->missing &= ~qres_load32(bytes + 8);
-    letter->due_us = 0;
-    letter->silent = 0;
+    for (uint32_t rest = letter->missing; rest != 0; rest &= rest - 1) {
+        count++;
+    }
+    if (count <= letter->credit) {
+        letter->credit -= count;
+        letter->due_us = 0;
+        letter->silent = 0;
+    }
     if (letter->missing == 0) {
         post->letters[from] = letter->next;
         free(letter);

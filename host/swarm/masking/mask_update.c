@@ -54,7 +54,11 @@ int mask_upload_prove(const struct mask_upload *uploads, size_t count,
                       const struct mask_round *round,
                       const struct mask_prover *prover) {
     struct mask_claim claims[MASK_GROUP_MAX];
+    int result;
 
+    if (round->rules.proof_size == 0) {
+        return QRES_OK;
+    }
     for (size_t i = 0; i < count; i++) {
         claims[i].round = round;
         claims[i].position = uploads[i].sender;
@@ -62,10 +66,8 @@ int mask_upload_prove(const struct mask_upload *uploads, size_t count,
         claims[i].commitment = uploads[i].commitment;
         claims[i].proof = uploads[i].proof;
     }
-    return round->rules.proof_size == 0 ||
-                   prover->verify(prover->context, claims, count) == QRES_OK
-               ? QRES_OK
-               : QRES_E_RANGE;
+    result = prover->verify(prover->context, claims, count);
+    return result == QRES_OK || result == QRES_E_MEMORY ? result : QRES_E_RANGE;
 }
 
 void mask_partners_hash(const uint8_t *keys, uint32_t members,
@@ -95,6 +97,9 @@ int mask_total_check(const struct mask_total *total,
         sums[i] = total->sums[i];
         if ((uint64_t)(sums[i] * sums[i]) > most) {
             return QRES_E_DATA;
+        }
+        if (mask_sums_changes(&round->rules)) { /* the limit is on the norm */
+            most -= (uint64_t)(sums[i] * sums[i]);
         }
     }
     if (commitment_sum(&expected, generators, sums, round->rules.dimension,

@@ -37,7 +37,10 @@ QRES_MUST_CHECK int mask_entry_read(struct mask_upload *upload,
                                     const struct qres_signer *signer,
                                     const uint8_t partners[MASK_HASH_SIZE]);
 
-/* Checks the proofs of uploads, all at once. Returns 0, or QRES_E_RANGE. */
+/*
+ * Checks the proofs of uploads, all at once. Returns 0, QRES_E_RANGE if one is
+ * invalid, or QRES_E_MEMORY if they could not be checked.
+ */
 QRES_MUST_CHECK int mask_upload_prove(const struct mask_upload *uploads,
                                       size_t count,
                                       const struct mask_round *round,

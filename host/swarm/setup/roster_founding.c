@@ -314,6 +314,14 @@ static int check_training(const struct census *census,
                           const struct roster_founding *founding,
                           const struct privacy_terms *terms,
                           struct fault *fault) {
+    if (census->before.bytes == NULL && !(terms->epsilon > 0) &&
+        !founding->removes_noise) {
+        return fault_set(
+            fault, QRES_E_RANGE,
+            MASK_ROSTER_NAME
+            " is missing, so the swarm's noise is unknown; copy it here from a "
+            "node, or pass --epsilon E or --epsilon off");
+    }
     if (terms->dimension > CHANGE_LANES_MAX) {
         return fault_set(fault, QRES_E_RANGE,
                          "secure aggregation supports at most %d values, not "

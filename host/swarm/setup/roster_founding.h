@@ -21,7 +21,7 @@ struct roster_founding {
     /* Of shared noise. A field that is 0 keeps the value of the previous
      * roster, or has its default; the default epsilon is none. */
     struct privacy_terms noise;
-    bool removes_noise;
+    bool removes_noise; /* or confirms that a first roster has none */
     uint8_t most; /* members of a group; 0: the same rule as for `noise` */
 };
 
