@@ -1,1 +1,0 @@
-import{Ft as e}from"./index-HmY5iXO8.js";e();
