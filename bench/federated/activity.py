@@ -91,11 +91,13 @@ class Task:
     """A network of NETWORKS, its initial weights and each member's data."""
 
     def __init__(self, directory: Path, network: str, seed: int,
-                 rate: float = 0.05, activities: int = 3) -> None:
+                 rate: float = 0.05, activities: int = 3, clip: float = 0) -> None:
+        """`clip`, unless 0, limits the norm of each batch's gradient."""
         _, labels, people = read_windows(directory)
         inputs = read_inputs(directory, network != "features")
         rng = np.random.default_rng(seed)
         self.seed, self.rate, self.network = seed, rate, NETWORKS[network]
+        self.clip = clip
         held = [(people == i + 1) &
                 np.isin(labels, rng.permutation(CLASSES)[:activities])
                 for i in range(MEMBERS)]
@@ -113,8 +115,10 @@ class Task:
         labels = CLASSES - 1 - labels if flip else labels
         weights = weights.astype(np.float32)
         for rows in self.rngs[member].integers(len(labels), size=(BATCHES, BATCH_SIZE)):
-            weights -= self.rate * self.network.gradient(weights, inputs[rows],
-                                                         labels[rows])
+            gradient = self.network.gradient(weights, inputs[rows], labels[rows])
+            excess = float(np.linalg.norm(gradient)) / self.clip if self.clip else 1
+            gradient *= self.rate / max(1, excess)
+            weights -= gradient
         return weights
 
     def accuracy(self, weights: Floats, is_validation: bool = False) -> float:

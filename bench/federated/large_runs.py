@@ -19,8 +19,8 @@ STEPS = 100
 CHECKPOINTS = (*range(2, 20, 2), *range(20, STEPS + 1, 5))
 FINAL = CHECKPOINTS[-3:]  # the final accuracy is the mean over these steps
 TUNING_SEED = 100  # evaluated on the validation people, and never reported
-RATES = (0.02, 0.05, 0.1, 0.2)
-MOMENTA = (0.0, 0.7, 0.9)
+RATES = (0.05, 0.1, 0.2, 0.4, 0.8)
+MOMENTA = (0.7, 0.9)
 
 
 @dataclass(frozen=True)
@@ -33,6 +33,8 @@ class Run:
     bits: int = BITS
     rule: str = "clipped mean"
     attack: str = "none"
+    clip: float = 1  # limit on the norm of a gradient; 0 for none
+    activities: int = 3  # per member
     seed: int = 0
 
 
@@ -140,7 +142,8 @@ class Runner:
     cache: Path  # a directory with one file per finished run
 
     def train(self, run: Run) -> Result:
-        task = Task(self.data, run.network, run.seed, run.rate)
+        task = Task(self.data, run.network, run.seed, run.rate, run.activities,
+                    run.clip)
         if run.system == "committee":
             return evaluate(task, train_committee(self.build, task, run))
         if run.system == "fedavg":
