@@ -198,6 +198,10 @@ if(Python3_FOUND AND TARGET qresd AND TARGET libqres_shared
   qres_test(bench.federated LABELS long:federated TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_federated.py
             ${PROJECT_BINARY_DIR} --check)
+  # Also skipped without the dataset in $QRES_HAPT.
+  qres_test(bench.large_models LABELS long:federated TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_federated.py
+            ${PROJECT_BINARY_DIR} --large --check)
 endif()
 
 # The recorder beside VictoriaMetrics and InfluxDB; skipped without them.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """run_federated.py: compares a vector swarm with Flower's FedAvg, and rules.
 
-Usage: run_federated.py BUILD [--check]
+Usage: run_federated.py BUILD [--check] [--large [--seeds N] [--cache DIR]]
 
 Requires Linux and the Python packages scikit-learn and flwr; exits with code 77
 without them. Runs for about 15 minutes and writes bench/results/federated.md.
@@ -9,6 +9,12 @@ without them. Runs for about 15 minutes and writes bench/results/federated.md.
 --check writes nothing. It trains on the first seed over sockets, and fails if
 the swarm misses an accuracy target there. That guards against regressions; the
 report judges the targets on more seeds.
+
+--large trains a convolutional network through a projection instead, for about
+30 minutes, and writes large_models.md and large_models.svg. It requires flwr,
+matplotlib and the dataset of federated/activity.py in $QRES_HAPT. Its page
+marks missed targets. With --check it starts no recorders, and fails only on the
+regression limits of federated/large_report.py.
 """
 
 from __future__ import annotations
@@ -17,9 +23,30 @@ import argparse
 import importlib.util
 import os
 import sys
+import tempfile
 from pathlib import Path
 
 PACKAGES = {"sklearn": "scikit-learn", "flwr": "flwr"}
+LARGE_PACKAGES = {"matplotlib": "matplotlib", "flwr": "flwr"}
+RESULTS = Path(__file__).parent / "results"
+
+
+def run_large(build: Path, options: argparse.Namespace) -> int:
+    from federated import activity, large_report, large_runs
+
+    data = activity.find_data()
+    with tempfile.TemporaryDirectory() as scratch:
+        runner = large_runs.Runner(build, data, options.cache or Path(scratch))
+        if options.check:
+            text, is_met = large_report.check(runner)
+            print(text)
+            return 0 if is_met else 1
+        report = large_report.Report(runner, options.seeds)
+        text = report.write()
+        report.draw(RESULTS / "large_models.svg")
+    print(text)
+    (RESULTS / "large_models.md").write_text(text, encoding="utf-8")
+    return 0
 
 
 def main() -> int:
@@ -27,25 +54,39 @@ def main() -> int:
     parser.add_argument("build", type=Path)
     parser.add_argument("--check", action="store_true",
                         help="only check the targets, on one seed")
+    parser.add_argument("--large", action="store_true",
+                        help="train a convolutional network on sensor data")
+    parser.add_argument("--seeds", type=int, default=3, metavar="N",
+                        help="seeds per result of --large (default: 3)")
+    parser.add_argument("--cache", type=Path, metavar="DIR",
+                        help="keep and reuse the finished runs of --large; "
+                        "empty it after changing the code")
     options = parser.parse_args()
+    if not 1 <= options.seeds <= 100:  # seed 100 is reserved for tuning
+        parser.error(f"invalid --seeds value {options.seeds}: expected 1 to 100")
+    if options.cache and not options.cache.is_dir():
+        parser.error(f"{options.cache} is not a directory; create it first")
     build = options.build.resolve()
     for name in "qres", "qresd", "core/libqres.so":
         if not (build / name).is_file():
             parser.error(f"{build / name} not found; build the targets qres, "
                          "qresd and libqres_shared")
-    missing = [package for module, package in PACKAGES.items()
+    packages = LARGE_PACKAGES if options.large else PACKAGES
+    missing = [package for module, package in packages.items()
                if importlib.util.find_spec(module) is None]
     if missing:
         print(f"SKIPPED: requires `pip install {' '.join(missing)}`",
               file=sys.stderr)
         return 77
     os.environ["OMP_NUM_THREADS"] = "1"
+    if options.large:
+        return run_large(build, options)
     from federated import report
 
     text, is_met = report.write(build, options.check)
     print(text)
     if not options.check:
-        (Path(__file__).parent / "results" / "federated.md").write_text(text)
+        (RESULTS / "federated.md").write_text(text)
     return 0 if is_met else 1
 
 

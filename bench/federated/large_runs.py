@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from . import with_flower
+from . import with_committee, with_flower
 from .activity import BATCH_SIZE, CLASSES, MEMBERS, Task
 from .attacks import Fleet
 from .changes import BITS, MOMENTUM, UNIT, Committee, import_client, make_projection
@@ -18,14 +18,15 @@ from .network import Floats
 STEPS = 100
 CHECKPOINTS = (*range(2, 20, 2), *range(20, STEPS + 1, 5))
 FINAL = CHECKPOINTS[-3:]  # the final accuracy is the mean over these steps
-TUNING_SEED = 100  # evaluated on the validation people, and never reported
+TUNING_SEED = 100  # evaluated on the validation people only
 RATES = (0.05, 0.1, 0.2, 0.4, 0.8)
 MOMENTA = (0.7, 0.9)
 
 
 @dataclass(frozen=True)
 class Run:
-    system: str  # "committee" and "fedavg" in one process; "flower" over sockets
+    # "committee" and "fedavg" run in one process, "recorders" and "flower" on sockets.
+    system: str
     network: str = "pooled"
     rate: float = 0.05
     momentum: float = MOMENTUM
@@ -148,6 +149,9 @@ class Runner:
             return evaluate(task, train_committee(self.build, task, run))
         if run.system == "fedavg":
             return evaluate(task, train_fedavg(task, run.momentum))
+        if run.system == "recorders":
+            return evaluate(task, *with_committee.train(self.build, task,
+                                                        run.coefficients, STEPS))
         marks = with_flower.serve(with_flower.load(), task.train, count_examples(task),
                                   task.initial, STEPS, run.momentum)
         sent = (marks[-1][1] - marks[1][1])[0] / (STEPS - 1) / MEMBERS

@@ -68,7 +68,8 @@ class Network:
     def forward(self, weights: Floats, values: Floats
                 ) -> tuple[Floats, list[tuple[Floats, Floats, Floats]]]:
         """The class scores, and each layer's inputs, rows and outputs."""
-        arrays, trace = self.split(weights), []
+        arrays = self.split(weights)
+        trace: list[tuple[Floats, Floats, Floats]] = []
         for i, layer in enumerate(self.layers):
             rows = layer.rows(values)
             outputs = (rows @ arrays[2 * i]).reshape(len(values), -1, layer.outputs)
