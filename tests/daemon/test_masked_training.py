@@ -245,6 +245,8 @@ def a_late_upload_is_not_charged(swarm: MaskedSwarm) -> None:
     for n, request in zip(changes, requests):
         request.close()
         assert swarm.node(n)["privacy"]["releases"] == before[n] + (n != late)
+        warning = f"round {step}: this node's update was ready too late"
+        assert (warning in swarm.log(n)) == (n == late), swarm.log(n)
     swarm.settle(changes)
 
 

@@ -107,6 +107,12 @@ void masked_settle_share(struct masked_rounds *masked) {
         masked->is_charged = true;
         masked->training.charges += masked_has_committee(masked);
     }
+    if (outcome->is_late) {
+        news("secure aggregation round %u: this node's update was ready too "
+             "late and was not sent; if this repeats, reduce the CPU load, or "
+             "create the swarm with a longer --round or fewer --coefficients",
+             (unsigned)masked->round.number);
+    }
     if (!outcome->is_over) {
         return;
     }

@@ -49,6 +49,7 @@ struct masked_outcome {
     bool is_gathering;
     bool is_charged; /* the budget, for an update with shared noise */
     bool is_failing; /* the disk */
+    bool is_late;    /* the update missed its deadline and was withheld */
     bool is_waiting; /* it goes on when `out` has left */
     enum mask_reason reason;
     unsigned proved; /* updates, on demand */

@@ -88,6 +88,7 @@ static int give_out(struct masked_rounds *masked,
         bool is_late = masked_has_committee(masked) &&
                        link_udp_now() >= masked->upload_end_us;
 
+        masked->outcome.is_late = is_late;
         result = is_late ? QRES_E_STATE : spend(masked);
     }
     if (result != QRES_OK || effect->to == masked->sitter.position) {
