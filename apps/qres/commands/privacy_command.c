@@ -206,6 +206,8 @@ static void say_plan(const struct privacy_fleet *fleet,
                      "shared by this roster:\n  %s\n",
                      command);
     }
+    (void)puts("this plan is for the built-in model; for your own, add "
+               "--coefficients K");
 }
 
 /* Accepts only a plan that `qres swarm init` accepts too. */

@@ -319,12 +319,12 @@ static void format_training_warning(const struct privacy_fleet *fleet,
         text, PRIVACY_TEXT_SIZE,
         "a swarm of %u nodes is too small for epsilon %g: the noise "
         "makes the model useless; %s%s%ssee `qres privacy plan "
-        "--nodes %u --coefficients %u --masked`",
+        "--nodes %u --coefficients %u --masked --epsilon %g`",
         fleet->nodes, fleet->terms.epsilon, grow, raise,
         is_shared(fleet)
             ? ""
             : "share the noise with `qres swarm init --epsilon`, or ",
-        fleet->nodes, fleet->terms.dimension);
+        fleet->nodes, fleet->terms.dimension, fleet->terms.epsilon);
 }
 
 void privacy_format_warning(const struct privacy_fleet *fleet,
