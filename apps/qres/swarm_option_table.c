@@ -37,7 +37,8 @@ static const struct cli_option swarm_option_table[] = {
      "length of a round, at most 86400. For init, the default is 5, or 3600 "
      "with --forecast or --neighbours; the latter requires whole hours. With "
      "rotating aggregators, a round is a training step of up to 365 days "
-     "(default: 10). For roster, it is the interval between secure "
+     "(default: 10, or half the number of coefficients with --masked if that "
+     "is more). For roster, it is the interval between secure "
      "aggregations, at least 4 (default: 86400)",
      FIELD(round), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"kinds", "LIST", NULL,

@@ -107,6 +107,7 @@ def refuses_invalid_requests(directory):
         valid = {"change": CHANGE, "initial": policy["initial"].upper()}
         for body, *refusal in (
             ({"weights": CHANGE}, 400, "body", "projection"),
+            ({"weights": CHANGE}, 400, "body", "average --model"),
             ({"change": CHANGE}, 400, "body", '"initial"'),
             (valid | {"weights": CHANGE}, 400, "body", "repeated key"),
             (valid | {"initial": "0" * 64}, 409, "initial", policy["initial"][:16]),

@@ -83,6 +83,7 @@ def refuses_privacy(swarm):
         done = swarm.run("qresd", *swarm.arguments(1), *options)
         assert done.returncode == 3, done
         assert f"vector swarm, whose weights `{setting}` cannot protect" in done.stderr
+        assert "qres swarm init --masked" in done.stderr, done
         assert "listening" not in done.stderr, done
 
 

@@ -214,6 +214,12 @@ static enum exit_code check_options(const struct options *options,
         if (!uses[i].is_given || (uses[i].actions & action->bit) != 0) {
             continue;
         }
+        if (!uses[i].is_released && action->bit == INIT &&
+            uses[i].actions == ROSTER && options->epsilon == NULL &&
+            (options->model != NULL || options->vector != 0)) {
+            return say_usage("swarm", "--%s requires --masked or --epsilon E",
+                             uses[i].name);
+        }
         if (!uses[i].is_released ||
             (action->bit & (AVERAGE | MODEL | ADD)) != 0) {
             return say_usage("swarm", "--%s does not apply to %s; omit it",

@@ -317,7 +317,8 @@ bool model_host_open(struct node_host *host, const struct settings *settings) {
     if (vector->averager != NULL &&
         (settings->privacy.epsilon > 0 || settings->masked)) {
         news("swarm %s is a vector swarm, whose weights `%s` cannot protect: "
-             "every member receives them unchanged; to accept that, set "
+             "every member receives them unchanged; create a swarm with "
+             "`qres swarm init --masked` or `--epsilon E`, or accept that with "
              "`privacy = off` and `masked = no`, which also override a preset",
              host->file.name, settings->masked ? "masked" : "privacy");
         return false;

@@ -407,8 +407,8 @@ static bool check_model(const struct model_request *body,
     if (!body->is_change || !body->has_initial) {
         http_refuse(exchange, 400, "body",
                     "this swarm trains through a projection: expected "
-                    "\"change\" and \"initial\"; use `qres swarm average` or "
-                    "the Python client of this release");
+                    "\"change\" and \"initial\"; use `qres swarm average "
+                    "--model INITIAL.npz` or Swarm.start() in Python");
         return false;
     }
     if (memcmp(body->initial, info->training->initial, sizeof body->initial) ==
