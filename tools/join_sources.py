@@ -24,8 +24,8 @@ FUNCTION = re.compile(r"\b(\w+)\(")
 PREFIXED = re.compile(r"^[A-Z][A-Z_0-9]+ [\w\s*]*?\b(?!qres_)(\w+)\(", re.MULTILINE)
 STRUCT = re.compile(r"\bstruct\s+(\w+)\s*[{;]")
 ENUM = re.compile(r"\benum\b[^;{}()]*\{([^}]*)\}")
-# Feature macros must come first, and these parsers have their own HTTP_GET.
-ALONE = re.compile(r"#define _\w+_SOURCE|<(?:http_parser|llhttp)\.h>")
+# Feature macros must come first, and these libraries define HTTP_GET or OF.
+ALONE = re.compile(r"#define _\w+_SOURCE|<(?:http_parser|llhttp|zlib)\.h>")
 
 
 class Source:

@@ -11,6 +11,8 @@ enum {
     SAVED_PEER_SIZE = QRES_CERTIFICATE_SIZE + QRES_ADDRESS_SIZE
 };
 
+static const uint8_t committee_magic[4] = {'Q', 'R', 'C', 'S'};
+
 size_t qres_committee_save_bound(const struct qres_committee *member) {
     struct committee_layout largest = qres_committee_layout(
         &member->config.training, QRES_TRAINING_MEMBERS_MAX);
@@ -25,7 +27,7 @@ size_t qres_committee_save(const struct qres_committee *member, uint8_t *out) {
     const uint8_t *result = committee_view(member, AREA_RESULT);
     size_t size = SAVED_HEADER_SIZE;
 
-    memcpy(out, "QRCS", 4);
+    memcpy(out, committee_magic, sizeof committee_magic);
     qres_store16(out + 4, SAVED_VERSION);
     qres_store16(out + 6, (uint16_t)(member->peer_count - 1));
     memcpy(out + 8, member->config.policy.swarm, QRES_SWARM_ID_SIZE);
@@ -64,7 +66,8 @@ int qres_committee_restore(struct qres_committee *member, const uint8_t *in,
     size_t at;
 
     QRES_ASSERT(member->height == 0);
-    if (size < SAVED_HEADER_SIZE + 4 || memcmp(in, "QRCS", 4) != 0) {
+    if (size < SAVED_HEADER_SIZE + 4 ||
+        memcmp(in, committee_magic, sizeof committee_magic) != 0) {
         return QRES_E_DATA;
     }
     if (qres_load16(in + 4) != SAVED_VERSION) {
