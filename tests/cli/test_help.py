@@ -78,6 +78,7 @@ def make_inputs(work: Path) -> None:
                        ("day2", rows[144:288])):
         (work / f"{name}.csv").write_text("time,pressure,temp,rh\n" + "".join(part))
     shutil.copy(SAMPLES / "stations.csv", work)
+    shutil.copy(SAMPLES.parent / "tests/fuzz/corpus/npz/seed-stored", work / "w0.npz")
     (work / "samples.raw").write_bytes(RAW)
     (work / "vectors.raw").write_bytes(RAW[:192])
 
