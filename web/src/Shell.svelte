@@ -5,13 +5,15 @@
   import { frame } from "./frame.svelte";
   import { pages } from "./pages";
   import { theme } from "./theme.svelte";
+  import TokenPrompt from "./TokenPrompt.svelte";
+  import ZonePicker from "./ZonePicker.svelte";
 
   const page = $derived(
     pages.find((one) => one.address === address.page) ?? pages[0],
   );
   /** Samples, files and simulations are never "Live". */
   const showsRecorder = $derived(
-    frame.isLive || (["explore", "health", "hive"].includes(page.address) && frame.kind !== "File"),
+    frame.isLive || (["overview", "explore", "health", "hive"].includes(page.address) && frame.kind !== "File"),
   );
   const news = $derived(showsRecorder || connection.state === "error" ? connection.news : undefined);
   const other = $derived(theme.current === "dark" ? "light" : "dark");
@@ -37,6 +39,7 @@
     <span role="status">{@render words(news)}</span>
     {#if !news}{@render words(frame)}{/if}
   </p>
+  <ZonePicker />
   <button class="quiet" onclick={() => theme.choose(other)}>
     {other === "light" ? "Light" : "Dark"}
   </button>
@@ -71,6 +74,7 @@
   <p class="note">{frame.note}</p>
   <a href="#evidence">Simulation evidence</a>
 </footer>
+<TokenPrompt />
 
 <style>
   :global(body) {
@@ -203,11 +207,17 @@
         "footer" auto / minmax(0, 1fr);
     }
     header {
+      flex-wrap: wrap;
+      gap: 0 4px;
       padding-block: 6px;
+    }
+    .status {
+      order: 1;
+      flex-basis: 100%;
     }
     .name {
       width: auto;
-      margin-right: 8px;
+      margin-right: auto;
     }
     nav {
       padding: 0 calc(var(--pad) - 8px);

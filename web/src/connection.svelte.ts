@@ -7,7 +7,8 @@ import { address } from "./address.svelte";
 import { query } from "./explore/influxql";
 import { Members, responding } from "./members";
 import { parse, type Alerts, type Reputation, type Said, type Status } from "./recorder";
-import { some, wallClock } from "./words";
+import { some } from "./words";
+import { wallClock } from "./zone.svelte";
 
 type State = "off" | "asking" | "live" | "lost" | "error";
 const PERIOD = 2000;

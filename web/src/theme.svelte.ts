@@ -1,20 +1,13 @@
 /* theme.svelte.ts: light or dark: as the system has it, or as chosen here. */
 import { MediaQuery } from "svelte/reactivity";
+import { loadPreference, savePreference } from "./preference";
 
 type Theme = "light" | "dark";
 const KEY = "qres-theme";
 const system = new MediaQuery("(prefers-color-scheme: dark)");
 
-function stored(): Theme | undefined {
-  try {
-    const found = localStorage.getItem(KEY);
-    return found === "light" || found === "dark" ? found : undefined;
-  } catch {
-    return undefined; // storage is switched off
-  }
-}
-
-let chosen = $state<Theme | undefined>(stored());
+const stored = loadPreference(KEY);
+let chosen = $state<Theme | undefined>(stored === "light" || stored === "dark" ? stored : undefined);
 
 export const theme = {
   get current(): Theme {
@@ -24,12 +17,7 @@ export const theme = {
   choose(wanted: Theme): void {
     chosen = wanted === (system.current ? "dark" : "light") ? undefined : wanted;
     apply();
-    try {
-      if (chosen) localStorage.setItem(KEY, chosen);
-      else localStorage.removeItem(KEY);
-    } catch {
-      // The choice then lasts until the page is closed.
-    }
+    savePreference(KEY, chosen);
   },
 };
 

@@ -60,21 +60,6 @@ export function year(seconds: number): number {
   return at(seconds).getUTCFullYear();
 }
 
-const localSeconds = (ms: number): number => ms / 1000 - new Date(ms).getTimezoneOffset() * 60;
-
-/** In the browser's time zone: "08:10 UTC+01:00" */
-export function wallClock(ms: number): string {
-  const offset = -new Date(ms).getTimezoneOffset();
-  const zone = offset === 0 ? "" : `${offset > 0 ? "+" : "−"}${clock(60 * Math.abs(offset))}`;
-  return `${clock(localSeconds(ms))} UTC${zone}`;
-}
-
-/** "28 Jan 2016, 08:10 UTC+01:00" */
-export function timestamp(ms: number): string {
-  const local = localSeconds(ms);
-  return Number.isNaN(local) ? "unknown" : `${shortDay(local)} ${year(local)}, ${wallClock(ms)}`;
-}
-
 /** "1 node", "2 nodes" */
 export function some(value: number, thing: string): string {
   return `${count(value)} ${thing}${value === 1 ? "" : "s"}`;

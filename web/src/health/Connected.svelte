@@ -4,7 +4,8 @@
   import { connection } from "../connection.svelte";
   import { frame } from "../frame.svelte";
   import type { Said } from "../recorder";
-  import { duration, some, timestamp } from "../words";
+  import { duration, some } from "../words";
+  import { timestamp } from "../zone.svelte";
 
   let { purpose, children }: { purpose: string; children: Snippet<[Said]> } = $props();
 

@@ -2,8 +2,8 @@
 <script lang="ts">
   import type { Snippet } from "svelte";
   import { count } from "../words";
-  import Status from "./Status.svelte";
-  import { LOOKS } from "./states";
+  import Status from "../marks/Status.svelte";
+  import { LOOKS } from "../states";
   import type { Row } from "./tables";
 
   interface Props {

@@ -1,8 +1,9 @@
 /* alerts.ts: the recorder's stored alerts, and those that follow from its status. */
+import { splitSeries } from "../naming";
 import type { Alert, Incident, Said, Standing } from "../recorder";
 import { some } from "../words";
 import { groupBy } from "./group";
-import { LOOKS, rank, STATES, type State } from "./states";
+import { rank, stateOf, STATES, type State } from "../states";
 
 export interface Problem {
   state: State;
@@ -19,12 +20,6 @@ export interface Problem {
   end?: number | undefined;
 }
 
-/** `temp{device=a}` -> ["temp", "device=a"] */
-export function splitSeries(name: string): [field: string, key: string] {
-  const [, field = name, key = ""] = /^([^{]*)\{(.+=.*|)\}$/s.exec(name) ?? [];
-  return [field, key];
-}
-
 export function exploreLink(stream: string, series = ""): string {
   const [field, key] = splitSeries(series);
   const query = new URLSearchParams({ stream, ...(field && { field }), ...(key && { key }) });
@@ -36,7 +31,7 @@ const byUrgency = (a: Problem, b: Problem): number => rank(a.state) - rank(b.sta
 export const nodeLink = (serial: number): string => `#hive?mark=node+${serial}`;
 
 export function fromAlert({ kind, stream, series, node, start_ms, end_ms, text }: Alert): Problem {
-  const state = Object.hasOwn(LOOKS, kind) ? (kind as State) : "trouble";
+  const state = stateOf(kind);
   const common = { state, stream, text, series: series ?? "", start: start_ms, end: end_ms ?? undefined };
   if (node !== null) {
     const subject = series ? `Node ${node}: ${series}` : `Node ${node}`;

@@ -1,10 +1,12 @@
 /* tables.ts: the rows of the tables on the Health page. */
+import { splitSeries } from "../naming";
 import type { Said, Stream } from "../recorder";
-import { ago, count, duration, exact, some, timestamp } from "../words";
-import { affected, exploreLink, nodeLink, splitSeries, type Problem } from "./alerts";
+import { ago, count, duration, exact, some } from "../words";
+import { timestamp } from "../zone.svelte";
+import { affected, exploreLink, nodeLink, type Problem } from "./alerts";
 import type { StoredSensor, StoredStream } from "./archive";
 import { groupBy } from "./group";
-import { LOOKS, rank, type State } from "./states";
+import { LOOKS, rank, type State } from "../states";
 
 export interface Row {
   name: string;
@@ -18,7 +20,7 @@ export interface Row {
 const NOT_YET = "none since the start";
 const WAITING: Pick<Row, "states" | "label"> = { states: ["unknown"], label: "Waiting for data" };
 
-function statesOf(problems: Problem[], otherwise: State = "calm"): State[] {
+function statesOf(problems: Problem[], otherwise: State = "healthy"): State[] {
   // Several states share a label.
   const byLabel = new Map(problems.map(({ state }) => [LOOKS[state].label, state]));
   return problems.length > 0 ? [...byLabel.values()] : [otherwise];
@@ -90,7 +92,7 @@ export function sensorRows(stream: string, sensors: StoredSensor[], problems: Pr
       name,
       href: exploreLink(stream, name),
       // An alert requires a longer pause, and a grace period after a restart.
-      states: statesOf([...common, ...find(`{${splitSeries(name)[1]}}`), ...find(name)], isOverdue ? "stale" : "calm"),
+      states: statesOf([...common, ...find(`{${splitSeries(name)[1]}}`), ...find(name)], isOverdue ? "stale" : "healthy"),
       cells: [
         typeof value === "number" ? exact(value) : String(value),
         timestamp(time) + (newest - time >= 60000 ? `, ${duration((newest - time) / 1000)} before the newest row` : ""),
@@ -140,7 +142,7 @@ export function deviceRows({ status, time }: Said, problems: Problem[]): Row[] {
 export function connectionRows({ status: { forward, receive, mqtt } }: Said): Row[] {
   const rows = (forward?.targets ?? []).map((one): Row => ({
     name: one.url,
-    states: [one.problem ? "unreachable" : one.is_up ? "calm" : "unknown"],
+    states: [one.problem ? "unreachable" : one.is_up ? "healthy" : "unknown"],
     cells: [
       "forwarding target",
       one.last_contact === null ? NOT_YET : timestamp(1000 * one.last_contact),
@@ -162,7 +164,7 @@ export function connectionRows({ status: { forward, receive, mqtt } }: Said): Ro
       amounts([mqtt.events_dropped, "event", "dropped"]),
       amounts([mqtt.unacknowledged, "message", "unacknowledged"]),
     ];
-    rows.push({ name: mqtt.broker, states: [mqtt.is_connected ? "calm" : "unreachable"], cells });
+    rows.push({ name: mqtt.broker, states: [mqtt.is_connected ? "healthy" : "unreachable"], cells });
   }
   return worstFirst(rows);
 }
@@ -172,7 +174,7 @@ export function neighbourRows({ status }: Said): Row[] {
     (status.neighbourhood?.places ?? []).map(({ place, column, state, value, expected, bound }) => ({
       name: `Node ${place}: ${column}`,
       href: nodeLink(place),
-      states: [state === "healthy" ? "calm" : state === "new" ? "unknown" : state],
+      states: [state === "healthy" ? "healthy" : state === "new" ? "unknown" : state],
       cells: [value === null ? "none" : exact(value), expected === null ? "none yet" : `${exact(expected)} ± ${bound}`],
     })),
   );

@@ -6,12 +6,13 @@
   import { frame } from "../frame.svelte";
   import { activeProblems, affected, groupProblems } from "../health/alerts";
   import { groupBy } from "../health/group";
-  import { LOOKS, STATES } from "../health/states";
-  import Status from "../health/Status.svelte";
+  import { LOOKS, STATES } from "../states";
+  import Status from "../marks/Status.svelte";
   import Answer from "../marks/Answer.svelte";
   import { responding } from "../members";
   import type { Said } from "../recorder";
-  import { count, decimal, some, timestamp, wallClock } from "../words";
+  import { count, decimal, some } from "../words";
+  import { timestamp, wallClock } from "../zone.svelte";
   import { Activity } from "./activity.svelte";
   import { buildGraph } from "./graph";
   import GraphView from "./GraphView.svelte";

@@ -5,7 +5,7 @@
 <script lang="ts">
   import { onDestroy } from "svelte";
   import { MediaQuery } from "svelte/reactivity";
-  import { LOOKS } from "../health/states";
+  import { LOOKS } from "../states";
   import { theme } from "../theme.svelte";
   import type { Graph } from "./graph";
   import { arrange, fit, nearest, panned, zoomed, type Camera, type Point } from "./layout";

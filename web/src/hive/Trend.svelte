@@ -1,6 +1,6 @@
 <!-- Trend.svelte: one measurement since the page was opened. Gaps stay empty. -->
 <script lang="ts">
-  import { wallClock } from "../words";
+  import { wallClock } from "../zone.svelte";
   import type { Sample } from "./activity.svelte";
 
   interface Props {

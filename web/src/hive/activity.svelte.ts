@@ -1,6 +1,6 @@
 /* activity.svelte.ts: the measurements and events that arrive while Hive Mind is open. */
 import { connection } from "../connection.svelte";
-import { LOOKS } from "../health/states";
+import { LOOKS } from "../states";
 import { parse, type Event, type Said } from "../recorder";
 import { changedVertices, type Graph } from "./graph";
 

@@ -1,7 +1,7 @@
 /* graph.ts: the nodes and links that a recorder reports, with the facts of each node. */
 import { describeStanding, type Problem } from "../health/alerts";
 import { groupBy } from "../health/group";
-import { LOOKS, type State } from "../health/states";
+import { LOOKS, type State } from "../states";
 import type { Known } from "../members";
 import type { Node, Process, Said } from "../recorder";
 import { ago, count, duration, megabytes, percent, some } from "../words";

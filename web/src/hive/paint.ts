@@ -1,5 +1,5 @@
 /* paint.ts: draws the graph, with more detail the more room each node has. */
-import { LOOKS, STATES } from "../health/states";
+import { LOOKS, STATES } from "../states";
 import type { Graph, Vertex } from "./graph";
 import type { Camera, Layout, Point } from "./layout";
 

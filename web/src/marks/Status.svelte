@@ -1,6 +1,6 @@
 <!-- Status.svelte: the symbol and label of a condition. -->
 <script lang="ts">
-  import { LOOKS, type State } from "./states";
+  import { LOOKS, type State } from "../states";
 
   let { state, label }: { state: State; label?: string | undefined } = $props();
   const look = $derived(LOOKS[state]);

@@ -1,0 +1,67 @@
+<!-- TokenPrompt.svelte: asks for the writer's token when a change requires it. -->
+<script lang="ts">
+  import { tokenPrompt } from "./writer.svelte";
+
+  const prompt = $derived(tokenPrompt());
+  let dialog = $state<HTMLDialogElement>();
+  let token = $state("");
+
+  $effect(() => dialog?.showModal());
+
+  function onclose(): void {
+    prompt?.answer(dialog?.returnValue ? token.trim() : undefined);
+    token = "";
+  }
+</script>
+
+{#if prompt}
+  <dialog class="status-page" bind:this={dialog} aria-labelledby="token-title" {onclose}>
+    <form method="dialog">
+      <h2 id="token-title">This change requires the writer's token</h2>
+      <p>Enter the content of the recorder's <code>token-file</code>. The page keeps it until you reload or close it.</p>
+      <input
+        class="field"
+        type="password"
+        aria-label="Writer's token"
+        autocomplete="off"
+        required
+        pattern="\s*[!-~]+\s*"
+        title="Printable ASCII characters without spaces"
+        bind:value={token}
+      />
+      {#if prompt.wasRejected}<p role="alert">That token is wrong or read-only.</p>{/if}
+      <div>
+        <button type="button" onclick={() => dialog?.close()}>Cancel</button>
+        <button class="framed" value="send">Continue</button>
+      </div>
+    </form>
+  </dialog>
+{/if}
+
+<style>
+  dialog {
+    width: 400px;
+    padding: 20px;
+    border: 1px solid var(--border);
+    border-radius: 8px;
+    background: var(--raised);
+    color: inherit;
+  }
+  dialog::backdrop {
+    background: #0008;
+  }
+  form {
+    display: grid;
+    gap: 12px;
+  }
+  h2 {
+    font-size: 15px;
+    font-weight: 600;
+  }
+  [role="alert"] {
+    color: var(--fault);
+  }
+  div {
+    text-align: right;
+  }
+</style>
