@@ -64,10 +64,11 @@ static const struct wording wordings[] = {
     [QRES_ANOMALY_RANGE] =
         {"range", "",
          " is outside the range seen so far; nearest earlier value ", false},
-    [QRES_ANOMALY_RARE] = {"rare", "",
-                           " lies in a gap between the values seen so far; "
-                           "nearest earlier value ",
-                           false},
+    [QRES_ANOMALY_RARE] =
+        {"rare", "",
+         " is unusual although it is within the earlier range; "
+         "the closest reading so far was ",
+         false},
     [ANOMALY_RUNAWAY] = {"runaway", "",
                          " has moved far from the earlier range; limit ",
                          false},

@@ -180,5 +180,8 @@ void findings_free(struct findings *findings) {
     }
     ARRAY_FREE(&findings->list);
     ARRAY_FREE(&findings->heard);
-    ARRAY_FREE(&findings->unrelated);
+    for (size_t i = 0; i < findings->checks.count; i++) {
+        qres_buffer_free(&findings->checks.items[i]);
+    }
+    ARRAY_FREE(&findings->checks);
 }

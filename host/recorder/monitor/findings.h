@@ -6,6 +6,7 @@
 #ifndef QRESD_FINDINGS_H
 #define QRESD_FINDINGS_H
 
+#include "buffer.h"
 #include "byte_view.h"
 #include "watcher.h"
 
@@ -40,19 +41,13 @@ struct sensor_focus {
     bool is_found;
 };
 
-/* The sensors of a stream that have nothing to be compared with. */
-struct unrelated_sensors {
-    size_t count;
-    size_t named_count;
-    char names[256]; /* of the first ones, each after ", " */
-};
-
 /* Zeroed, with the clock filled in, is empty. */
 struct findings {
     struct sensor_clock clock;
     ARRAY(struct finding) list;
     ARRAY(uint8_t) heard; /* per hour: some sensor has a reading */
-    ARRAY(struct unrelated_sensors) unrelated; /* per table; one for series */
+    /* Per table, or one for series: a list of sensor_checks.h. */
+    ARRAY(struct qres_buffer) checks;
     /* If not NULL, no findings are collected. */
     struct sensor_focus *focus;
 };

@@ -14,6 +14,7 @@
 #include "dir_list.h"
 #include "hook.h"
 #include "hour_summary.h"
+#include "sensor_checks.h"
 #include "sensor_review.h"
 #include "series_store.h"
 #include "state_file.h"
@@ -53,6 +54,8 @@ static void check_stream(struct check *check, const char *stream,
         news("%s: cannot check for faulty sensors: %s; will retry in an hour",
              stream, fault.reason);
     } else {
+        struct qres_cell checks = {0};
+
         if (getenv(VERDICT_ALERTS_VARIABLE) != NULL) {
             verdicts.alerts_left = &check->alerts_left;
         }
@@ -67,12 +70,13 @@ static void check_stream(struct check *check, const char *stream,
                 verdicts_add(&verdicts, &series.list.items[i]);
             }
         }
-        if (series.unrelated.count != 0) {
-            verdicts_add_unrelated(&verdicts, series.unrelated.items);
-        } else if (index < check->tables.unrelated.count) {
-            verdicts_add_unrelated(&verdicts,
-                                   &check->tables.unrelated.items[index]);
+        if (series.checks.count != 0) {
+            checks = qres_buffer_view(series.checks.items);
+        } else if (index < check->tables.checks.count) {
+            checks = qres_buffer_view(&check->tables.checks.items[index]);
         }
+        verdicts_add_unrelated(&verdicts, checks);
+        sensor_checks_save(request.state, stream, checks);
         verdicts_close(&verdicts);
     }
     findings_free(&series);
@@ -94,6 +98,9 @@ static void visit_series_streams(struct check *check, const char *state) {
 
     (void)archive_list_streams(&streams, state);
     while ((stream = dir_list_next(&streams)) != NULL) {
+        if (check == NULL) {
+            sensor_checks_save(state, stream, qres_cell_of(""));
+        }
         if (stream[0] != '.' && series_store_exists(state, stream)) {
             if (check != NULL && !is_configured(check->settings, stream)) {
                 check_stream(check, stream, check->settings->count);

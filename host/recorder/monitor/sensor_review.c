@@ -14,6 +14,7 @@
 #include "hook.h"
 #include "qres/hash.h"
 #include "review_input.h"
+#include "sensor_checks.h"
 #include "series_name.h"
 #include "verdicts.h"
 
@@ -339,28 +340,21 @@ static int name_findings(struct sensor_review *review) {
     return QRES_OK;
 }
 
-static int note_unrelated(const struct sensor_review *review,
-                          const struct reviewed_sensor *sensor) {
+static int note_check(const struct sensor_review *review,
+                      const struct reviewed_sensor *sensor) {
     size_t index = review->tables != NULL ? sensor->device : 0;
-    struct unrelated_sensors *list;
-    size_t size;
     char *name;
+    int result;
 
-    RETURN_IF_ERROR(ARRAY_PAD(&review->findings->unrelated, index + 1));
-    list = &review->findings->unrelated.items[index];
-    size = strlen(list->names);
-    list->count++;
-    if (size > sizeof list->names / 2) {
-        return QRES_OK;
-    }
+    RETURN_IF_ERROR(ARRAY_PAD(&review->findings->checks, index + 1));
     name = name_sensor(review, sensor, false);
     if (name == NULL) {
         return QRES_E_MEMORY;
     }
-    (void)snprintf(list->names + size, sizeof list->names - size, ", %s", name);
-    list->named_count++;
+    result = sensor_checks_add(&review->findings->checks.items[index], name,
+                               (enum watch_method)sensor->saved.memo.method);
     free(name);
-    return QRES_OK;
+    return result;
 }
 
 static int run_review(struct sensor_review *review) {
@@ -399,10 +393,7 @@ static int run_review(struct sensor_review *review) {
     }
     qres_buffer_free(&file);
     for (size_t i = 0; i < review->members.count; i++) {
-        if (sensor_of_member(review, i)->saved.memo.method == WATCH_UNRELATED) {
-            RETURN_IF_ERROR(
-                note_unrelated(review, sensor_of_member(review, i)));
-        }
+        RETURN_IF_ERROR(note_check(review, sensor_of_member(review, i)));
     }
     return name_findings(review);
 }

@@ -10,6 +10,7 @@
 
 #include "event_words.h"
 #include "hook.h"
+#include "sensor_checks.h"
 #include "wall_clock.h"
 
 /* A stored line that starts with a space is not a fault. */
@@ -190,17 +191,31 @@ void verdicts_add(struct verdicts *verdicts, const struct finding *finding) {
 }
 
 void verdicts_add_unrelated(struct verdicts *verdicts,
-                            const struct unrelated_sensors *list) {
-    if (verdicts->next == NULL || list->count == 0) {
+                            struct qres_cell checks) {
+    char names[256] = ""; /* of the first ones, each after ", " */
+    size_t count = 0;
+    size_t named_count = 0;
+    enum watch_method method;
+    const char *name;
+
+    while ((name = sensor_checks_next(&checks, &method)) != NULL) {
+        size_t size = strlen(names);
+
+        count += method == WATCH_UNRELATED;
+        if (method == WATCH_UNRELATED && size <= sizeof names / 2) {
+            (void)snprintf(names + size, sizeof names - size, ", %s", name);
+            named_count++;
+        }
+    }
+    if (verdicts->next == NULL || count == 0) {
         return;
     }
-    (void)fprintf(verdicts->next, UNCHECKED "%zu\n", list->count);
-    if (list->count != verdicts->unrelated_count) {
+    (void)fprintf(verdicts->next, UNCHECKED "%zu\n", count);
+    if (count != verdicts->unrelated_count) {
         news("%s: %zu sensor%s not checked for offset or drift (%s): %s%s",
-             verdicts->stream, list->count, list->count == 1 ? " is" : "s are",
-             watch_unchecked_reason(WATCH_UNRELATED),
-             list->names + strlen(", "),
-             list->named_count < list->count ? ", ..." : "");
+             verdicts->stream, count, count == 1 ? " is" : "s are",
+             watch_unchecked_reason(WATCH_UNRELATED), names + strlen(", "),
+             named_count < count ? ", ..." : "");
     }
 }
 

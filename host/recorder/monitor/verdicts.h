@@ -52,9 +52,8 @@ char *review_join(const char *first, const char *second);
 /* verdicts_close() logs any error. */
 void verdicts_open(struct verdicts *verdicts, const char *state);
 void verdicts_add(struct verdicts *verdicts, const struct finding *finding);
-/* Logs these sensors if their number has changed. */
-void verdicts_add_unrelated(struct verdicts *verdicts,
-                            const struct unrelated_sensors *list);
+/* Logs the unrelated sensors in a list of checks, if their number changed. */
+void verdicts_add_unrelated(struct verdicts *verdicts, struct qres_cell checks);
 /* Prints the known faults that have ended, and saves the current ones. */
 void verdicts_close(struct verdicts *verdicts);
 

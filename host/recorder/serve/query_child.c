@@ -21,6 +21,7 @@
 #include "message_pack.h"
 #include "neighbour_estimates.h"
 #include "scalar_text.h"
+#include "sensor_checks.h"
 #include "wall_clock.h"
 
 #define PIECE_SIZE  65536
@@ -250,6 +251,13 @@ static void write_faults(struct response *response,
     }
 }
 
+static void write_check(struct json *json, enum watch_method method) {
+    json_text(json, "check", watch_method_name(method));
+    if (watch_unchecked_reason(method) != NULL) {
+        json_text(json, "unchecked", watch_unchecked_reason(method));
+    }
+}
+
 /* Without a watcher, the lists are empty. */
 static void write_response(void *context, const struct watcher *watcher,
                            size_t sensor) {
@@ -278,12 +286,7 @@ static void write_response(void *context, const struct watcher *watcher,
     }
     json_close(json, ']');
     if (watcher != NULL) {
-        enum watch_method method = watcher->posts[sensor].method;
-
-        json_text(json, "check", watch_method_name(method));
-        if (watch_unchecked_reason(method) != NULL) {
-            json_text(json, "unchecked", watch_unchecked_reason(method));
-        }
+        write_check(json, watcher->posts[sensor].method);
     }
     json_close(json, '}');
 }
@@ -333,12 +336,40 @@ static const char *answer_estimates(struct answer *answer, char **words) {
     return answer->is_begun ? NULL : explain_result(answer, result);
 }
 
+static const char *answer_checks(struct answer *answer, char **words) {
+    struct qres_buffer list = {0};
+    struct json json = {0};
+    struct qres_cell rest;
+    enum watch_method method;
+    const char *name;
+
+    if (sensor_checks_load(words[0], words[2], &list, &answer->fault) !=
+        QRES_OK) {
+        return "500 damaged";
+    }
+    rest = qres_buffer_view(&list);
+    (void)send_rows(answer, "", 0);
+    json_open(&json, NULL, '{');
+    json_open(&json, "sensors", '[');
+    while ((name = sensor_checks_next(&rest, &method)) != NULL) {
+        json_open_compact(&json, NULL, '{');
+        json_text(&json, "name", name);
+        write_check(&json, method);
+        json_close(&json, '}');
+    }
+    json_close(&json, ']');
+    json_close(&json, '}');
+    qres_buffer_free(&list);
+    return NULL;
+}
+
 int stream_query_print(char **words) {
     struct answer answer = {.state = words[0]};
     const char *refusal;
 
     prepare_output();
-    refusal = strcmp(words[1], "samples") == 0 ? answer_samples(&answer, words)
+    refusal = strcmp(words[1], "samples") == 0  ? answer_samples(&answer, words)
+              : strcmp(words[1], "checks") == 0 ? answer_checks(&answer, words)
               : strcmp(words[1], "forecast") == 0
                   ? answer_forecast(&answer, words)
                   : answer_estimates(&answer, words);
