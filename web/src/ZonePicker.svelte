@@ -40,5 +40,6 @@
   }
   div:has(:focus-visible) {
     outline: 2px solid var(--ink);
+    outline-offset: 2px;
   }
 </style>

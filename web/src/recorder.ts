@@ -62,6 +62,35 @@ export interface Alert {
   start_ms: number;
   end_ms: number | null;
   text: string;
+  /** Older recorders have none of the following. */
+  id?: string;
+  rule?: string;
+  acknowledged_ms?: number | null;
+  silenced_until_ms?: number | null;
+  silence?: string | null;
+}
+
+export interface Silence extends Pick<Alert, "kind" | "stream" | "series" | "node" | "rule"> {
+  id: string;
+  until_ms: number;
+}
+
+export interface Rule {
+  name: string;
+  expression: string;
+  state: "unmatched" | "ok" | "pending" | "firing";
+  /** Numbers of series. */
+  series: number;
+  pending: number;
+  firing: number;
+  problem: string | null;
+}
+
+/** How a sensor was last checked for offset and drift. */
+export interface SensorCheck {
+  name: string;
+  check: "neighbours" | "related" | "pattern" | "none";
+  unchecked?: string;
 }
 
 /** The findings of one cause on one device. */
@@ -75,6 +104,8 @@ export interface Incident extends Omit<Alert, "kind" | "series"> {
 export interface Alerts {
   /** Older recorders have none. */
   incidents?: Incident[];
+  rules?: Rule[];
+  silences?: Silence[];
   alerts: Alert[];
   dropped: number;
   writes: boolean;
@@ -204,6 +235,8 @@ export interface Said {
   /** The active ones. */
   alerts: Alert[];
   incidents: Incident[] | undefined;
+  rules: Rule[];
+  silences: Silence[];
   /** Why alerts may be lost; otherwise empty. */
   alertsNote: string;
   reputation: Standing[];
@@ -239,6 +272,8 @@ const ANSWER = {
   reputation: [{}],
   alerts: [{ kind: "", stream: "", start_ms: 0, text: "" }],
   incidents: [{ stream: "", start_ms: 0, text: "", columns: [""], kinds: [""] }],
+  rules: [{ name: "", expression: "" }],
+  silences: [{ id: "", stream: "", until_ms: 0 }],
   forward: { targets: [{ url: "" }] },
 };
 

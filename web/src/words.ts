@@ -1,18 +1,5 @@
 /* words.ts: numbers and times as texts, the same in every browser. */
-const MONTHS = [
-  "January",
-  "February",
-  "March",
-  "April",
-  "May",
-  "June",
-  "July",
-  "August",
-  "September",
-  "October",
-  "November",
-  "December",
-];
+const MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
 
 /** 2736 -> "2,736" */
 export function count(value: number): string {
@@ -36,28 +23,9 @@ export function kilobytes(bytes: number): string {
   return (bytes / 1000).toFixed(1);
 }
 
-/* Times are those of the recording, in seconds, without a zone. */
-const at = (seconds: number): Date => new Date(seconds * 1000);
-const two = (value: number): string => String(value).padStart(2, "0");
-
-/** "08:10" */
-export function clock(seconds: number): string {
-  return `${two(at(seconds).getUTCHours())}:${two(at(seconds).getUTCMinutes())}`;
-}
-
-/** "28 January" */
-export function day(seconds: number): string {
-  return `${at(seconds).getUTCDate()} ${MONTHS[at(seconds).getUTCMonth()]!}`;
-}
-
-/** "28 Jan" */
-export function shortDay(seconds: number): string {
-  const month = MONTHS[at(seconds).getUTCMonth()]!.slice(0, 3);
-  return `${at(seconds).getUTCDate()} ${month}`;
-}
-
-export function year(seconds: number): number {
-  return at(seconds).getUTCFullYear();
+/** "28 Jan", for an axis. `wall` is in ms, and includes the zone's offset. */
+export function shortDay(wall: number): string {
+  return `${new Date(wall).getUTCDate()} ${MONTHS[new Date(wall).getUTCMonth()]!}`;
 }
 
 /** "1 node", "2 nodes" */

@@ -17,6 +17,9 @@ export const LOCAL_ZONE = validZone(new Intl.DateTimeFormat().resolvedOptions().
 let chosen = $state(validZone(loadPreference(KEY)));
 addEventListener("storage", () => (chosen = validZone(loadPreference(KEY))));
 
+// Links of release 0.4 request local time. They do not change the remembered setting.
+if (/[?&]local=1(&|$)/.test(location.hash)) chosen = undefined;
+
 export const zone = {
   /** "local", "UTC" or an IANA name. */
   get setting(): string {
@@ -38,8 +41,8 @@ export const timeLabel = (ms: number): string => formatIn(ms, zone.name);
 /** The same without milliseconds. */
 export const timestamp = (ms: number): string => timeLabel(Math.floor(ms / 1000) * 1000);
 
-/** "12:00:05 UTC+01:00", for recent events. */
-export const wallClock = (ms: number): string => timestamp(ms).replace(/^\S+ /, "");
+/** "12:00 UTC+01:00", for recent events. */
+export const wallClock = (ms: number): string => timeLabel(ms - (ms % 60000)).replace(/^\S+ /, "");
 
 /** Parses what the user typed. Times in URLs and responses are in UTC: use parseIn for them. */
 export const parseTime = (text: string): number => parseIn(text, zone.name);

@@ -67,7 +67,7 @@
     color: var(--ink2);
   }
   p.differs {
-    color: var(--storm);
+    color: var(--fault);
   }
   button {
     height: 20px;

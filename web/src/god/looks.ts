@@ -1,7 +1,8 @@
 /* looks.ts: the states of a simulated node. Each has its own shape as well as a colour. */
 import { MARKS, type Picture } from "qres/simulation";
 import { MEANINGS } from "../marks/meanings";
-import { ADAPTING, CALM, PRESTORM, SHAPES, STORM } from "../regimes";
+import { ADAPTING, CALM, PRESTORM, STORM } from "../regimes";
+import { LOOKS as SHARED, type State } from "../states";
 
 export const [EVOLVED, OFF, LIAR] = [4, 5, 6] as const;
 
@@ -10,19 +11,22 @@ interface Look {
   meaning?: string;
   /** Around 0,0, for a size of 10 px. */
   path: string;
-  isHollow?: true;
+  isHollow?: boolean;
   /** A custom property of look.css or Storms.svelte. */
   colour: string;
 }
 
 const STAR = "M0-6L1.5-1.7H6.2L2.4 1.1L3.8 5.6L0 2.9L-3.8 5.6L-2.4 1.1L-6.2-1.7H-1.5Z";
 
+const shared = (state: State): Look => ({ ...SHARED[state], name: SHARED[state].label.toLowerCase() });
+
 /** By state: the four regimes, then those above. */
 export const LOOKS: readonly Look[] = [
-  { name: "calm", path: SHAPES[CALM], colour: "--calm" },
-  { name: "prestorm", meaning: MEANINGS[PRESTORM], path: SHAPES[PRESTORM], colour: "--prestorm" },
-  { name: "panicked", meaning: `in a storm, where ${MEANINGS[STORM]}`, path: SHAPES[STORM], colour: "--panicked" },
-  { name: "adapting", meaning: MEANINGS[ADAPTING], path: SHAPES[ADAPTING], isHollow: true, colour: "--adapting" },
+  shared("calm"),
+  { ...shared("prestorm"), meaning: MEANINGS[PRESTORM] },
+  // The published name and colour of a storm in this view.
+  { ...shared("storm"), name: "panicked", meaning: `in a storm, where ${MEANINGS[STORM]}`, colour: "--panicked" },
+  { ...shared("adapting"), meaning: MEANINGS[ADAPTING] },
   { name: "evolved", meaning: "uses a gene, a predictor that nodes can share", path: STAR, colour: "--evolved" },
   { name: "no power", path: "M-3.5-3.5L3.5 3.5M3.5-3.5L-3.5 3.5", isHollow: true, colour: "--calm" },
   { name: "attacker", path: "M0 4.5L5-4.5H-5Z", colour: "--ink" },

@@ -65,8 +65,8 @@ export function outcome(known: number, talking?: number, silent?: number): Words
   const after = (reading: number): string => seconds(timeOf(reading) - STORM);
   const without =
     silent === undefined
-      ? `${isOver ? "never" : "not yet"} without, in ${after(known)}`
-      : `${after(silent)} without`;
+      ? `without sharing: ${isOver ? "not" : "still not"} reached after ${after(known)}`
+      : `without sharing: ${after(silent)}`;
   if (talking === undefined) {
     if (isOver) return { answer: "Never with sharing", reason: without };
     return { answer: "Not known yet", reason: "too few nodes have evolved" };

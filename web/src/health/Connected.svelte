@@ -53,7 +53,7 @@
     min-height: 100%;
   }
   .stale {
-    border-color: var(--storm);
+    border-color: var(--fault);
     font-weight: 600;
   }
   .absent {

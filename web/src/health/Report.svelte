@@ -2,20 +2,24 @@
 <script lang="ts">
   import { address } from "../address.svelte";
   import { connection, fetchJson } from "../connection.svelte";
+  import { request } from "../explore/influxql";
   import Answer from "../marks/Answer.svelte";
   import { responding } from "../members";
-  import type { Alerts, Said } from "../recorder";
-  import { megabytes, percent, some } from "../words";
+  import type { Alerts, Said, SensorCheck } from "../recorder";
+  import { count, megabytes, percent, some } from "../words";
   import { activeProblems, affected, fromAlert, groupProblems } from "./alerts";
   import { storedSensors, storedStreams, type StoredSensor, type StoredStream } from "./archive";
   import { Polled } from "./polled.svelte";
   import Table from "./Table.svelte";
-  import { alertRow, connectionRows, deviceRows, neighbourRows, sensorRows, sourceRows } from "./tables";
+  import { alertRow, connectionRows, deviceRows, neighbourRows, ruleRows, sensorRows, silenceRows, sourceRows } from "./tables";
 
   let { said }: { said: Said } = $props();
 
+  /** The checks run once an hour. */
+  const CHECKS_PERIOD_MS = 30000;
   const streams = new Polled<Map<string, StoredStream>>();
   const sensors = new Polled<StoredSensor[]>();
+  const checks = new Polled<{ sensors?: SensorCheck[] }>();
   const history = new Polled<Alerts>();
   let filter = $state("");
   let showsFindings = $state(false);
@@ -27,9 +31,17 @@
   const sources = $derived(sourceRows(said, streams.value, listed));
   const stream = $derived(address.get("stream") ?? sources[0]?.name);
   const readings = $derived([...(streams.value?.values() ?? [])].reduce((sum, one) => sum + one.readings, 0));
-  const sensorTable = $derived(stream === undefined ? [] : sensorRows(stream, sensors.value ?? [], problems));
+  const sensorTable = $derived(stream === undefined ? [] : sensorRows(stream, sensors.value ?? [], problems, checks.value?.sensors));
+  const hasSensors = $derived(Boolean(sensors.value?.length));
   const staleCount = $derived(sensorTable.filter(({ states }) => states[0] === "stale").length);
   const staleNote = $derived(staleCount > 0 ? `no recent data from ${some(staleCount, "sensor")} of ${stream}` : "");
+  const uncheckedCount = $derived(sensorTable.filter(({ states }) => states.includes("unchecked")).length);
+  const handledNote = $derived(
+    Object.entries({ acknowledged: listed.filter((one) => one.acknowledged), silenced: listed.filter((one) => one.silence) })
+      .map(([word, { length }]) => (length > 0 ? `; ${count(length)} ${word}` : ""))
+      .join(""),
+  );
+  const origin = $derived(node || said.status.neighbourhood ? "Stream or swarm" : "Stream");
   const past = $derived(
     groupProblems((history.value?.alerts ?? []).map(fromAlert), showsFindings ? undefined : history.value?.incidents)
       .filter(({ end }) => end !== undefined)
@@ -44,6 +56,11 @@
     sensors.value = undefined;
     return isLive && name !== undefined ? sensors.start((signal) => storedSensors(name, signal)) : undefined;
   });
+  $effect(() => {
+    const path = `streams/${encodeURIComponent(stream ?? "")}/checks`;
+    checks.value = undefined;
+    return isLive && hasSensors ? checks.start((signal) => request(path, { signal }), CHECKS_PERIOD_MS) : undefined;
+  });
 
   function explain({ value, error }: Polled<unknown>, none: string): string {
     return value ? none : error || !isLive ? "Not available." : "Loading…";
@@ -54,7 +71,7 @@
   <Answer
     question="Alerts"
     answer={listed.length > 0 ? some(listed.length, "active alert") : "No active alerts"}
-    reason={listed.length > 0 ? `on ${affected(listed)}` : staleNote}
+    reason={listed.length > 0 ? `on ${affected(listed)}${handledNote}` : staleNote}
   />
   <Answer
     question="Archive"
@@ -79,15 +96,17 @@
 </div>
 <Table
   title="Active alerts"
-  headers={["Subject", "Part of", "Problem", "Since"]}
+  headers={["Subject", origin, "Problem", "Since"]}
   rows={listed.map(alertRow)}
   pageSize={50}
   {filter}
 />
+<Table title="Silences" headers={["Subject", origin, "Silenced alerts", "Until"]} rows={silenceRows(said)} {filter} />
+<Table title="Rules" headers={["Rule", "Condition", "Series"]} rows={ruleRows(said)} {filter} />
 {#if stream !== undefined}
   <Table
     title="Sensors"
-    headers={["Sensor", "Last value", "Last seen", "Readings"]}
+    headers={["Sensor", "Last value", "Last seen", "Readings", "Drift check"]}
     rows={sensorTable}
     empty={explain(sensors, "This stream has no stored readings.")}
     {filter}
@@ -95,6 +114,7 @@
     <select class="field" aria-label="Stream" value={stream} onchange={(event) => address.note("stream", event.currentTarget.value)}>
       {#each sources as { name } (name)}<option value={name}>{name}</option>{/each}
     </select>
+    {#if uncheckedCount > 0}<span>{count(uncheckedCount)} unchecked for offset and drift</span>{/if}
   </Table>
 {/if}
 <Table title="Neighbouring sensors" headers={["Sensor", "Last value", "Estimate"]} rows={neighbourRows(said)} {filter} />
@@ -119,7 +139,7 @@
 />
 <Table
   title="Past alerts"
-  headers={["Subject", "Part of", "Problem", "Start", "Duration"]}
+  headers={["Subject", origin, "Problem", "Start", "Duration"]}
   rows={past}
   empty={explain(history, "No alerts have ended yet.")}
   {filter}

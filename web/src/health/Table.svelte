@@ -4,6 +4,7 @@
   import { count } from "../words";
   import Status from "../marks/Status.svelte";
   import { LOOKS } from "../states";
+  import Actions from "./Actions.svelte";
   import type { Row } from "./tables";
 
   interface Props {
@@ -24,6 +25,9 @@
     [row.name, ...row.states.map((one) => LOOKS[one].label), ...row.cells].join("\n").toLowerCase();
   const found = $derived(filter ? rows.filter((row) => textOf(row).includes(filter.toLowerCase())) : rows);
   const shown = $derived(found.slice(0, pageSize + extra));
+  const hasStates = $derived(rows.some(({ states }) => states.length > 0));
+  const hasActions = $derived(rows.some(({ handling }) => handling));
+  const columns = $derived([headers[0], hasStates && "Status", ...headers.slice(1), hasActions && "Actions"].filter(Boolean));
 </script>
 
 {#if rows.length > 0 || empty}
@@ -36,15 +40,17 @@
       <table>
         <thead>
           <tr>
-            {#each [headers[0], "Status", ...headers.slice(1)] as header (header)}<th scope="col">{header}</th>{/each}
+            {#each columns as header (header)}<th scope="col">{header}</th>{/each}
           </tr>
         </thead>
         <tbody>
-          {#each shown as { name, href, states, label, cells }, i (i)}
+          <!-- The controls stay with their alert when the list changes. -->
+          {#each shown as { name, href, states, label, cells, handling }, i (handling?.id ?? handling?.silence ?? i)}
             <tr>
               <th scope="row">{#if href}<a {href}>{name}</a>{:else}{name}{/if}</th>
-              <td class="status">{#each states as one (one)}<Status state={one} {label} />{/each}</td>
+              {#if hasStates}<td class="status">{#each states as one (one)}<Status state={one} {label} />{/each}</td>{/if}
               {#each cells as cell, k (k)}<td data-header={headers[k + 1]}>{cell}</td>{/each}
+              {#if hasActions}<td class="actions">{#if handling}<Actions {name} {handling} />{/if}</td>{/if}
             </tr>
           {/each}
         </tbody>
@@ -63,8 +69,9 @@
 <style>
   .title {
     display: flex;
+    flex-wrap: wrap;
     align-items: center;
-    gap: 16px;
+    gap: 4px 16px;
   }
   h2 span,
   thead th,
@@ -80,7 +87,7 @@
   td {
     padding: 5px 16px 5px 0;
     text-align: left;
-    vertical-align: top;
+    vertical-align: baseline;
     overflow-wrap: anywhere;
   }
   th {
@@ -92,12 +99,19 @@
   thead th:nth-child(-n + 2) {
     width: 17%;
   }
+  table:has(.actions) thead th:nth-child(2) {
+    width: 10%;
+  }
   tbody tr {
     border-top: 1px solid var(--line);
   }
   [data-header] {
     min-width: 7.5em;
     color: var(--ink2);
+  }
+  .actions {
+    width: 220px;
+    padding-right: 0;
   }
   a {
     text-decoration-color: var(--calm);
@@ -124,6 +138,10 @@
       display: grid;
       grid-template-columns: 108px minmax(0, 1fr);
       width: 100%;
+    }
+    .actions {
+      width: 100%;
+      padding-top: 6px;
     }
     [data-header]::before {
       content: attr(data-header);

@@ -1,11 +1,23 @@
 /* alerts.ts: the recorder's stored alerts, and those that follow from its status. */
-import { splitSeries } from "../naming";
+import { exploreLink } from "../explore/link";
+import { nameLabel, SHORTENED, splitSeries, withLabels } from "../naming";
 import type { Alert, Incident, Said, Standing } from "../recorder";
-import { some } from "../words";
-import { groupBy } from "./group";
 import { rank, stateOf, STATES, type State } from "../states";
+import { some } from "../words";
+import { withZone } from "../zone.svelte";
+import { groupBy } from "./group";
 
-export interface Problem {
+/** What users have done about a stored alert. Times are in ms. */
+export interface Handling {
+  id?: string | undefined;
+  acknowledged?: number | undefined;
+  silencedUntil?: number | undefined;
+  /** The id of the silence. */
+  silence?: string | undefined;
+}
+
+/** `subject` and `text` are ready for display. */
+export interface Problem extends Handling {
   state: State;
   noun: "sensor" | "device" | "stream" | "node" | "connection";
   subject: string;
@@ -14,31 +26,46 @@ export interface Problem {
   text: string;
   /** Of a stored alert. */
   series?: string;
+  rule?: string | undefined;
   node?: number | undefined;
   href?: string | undefined;
   start?: number | undefined;
   end?: number | undefined;
 }
 
-export function exploreLink(stream: string, series = ""): string {
-  const [field, key] = splitSeries(series);
-  const query = new URLSearchParams({ stream, ...(field && { field }), ...(key && { key }) });
-  return `#explore?${query.toString()}`;
+/** A shortened name identifies no series, so its link opens the stream. */
+export function seriesLink(stream: string, name: string, when?: Parameters<typeof exploreLink>[1]): string {
+  const [field, key] = splitSeries(SHORTENED.test(name) ? "" : name);
+  return exploreLink({ stream, field, key }, when);
 }
 
 const byUrgency = (a: Problem, b: Problem): number => rank(a.state) - rank(b.state) || (a.start ?? 0) - (b.start ?? 0);
 
 export const nodeLink = (serial: number): string => `#hive?mark=node+${serial}`;
 
-export function fromAlert({ kind, stream, series, node, start_ms, end_ms, text }: Alert): Problem {
-  const state = stateOf(kind);
-  const common = { state, stream, text, series: series ?? "", start: start_ms, end: end_ms ?? undefined };
-  if (node !== null) {
-    const subject = series ? `Node ${node}: ${series}` : `Node ${node}`;
-    return { ...common, noun: series ? "sensor" : "node", subject, node, href: nodeLink(node) };
-  }
+export function subjectOf({ stream, series, node }: Pick<Alert, "stream" | "series" | "node">): string {
+  return [node !== null && `Node ${node}`, series && nameLabel(series)].filter(Boolean).join(": ") || stream;
+}
+
+export function fromAlert(alert: Alert): Problem {
+  const { stream, series, node, id, rule } = alert;
+  const period = { start: alert.start_ms, end: alert.end_ms ?? undefined };
+  const common = {
+    ...period,
+    id,
+    rule,
+    stream,
+    state: stateOf(alert.kind),
+    subject: subjectOf(alert),
+    series: series ?? "",
+    text: withZone(withLabels(alert.text)),
+    acknowledged: alert.acknowledged_ms ?? undefined,
+    silencedUntil: alert.silenced_until_ms ?? undefined,
+    silence: alert.silence ?? undefined,
+  };
+  if (node !== null) return { ...common, noun: series ? "sensor" : "node", node, href: nodeLink(node) };
   const noun = series === null ? "stream" : splitSeries(series)[0] ? "sensor" : "device";
-  return { ...common, noun, subject: series ?? stream, href: exploreLink(stream, series ?? "") };
+  return { ...common, noun, href: seriesLink(stream, series ?? "", period) };
 }
 
 function fromIncident({ device, columns, kinds, is_late, text, ...rest }: Incident): Problem {
@@ -70,7 +97,7 @@ export function groupProblems(problems: Problem[], incidents: Incident[] | undef
 
 export function describeStanding({ points, trusted, invalid_proofs }: Standing): string {
   const reason = invalid_proofs ? `; signed ${some(invalid_proofs, "invalid proof")}` : trusted ? "" : "; sent harmful updates";
-  return `${points} of 1, ${trusted ? "trusted" : "not trusted"}${reason}`;
+  return `${trusted ? "trusted" : "distrusted"}, score ${Math.round(100 * points)} %${reason}`;
 }
 
 function nodeProblems({ status: { node, neighbourhood }, reputation, members = [] }: Said): Problem[] {
@@ -84,7 +111,7 @@ function nodeProblems({ status: { node, neighbourhood }, reputation, members = [
   }
   if (!node) return found;
   for (const standing of reputation) {
-    if (!standing.trusted) add(standing.swarm, standing.author, "distrusted", `reputation ${describeStanding(standing)}`);
+    if (!standing.trusted) add(standing.swarm, standing.author, "distrusted", describeStanding(standing));
   }
   for (const { serial, is_silent, is_overdue, regime, healed_by, trouble, since } of members) {
     if (is_silent || is_overdue) {
@@ -153,7 +180,7 @@ export function activeProblems(said: Said): Problem[] {
     ...linkProblems(said),
     ...said.alerts.map(fromAlert),
   ];
-  const unique = new Map(all.map((one) => [`${one.state}\n${one.stream}\n${one.subject}`, one]));
+  const unique = new Map(all.map((one) => [[one.state, one.stream, one.subject, one.rule].join("\n"), one]));
   return withoutRepeatedOutages([...unique.values()].sort(byUrgency));
 }
 

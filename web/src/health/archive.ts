@@ -1,5 +1,6 @@
 /* archive.ts: what is stored of streams and sensors, from the query engine. */
 import { fetchJson } from "../connection.svelte";
+import { keyOf, nameOf } from "../naming";
 
 type Value = number | string | boolean | null;
 interface Series {
@@ -65,15 +66,8 @@ export async function storedStreams(signal: AbortSignal): Promise<Map<string, St
   );
 }
 
-function keyOf({ tags = {} }: Series): string {
-  const escape = (text: string): string => text.replace(/[,=\\]/g, "\\$&");
-  const pairs = Object.keys(tags)
-    .sort()
-    .flatMap((tag) => (tags[tag] ? `${escape(tag)}=${escape(tags[tag])}` : []));
-  return pairs.length > 0 ? `{${pairs.join(",")}}` : "";
-}
-
-const firstRows = (found: Series[] = []) => new Map(found.map((series) => [keyOf(series), series.values?.[0]]));
+const deviceOf = ({ tags = {} }: Series): string => nameOf({ field: "", key: keyOf(Object.entries(tags)) });
+const firstRows = (found: Series[] = []) => new Map(found.map((series) => [deviceOf(series), series.values?.[0]]));
 
 /** How long a sensor may pause, from the number of its recent readings and the time that they span. */
 function longestPause(readings: number, span: number): number {
@@ -100,7 +94,7 @@ export async function storedSensors(stream: string, signal: AbortSignal): Promis
     const column = recentFields.indexOf(field) + 1;
     return (ends[2 * i + 1] ?? []).map((series) => {
       const [last, value = null] = series.values?.[0] ?? [];
-      const [key, time] = [keyOf(series), Number(last)];
+      const [key, time] = [deviceOf(series), Number(last)];
       const recentCount = column > 0 ? Number(recentByKey.get(key)?.[column] ?? 0) : 0;
       const isOverdue = recentCount === 0 || now - time > longestPause(recentCount, time - Number(firsts.get(key)?.[0]));
       return { name: field + key, readings: Number(byKey.get(key)?.[i + 1] ?? 0), value, time, isOverdue };

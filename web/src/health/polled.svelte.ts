@@ -8,7 +8,7 @@ export class Polled<Value> {
   error = $state("");
 
   /** Returns the function that stops it. */
-  start(load: (signal: AbortSignal) => Promise<Value>): () => void {
+  start(load: (signal: AbortSignal) => Promise<Value>, periodMs = PERIOD_MS): () => void {
     const control = new AbortController();
     let timer: ReturnType<typeof setTimeout>;
     const run = async (): Promise<void> => {
@@ -24,7 +24,7 @@ export class Polled<Value> {
         if (control.signal.aborted) return;
         this.error = (error as Error).message;
       }
-      timer = setTimeout(() => void run(), Math.max(PERIOD_MS, IDLE_FACTOR * (performance.now() - start)));
+      timer = setTimeout(() => void run(), Math.max(periodMs, IDLE_FACTOR * (performance.now() - start)));
     };
     void run();
     return () => {

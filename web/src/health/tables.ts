@@ -1,12 +1,12 @@
 /* tables.ts: the rows of the tables on the Health page. */
-import { splitSeries } from "../naming";
-import type { Said, Stream } from "../recorder";
+import { keyOf, nameLabel, SHORTENED, splitSeries, withLabels } from "../naming";
+import type { Said, SensorCheck, Stream } from "../recorder";
+import { LOOKS, rank, stateOf, type State } from "../states";
 import { ago, count, duration, exact, some } from "../words";
 import { timestamp } from "../zone.svelte";
-import { affected, exploreLink, nodeLink, type Problem } from "./alerts";
+import { affected, nodeLink, seriesLink, subjectOf, type Handling, type Problem } from "./alerts";
 import type { StoredSensor, StoredStream } from "./archive";
 import { groupBy } from "./group";
-import { LOOKS, rank, type State } from "../states";
 
 export interface Row {
   name: string;
@@ -15,28 +15,59 @@ export interface Row {
   /** Replaces the label of the state. */
   label?: string | undefined;
   cells: string[];
+  handling?: Handling;
 }
 
 const NOT_YET = "none since the start";
-const WAITING: Pick<Row, "states" | "label"> = { states: ["unknown"], label: "Waiting for data" };
+const WAITING: Pick<Row, "states" | "label"> = { states: ["waiting"] };
+/** By the setting that defines a source. */
+const INPUTS: Record<string, string> = {
+  follow: "followed file",
+  parts: "several sources",
+  post: "HTTP POST",
+  stdin: "standard input",
+  topic: "MQTT",
+  udp: "UDP",
+};
+const CHECKS = { neighbours: "against neighbours", related: "against related sensors", pattern: "large faults only", none: "none" };
+const RULE_STATES = { unmatched: "waiting", ok: "healthy", pending: "pending", firing: "rule" } as const;
 
 function statesOf(problems: Problem[], otherwise: State = "healthy"): State[] {
   // Several states share a label.
   const byLabel = new Map(problems.map(({ state }) => [LOOKS[state].label, state]));
-  return problems.length > 0 ? [...byLabel.values()] : [otherwise];
+  return problems.length > 0 ? [...byLabel.values()].sort((a, b) => rank(a) - rank(b)) : [otherwise];
 }
 
-const worstFirst = (rows: Row[]): Row[] => rows.sort((a, b) => rank(a.states[0]!) - rank(b.states[0]!));
+const worstRank = ({ states }: Row): number => Math.min(...states.map(rank));
+const worstFirst = (rows: Row[]): Row[] => rows.sort((a, b) => worstRank(a) - worstRank(b));
 
 /** "2 rows lost, 1 frame discarded", without the amounts that are zero. */
 function amounts(...parts: [value: number | undefined, noun: string, fate: string][]): string {
   return parts.flatMap(([value, noun, fate]) => (value ? `${some(value, noun)} ${fate}` : [])).join(", ") || "none";
 }
 
-export function alertRow({ subject, href, state, stream, text, start, end }: Problem): Row {
+export function alertRow(problem: Problem): Row {
+  const { subject, href, state, stream, text, start, end, id } = problem;
   const cells = [stream, text, start ? timestamp(start) : "unknown"];
   if (end !== undefined) cells.push(state === "anomaly" && end === start ? "one reading" : duration((end - start!) / 1000));
-  return { name: subject, href, states: [state], cells };
+  return { name: subject, href, states: [state], cells, ...(id && end === undefined && { handling: problem }) };
+}
+
+export function ruleRows({ rules }: Said): Row[] {
+  return worstFirst(
+    rules.map(({ name, expression, state, series, pending, firing, problem }) => {
+      const counts = Object.entries({ matching: series, firing, pending }).map(([word, size]) => size > 0 && `${count(size)} ${word}`);
+      const summary = [...counts, problem && withLabels(problem)].filter(Boolean).join(", ");
+      return { name, states: [RULE_STATES[state] ?? "unknown"], cells: [withLabels(expression), summary || "none matching"] };
+    }),
+  );
+}
+
+export function silenceRows({ silences }: Said): Row[] {
+  return silences.map((one) => {
+    const scope = one.kind === "incident" ? "All except rules" : one.rule ? `Rule ${one.rule}` : LOOKS[stateOf(one.kind)].label;
+    return { name: subjectOf(one), states: [], cells: [one.stream, scope, timestamp(one.until_ms)], handling: { silence: one.id } };
+  });
 }
 
 function sourceRow(name: string, live: Stream | undefined, stored: StoredStream | undefined, problems: Problem[]): Row {
@@ -48,7 +79,7 @@ function sourceRow(name: string, live: Stream | undefined, stored: StoredStream 
   if (own.length === 0 && problems.length > 0) status = { states: ["trouble"], label: `Alerts on ${affected(problems)}` };
   else if (own.length === 0 && silent === null) status = WAITING;
   const cells = [
-    live?.source ?? (live ? "routed" : "archive"),
+    live?.source ? (INPUTS[live.source] ?? live.source) : live ? "line protocol" : NOT_YET,
     silent === null ? newest : ago(silent),
     stored
       ? `${some(stored.readings, "reading")} in ${some(stored.fieldCount, "field")}`
@@ -61,7 +92,7 @@ function sourceRow(name: string, live: Stream | undefined, stored: StoredStream 
     ),
     amounts([live && Math.max(live.rows_read - live.rows_safe, 0), "row", "not synced"]),
   ];
-  return { name, href: exploreLink(name), ...status, cells };
+  return { name, href: seriesLink(name, ""), ...status, cells };
 }
 
 export function sourceRows({ status }: Said, stored: Map<string, StoredStream> | undefined, problems: Problem[]): Row[] {
@@ -71,35 +102,50 @@ export function sourceRows({ status }: Said, stored: Map<string, StoredStream> |
   return worstFirst(names.map((name) => sourceRow(name, live.get(name), stored?.get(name), byStream.get(name) ?? [])));
 }
 
-/** The recorder escapes the names in alerts, and shortens long ones. */
-function problemFinder(stream: string, problems: Problem[]): (name: string) => Problem[] {
+/** Finds the items of a series. The recorder escapes the names in them, and shortens long ones. */
+function finder<Item>(items: Item[], nameOf: (item: Item) => string): (name: string) => Item[] {
   const plain = (name: string): string => name.replace(/\\x[01][\da-f]|[\\\p{Cc}]/gu, "");
-  const own = problems.filter((one) => one.stream === stream && one.noun !== "stream");
-  const byName = groupBy(own, ({ subject }) => plain(subject));
-  const shortened = own.filter(({ subject }) => /\.{3}[\da-f]{8}$/.test(subject));
+  const byName = groupBy(items, (one) => plain(nameOf(one)));
+  const shortened = items.filter((one) => SHORTENED.test(nameOf(one)));
   return (name) => [
     ...(byName.get(plain(name)) ?? []),
-    ...shortened.filter(({ subject }) => plain(name).startsWith(plain(subject.slice(0, -11)))),
+    ...shortened.filter((one) => plain(name).startsWith(plain(nameOf(one).replace(SHORTENED, "")))),
   ];
 }
 
-export function sensorRows(stream: string, sensors: StoredSensor[], problems: Problem[]): Row[] {
+function problemFinder(stream: string, problems: Problem[]): (name: string) => Problem[] {
+  const own = problems.filter((one) => one.stream === stream && one.noun !== "stream" && one.node === undefined);
+  return finder(own, ({ series, subject }) => series ?? subject);
+}
+
+/** Returns a function that gives the states of a sensor of this stream, the worst first. */
+export function sensorStates(stream: string, problems: Problem[]): (sensor: Pick<StoredSensor, "name" | "isOverdue">) => State[] {
   const find = problemFinder(stream, problems);
   const common = problems.filter((one) => one.stream === stream && one.noun === "stream");
+  // An alert requires a longer pause, and a grace period after a restart.
+  return ({ name, isOverdue }) =>
+    statesOf([...common, ...find(`{${splitSeries(name)[1]}}`), ...find(name)], isOverdue ? "stale" : "healthy");
+}
+
+export function sensorRows(stream: string, sensors: StoredSensor[], problems: Problem[], checks: SensorCheck[] = []): Row[] {
+  const findStates = sensorStates(stream, problems);
+  const findChecks = finder(checks, ({ name }) => name);
   const newest = sensors.reduce((most, { time }) => Math.max(most, time), -Infinity);
-  return worstFirst(
-    sensors.map(({ name, readings, value, time, isOverdue }) => ({
-      name,
-      href: exploreLink(stream, name),
-      // An alert requires a longer pause, and a grace period after a restart.
-      states: statesOf([...common, ...find(`{${splitSeries(name)[1]}}`), ...find(name)], isOverdue ? "stale" : "healthy"),
+  const rows = sensors.map(({ name, readings, value, time, isOverdue }): Row => {
+    const { check = "none", unchecked } = findChecks(name)[0] ?? {};
+    return {
+      name: nameLabel(name),
+      href: seriesLink(stream, name),
+      states: findStates({ name, isOverdue }).concat(unchecked ? "unchecked" : []),
       cells: [
         typeof value === "number" ? exact(value) : String(value),
         timestamp(time) + (newest - time >= 60000 ? `, ${duration((newest - time) / 1000)} before the newest row` : ""),
         count(readings),
+        unchecked ? `none: ${unchecked}` : CHECKS[check],
       ],
-    })),
-  );
+    };
+  });
+  return worstFirst(rows);
 }
 
 export function deviceRows({ status, time }: Said, problems: Problem[]): Row[] {
@@ -111,7 +157,7 @@ export function deviceRows({ status, time }: Said, problems: Problem[]): Row[] {
     const row = (name: string, hasReported: boolean, ...cells: string[]): Row => {
       const own = [...common, ...find(`{device=${name}}`), ...find(name)];
       const look = own.length > 0 || (hasReported && silent_s !== null) ? { states: statesOf(own) } : WAITING;
-      return { name, href: exploreLink(stream, `{device=${name}}`), ...look, cells: [stream, ...cells] };
+      return { name, href: seriesLink(stream, `{${keyOf([["device", name]])}}`), ...look, cells: [stream, ...cells] };
     };
     return [
       ...(uplinks?.devices ?? []).map((one) =>
@@ -172,9 +218,9 @@ export function connectionRows({ status: { forward, receive, mqtt } }: Said): Ro
 export function neighbourRows({ status }: Said): Row[] {
   return worstFirst(
     (status.neighbourhood?.places ?? []).map(({ place, column, state, value, expected, bound }) => ({
-      name: `Node ${place}: ${column}`,
+      name: `Node ${place}: ${nameLabel(column)}`,
       href: nodeLink(place),
-      states: [state === "healthy" ? "healthy" : state === "new" ? "unknown" : state],
+      states: [state === "new" ? "unknown" : state],
       cells: [value === null ? "none" : exact(value), expected === null ? "none yet" : `${exact(expected)} ± ${bound}`],
     })),
   );

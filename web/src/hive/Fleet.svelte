@@ -10,9 +10,10 @@
   import Status from "../marks/Status.svelte";
   import Answer from "../marks/Answer.svelte";
   import { responding } from "../members";
+  import { withLabels } from "../naming";
   import type { Said } from "../recorder";
   import { count, decimal, some } from "../words";
-  import { timestamp, wallClock } from "../zone.svelte";
+  import { timestamp, wallClock, withZone } from "../zone.svelte";
   import { Activity } from "./activity.svelte";
   import { buildGraph } from "./graph";
   import GraphView from "./GraphView.svelte";
@@ -107,7 +108,7 @@
       <h2>Recent events</h2>
       <ul>
         {#each events as one (one)}
-          <li><span class="muted">{wallClock(one.time)}</span> {one.text}</li>
+          <li><span class="muted">{wallClock(one.time)}</span> {withZone(withLabels(one.text))}</li>
         {:else}
           <li class="muted">None since this page was opened.</li>
         {/each}

@@ -1,6 +1,8 @@
 /* graph.ts: the nodes and links that a recorder reports, with the facts of each node. */
 import { describeStanding, type Problem } from "../health/alerts";
 import { groupBy } from "../health/group";
+import { MEANINGS as REGIME_MEANINGS } from "../marks/meanings";
+import { ADAPTING, PRESTORM } from "../regimes";
 import { LOOKS, type State } from "../states";
 import type { Known } from "../members";
 import type { Node, Process, Said } from "../recorder";
@@ -30,9 +32,9 @@ export interface Graph {
 
 const ABSENT = "not reported";
 const MEANINGS: Partial<Record<State, string>> = {
-  prestorm: "prediction errors are rising",
-  adapting: "its predictor is adjusting to changed readings",
-  healed: "it uses a peer's predictor for unusual readings",
+  prestorm: REGIME_MEANINGS[PRESTORM],
+  adapting: REGIME_MEANINGS[ADAPTING],
+  healed: "in a storm, and using a peer's predictor",
 };
 
 type Usage = (Omit<Process, "resident_bytes"> & { resident_bytes: number | null }) | undefined;
@@ -58,7 +60,7 @@ function memberFacts(serial: number, member: Known | undefined, node: Node, said
   if (member?.detail && !member.is_overdue) facts.push(["Usage reported", ago(member.detail.age_s + elapsed)]);
   if (typeof member?.sent_bytes === "number") facts.push(["Sent", some(member.sent_bytes, "byte")]);
   if (member?.healed_by) facts.push(["Predictor from", `node ${member.healed_by}`]);
-  if (member?.storm_s) facts.push(["Last anomaly", `lasted ${duration(member.storm_s)}`]);
+  if (member?.storm_s) facts.push(["Last storm", `lasted ${duration(member.storm_s)}`]);
   if (peer) facts.push(["Packet loss", percent(peer.loss)]);
   if (peer?.ahead_s) facts.push(["Clock", `${Math.abs(peer.ahead_s)} s ${peer.ahead_s > 0 ? "ahead" : "slow"}`]);
   if (standing) facts.push(["Reputation", describeStanding(standing)]);
@@ -113,7 +115,7 @@ function recorderGraph({ status: { process, streams } }: Said, all: Problem[]): 
   const byStream = groupBy(all, ({ stream }) => stream);
   const sources = streams.map(({ name, silent_s, rows_read, rows_safe }): Vertex => {
     const problems = byStream.get(name) ?? [];
-    const quiet = silent_s === null ? "unknown" : "online";
+    const quiet = silent_s === null ? "waiting" : "online";
     const state = problems.find(({ noun }) => noun === "stream")?.state ?? (problems.length > 0 ? "trouble" : quiet);
     const summary = `${some(rows_safe, "row")} since the start`;
     const facts = (): Fact[] => [
@@ -145,6 +147,7 @@ export function buildGraph(said: Said, problems: Problem[]): Graph {
 
 /** A node's first report of normal operation is not a change. */
 export function changedVertices(before: Graph, after: Graph): Vertex[] {
-  const known = new Map(before.vertices.map(({ id, state }) => [id, state === "unknown" ? "online" : state]));
-  return after.vertices.filter(({ id, state }) => state !== "unknown" && state !== (known.get(id) ?? "online"));
+  const isNew = (state: State): boolean => state === "unknown" || state === "waiting";
+  const known = new Map(before.vertices.map(({ id, state }) => [id, isNew(state) ? "online" : state]));
+  return after.vertices.filter(({ id, state }) => !isNew(state) && state !== (known.get(id) ?? "online"));
 }

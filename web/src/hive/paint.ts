@@ -33,7 +33,7 @@ const PATHS = new Map(STATES.map((state) => [state, new Path2D(LOOKS[state].path
 
 /** A canvas cannot use CSS variables, so `probe` resolves them. */
 export function readPalette(probe: HTMLElement): Palette {
-  const names = ["--ink", "--ink2", "--raised", "--border", "--calm", "--ok", "--storm", "--prestorm", "--adapting"];
+  const names = ["--ink", "--ink2", "--raised", "--border", ...new Set(STATES.map((state) => LOOKS[state].colour))];
   const palette: Palette = { font: getComputedStyle(probe).fontFamily };
   for (const name of names) {
     probe.style.color = `var(${name})`;

@@ -12,7 +12,7 @@
 
   const first = $derived(Math.floor(from));
   // The zone occupies the right end.
-  const marks = $derived(timeline.ticks(first, span, width).filter(({ x }) => x < width - 88));
+  const marks = $derived(timeline.ticks(first, span, width).filter(({ x }) => x < width - 96));
 </script>
 
 <svg {width} height="16" aria-hidden="true">
@@ -21,7 +21,7 @@
       <text x={mark.x} y="12" text-anchor="middle">{mark.text}</text>
     {/each}
   </g>
-  <text x={width} y="12" text-anchor="end">{timeline.zone}</text>
+  <text x={width} y="12" text-anchor="end">{timeline.zoneAt(Math.min(first + span, timeline.length - 1))}</text>
 </svg>
 
 <style>

@@ -1,6 +1,7 @@
 <!-- Shape.svelte: the mark of a regime, 10 px wide, within an SVG. -->
 <script lang="ts">
-  import { ADAPTING, REGIMES, SHAPES } from "../regimes";
+  import { REGIMES } from "../regimes";
+  import { LOOKS } from "../states";
 
   interface Props {
     regime: number;
@@ -8,28 +9,14 @@
     y: number;
   }
   let { regime, x, y }: Props = $props();
+  const { path, colour, isHollow } = $derived(LOOKS[REGIMES[regime]!]);
 </script>
 
 <path
   class={REGIMES[regime]}
-  class:ring={regime === ADAPTING}
-  d={SHAPES[regime]}
+  style:fill={isHollow ? "none" : `var(${colour})`}
+  style:stroke={isHollow ? `var(${colour})` : "none"}
+  stroke-width="2"
+  d={path}
   transform="translate({x} {y})"
 />
-
-<style>
-  .calm {
-    fill: var(--calm);
-  }
-  .prestorm {
-    fill: var(--prestorm);
-  }
-  .storm {
-    fill: var(--storm);
-  }
-  .ring {
-    fill: none;
-    stroke: var(--adapting);
-    stroke-width: 2;
-  }
-</style>

@@ -2,12 +2,10 @@
 <script lang="ts">
   import { frame } from "../frame.svelte";
   import { allHold, claims, holds, measured, verdict, version } from "../evidence/claims";
-  import { day, year } from "../words";
   import Again from "../evidence/Again.svelte";
   import Answer from "../marks/Answer.svelte";
 
-  const time = Date.parse(measured) / 1000;
-  const date = `${day(time)} ${year(time)}`;
+  const date = measured.slice(0, 10);
 
   frame.kind = "Stored results";
   frame.status = date;
@@ -104,7 +102,7 @@
   }
   .breaks th,
   .breaks th span {
-    color: var(--storm);
+    color: var(--fault);
   }
   summary {
     cursor: pointer;

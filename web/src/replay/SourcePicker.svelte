@@ -3,7 +3,7 @@
   import type { Snippet } from "svelte";
   import Choice from "./Choice.svelte";
   import { source } from "./source.svelte";
-  import { unescapeKey } from "./stream";
+  import { keyLabel } from "./stream";
 
   let { children }: { children?: Snippet } = $props();
 
@@ -42,7 +42,7 @@
       label="Stream"
       value={source.live.key}
       options={source.keys}
-      text={unescapeKey}
+      text={keyLabel}
       choose={(key) => source.useStream(key)}
     />
   {/if}
@@ -61,7 +61,7 @@
     padding: 0 7px;
   }
   p {
-    color: var(--storm);
+    color: var(--fault);
     overflow-wrap: anywhere;
   }
 </style>

@@ -26,8 +26,8 @@ const SAMPLE_SPEEDS = [
 export async function openSample(): Promise<Recording> {
   const [qres, response] = await Promise.all([load(module), fetch(sample)]);
   const table = qres.open(new Uint8Array(await response.arrayBuffer()));
-  // The station's timestamps state no offset, so they are shown as recorded.
-  const timeline = new Timeline(table.times()!.map((time) => time / 1000), "Jena time");
+  // The station's timestamps state no offset. Winter time in Jena is UTC+1.
+  const timeline = new Timeline(table.times()!.map((time) => time / 1000 - 3600), true);
   const fields = SAMPLE_FIELDS.map(({ title, ...field }) => ({
     ...field,
     values: table.column(table.columns.findIndex(({ name }) => name === title)),
@@ -63,8 +63,8 @@ export async function openFile(qres: Qres, file: File): Promise<Recording> {
       throw new Error(`${name}: expected a table with a numeric column and at least two rows`);
     }
     const timeline = times
-      ? new Timeline(pick(times).map((time) => time / 1000), "UTC")
-      : new Timeline(Float64Array.from(rows, (row) => row + 1), "");
+      ? new Timeline(pick(times).map((time) => time / 1000), true)
+      : new Timeline(Float64Array.from(rows, (row) => row + 1), false);
     const part = `${count(rows.length)} of ${count(table.rows)} rows`;
     const excerpt = rows.length === ROWS_MAX ? `last ${part}` : `${part} have a timestamp`;
     const origin = rows.length < table.rows ? `${name}, ${excerpt}` : name;

@@ -8,7 +8,7 @@ import { Playback } from "../playback.svelte";
 import { suppress, type Field, type Recording } from "../recording";
 import { count } from "../words";
 import { openFile, openSample } from "./files";
-import { listSeries, LiveSeries, unescapeKey } from "./stream";
+import { listSeries, LiveSeries, keyLabel } from "./stream";
 
 const POLL_MS = 1000;
 /** A stream's default error bounds stay fixed once they rest on this many rows. */
@@ -109,7 +109,7 @@ class Source {
   }
 
   #show(qres: Recording["qres"], series: LiveSeries): void {
-    const [name, timeline, fields] = [unescapeKey(series.key), series.timeline(), series.fields()];
+    const [name, timeline, fields] = [keyLabel(series.key), series.timeline(), series.fields()];
     if (timeline.length < 2 || fields.length === 0) {
       throw new Error(`${name} has fewer than two rows with numeric values`);
     }

@@ -1,4 +1,5 @@
 /* stream.ts: reads the newest rows of one series through the recorder's query engine. */
+import { labelOf, unescaped } from "../naming";
 import { describe, type Field } from "../recording";
 import { Timeline } from "./timeline";
 
@@ -40,8 +41,14 @@ export async function listSeries(): Promise<string[]> {
   return found?.values.map(([key]) => key) ?? [];
 }
 
+/** "air,device=north" -> "air{device=north}" */
+export function keyLabel(text: string): string {
+  const [, stream = "", key = ""] = /^((?:\\.|[^,])*),?(.*)/s.exec(text)!;
+  return labelOf({ field: unescaped(stream), key });
+}
+
 /** Removes the escapes of line protocol. */
-export const unescapeKey = (key: string): string => key.replace(/\\([ ,=])/g, "$1");
+const unescapeKey = (key: string): string => key.replace(/\\([ ,=])/g, "$1");
 
 const quote = (text: string, mark: string): string =>
   mark + text.replaceAll("\\", "\\\\").replaceAll(mark, `\\${mark}`) + mark;
@@ -81,7 +88,7 @@ export class LiveSeries {
   }
 
   timeline(): Timeline {
-    return new Timeline(Float64Array.from(this.#rows, ({ time }) => Date.parse(time) / 1000), "UTC");
+    return new Timeline(Float64Array.from(this.#rows, ({ time }) => Date.parse(time) / 1000), true);
   }
 
   fields(): Field[] {

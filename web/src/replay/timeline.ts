@@ -1,6 +1,8 @@
 /* timeline.ts: labels for readings, which may have irregular times or none. */
+import { offsetAt, offsetLabel } from "../calendar";
 import { findGaps } from "../marks/gaps";
-import { count, shortDay, year } from "../words";
+import { count, shortDay } from "../words";
+import { timestamp, zone } from "../zone.svelte";
 
 const DAY = 86400;
 /** Candidate distances between axis labels, in seconds. */
@@ -12,16 +14,18 @@ export class Timeline {
   readonly step: number;
   /** Whether rows are missing before each reading. */
   readonly gaps: boolean[];
+  /** Axes need the offset of every reading in each frame, and a lookup is slow. */
+  #offsets = { zone: "", known: [] as number[] };
 
-  /** `times` are seconds since 1970, or row numbers if `zone` is empty. */
+  /** `times` are seconds since 1970, or row numbers unless `isTimed`. */
   constructor(
     readonly times: Float64Array,
-    readonly zone: string,
+    readonly isTimed: boolean,
   ) {
     const steps = times.slice(1).map((time, i) => Math.abs(time - times[i]!));
-    this.step = zone ? (steps.sort()[steps.length >> 1] ?? 0) : 0;
+    this.step = isTimed ? (steps.sort()[steps.length >> 1] ?? 0) : 0;
     // Times of arrival vary by up to a second.
-    this.gaps = zone ? findGaps([...times], 1) : [];
+    this.gaps = isTimed ? findGaps([...times], 1) : [];
   }
 
   get length(): number {
@@ -30,21 +34,24 @@ export class Timeline {
 
   /** "08:10", for labels of a chart that states the zone once. */
   short(reading: number): string {
-    const time = this.times[reading]!;
-    if (!this.zone) return `row ${count(time)}`;
-    return this.step >= DAY ? shortDay(time) : this.#clock(time);
+    if (!this.isTimed) return `row ${count(this.times[reading]!)}`;
+    const wall = 1000 * this.#wall(reading);
+    return this.step >= DAY ? shortDay(wall) : new Date(wall).toISOString().slice(-13, this.step < 60 ? -5 : -8);
+  }
+
+  /** "UTC+01:00" */
+  zoneAt(reading: number): string {
+    return this.isTimed ? offsetLabel(this.#offset(reading)) : "";
   }
 
   /** "08:10 UTC" */
   zoned(reading: number): string {
-    return `${this.short(reading)} ${this.zone}`.trim();
+    return `${this.short(reading)} ${this.zoneAt(reading)}`.trim();
   }
 
-  /** "28 Jan 2016 08:10 UTC" */
+  /** "2016-01-28 08:10 UTC" */
   full(reading: number): string {
-    const time = this.times[reading]!;
-    if (!this.zone) return this.short(reading);
-    return `${shortDay(time)} ${year(time)} ${this.#clock(time)} ${this.zone}`;
+    return this.isTimed ? timestamp(1000 * this.times[reading]!) : this.short(reading);
   }
 
   /** Labels the first reading after each round time, for an axis of `width` pixels. */
@@ -54,18 +61,24 @@ export class Timeline {
     const ticks = [];
     let free = 24;
     for (let i = first + 1; i < Math.min(first + span, this.length); i++) {
-      const time = this.times[i]!;
+      const time = this.#wall(i);
       const starts = (period: number): boolean =>
-        Math.floor(time / period) !== Math.floor(this.times[i - 1]! / period);
+        Math.floor(time / period) !== Math.floor(this.#wall(i - 1) / period);
       const x = ((i - first) / span) * width;
       if (x < free || x > width - 24 || !starts(interval)) continue;
-      ticks.push({ x, text: this.zone && starts(DAY) ? shortDay(time) : this.short(i) });
+      ticks.push({ x, text: this.isTimed && starts(DAY) ? shortDay(1000 * time) : this.short(i) });
       free = x + 0.8 * LABEL_WIDTH;
     }
     return ticks;
   }
 
-  #clock(time: number): string {
-    return new Date(time * 1000).toISOString().slice(-13, this.step < 60 ? -5 : -8);
+  #offset(reading: number): number {
+    if (this.#offsets.zone !== zone.name) this.#offsets = { zone: zone.name, known: [] };
+    return (this.#offsets.known[reading] ??= offsetAt(1000 * this.times[reading]!, zone.name));
+  }
+
+  /** In seconds, as a clock in the chosen zone shows it. */
+  #wall(reading: number): number {
+    return this.times[reading]! + (this.isTimed ? this.#offset(reading) / 1000 : 0);
   }
 }

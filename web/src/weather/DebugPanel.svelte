@@ -16,7 +16,7 @@
   const total = $derived(traffic(sensors, reading));
   const rows = $derived([
     ["Frame", `${count(reading + 1)} of ${count(timeline.length)}`],
-    [timeline.zone ? "Time" : "Position", timeline.zoned(reading)],
+    [timeline.isTimed ? "Time" : "Position", timeline.zoned(reading)],
     ...fields.map((field) => [field.name, quantity(field, field.values[reading]!)]),
     ["Size as float32", `${count(total.raw)} bytes`],
     ["Size as sent", `${count(total.bytes)} bytes`],

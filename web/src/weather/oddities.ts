@@ -33,7 +33,7 @@ function before(sensors: Sensor[], timeline: Timeline, reading: number): string 
     .flatMap(({ name, runs }) => runs.map((run) => ({ name, run })))
     .filter(({ run }) => run.regime === STORM && run.until <= reading)
     .sort((a, b) => b.run.until - a.run.until);
-  if (!storms[0]) return "no unusual change so far";
+  if (!storms[0]) return "no storm so far";
   const { name, run } = storms[0];
-  return `the last unusual change (${name}) ended ${timeline.full(run.until)}`;
+  return `the last storm (${name}) ended ${timeline.full(run.until)}`;
 }
