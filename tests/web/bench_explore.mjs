@@ -57,7 +57,7 @@ async function measure(page, hash) {
     return performance.now() - start;
   }, hash);
   await page.waitForSelector(READY);
-  const counts = await page.locator(".legend td:last-child").allTextContents();
+  const counts = await page.locator(".statistics td:last-child").allTextContents();
   assert.deepEqual(counts, NAMES.map(() => "525,600"));
   return Math.round(time);
 }

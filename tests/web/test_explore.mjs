@@ -87,7 +87,7 @@ test("all columns and days are plotted; zoom, URL and export agree", () =>
     assertSummarises(await plotted(page, "readings Wanliu"), readings(csv));
     assertSameBytes(await exported(page), csv);
     await page.goBack();
-    await shows(page.locator(".legend td"), "960");
+    await shows(page.locator(".statistics td"), "960");
   }));
 
 test("a dead sensor has a band and estimates; forecasts match the command", () =>
@@ -125,7 +125,7 @@ test("a device with markup in its name keeps its spike and its gap", () =>
     assert.equal(await page.getByRole("group", { name: "plugs" }).locator("label").count(), 3);
     await page.getByRole("searchbox").fill("PLUGS onerror pow");
     await page.getByRole("button", { name: "Plot all" }).click();
-    await shows(page.locator(".legend"), MARKUP);
+    await shows(page.locator(".statistics"), MARKUP);
     assert.equal(await page.locator("main img").count(), 0);
     const label = `readings power{device=${MARKUP.replace(/[,=]/g, "\\$&")}}`;
     const query = (...more) =>
@@ -157,11 +157,11 @@ test("live rows appear, also after a restart; local times have their zone", () =
     async (page) => {
       await shows(page.locator(".charts"), "No readings in this range");
       await write([`tank level=1.5 ${Date.now() - 5000}`]);
-      await shows(page.locator(".legend td"), "1.5");
+      await shows(page.locator(".statistics td"), "1.5");
       await recorder.kill();
       await recorder.start("--influx", "yes");
       await write([`tank level=7.25 ${Date.now()}`]);
-      await shows(page.locator(".legend td"), "7.25");
+      await shows(page.locator(".statistics td"), "7.25");
       assertSummarises(await plotted(page, "readings level"), readings(stored("query", "tank")));
       await page.locator(".chart").hover();
       await shows(page.locator("caption"), "UTC+05:30");
@@ -204,7 +204,7 @@ test("without a recorder, it opens .qres files, and wide and long CSV files", ()
 
     const rows = [1, 2, 3].flatMap((i) => [`2026-01-0${i},a,${i}`, `2026-01-0${i},b,${-i}`]);
     await drop(page, "long.csv", `day,room,temp\n${rows.join("\n")}\n`);
-    await shows(page.locator(".legend"), "room=b");
+    await shows(page.locator(".statistics"), "room=b");
     const line = await plotted(page, "readings temp{room=b}");
     assert.deepEqual(line.map(([, mean]) => mean), [-1, -2, -3]);
   }));

@@ -105,7 +105,7 @@ test("readings between outages are not joined, but those at a slower rate are", 
   explore(`stream=flaky&${range(at(0), at(600))}`, async (page) => {
     assert.equal(await inkIn(page, [at(0), at(600)], [20, 80]), 0);
     await page.goto(page.url().replace("flaky", "slower"));
-    await shows(page.locator(".legend"), "slower");
+    await shows(page.locator(".statistics"), "slower");
     await page.waitForSelector(READY);
     const line = await plotted(page, "readings v");
     assert.equal(line.filter(([, mean]) => mean === null).length, 0);
@@ -122,7 +122,7 @@ test("a gap in the estimates has neither a line nor a band", () =>
         plot.redraw();
       });
     await page.getByLabel("Neighbour estimates").check();
-    await shows(page.locator(".legend"), "Estimated from");
+    await shows(page.locator(".statistics"), "Estimated from");
     await page.waitForSelector(READY);
     await hideReadings();
     assert.equal(await inkIn(page, gap, [15, 25]), 0);

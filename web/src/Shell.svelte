@@ -52,7 +52,7 @@
     {#each pages.filter((one) => !one.isAside) as one (one.address)}
       <li>
         <a
-          href="#{one.address}"
+          href={address.linkTo(one.address)}
           aria-current={one === page ? "page" : undefined}
         >
           {one.name} <span>{one.line}</span>

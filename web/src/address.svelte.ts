@@ -5,12 +5,19 @@
 function read(): { page: string; query: URLSearchParams } {
   const text = location.hash.slice(1);
   // A run alone is one of God View: `#seed=1`.
-  const [page = "", query = ""] = (text.startsWith("seed=") ? `god?${text}` : text).split("?");
+  const [page = "", query = ""] = (text.startsWith("seed=") ? `god?${text}` : text).split(/\?(.*)/s);
   return { page, query: new URLSearchParams(query) };
 }
 
 let current = $state.raw(read());
-addEventListener("hashchange", () => (current = read()));
+/** The view in which Explore was left. */
+let exploreQuery = $state("");
+
+function update(): void {
+  if (current.page === "explore") exploreQuery = current.query.toString();
+  current = read();
+}
+addEventListener("hashchange", update);
 
 export const address = {
   get page(): string {
@@ -22,7 +29,12 @@ export const address = {
   /** Opens a view, and adds an entry to the browser's history. */
   go(page: string, query: string): void {
     location.hash = `${page}${query && `?${query}`}`;
-    current = read();
+    update();
+  },
+  /** The link of the menu, which returns to the last view of Explore. */
+  linkTo(page: string): string {
+    const query = page !== "explore" ? "" : page === current.page ? this.query : exploreQuery;
+    return `#${page}${query && `?${query}`}`;
   },
   get(key: string): string | null {
     return current.query.get(key);

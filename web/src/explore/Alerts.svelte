@@ -1,33 +1,35 @@
-<!-- Alerts.svelte: lists the anomalies and faults that the charts show as bands. -->
+<!-- Alerts.svelte: lists the anomalies and faults that the charts mark. -->
 <script lang="ts">
+  import Status from "../marks/Status.svelte";
+  import { withLabels } from "../naming";
+  import { stateOf } from "../states";
   import { count } from "../words";
-  import { isAnomaly, kindOf } from "./appearance";
+  import { timeLabel, withZone } from "../zone.svelte";
+  import { isFault, subjectOf } from "./appearance";
   import type { Alert, Range } from "./series";
-  import { timeLabel } from "./time";
 
   interface Props {
     alerts: Alert[];
     range: Range;
-    isLocal: boolean;
     onzoom: (range: Range) => void;
   }
-  const { alerts, range, isLocal, onzoom }: Props = $props();
+  const { alerts, range, onzoom }: Props = $props();
 
   let limit = $state(4);
-  const faultsFirst = $derived([...alerts].sort((a, b) => +isAnomaly(a) - +isAnomaly(b)));
+  const faultsFirst = $derived([...alerts].sort((a, b) => +isFault(b) - +isFault(a)));
 
   function period({ start_ms, end_ms }: Alert): string {
-    const start = timeLabel(start_ms, isLocal);
+    const start = timeLabel(start_ms);
     if (end_ms === null) return `since ${start}`;
-    return end_ms === start_ms ? `at ${start}` : `${start} to ${timeLabel(end_ms, isLocal)}`;
+    return end_ms === start_ms ? `at ${start}` : `${start} to ${timeLabel(end_ms)}`;
   }
 
   /** The text, after the series and the period unless it already contains them. */
   function describe(alert: Alert): string {
-    const name = alert.series ?? alert.stream;
-    const hasPeriod = alert.end_ms === null && alert.text.includes(period(alert));
-    const start = [!alert.text.includes(name) && name, !hasPeriod && period(alert)];
-    return [start.filter(Boolean).join(" "), alert.text].filter(Boolean).join(": ");
+    const [name, text] = [subjectOf(alert), withZone(withLabels(alert.text))];
+    const hasPeriod = alert.end_ms === null && text.includes(period(alert));
+    const start = [!text.includes(name) && name, !hasPeriod && period(alert)];
+    return [start.filter(Boolean).join(" "), text].filter(Boolean).join(": ");
   }
 
   function zoom({ start_ms, end_ms }: Alert): void {
@@ -40,7 +42,7 @@
 <ul aria-label="Anomalies and faults">
   {#each faultsFirst.slice(0, limit) as alert, i (i)}
     <li>
-      <b style:color="var({isAnomaly(alert) ? '--prestorm' : '--storm'})">{kindOf(alert)}</b>
+      <Status state={stateOf(alert.kind)} />
       <span>{describe(alert)}</span>
       <button class="quiet" onclick={() => zoom(alert)}>Zoom</button>
     </li>
@@ -57,13 +59,10 @@
 <style>
   li {
     display: grid;
-    grid-template-columns: 64px 1fr auto;
+    grid-template-columns: minmax(96px, auto) 1fr auto;
     align-items: baseline;
     gap: 8px;
     overflow-wrap: anywhere;
-  }
-  b {
-    font-weight: 500;
   }
   @media (max-width: 700px) {
     li {

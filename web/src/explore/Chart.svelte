@@ -1,36 +1,70 @@
-<!-- Chart.svelte: one chart, with a shared cursor and drag to zoom. -->
+<!-- Chart.svelte: one chart, with a shared cursor, a tooltip and drag to zoom. -->
 <script lang="ts">
-  import { onDestroy, untrack } from "svelte";
+  import { onDestroy, untrack, type Snippet } from "svelte";
   import type uPlot from "uplot";
-  import { createPlot, lanesOf, layersOf, type Scene } from "./plot";
-  import { labelOf, type Range } from "./series";
+  import { zone } from "../zone.svelte";
+  import { roundedLabel } from "./appearance";
+  import { nearest } from "./lines";
+  import { alertsOf, type Data } from "./loader.svelte";
+  import type { Panel } from "./panels";
+  import { createPlot, layersOf, opacityOf, type Scene } from "./plot";
+  import ScaleControl from "./ScaleControl.svelte";
+  import { unique, type Range } from "./series";
   import { timeAt } from "./time";
+  import Tooltip from "./Tooltip.svelte";
+  import { yRange } from "./y_range";
 
-  interface Props {
-    scene: Scene;
-    title: string;
+  interface Props extends Pick<Scene, "range" | "hasBands" | "focus"> {
+    data: Data;
+    panel: Panel;
+    scale: string;
+    hasLabels: boolean;
     /** A fraction of the range, so that it stays under the pointer when the range changes. */
     cursor: number | undefined;
-    onzoom: (range: Range) => void;
+    onzoom: ((range: Range) => void) | undefined;
+    onscale: (scale: string) => void;
+    children: Snippet;
   }
-  let { scene, title, cursor = $bindable(), onzoom }: Props = $props();
+  let { data, panel, range, scale, hasBands, hasLabels, focus, cursor = $bindable(), onzoom, onscale, children }: Props = $props();
 
+  /** Pixels from the top left corner of the plot. */
+  type Point = { x: number; y: number };
   /** Pixels; a shorter drag is a click. */
   const DRAG_MIN = 6;
+  const id = $props.id();
   let element: HTMLElement;
   let width = $state(0);
   let height = $state(0);
   let plot = $state.raw<uPlot>();
-  let anchor = $state<number>();
+  let pointer = $state.raw<Point>();
+  let anchor = $state.raw<Point>();
   let drawn: Scene;
-  const content = $derived(layersOf(scene));
-  const layout = $derived(JSON.stringify([content.layers, scene.isLocal, lanesOf(scene).length]));
+  const { lines, title } = $derived(panel);
+  const { step, source } = $derived(data);
+  const buckets = $derived(lines.flatMap((line) => line.buckets));
+  const predicted = $derived(
+    lines
+      .flatMap(({ estimates, forecast }) => [estimates, forecast].flatMap((own) => own?.points ?? []))
+      .flatMap(([time, ...values]) => (time >= range.from && time <= range.to ? values : [])),
+  );
+  const { range: y, clipped } = $derived(yRange(buckets, predicted, scale));
+  const alerts = $derived(alertsOf(data, lines));
+  const scene = $derived({ lines, alerts, axis: source.axis, range, step, y, hasBands, focus });
+  const content = $derived(layersOf(lines, range, step));
+  const layout = $derived(JSON.stringify([content.layers, zone.name, source.axis.title, hasLabels]));
+  /** A clearly vertical drag selects values, and any other selects times. */
+  const drag = $derived.by(() => {
+    if (!anchor || !pointer) return undefined;
+    const along = Math.abs(pointer.y - anchor.y) > 2 * Math.abs(pointer.x - anchor.x) ? "y" : "x";
+    const size = Math.abs(pointer[along] - anchor[along]);
+    return size < DRAG_MIN ? undefined : { along, start: Math.min(pointer[along], anchor[along]), size };
+  });
 
   $effect(() => {
     void layout;
     const created = untrack(() => {
       drawn = scene;
-      return createPlot(element, content.layers, () => drawn);
+      return createPlot(element, content.layers, hasLabels, () => drawn);
     });
     plot = created;
     Object.assign(element, { plot: created }); // for tests and benchmarks
@@ -38,6 +72,7 @@
   });
   $effect(() => {
     drawn = scene;
+    plot?.series.slice(1).forEach((series, i) => (series.alpha = opacityOf(content.layers[Math.floor(i / 3)]!, drawn)));
     plot?.setData(content.data);
   });
   $effect(() => {
@@ -46,69 +81,129 @@
     }
   });
 
+  const clamp = (value: number, max: number): number => Math.min(Math.max(value, 0), max);
+
+  function leave(): void {
+    if (pointer) anchor = pointer = cursor = undefined;
+  }
   // A chart that is removed under the pointer receives no pointerleave.
-  onDestroy(() => (cursor = undefined));
+  onDestroy(leave);
 
-  const position = (fraction: number) => plot!.over.offsetLeft + fraction * plot!.over.offsetWidth;
-
-  function move({ clientX }: PointerEvent): number {
+  function move({ clientX, clientY }: PointerEvent): void {
     const box = plot!.over.getBoundingClientRect();
-    return (cursor = Math.min(Math.max((clientX - box.left) / box.width, 0), 1));
+    pointer = { x: clamp(clientX - box.left, box.width), y: Math.min(clientY - box.top, box.height) };
+    cursor = pointer.x / box.width;
   }
 
   function press(event: PointerEvent): void {
-    if (event.button !== 0) return;
-    anchor = move(event);
+    move(event);
+    if (event.button !== 0 || !onzoom) return;
+    anchor = pointer;
     element.setPointerCapture(event.pointerId);
   }
 
-  function release(event: PointerEvent): void {
-    const [start, end] = [anchor, move(event)];
+  function release(): void {
+    const done = drag;
     anchor = undefined;
-    if (start === undefined || Math.abs(position(end) - position(start)) < DRAG_MIN) return;
-    cursor = undefined;
-    onzoom({ from: timeAt(scene.range, Math.min(start, end)), to: timeAt(scene.range, Math.max(start, end)) });
+    if (!done) return;
+    leave();
+    const [from, to] = [done.start, done.start + done.size].map((at) => plot!.posToVal(at, done.along)) as [number, number];
+    if (done.along === "x") return onzoom?.({ from, to });
+    const places = clamp(2 - Math.floor(Math.log10(from - to)), 100);
+    onscale([to, from].map((value) => Number(value.toFixed(places))).join(".."));
+  }
+
+  function onkeydown(event: KeyboardEvent): void {
+    if (event.key === "Escape") leave();
+    const steps = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity }[event.key];
+    if (!steps || event.altKey || buckets.length === 0) return;
+    event.preventDefault();
+    const times = unique(buckets.map(([time]) => time)).sort((a, b) => a - b);
+    const current = times.indexOf(nearest(buckets, timeAt(range, cursor ?? 0.5), Infinity)![0]);
+    const time = times[clamp(current + steps * (event.shiftKey ? 20 : 1), times.length - 1)]!;
+    cursor = (time - range.from) / (range.to - range.from);
+    pointer = { x: cursor * plot!.over.offsetWidth, y: plot!.over.offsetHeight / 2 };
+  }
+
+  /** The cursor line, or the dragged area. */
+  function selection({ over }: uPlot, fraction: number): [number, number, number, number] {
+    const { offsetLeft: left, offsetTop: top, offsetWidth, offsetHeight } = over;
+    if (drag?.along === "y") return [left, top + drag.start, offsetWidth, drag.size];
+    return [left + (drag?.start ?? fraction * offsetWidth), top, drag?.size ?? 0, offsetHeight];
   }
 </script>
 
-<figure>
-  <figcaption>{title}</figcaption>
+<!-- A tooltip that a tap opened stays until the next tap or scroll. -->
+<svelte:window onpointerdowncapture={leave} onscrollcapture={leave} />
+
+<figure aria-label={title} style:flex-basis="{hasLabels ? 172 : 140}px">
+  <figcaption>
+    <b>{title}</b>
+    <small>
+      {#if clipped.some((value) => value !== undefined)}Clipped:{/if}
+      {#if clipped[0] !== undefined}▼ to {roundedLabel(clipped[0])}{/if}
+      {#if clipped[1] !== undefined}▲ to {roundedLabel(clipped[1])}{/if}
+    </small>
+    <span>
+      {#if onzoom}<ScaleControl {scale} {onscale} />{/if}
+      {@render children()}
+    </span>
+  </figcaption>
   <div
     class="chart"
-    role="img"
-    aria-label="Chart of {scene.traces.map(({ series }) => labelOf(series)).join(', ')}"
+    role="slider"
+    tabindex="0"
+    aria-label="Cursor in the chart of {title}"
+    aria-valuenow={Math.round(100 * clamp(cursor ?? 0.5, 1))}
+    aria-valuetext={source.axis.label(Math.round(timeAt(range, cursor ?? 0.5)))}
+    aria-describedby={pointer && id}
     bind:this={element}
     bind:clientWidth={width}
     bind:clientHeight={height}
     onpointerdown={press}
     onpointermove={move}
     onpointerup={release}
-    onpointercancel={() => (anchor = cursor = undefined)}
-    onpointerleave={({ pointerType }) => pointerType === "mouse" && (cursor = undefined)}
+    onpointercancel={leave}
+    onpointerleave={({ pointerType }) => pointerType === "mouse" && leave()}
+    onblur={leave}
+    {onkeydown}
   >
     {#if plot && cursor !== undefined}
-      {@const [a, b] = [position(cursor), position(anchor ?? cursor)]}
-      <i style:left="{Math.min(a, b)}px" style:width="{Math.abs(a - b)}px"></i>
+      {@const [left, top, across, down] = selection(plot, cursor)}
+      <i style:left="{left}px" style:top="{top}px" style:width="{across}px" style:height="{down}px"></i>
     {/if}
   </div>
+  {#if plot && pointer && !drag}<Tooltip {id} {scene} area={plot.over} {pointer} />{/if}
 </figure>
 
 <style>
   figure {
-    flex: 1 0 200px;
+    flex: 1 0;
     display: flex;
     flex-direction: column;
     margin: 0;
   }
-  figure:only-of-type {
-    flex-basis: 340px;
-  }
-  figcaption {
-    font-weight: 500;
+  figcaption,
+  span {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 0 6px;
     overflow-wrap: anywhere;
   }
+  b {
+    font-weight: 600;
+  }
+  small,
+  span {
+    font-size: 12px;
+    color: var(--ink2);
+  }
+  small {
+    margin: 0 auto 0 6px;
+  }
   .chart {
-    flex: 1;
+    flex: 1 0 110px;
     position: relative;
     overflow: hidden;
     cursor: crosshair;
@@ -120,7 +215,6 @@
     position: absolute;
   }
   i {
-    inset-block: 8px 40px;
     border-left: 1px solid var(--ink3);
     background: var(--band);
   }

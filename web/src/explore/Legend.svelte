@@ -1,137 +1,69 @@
-<!-- Legend.svelte: statistics of each series, for the range or at the cursor. -->
+<!-- Legend.svelte: names the colours. Pointing highlights an entry, and a click isolates it. -->
 <script lang="ts">
-  import { count } from "../words";
-  import { colourOf, roundedLabel, valueLabel } from "./appearance";
-  import { nearest } from "./lines";
-  import type { Data, Trace } from "./loader.svelte";
-  import { idOf, labelOf, type Bucket } from "./series";
-  import { duration, HOUR, timeLabel } from "./time";
+  import { colourOf } from "./appearance";
 
   interface Props {
-    data: Data;
-    cursor: number | undefined;
-    isLocal: boolean;
+    entries: string[];
+    only: string[];
+    focus: string | undefined;
+    onchange: (only: string[]) => void;
   }
-  const { data, cursor, isLocal }: Props = $props();
+  let { entries, only, focus = $bindable(), onchange }: Props = $props();
 
-  /** The cursor snaps to a bucket within this many steps. */
-  const REACH = 12;
-  const all = $derived(data.traces.flatMap(({ buckets }) => buckets));
-  const time = $derived.by(() => {
-    if (cursor === undefined) return undefined;
-    const { step } = data;
-    return nearest(all, cursor, REACH * step)?.[0] ?? Math.floor(cursor / step) * step;
-  });
-
-  function statistics(buckets: Bucket[], unit: string): string[] {
-    const own = time === undefined ? buckets : buckets.filter(([start]) => start === time);
-    const total = own.reduce((sum, bucket) => sum + bucket[4], 0);
-    if (total === 0) return ["–", "–", "–", "0"];
-    const mean = own.reduce((sum, bucket) => sum + bucket[3] * (bucket[4] / total), 0);
-    return [
-      valueLabel(Math.min(...own.map((bucket) => bucket[1])), unit),
-      roundedLabel(mean, unit),
-      valueLabel(Math.max(...own.map((bucket) => bucket[2])), unit),
-      count(total),
-    ];
-  }
-
-  function predictions({ estimates, forecast, unit }: Trace, at: number): string {
-    const texts = Object.entries({ Estimate: estimates, Forecast: forecast }).map(([name, own]) => {
-      const point = nearest(own?.points ?? [], at, HOUR / 2);
-      if (!point) return "";
-      const interval = `${roundedLabel(point[2])} to ${roundedLabel(point[3])}`;
-      return `${name} ${roundedLabel(point[1], unit)} (${interval}).`;
-    });
-    return texts.join(" ");
+  function choose(entry: string, { shiftKey, ctrlKey, metaKey }: MouseEvent): void {
+    const shown = only.length > 0 ? only : entries;
+    const toggled = entries.filter((one) => shown.includes(one) !== (one === entry));
+    const next = shiftKey || ctrlKey || metaKey || toggled.length === 0 ? toggled : [entry];
+    if (focus) focus = undefined;
+    onchange(next.length < entries.length ? next : []);
   }
 </script>
 
-<table class="legend">
-  <caption>
-    {#if time === undefined}
-      Whole range; drag over the chart to zoom
-    {:else}
-      {duration(data.step)} from {timeLabel(time, isLocal)}
-    {/if}
-  </caption>
-  <thead>
-    <tr><th>Series</th><th>Min</th><th>Mean</th><th>Max</th><th>Readings</th></tr>
-  </thead>
-  <tbody>
-    {#each data.traces as trace (idOf(trace.series))}
-      <tr>
-        <th scope="row">
-          <i style:background={colourOf(trace.index)}></i>
-          {trace.series.stream} · {labelOf(trace.series)}
-          {#if trace.estimates || trace.forecast}
-            <!-- The note keeps its space, so that the chart does not resize under the cursor. -->
-            <small>
-              <span style:visibility={time === undefined ? undefined : "hidden"}>
-                {trace.estimates?.note}
-                {trace.forecast?.note}
-              </span>
-              {#if time !== undefined}<span>{predictions(trace, time)}</span>{/if}
-            </small>
-          {/if}
-        </th>
-        {#each statistics(trace.buckets, trace.unit) as text, i (i)}<td>{text}</td>{/each}
-      </tr>
-    {/each}
-  </tbody>
-</table>
+<div role="group" aria-label="Legend">
+  {#each entries as entry, i (entry)}
+    <button
+      aria-pressed={only.includes(entry)}
+      class:hidden={only.length > 0 && !only.includes(entry)}
+      title="{entry}: click to isolate, Shift-click to show or hide"
+      onclick={(event) => choose(entry, event)}
+      onpointerenter={({ pointerType }) => pointerType === "mouse" && (focus = entry)}
+      onpointerleave={() => (focus = undefined)}
+    >
+      <i style:color={colourOf(i)}></i>{entry}
+    </button>
+  {/each}
+  {#if only.length > 0}<button class="framed" onclick={() => onchange([])}>Show all</button>{/if}
+</div>
 
 <style>
-  table {
-    width: 100%;
-    table-layout: fixed;
-    border-collapse: collapse;
-    overflow-wrap: anywhere;
+  div {
+    display: flex;
+    flex-wrap: wrap;
+    max-height: 108px;
+    overflow: auto;
   }
-  th,
-  td {
-    padding: 3px 0;
-    border-bottom: 1px solid var(--line);
-    font-weight: 400;
-    text-align: right;
-  }
-  caption,
-  th:first-child {
-    text-align: left;
-  }
-  th:first-child {
-    width: 52%;
-  }
-  caption,
-  thead,
-  small {
+  button {
+    height: 24px;
+    padding: 0 6px;
+    overflow: hidden;
+    text-overflow: ellipsis;
     font-size: 12px;
-    color: var(--ink3);
-  }
-  small {
-    display: grid;
-    min-height: 18px;
-  }
-  span {
-    grid-area: 1 / 1;
+    font-weight: 400;
+    outline-offset: -2px;
   }
   i {
     display: inline-block;
-    width: 14px;
-    height: 4px;
-    vertical-align: middle;
+    width: 10px;
+    height: 10px;
+    margin-right: 5px;
+    border: 5px solid;
+    border-radius: 3px;
     forced-color-adjust: none;
   }
-  @media (max-width: 700px) {
-    tr {
-      display: grid;
-      grid-template-columns: repeat(3, 4fr) 3fr;
-    }
-    th:first-child {
-      grid-column: 1 / -1;
-      width: auto;
-      padding-bottom: 0;
-      border: 0;
-    }
+  .hidden {
+    color: var(--ink2);
+  }
+  .hidden i {
+    border-width: 1px;
   }
 </style>

@@ -1,16 +1,18 @@
 <!-- Picker.svelte: searches streams, devices and fields, and selects series. -->
 <script lang="ts">
+  import { labelOf } from "../naming";
   import { count } from "../words";
   import { colourOf } from "./appearance";
-  import { groupBy, idOf, labelOf, type Series } from "./series";
-  import { SERIES_MAX } from "./view";
+  import { legendOf } from "./panels";
+  import { groupBy, idOf, type Series } from "./series";
+  import { SERIES_MAX, type View } from "./view";
 
   interface Props {
     catalog: Series[];
-    selected: Series[];
+    view: View;
     onchange: (series: Series[]) => void;
   }
-  const { catalog, selected, onchange }: Props = $props();
+  const { catalog, view, onchange }: Props = $props();
 
   const PAGE_SIZE = 200;
   let search = $state("");
@@ -18,6 +20,8 @@
   const texts = $derived(catalog.map((one) => `${one.stream} ${labelOf(one)}`.toLowerCase()));
   const terms = $derived(search.toLowerCase().split(/\s+/));
   const matches = $derived(catalog.filter((_, i) => terms.every((t) => texts[i]!.includes(t))));
+  const selected = $derived(view.query === undefined ? view.series : []);
+  const { looks } = $derived(legendOf(selected, view));
   const ids = $derived(selected.map(idOf));
 
   function toggle(series: Series): void {
@@ -55,7 +59,7 @@
             type="checkbox"
             checked={index >= 0}
             disabled={index < 0 && ids.length >= SERIES_MAX}
-            style:accent-color={index >= 0 ? colourOf(index) : undefined}
+            style:accent-color={index >= 0 ? colourOf(looks[index]!.index) : undefined}
             onchange={() => toggle(series)}
           />
           {labelOf(series)}

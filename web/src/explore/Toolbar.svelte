@@ -1,18 +1,22 @@
 <!-- Toolbar.svelte: the time range, chart options and export. -->
 <script lang="ts">
+  import { zone } from "../zone.svelte";
+  import { queryFor } from "./answer";
+  import type { Axis } from "./axis";
   import type { Download, Range } from "./series";
-  import { LIMITS, PRESETS, wallTime } from "./time";
-  import type { Option, View } from "./view";
+  import { LIMITS, PRESETS } from "./time";
+  import { checkRange, isRelative, resolveRange, type Ends, type Option, type View } from "./view";
 
   interface Props {
     view: View;
+    axis: Axis;
     range: Range | undefined;
     downloads: Download[];
     isFile: boolean;
     onchange: (change: Partial<View>) => void;
     onzoom: (range: Range) => void;
   }
-  const { view, range, downloads, isFile, onchange, onzoom }: Props = $props();
+  const { view, axis, range, downloads, isFile, onchange, onzoom }: Props = $props();
 
   /** The new ends, as fractions of the current range. */
   const MOVES = [
@@ -27,34 +31,38 @@
   ] as const;
 
   /** The ends while they are edited, which live data must not overwrite. */
-  let draft = $state<Record<keyof Range, string>>();
+  let draft = $state<Ends>();
   let isEdited = $state(false);
-  let isInvalid = $state(false);
-  const text = (time?: number) =>
-    time === undefined ? "" : wallTime(time, view.local).slice(0, 19).replace("T", " ");
-  const ends = $derived(draft ?? { from: text(range?.from), to: text(range?.to) });
-  const chosen = $derived(JSON.stringify([view.range, view.local]));
+  let problem = $state("");
+  const ends = $derived(draft ?? { from: shown("from"), to: shown("to") });
+  const chosen = $derived(JSON.stringify([view.range, zone.name]));
+  const preset = $derived(typeof view.range === "string" ? view.range : "");
 
   $effect(() => {
     void chosen;
-    draft = undefined;
-    isEdited = isInvalid = false;
+    [draft, isEdited, problem] = [undefined, false, ""];
   });
 
-  function parse(input: string): number {
-    const [, date, time] = /^(\d{4}-\d\d-\d\d)(?:[ T]([\d:.]+))?$/.exec(input.trim()) ?? [];
-    return date ? Date.parse(`${date}T${time ?? "00:00"}${view.local ? "" : "Z"}`) : NaN;
+  function shown(end: keyof Range): string {
+    if (typeof view.range !== "string" && isRelative(view.range[end])) return view.range[end];
+    return range ? axis.toInput(range[end]) : "";
+  }
+
+  /** Relative and invalid times stay as they were typed. */
+  function toUrl(text: string): string {
+    const time = axis.parse(text, zone.name);
+    return !isRelative(text) && Math.abs(time) <= LIMITS.to ? axis.toUrl(time) : text.trim();
   }
 
   function apply(event: Event): void {
     event.preventDefault();
-    const [from, to] = [parse(ends.from), parse(ends.to)];
-    isInvalid = !(LIMITS.from <= from && from < to && to <= LIMITS.to);
-    if (!isInvalid) onchange({ range: { from, to } });
+    const typed = { from: toUrl(ends.from), to: toUrl(ends.to) };
+    problem = checkRange(typed, axis);
+    if (!problem) onchange({ range: typed });
   }
 
   function move(start: number, end: number): void {
-    const { from, to } = typeof view.range === "string" ? range! : view.range;
+    const { from, to } = resolveRange(view.range, axis) ?? range!;
     onzoom({ from: from + start * (to - from), to: from + end * (to - from) });
   }
 
@@ -65,9 +73,9 @@
   }
 </script>
 
-{#snippet option(name: Option, label: string)}
+{#snippet option(name: Option, label: string, also: Partial<View> = {})}
   <label>
-    <input type="checkbox" checked={view[name]} onchange={() => onchange({ [name]: !view[name] })} />
+    <input type="checkbox" checked={view[name]} onchange={() => onchange({ ...also, [name]: !view[name] })} />
     {label}
   </label>
 {/snippet}
@@ -75,11 +83,12 @@
 <div>
   <select
     aria-label="Time range"
-    value={typeof view.range === "string" ? view.range : ""}
+    value={preset}
     onchange={({ currentTarget }) => onchange({ range: currentTarget.value })}
   >
     <option value="" disabled>Custom range</option>
-    {#each PRESETS as [value, [label]] (value)}<option {value}>{label}</option>{/each}
+    {#if preset && preset !== "all" && !PRESETS.has(preset)}<option value={preset}>Last {preset}</option>{/if}
+    {#each axis.title ? [] : PRESETS as [value, [label]] (value)}<option {value}>{label}</option>{/each}
     <option value="all">All data</option>
   </select>
   <span>
@@ -103,14 +112,15 @@
     {/each}
     {#if isEdited}<button class="framed">Apply</button>{/if}
   </form>
-  <select
-    aria-label="Time zone"
-    value={view.local ? "local" : "utc"}
-    onchange={() => onchange({ local: !view.local })}
-  >
-    <option value="utc">UTC</option>
-    <option value="local">Local time</option>
-  </select>
+  {#if !isFile}
+    <button
+      class="framed"
+      aria-pressed={view.query !== undefined}
+      onclick={() => onchange({ query: view.query === undefined ? queryFor(view.series) : undefined, table: false })}
+    >
+      Query
+    </button>
+  {/if}
   {#if downloads.length > 1}
     <select
       class="export"
@@ -129,15 +139,26 @@
     </button>
   {/if}
 </div>
-{#if isInvalid}
-  <p role="alert">Invalid range: expected two times such as 2026-01-31 12:00, the earlier first.</p>
-{/if}
+{#if problem}<p role="alert">{problem}</p>{/if}
 <div>
-  {#if !isFile}
-    {@render option("estimates", "Neighbour estimates (dashed, 95 % interval)")}
-    {@render option("forecast", "24 h forecast (dotted, 90 % interval)")}
+  <select
+    aria-label="Chart layout"
+    value={view.split ? "series" : view.units ? "unit" : "field"}
+    onchange={({ currentTarget: { value } }) => onchange({ split: value === "series", units: value === "unit", only: [] })}
+  >
+    {#each ["field", "unit", "series"] as value (value)}<option {value}>Chart per {value}</option>{/each}
+  </select>
+  {#if view.query !== undefined}
+    {@render option("table", "Show as a table")}
+  {:else}
+    {#if !axis.title}{@render option("bands", "Alert bands")}{/if}
+    {#if !isFile}
+      {@render option("estimates", "Neighbour estimates")}
+      {@render option("forecast", "24 h forecast")}
+    {:else if view.rows || axis.title !== "Row"}
+      {@render option("rows", "Plot against the row number", { range: "all" })}
+    {/if}
   {/if}
-  {@render option("split", "Separate charts")}
 </div>
 
 <style>

@@ -4,13 +4,19 @@
   import { address } from "../address.svelte";
   import { connection } from "../connection.svelte";
   import { frame } from "../frame.svelte";
+  import { pins } from "../pins/pins.svelte";
   import Alerts from "./Alerts.svelte";
-  import Chart from "./Chart.svelte";
-  import Legend from "./Legend.svelte";
-  import { alertsOf, Loader, messageOf, type Data, type Trace } from "./loader.svelte";
+  import { followsRange, type Sheet } from "./answer";
+  import Charts from "./Charts.svelte";
+  import { csvFile } from "./csv_export";
+  import { alertsOf, Loader, messageOf, recorderVersion, rounded, shownRange } from "./loader.svelte";
+  import { arrange, type Panel } from "./panels";
   import Picker from "./Picker.svelte";
-  import { groupBy, idOf, labelOf, unique, type Range, type Series, type Source } from "./series";
-  import { aligned, duration, HOUR, stepFor, timeAt } from "./time";
+  import PinButton from "./PinButton.svelte";
+  import QueryBox from "./QueryBox.svelte";
+  import type { Download, Range, Series, Source } from "./series";
+  import Statistics from "./Statistics.svelte";
+  import { iso, timeAt } from "./time";
   import Toolbar from "./Toolbar.svelte";
   import { readView, writeView, type View } from "./view";
 
@@ -23,7 +29,6 @@
 
   /** Listing can read the whole archive, so it takes at most 2 % of the time. */
   const LIST_REST_FACTOR = 50;
-  const loader = new Loader();
   const listing = new AbortController();
   let catalog = $state.raw<Series[]>();
   let listError = $state("");
@@ -33,29 +38,21 @@
   let cursor = $state<number>();
   let nextList = 0;
   let listedVersion: string | undefined;
-  let loadedVersion: string | undefined;
 
-  const view = $derived(readView(address.query, catalog ?? []));
-  const request = $derived(writeView({ ...view, split: false, local: false }));
+  const view = $derived({ ...readView(address.query, catalog ?? [], source.axis), ...(isFile && { query: undefined }) });
   const pixels = $derived(Math.ceil(width / 200) * 200);
+  const loader = new Loader(() => [source, view, pixels]);
   const data = $derived(loader.data);
-  const alerts = $derived(data ? alertsOf(data) : []);
-  const filled = $derived(data?.traces.filter(({ buckets }) => buckets.length > 0) ?? []);
+  const lines = $derived(data?.sheets && view.table ? [] : arrange(data?.traces ?? [], view).lines);
+  const alerts = $derived(data ? alertsOf(data, lines) : []);
+  const filled = $derived(lines.filter(({ buckets }) => buckets.length > 0).map(({ series }) => series));
   const downloads = $derived(
-    data ? source.downloads(filled.map(({ series }) => series), data.range, catalog ?? []) : [],
+    data?.sheets?.map(downloadOf) ?? (data ? source.downloads(filled, data.range, catalog ?? []) : []),
   );
-  const panels = $derived(
-    groupBy(data?.traces ?? [], ({ series, unit }) => (view.split ? idOf(series) : unit)),
-  );
-  /** Changes when the recorder stores rows, raises alerts or restarts. */
-  const version = $derived.by(() => {
-    if (isFile || !connection.said) return "";
-    const { status, alerts } = connection.said;
-    return JSON.stringify([status.pid, status.streams.map((one) => one.rows_safe), alerts]);
-  });
+  const errors = $derived([...view.problems, loader.error || listError].filter(Boolean));
 
   async function list(): Promise<void> {
-    const [start, current] = [performance.now(), version];
+    const [start, current] = [performance.now(), recorderVersion()];
     nextList = Infinity;
     try {
       catalog = await source.list(listing.signal);
@@ -66,31 +63,23 @@
     nextList = catalog?.length ? start + LIST_REST_FACTOR * (performance.now() - start) : 0;
   }
 
-  function refresh(): void {
-    const isMoving = !isFile && typeof view.range === "string" && view.range !== "all";
-    const isOutdated = isMoving || version !== loadedVersion || (!isFile && loader.error);
-    if (isOutdated && loader.refresh()) loadedVersion = version;
-    if (version !== listedVersion && performance.now() >= nextList) void list();
-  }
-
   $effect(() => {
-    void request;
-    if (pixels === 0) return;
-    untrack(() => {
-      loadedVersion = version;
-      loader.show(source, view, pixels);
-    });
-    return () => loader.cancel();
-  });
-  $effect(() => {
-    void connection.said;
+    const isOutdated = recorderVersion() !== listedVersion;
     // The chart has priority over the list.
-    if (pixels > 0 && !loader.isBusy) untrack(refresh);
+    if (pixels > 0 && !loader.isBusy && isOutdated && performance.now() >= nextList) void untrack(list);
   });
   $effect(() => () => listing.abort());
   $effect(() => {
-    const text = data && `Line: mean per ${duration(data.step)}. Bars: minimum to maximum.`;
-    frame.facts = text && filled.length > 0 ? [text] : [];
+    const facts = [
+      data && data.step > 1 && `Line: mean per ${source.axis.spanLabel(data.step)}. Bars: minimum to maximum.`,
+      lines.some((line) => line.estimates) && "Dashed: estimate, 95 % interval.",
+      lines.some((line) => line.forecast) && "Dotted: forecast, 90 % interval.",
+    ];
+    frame.facts = filled.length > 0 ? facts.filter((fact) => typeof fact === "string") : [];
+  });
+  $effect(() => {
+    // If this fails, pinning reports the cause.
+    if (!isFile) pins.load(listing.signal).catch(() => undefined);
   });
 
   function onchange(change: Partial<View>): void {
@@ -98,64 +87,64 @@
   }
 
   function onzoom(range: Range): void {
-    onchange({ range: aligned(range, Math.min(stepFor(range, pixels), HOUR)) });
+    const { from, to } = rounded(range, source, pixels);
+    onchange({ range: { from: source.axis.toUrl(from), to: source.axis.toUrl(to) } });
   }
 
-  /** A range that follows the data also includes the forecasts. */
-  function shownRange({ range, traces }: Data): Range {
-    if (typeof view.range !== "string") return range;
-    const ends = traces.map(({ forecast }) => forecast?.points.at(-1)?.[0] ?? range.to);
-    return { from: range.from, to: Math.max(range.to, ...ends) };
+  /** An earlier zoom must not hide the answer of a query that has its own range. */
+  function onrun(query: string): void {
+    if (query === view.query) loader.reload();
+    else onchange({ query, only: [], range: followsRange(query) ? view.range : "all" });
   }
 
-  function titleOf(traces: Trace[]): string {
-    const { series, unit } = traces[0]!;
-    const fields = unique(traces.map((trace) => trace.series.field));
-    const title = traces.length === 1 ? labelOf(series) : fields.join(", ");
-    return !unit || /[)\]]$/.test(series.field) ? title : `${title} (${unit})`;
+  function downloadOf({ title, columns, rows }: Sheet): Download {
+    const text = (cell: unknown, i: number) => (columns[i] === "time" && typeof cell === "number" ? iso(cell) : cell);
+    return { label: title, name: "query.csv", content: () => csvFile([columns, ...rows.map((row) => row.map(text))]) };
   }
 </script>
+
+{#snippet pin({ name, title, lines }: Panel)}
+  {#if !isFile && !data?.sheets}
+    {@const scales = new Map([[name, view.scales.get(name) ?? ""]])}
+    {@const series = lines.map((line) => line.series)}
+    <PinButton view={{ ...view, series, scales, only: [] }} title="{series[0]!.stream}:{title}" />
+  {/if}
+{/snippet}
 
 <div class="explore" aria-busy={loader.isBusy || !(catalog || listError)}>
   <button class="framed toggle" aria-expanded={isListOpen} onclick={() => (isListOpen = !isListOpen)}>
     {isListOpen ? "Hide the list" : "Choose series"} ({view.series.length} selected)
   </button>
   <section class="picker" aria-label="Series">
-    <Picker
-      catalog={catalog ?? []}
-      selected={view.series}
-      onchange={(series) => onchange({ series })}
-    />
+    <Picker catalog={catalog ?? []} {view} onchange={(series) => onchange({ series, query: undefined, only: [] })} />
     {@render children()}
   </section>
   <section class="charts" aria-label="Charts" bind:offsetWidth={width}>
-    <Toolbar {view} range={data?.range} {downloads} {isFile} {onchange} {onzoom} />
-    {#if loader.error || listError}<p role="alert">{loader.error || listError}</p>{/if}
-    {#if data && panels.length > 0}
-      {@const common = { alerts, range: shownRange(data), step: data.step, isLocal: view.local }}
-      {#if filled.length === 0}
-        <p>
-          No readings in this range.
-          {#if view.range !== "all"}
-            <button class="framed" onclick={() => onchange({ range: "all" })}>Show all data</button>
-          {/if}
-        </p>
+    <div class="screen">
+      <Toolbar {view} axis={source.axis} range={data?.range} {downloads} {isFile} {onchange} {onzoom} />
+      {#if view.query !== undefined}
+        <QueryBox query={view.query} {onrun}>
+          {#if data?.sheets?.length}<PinButton view={{ ...view, series: [] }} title={view.query} />{/if}
+        </QueryBox>
       {/if}
-      {#each panels as [name, traces] (name)}
-        <Chart scene={{ ...common, traces }} title={titleOf(traces)} bind:cursor {onzoom} />
-      {/each}
-      <Legend {data} cursor={cursor === undefined ? undefined : timeAt(common.range, cursor)} isLocal={view.local} />
-      {#if alerts.length > 0}<Alerts {alerts} range={data.range} isLocal={view.local} {onzoom} />{/if}
-    {:else if !loader.error && !listError}
-      <h2>
-        {#if !catalog || loader.isBusy}
-          Loading…
-        {:else if catalog.length === 0}
-          No numeric readings are stored yet. They appear here as they arrive.
-        {:else}
-          Select series from the list to plot them.
-        {/if}
-      </h2>
+      {#each errors as error, i (i)}<p role="alert">{error}</p>{/each}
+      {#if data && (data.sheets || lines.length > 0)}
+        <Charts {data} {view} bind:cursor {onchange} {onzoom} actions={pin} />
+      {:else if !loader.error && !listError}
+        <h2>
+          {#if !catalog || loader.isBusy}
+            Loading…
+          {:else if catalog.length === 0}
+            No numeric readings are stored yet. They appear here as they arrive.
+          {:else}
+            Select series from the list to plot them.
+          {/if}
+        </h2>
+      {/if}
+    </div>
+    {#if data && lines.length > 0}
+      {#if alerts.length > 0}<Alerts {alerts} range={data.range} {onzoom} />{/if}
+      <Statistics {data} {lines} cursor={cursor === undefined ? undefined : timeAt(shownRange(data, view), cursor)} />
     {/if}
   </section>
 </div>
@@ -172,7 +161,7 @@
     opacity: 0.6;
     transition: opacity 0s 0.3s;
   }
-  .explore :global(input:is([type="text"], [type="search"])) {
+  .explore :global(:is([type="text"], [type="search"], textarea)) {
     padding: 4px 8px;
     border: 1px solid var(--calm);
     border-radius: 6px;
@@ -180,15 +169,22 @@
     color: inherit;
     background: var(--raised);
   }
-  section {
+  section,
+  .screen {
     display: flex;
     flex-direction: column;
     gap: 8px;
   }
   .charts {
+    position: relative;
     margin: -4px;
     padding: 4px;
     overflow: hidden auto;
+  }
+  /* The details below remain partly visible, as a hint to scroll. */
+  .screen {
+    flex: 1 0 auto;
+    min-height: calc(100% - 52px);
   }
   h2 {
     margin: auto;
@@ -202,6 +198,9 @@
     .explore {
       flex: none;
       grid-template: auto auto / minmax(0, 1fr);
+    }
+    .screen {
+      min-height: 75dvh;
     }
     .picker {
       max-height: 50dvh;

@@ -1,10 +1,17 @@
 /* appearance.ts: colours of series and alerts, and labels of values. */
+import { nameLabel } from "../naming";
+import { LOOKS, stateOf, type Look } from "../states";
 import { theme } from "../theme.svelte";
 import type { Alert } from "./series";
 
+/** After the first four, each is far from all earlier ones in Oklab. All have a contrast of 3:1. */
 const PALETTES = {
-  light: "#1763b5 #b85c00 #16794c #a2369b #007f8c #c0334d #6a52c9 #6f7400 #84543c #566166",
-  dark: "#6db3ff #ffab52 #5fd39a #ee8fe4 #4fd6e0 #ff8094 #ae9cff #ccd14f #d2a48a #b9c3c7",
+  light:
+    "#1763b5 #b85c00 #16794c #a2369b #690f00 #4b0087 #ff4b87 #9678ff #0f3c4b #6996a5 " +
+    "#4ba500 #b4003c #5a4b00 #693c69 #002db4 #b46987 #692dc3 #d25ad2 #0087ff #87873c",
+  dark:
+    "#6db3ff #ffab52 #5fd39a #ee8fe4 #d21e1e #874bd2 #3c8700 #d2ff2d #d2f0ff #a58778 " +
+    "#0087b4 #d24ba5 #ff6969 #a5a500 #00fff0 #4b78ff #3ca587 #d2e196 #00b41e #b478ff",
 };
 
 export function colourOf(index: number): string {
@@ -12,19 +19,9 @@ export function colourOf(index: number): string {
   return colours[index % colours.length]!;
 }
 
-const KINDS = new Map([
-  ["anomaly", "Anomaly"],
-  ["storm", "Unusual changes"],
-  ["suspect", "Faulty"],
-  ["frozen", "Stuck"],
-  ["still", "Stuck"],
-  ["missing", "Offline"],
-  ["silent", "No data"],
-  ["unwritten", "Write failure"],
-]);
-
-export const kindOf = ({ kind }: Alert): string => KINDS.get(kind) ?? kind;
-export const isAnomaly = ({ kind }: Alert): boolean => kind === "anomaly" || kind === "storm";
+export const lookOf = ({ kind }: Alert): Look => LOOKS[stateOf(kind)];
+export const isFault = (alert: Alert): boolean => lookOf(alert).severity === "fault";
+export const subjectOf = ({ series, stream }: Alert): string => (series ? nameLabel(series) : stream);
 
 /** A stored value, with all its digits. */
 export const valueLabel = (value: number, unit = ""): string =>

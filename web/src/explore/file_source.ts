@@ -1,40 +1,23 @@
 /* file_source.ts: reads series from a local file, with the WebAssembly module. */
 import { load, type Table } from "qres";
 import module from "../../module/qres.wasm?url";
-import { keyOf, unique, unitOf } from "./series";
+import { keyOf } from "../naming";
+import type { Axis } from "./axis";
+import { csvFile } from "./csv_export";
+import { findTags, findTiming, isCounter, numericColumns, rowTiming, type Timing } from "./file_layout";
+import { bucketsOf } from "./lines";
+import { unique, unitOf } from "./series";
 import type { Alert, Bucket, Download, Range, Series, Source } from "./series";
 
 const KINDS = { silent: "missing", "stands still": "frozen", suspect: "suspect" };
-const DEVICES_MAX = 1000;
-
-const FORMULA = /^[\0- "]*[-+=@]/;
-const NUMBER = /^ *[-+][.,]?\d[\d.,]*(e[-+]?\d+)?%? *$/i;
-
-/** As `form=spreadsheet` of the recorder; see formula_escape.h. */
-const escapeFormulas = (text: string): string =>
-  text.replace(/[^;\t\r\n]+/g, (part) =>
-    FORMULA.test(part) && !NUMBER.test(part) ? `'${part}` : part,
-  );
-
-function csvCell(cell: string | null): string {
-  const text = escapeFormulas(cell ?? "");
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
-}
-
-/** If timestamps repeat, text columns with few values identify devices. */
-function findTagColumns(table: Table, times: Float64Array): number[] {
-  const sorted = times.slice().sort();
-  const repeats = sorted.filter((time, i) => time === sorted[i - 1]).length;
-  if (repeats < times.length / 4) return [];
-  const limit = Math.min(DEVICES_MAX, times.length / 2);
-  return table.columns.flatMap(({ kind }, i) =>
-    kind === "text" && new Set(table.texts(i)).size <= limit ? [i] : [],
-  );
-}
 
 export class FileSource implements Source {
   readonly name: string;
+  readonly axis: Axis;
+  /** The same series against the row number, unless that is the axis already. */
+  byRow: FileSource | undefined;
   #table: Table;
+  #timeColumns: number[];
   #times: Float64Array;
   #tags: number[];
   /** The column of each numeric field. */
@@ -47,38 +30,36 @@ export class FileSource implements Source {
   /** Each file has its own module instance, whose memory is collected with it. */
   static async open(file: File): Promise<FileSource> {
     const [qres, bytes] = await Promise.all([load(module), file.arrayBuffer()]);
-    return new FileSource(file.name, qres.open(new Uint8Array(bytes), file.name));
+    const table = qres.open(new Uint8Array(bytes), file.name);
+    const timing = findTiming(table);
+    const [{ columns }, tags] = [timing, findTags(table, timing)];
+    const source = new FileSource(file.name, table, timing, tags);
+    if (columns.length > 0) source.byRow = new FileSource(file.name, table, { ...rowTiming(table), columns }, tags);
+    return source;
   }
 
-  private constructor(name: string, table: Table) {
-    const times = table.times();
-    table.columns.forEach(({ name: field, kind }, i) => {
-      if (kind !== "integer" && kind !== "real") return;
-      this.#fields.set(!field || this.#fields.has(field) ? `${field}#${i}` : field, i);
-    });
-    if (!times || this.#fields.size === 0) {
-      throw new Error(`${name}: expected a timestamp column and at least one numeric column`);
+  private constructor(name: string, table: Table, { axis, times, columns }: Timing, tagColumns: number[]) {
+    const nameAt = (i: number): string => table.columns[i]!.name;
+    const fields = numericColumns(table).filter((i) => !columns.includes(i) && !tagColumns.includes(i));
+    for (const i of fields.sort((a, b) => +isCounter(nameAt(a)) - +isCounter(nameAt(b)))) {
+      this.#fields.set(!nameAt(i) || this.#fields.has(nameAt(i)) ? `${nameAt(i)}#${i}` : nameAt(i), i);
+    }
+    if (fields.length === 0 || table.rows === 0) {
+      throw new Error(`${name}: expected a table with at least one numeric column and one row`);
     }
     this.name = name;
+    this.axis = axis;
     this.#table = table;
     this.#times = times;
-    this.#tags = findTagColumns(table, times);
-    const tags = this.#tags.map((i) => [table.columns[i]!.name, table.texts(i)] as const);
+    this.#timeColumns = columns;
+    this.#tags = tagColumns;
+    const tags = this.#tags.map((i) => [nameAt(i) || `#${i}`, table.texts(i)] as const);
     times.forEach((time, row) => {
       if (Number.isNaN(time)) return;
       const key = keyOf(tags.map(([tag, texts]) => [tag, texts[row] ?? ""]));
       if (!this.#rows.has(key)) this.#rows.set(key, []);
       this.#rows.get(key)!.push(row);
     });
-  }
-
-  #scan({ stream, field, key }: Series, visit: (time: number, value: number) => void): void {
-    const column = this.#fields.get(field);
-    if (column === undefined || stream !== this.name) return;
-    const values = (this.#values[column] ??= this.#table.column(column));
-    for (const row of this.#rows.get(key) ?? []) {
-      if (Number.isFinite(values[row])) visit(this.#times[row]!, values[row]!);
-    }
   }
 
   async list(): Promise<Series[]> {
@@ -100,25 +81,19 @@ export class FileSource implements Source {
     return from < to ? { from, to } : undefined;
   }
 
-  async buckets(series: Series[], { from, to }: Range, step: number): Promise<Bucket[][]> {
-    const first = Math.floor(from / step);
-    return series.map((one) => {
-      const found: Bucket[] = [];
-      this.#scan(one, (time, value) => {
-        if (time < from || time >= to) return;
-        const index = Math.floor(time / step);
-        const bucket = (found[index - first] ??= [index * step, value, value, 0, 0]);
-        bucket[1] = Math.min(bucket[1], value);
-        bucket[2] = Math.max(bucket[2], value);
-        bucket[3] += (value - bucket[3]) / ++bucket[4];
-      });
-      return found.filter(Boolean);
+  async buckets(series: Series[], range: Range, step: number): Promise<Bucket[][]> {
+    return series.map(({ stream, field, key }) => {
+      const column = this.#fields.get(field);
+      if (column === undefined || stream !== this.name) return [];
+      const values = (this.#values[column] ??= this.#table.column(column));
+      return bucketsOf(this.#rows.get(key) ?? [], this.#times, values, range, step);
     });
   }
 
   async alerts(): Promise<Alert[]> {
-    // The module reports faults by column, which does not identify a device.
-    if (this.#tags.length > 0) return [];
+    // The module reads only the first timestamp column, and knows no devices.
+    const first = this.#table.columns.findIndex(({ kind }) => kind === "time");
+    if (this.#tags.length > 0 || this.axis.title || this.#timeColumns.join() !== `${first}`) return [];
     return (this.#faults ??= this.#table.watch().map(({ column, what, from, to, words }) => ({
       kind: KINDS[what],
       stream: this.name,
@@ -132,19 +107,17 @@ export class FileSource implements Source {
   #csv(series: Series[], { from, to }: Range): Blob {
     const { columns } = this.#table;
     const chosen = unique([
-      ...columns.flatMap(({ kind }, i) => (kind === "time" ? [i] : [])),
+      ...columns.flatMap(({ kind }, i) => (kind === "time" || this.#timeColumns.includes(i) ? [i] : [])),
       ...this.#tags,
       ...series.map(({ field }) => this.#fields.get(field)!),
     ]);
     const texts = chosen.map((i) => this.#table.texts(i));
-    const line = (cells: (string | null)[]) => `${cells.map(csvCell).join()}\n`;
     const lines = unique(series.map(({ key }) => key))
       .flatMap((key) => this.#rows.get(key) ?? [])
       .filter((row) => this.#times[row]! >= from && this.#times[row]! < to)
       .sort((a, b) => a - b)
-      .map((row) => line(texts.map((column) => column[row] ?? null)));
-    const header = line(chosen.map((i) => columns[i]!.name));
-    return new Blob([header, lines.join("")], { type: "text/csv" });
+      .map((row) => texts.map((column) => column[row]));
+    return csvFile([chosen.map((i) => columns[i]!.name), ...lines]);
   }
 
   downloads(series: Series[], range: Range): Download[] {

@@ -1,5 +1,6 @@
 /* influxql.ts: requests to the recorder, and the parts of InfluxQL statements. */
-import { tagsOf, unique, type Range, type Series } from "./series";
+import { tagsOf } from "../naming";
+import { unique, type Range, type Series } from "./series";
 
 export interface Result<Row> {
   name: string;
@@ -8,21 +9,36 @@ export interface Result<Row> {
   values: Row[];
 }
 
+/** A larger response could exhaust the memory of the tab. */
+const MEGABYTES_MAX = 32;
+
+async function readJson<Body>({ body }: Response): Promise<Body> {
+  const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
+  for (let text = ""; text.length <= MEGABYTES_MAX * 1e6; ) {
+    const { done, value } = await reader.read();
+    if (done) return JSON.parse(text) as Body;
+    text += value;
+  }
+  void reader.cancel();
+  throw new Error(`the response exceeds ${MEGABYTES_MAX} MB; use a shorter range, GROUP BY time() or LIMIT`);
+}
+
 /** Returns the JSON response, or throws the recorder's error message. */
 export async function request<Body>(path: string, options: RequestInit): Promise<Body> {
   const response = await fetch(`api/v1/${path}`, options);
-  if (response.ok) return (await response.json()) as Body;
-  const { error, message } = await response.json().catch(() => ({}));
+  if (response.ok) return readJson(response);
+  const { code, error, message } = await response.json().catch(() => ({}));
+  if (code === "read-only") throw new Error(`${message}, and queries on this page are read-only`);
   throw new Error(message ?? error ?? `HTTP status ${response.status}`);
 }
 
-/** Returns the series of each statement. */
+/** Returns the series of each statement. With `names=streams`, the recorder refuses all changes. */
 export async function query<Row>(
   statements: string[],
   signal: AbortSignal,
 ): Promise<Result<Row>[][]> {
   if (statements.length === 0) return [];
-  const { results } = await request<{ results: { series?: Result<Row>[]; error?: string }[] }>(
+  const { results = [] } = await request<{ results: { series?: Result<Row>[]; error?: string }[] }>(
     "query?epoch=ms&names=streams",
     {
       method: "POST",
@@ -31,8 +47,8 @@ export async function query<Row>(
       signal,
     },
   );
-  return results.map(({ series, error }) => {
-    if (error) throw new Error(error);
+  return results.map(({ series, error }, i) => {
+    if (error) throw new Error(i >= statements.length ? `statement ${i + 1}: ${error}` : error);
     return series ?? [];
   });
 }
@@ -44,13 +60,17 @@ function quote(text: string, mark: string): string {
 
 export const identifier = (name: string): string => quote(name, '"');
 
-/** `FROM ... WHERE ...` for series of one stream. Devices with more tags match too. */
-export function selection(series: Series[], { from, to }: Range): string {
+/** ` AND (...)` for the devices of some series. Devices with more tags match too. */
+export function devicesIn(series: Series[]): string {
   const devices = unique(series.map(({ key }) => key)).map((key) =>
     tagsOf(key)
       .map(([name, value]) => `${identifier(name)}::tag = ${quote(value, "'")}`)
       .join(" AND "),
   );
-  const tags = devices.includes("") ? "" : ` AND (${devices.join(" OR ")})`;
-  return `FROM ${identifier(series[0]!.stream)} WHERE time >= ${from}ms AND time < ${to}ms${tags}`;
+  return devices.includes("") ? "" : ` AND (${devices.join(" OR ")})`;
+}
+
+/** `FROM ... WHERE ...` for series of one stream. */
+export function selection(series: Series[], { from, to }: Range): string {
+  return `FROM ${identifier(series[0]!.stream)} WHERE time >= ${from}ms AND time < ${to}ms${devicesIn(series)}`;
 }

@@ -1,9 +1,25 @@
 /* lines.ts: turns buckets and predictions into columns in which null marks a gap. */
 import { findGaps } from "../marks/gaps";
-import type { Bucket, Prediction } from "./series";
+import type { Bucket, Prediction, Range } from "./series";
 import { HOUR } from "./time";
 
 type Columns = [number[], ...(number | null)[][]];
+
+/** Summarises the readings in some rows of two columns, which need not be sorted. */
+export function bucketsOf(rows: Iterable<number>, times: ArrayLike<number>, values: ArrayLike<number>, range: Range, step: number) {
+  const found = new Map<number, Bucket>();
+  for (const row of rows) {
+    const [time, value] = [times[row]!, values[row]!];
+    if (time < range.from || time >= range.to || !Number.isFinite(value)) continue;
+    const index = Math.floor(time / step);
+    let bucket = found.get(index);
+    if (!bucket) found.set(index, (bucket = [index * step, value, value, 0, 0]));
+    bucket[1] = Math.min(bucket[1], value);
+    bucket[2] = Math.max(bucket[2], value);
+    bucket[3] += (value - bucket[3]) / ++bucket[4];
+  }
+  return [...found.values()].sort(([a], [b]) => a - b);
+}
 
 function toColumns(rows: number[][], order: number[], isGap: (i: number) => boolean): Columns {
   const times: number[] = [];

@@ -2,7 +2,7 @@
 import { DAY, HOUR, iso } from "./time";
 
 /** A period with as much again on each side, within limits. Without an end, it is ongoing. */
-export function around(start: number, end: number | null | undefined): { from: string; to: string } {
+function around(start: number, end: number | null | undefined): { from: string; to: string } {
   const margin = Math.min(Math.max((end ?? Date.now()) - start, 3 * HOUR), 7 * DAY);
   const to = (end ?? Infinity) + margin;
   return { from: iso(start - margin), to: to === Infinity ? "now" : iso(to) };

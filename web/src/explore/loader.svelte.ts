@@ -1,13 +1,14 @@
 /* loader.svelte.ts: loads a view: the readings first, then alerts and predictions. */
+import { untrack } from "svelte";
+import { connection } from "../connection.svelte";
+import { loadAnswer, type Sheet } from "./answer";
 import { concerns, idOf } from "./series";
 import type { Alert, Bucket, Overlay, Range, Series, Source } from "./series";
-import { aligned, HOUR, MINUTE, PRESETS, stepFor } from "./time";
-import type { View } from "./view";
+import { aligned, HOUR, MINUTE } from "./time";
+import { isMoving, resolveRange, type View } from "./view";
 
 export interface Trace {
   series: Series;
-  /** The position in the selection, which determines the colour. */
-  index: number;
   unit: string;
   buckets: Bucket[];
   estimates?: Overlay | undefined;
@@ -20,6 +21,9 @@ export interface Data {
   step: number;
   traces: Trace[];
   alerts: Alert[];
+  /** Of a query: its tables, and the number of series that exceed the limit. */
+  sheets?: Sheet[];
+  omitted?: number;
 }
 
 /** Refreshes take at most a fifth of the time. */
@@ -32,7 +36,7 @@ const overlaps = (alert: Alert, from: number, to: number | null): boolean =>
   alert.start_ms < (to ?? Infinity) && (alert.end_ms ?? Infinity) >= from;
 
 /** Recorded alerts, and other faults that were found with the estimates; newest first. */
-export function alertsOf({ alerts, traces, range }: Data): Alert[] {
+export function alertsOf({ alerts, range }: Data, traces: Trace[]): Alert[] {
   const further = traces.flatMap(({ series, estimates }) =>
     (estimates?.faults ?? []).filter(({ kind, start_ms, end_ms }) =>
       alerts.every((a) => !(a.kind === kind && concerns(a, series) && overlaps(a, start_ms, end_ms))),
@@ -44,12 +48,22 @@ export function alertsOf({ alerts, traces, range }: Data): Alert[] {
     .sort((a, b) => b.start_ms - a.start_ms);
 }
 
-async function resolve(source: Source, view: View, pixels: number, signal: AbortSignal) {
-  if (typeof view.range !== "string") return view.range;
-  const span = PRESETS.get(view.range)?.[1];
-  const recent = { from: Date.now() - (span ?? HOUR), to: Date.now() };
-  const range = span ? recent : ((await source.extent(view.series, signal)) ?? recent);
-  return aligned(range, Math.min(stepFor(range, pixels), HOUR));
+/** A range that follows the data also includes the forecasts. */
+export function shownRange({ range, traces }: Data, view: View): Range {
+  const ends = traces.flatMap(({ forecast }) => forecast?.points.at(-1)?.[0] ?? []);
+  const follows = typeof view.range === "string" || view.range.to === "now";
+  return follows && ends.length > 0 ? { from: range.from, to: Math.max(range.to, ...ends) } : range;
+}
+
+/** Widens a range to round times. */
+export function rounded(range: Range, { axis }: Source, pixels: number): Range {
+  return aligned(range, Math.min(axis.step(range, pixels), axis.title ? Infinity : HOUR));
+}
+
+/** Changes when the recorder stores rows, raises alerts or restarts. */
+export function recorderVersion(): string {
+  const { status, alerts } = connection.said ?? {};
+  return JSON.stringify([status?.pid, status?.streams.map((one) => one.rows_safe), alerts]);
 }
 
 export class Loader {
@@ -57,51 +71,65 @@ export class Loader {
   error = $state("");
   /** A new view is loading; refreshes do not count. */
   isBusy = $state(false);
-  #request: [Source, View, number] | undefined;
+  #request: () => [Source, View, number];
+  #version = "";
   #controller: AbortController | undefined;
   #nextRefresh = 0;
   #nextOverlays = 0;
 
-  show(source: Source, view: View, pixels: number): void {
-    if (source !== this.data?.source) this.data = undefined;
-    this.#request = [source, view, pixels];
+  /** Follows a source, a view and a width in pixels, for the life of the calling component. */
+  constructor(request: () => [Source, View, number]) {
+    this.#request = request;
+    const key = $derived.by(() => {
+      const [, { series, query, range, estimates, forecast, rows }, pixels] = request();
+      return pixels > 0 && JSON.stringify([query ?? series, range, estimates, forecast, rows, pixels]);
+    });
+    $effect(() => {
+      if (key) untrack(() => this.reload());
+      return () => this.#controller?.abort();
+    });
+    $effect(() => {
+      if (connection.said && key && !this.isBusy) untrack(() => this.#refresh());
+    });
+  }
+
+  reload(): void {
+    if (this.#request()[0] !== this.data?.source) this.data = undefined;
     this.#nextOverlays = 0;
     this.isBusy = true;
-    void this.#run(source, view, pixels);
+    void this.#run(...this.#request());
   }
 
-  /** Loads the same view again. Returns false if it is too early for that. */
-  refresh(): boolean {
-    if (!this.#request || performance.now() < this.#nextRefresh) return false;
-    void this.#run(...this.#request);
-    return true;
-  }
-
-  cancel(): void {
-    this.#controller?.abort();
+  #refresh(): void {
+    const isOutdated = isMoving(this.#request()[1]) || this.#version !== recorderVersion() || this.error;
+    if (isOutdated && performance.now() >= this.#nextRefresh) void this.#run(...this.#request());
   }
 
   async #run(source: Source, view: View, pixels: number): Promise<void> {
-    this.cancel();
+    this.#controller?.abort();
+    this.#version = recorderVersion();
     const { signal } = (this.#controller = new AbortController());
     const start = performance.now();
     let subject = "readings";
     let [error, rest] = ["", 0];
     this.#nextRefresh = Infinity;
     try {
-      const range = await this.#loadReadings(source, view, pixels, signal);
+      const data = await this.#loadReadings(source, view, pixels, signal);
+      signal.throwIfAborted();
+      this.data = data;
       rest = REST_FACTOR * (performance.now() - start);
       subject = "alerts";
-      const alerts = await source.alerts(view.series, range, signal);
-      signal.throwIfAborted();
-      if (JSON.stringify(alerts) !== JSON.stringify(this.data!.alerts)) {
-        this.data = { ...this.data!, alerts };
+      if (!data.sheets) {
+        const alerts = await source.alerts(view.series, data.range, signal);
+        signal.throwIfAborted();
+        if (JSON.stringify(alerts) !== JSON.stringify(data.alerts)) this.data = { ...data, alerts };
+        if (start >= this.#nextOverlays) await this.#loadOverlays(source, view, data.range, signal);
       }
-      if (start >= this.#nextOverlays) await this.#loadOverlays(source, view, range, signal);
     } catch (cause) {
       if (signal.aborted) return;
-      error = `Cannot load the ${subject}: ${messageOf(cause)}`;
-      rest = REST_FACTOR * (performance.now() - start);
+      error = `Cannot ${view.query ? "run the query" : `load the ${subject}`}: ${messageOf(cause)}`;
+      // A query that failed is probably invalid, so it is rarely repeated.
+      rest = REST_FACTOR * (performance.now() - start) + (view.query ? MINUTE : 0);
       // The previous view's readings must not pass for those of this one.
       if (this.isBusy && subject === "readings") this.data = undefined;
     }
@@ -110,24 +138,24 @@ export class Loader {
     this.#nextRefresh = performance.now() + rest;
   }
 
-  async #loadReadings(source: Source, view: View, pixels: number, signal: AbortSignal) {
-    const range = await resolve(source, view, pixels, signal);
-    const step = stepFor(range, pixels);
+  async #loadReadings(source: Source, view: View, pixels: number, signal: AbortSignal): Promise<Data> {
+    let range = resolveRange(view.range, source.axis);
+    if (range && isMoving(view)) range = rounded(range, source, pixels);
+    if (view.query !== undefined) return { source, ...(await loadAnswer(view.query, range, pixels, signal)) };
+    range ??= rounded((await source.extent(view.series, signal)) ?? resolveRange("1h", source.axis)!, source, pixels);
+    const step = source.axis.step(range, pixels);
     const buckets = await source.buckets(view.series, range, step, signal);
-    signal.throwIfAborted();
     const traces = view.series.map((series, index) => {
       const old = this.data?.traces.find((trace) => idOf(trace.series) === idOf(series));
       return {
         series,
-        index,
         unit: source.unit(series),
         buckets: buckets[index]!,
         estimates: view.estimates ? old?.estimates : undefined,
         forecast: view.forecast ? old?.forecast : undefined,
       };
     });
-    this.data = { source, range, step, traces, alerts: this.data?.alerts ?? [] };
-    return range;
+    return { source, range, step, traces, alerts: this.data?.alerts ?? [] };
   }
 
   /** One request at a time, because the recorder runs only four queries at once. */
@@ -143,8 +171,8 @@ export class Loader {
           note: `No ${kind}: ${messageOf(cause)}.`,
         }));
         signal.throwIfAborted();
-        const traces = this.data!.traces.map((trace) =>
-          trace.index === index ? { ...trace, [kind]: overlay } : trace,
+        const traces = this.data!.traces.map((trace, i) =>
+          i === index ? { ...trace, [kind]: overlay } : trace,
         );
         this.data = { ...this.data!, traces };
       }

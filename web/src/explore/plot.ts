@@ -1,46 +1,57 @@
-/* plot.ts: configures uPlot, and draws extremes and alert bands on its canvas. */
+/* plot.ts: configures uPlot, and draws extremes and alerts on its canvas. */
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
-import { colourOf, isAnomaly, kindOf, valueLabel } from "./appearance";
+import { offsetAt } from "../calendar";
+import { nameOf } from "../naming";
+import { zone } from "../zone.svelte";
+import { colourOf, isFault, lookOf, subjectOf, valueLabel } from "./appearance";
+import type { Axis } from "./axis";
 import { bucketColumns, predictionColumns } from "./lines";
-import type { Trace } from "./loader.svelte";
-import { concerns, nameOf, type Alert, type Range } from "./series";
-import { DAY, HOUR, MINUTE, wallTime } from "./time";
+import type { Line } from "./panels";
+import { groupBy, type Alert, type Range } from "./series";
+import { DAY, HOUR, MINUTE } from "./time";
+import type { Interval } from "./y_range";
 
 export interface Scene {
-  traces: Trace[];
+  lines: Line[];
   alerts: Alert[];
+  axis: Axis;
   range: Range;
   step: number;
-  isLocal: boolean;
+  y: Interval;
+  hasBands: boolean;
+  /** The entry of the legend that is highlighted. */
+  focus: string | undefined;
 }
 
 /** Three columns of the chart: a line, and its lower and upper limit. */
 export interface Layer {
   label: string;
+  entry: string;
   colour: string;
   kind: keyof typeof DASHES;
 }
 
 const DASHES = { readings: [], estimates: [6, 4], forecast: [2, 3] };
 const FONT = "system-ui, sans-serif";
-const LANE_HEIGHT = 16;
-const LANES_MAX = 4;
+/** The space above the plot, with one row of markers for faults and one for other alerts. */
+const STRIP_HEIGHT = 18;
+const MARKER_HEIGHT = 5;
 /** uPlot bridges the times that only other series have, unless a gap expands over them. */
 const EXPAND_NULLS: uPlot.JoinNullMode = 2;
 
-export function layersOf({ traces, range, step }: Scene) {
+export function layersOf(lines: Line[], range: Range, step: number) {
   const layers: Layer[] = [];
   const tables: uPlot.AlignedData[] = [];
   const isNear = ([time]: number[]) => time! > range.from - HOUR && time! < range.to + HOUR;
   for (const kind of ["estimates", "forecast", "readings"] as const) {
-    for (const trace of traces) {
+    for (const trace of lines) {
       const columns =
         kind === "readings"
           ? bucketColumns(trace.buckets, step)
           : predictionColumns(trace[kind]?.points.filter(isNear) ?? []);
       if (kind !== "readings" && columns[0].length === 0) continue;
-      layers.push({ label: nameOf(trace.series), colour: colourOf(trace.index), kind });
+      layers.push({ label: nameOf(trace.series), entry: trace.entry, colour: colourOf(trace.index), kind });
       tables.push(columns);
     }
   }
@@ -56,8 +67,10 @@ function cssColour(name: string): string {
   return color;
 }
 
+export const opacityOf = ({ entry }: Layer, { focus }: Scene): number => (focus && focus !== entry ? 0.12 : 1);
+
 /** A bar from minimum to maximum per bucket, and dots for sparse or lone readings. */
-function drawExtremes(plot: uPlot, column: number, { range, step }: Scene): void {
+function drawExtremes(plot: uPlot, column: number, { range, step, lines, y: [low, high] }: Scene, opacity: number): void {
   const { ctx, bbox, data } = plot;
   const [means, lows, highs] = [data[column]!, data[column + 1]!, data[column + 2]!];
   const width = Math.max((bbox.width * step) / (range.to - range.from), 1);
@@ -65,55 +78,67 @@ function drawExtremes(plot: uPlot, column: number, { range, step }: Scene): void
   const own = [...data[0].keys()].filter((i) => means[i] !== undefined);
   const isSparse = own.filter((i) => means[i] !== null).length * 10 * uPlot.pxRatio < bbox.width;
   const hasValue = (j: number) => typeof means[own[j] ?? -1] === "number";
-  const y = (value: number) => plot.valToPos(value, "y", true);
+  const y = (value: number) => plot.valToPos(Math.min(Math.max(value, low), high), "y", true);
   const dot = 2 * uPlot.pxRatio;
   own.forEach((i, j) => {
     if (!hasValue(j)) return;
     const x = plot.valToPos(Math.max(data[0][i]!, range.from), "x", true);
-    ctx.globalAlpha = 0.5;
+    ctx.globalAlpha = opacity * (lines.length > 6 ? 0.35 : 0.5);
     ctx.fillRect(x - barWidth / 2, y(highs[i]!), barWidth, y(lows[i]!) - y(highs[i]!));
     if (!isSparse && (hasValue(j - 1) || hasValue(j + 1))) return;
-    ctx.globalAlpha = 1;
+    ctx.globalAlpha = means[i]! < low || means[i]! > high ? 0 : opacity;
     ctx.fillRect(x - dot, y(means[i]!) - dot, 2 * dot, 2 * dot);
   });
 }
 
-/** The series with alerts; each has a lane above the chart. */
-export const lanesOf = ({ traces, alerts }: Scene): Trace[] =>
-  traces.filter(({ series }) => alerts.some((alert) => concerns(alert, series)));
-
-/** Each band has a cap in the colour of its series, in a lane of that series. */
-function drawAlerts(plot: uPlot, scene: Scene, anomaly: string, fault: string): void {
+/** An arrowhead at the edge, wherever readings are outside the y range. */
+function drawClipped(plot: uPlot, { lines, range, y: [low, high] }: Scene): void {
   const { ctx, bbox } = plot;
-  const { alerts, range } = scene;
-  const ratio = uPlot.pxRatio;
-  const lanes = lanesOf(scene);
-  ctx.font = `${11 * ratio}px ${FONT}`;
-  ctx.textAlign = "left";
-  ctx.textBaseline = "top";
-  const labels: [top: number, left: number, right: number][] = [];
-  for (const alert of alerts) {
-    const lane = lanes.findIndex(({ series }) => concerns(alert, series));
-    if (lane < 0) continue;
-    const left = plot.valToPos(Math.max(alert.start_ms, range.from), "x", true);
-    const right = plot.valToPos(Math.min(alert.end_ms ?? Date.now(), range.to), "x", true);
-    const width = Math.max(right - left, 3 * ratio);
-    const top = (4 + (lane % LANES_MAX) * LANE_HEIGHT) * ratio;
-    ctx.globalAlpha = width < 8 * ratio ? 0.35 : 0.08;
-    ctx.fillStyle = isAnomaly(alert) ? anomaly : fault;
-    ctx.fillRect(left, top, width, bbox.top + bbox.height - top);
-    ctx.globalAlpha = 1;
-    ctx.fillStyle = colourOf(lanes[lane]!.index);
-    ctx.fillRect(left, top, width, 2 * ratio);
-    const end = left + ctx.measureText(kindOf(alert)).width + 8 * ratio;
-    if (end > right || labels.some(([y, a, b]) => y === top && a < end && left < b)) continue;
-    labels.push([top, left, end]);
-    ctx.fillText(kindOf(alert), left + 4 * ratio, top + 4 * ratio);
+  const arrow = (time: number, tip: number, size: number): void => {
+    const x = plot.valToPos(Math.max(time, range.from), "x", true);
+    ctx.fill(new Path2D(`M${x} ${tip}l${size} ${1.75 * size}h${-2 * size}z`));
+  };
+  for (const { buckets, index } of lines) {
+    ctx.fillStyle = colourOf(index);
+    for (const [time, min, max] of buckets) {
+      if (max > high) arrow(time, bbox.top, 4 * uPlot.pxRatio);
+      if (min < low) arrow(time, bbox.top + bbox.height, -4 * uPlot.pxRatio);
+    }
   }
 }
 
-function timeTicks(ticks: number[], spacing: number, isLocal: boolean): string[] {
-  const texts = ticks.map((tick) => wallTime(tick, isLocal));
+function drawAlerts(plot: uPlot, { alerts, range, hasBands }: Scene): void {
+  const { ctx, bbox } = plot;
+  const ratio = uPlot.pxRatio;
+  const labels: Interval[] = [];
+  ctx.font = `${11 * ratio}px ${FONT}`;
+  ctx.textAlign = "left";
+  ctx.textBaseline = "top";
+  for (const [colour, own] of groupBy(alerts, (alert) => lookOf(alert).colour).sort()) {
+    // One path is filled once, so overlapping bands do not become opaque.
+    const bands = new Path2D();
+    ctx.fillStyle = cssColour(colour);
+    ctx.globalAlpha = 1;
+    for (const alert of own) {
+      const start = plot.valToPos(Math.max(alert.start_ms, range.from), "x", true);
+      const right = plot.valToPos(Math.min(alert.end_ms ?? Date.now(), range.to), "x", true);
+      const [left, width] = [Math.round(start - ratio), Math.round(Math.max(right - start, 0) + 2 * ratio)];
+      ctx.fillRect(left, (isFault(alert) ? 2 : 4 + MARKER_HEIGHT) * ratio, width, MARKER_HEIGHT * ratio);
+      if (!hasBands) continue;
+      bands.rect(left, bbox.top, width, bbox.height);
+      const label = `${lookOf(alert).label}: ${subjectOf(alert)}`;
+      const end = left + ctx.measureText(label).width + 8 * ratio;
+      if (end > right || labels.some(([a, b]) => a < end && left < b)) continue;
+      labels.push([left, end]);
+      ctx.fillText(label, left + 4 * ratio, bbox.top + 4 * ratio);
+    }
+    ctx.globalAlpha = 0.1;
+    ctx.fill(bands);
+  }
+}
+
+function timeTicks(ticks: number[], spacing: number): string[] {
+  const texts = ticks.map((tick) => new Date(tick + offsetAt(tick, zone.name)).toISOString());
   return texts.map((text, i) => {
     const date = text.slice(0, 10);
     if (spacing >= DAY) return spacing >= 28 * DAY ? date.slice(0, 7) : date;
@@ -122,19 +147,22 @@ function timeTicks(ticks: number[], spacing: number, isLocal: boolean): string[]
   });
 }
 
-function axesFor(isLocal: boolean): uPlot.Axis[] {
+function axesFor(axis: Axis, hasLabels: boolean): uPlot.Axis[] {
   const grid = { stroke: cssColour("--line"), width: 1 };
   const ticks = { ...grid, size: 4 };
   const common = { stroke: cssColour("--ink2"), font: `11px ${FONT}`, grid, ticks };
   return [
     {
       ...common,
-      size: 40,
+      size: !hasLabels ? 8 : axis.title ? 22 : 40,
       space: 90,
-      values: (_plot, all, _axis, _space, spacing) => timeTicks(all, spacing, isLocal),
+      values: (_plot, all, _axis, _space, spacing) =>
+        !hasLabels ? [] : axis.title ? all.map((tick) => (tick % 1 ? "" : axis.toInput(tick))) : timeTicks(all, spacing),
+      ...(hasLabels && axis.title && { label: axis.title, labelFont: common.font, labelSize: 16 }),
     },
     {
       ...common,
+      space: 24,
       size: (_plot, texts) => Math.max(52, ...(texts ?? []).map(({ length }) => 7 * length + 12)),
       values: (_plot, all) => all.map((value) => valueLabel(Number(value.toPrecision(14)))),
     },
@@ -149,16 +177,16 @@ function seriesFor({ label, colour, kind }: Layer): uPlot.Series[] {
 }
 
 /** `scene` is read at each redraw, so new data needs no new chart. */
-export function createPlot(parent: HTMLElement, layers: Layer[], scene: () => Scene): uPlot {
-  const { isLocal } = scene();
-  const [anomaly, fault] = [cssColour("--prestorm"), cssColour("--storm")];
-  const drawBackground = (plot: uPlot): void => {
-    plot.ctx.save();
-    drawAlerts(plot, scene(), anomaly, fault);
-    layers.forEach(({ kind, colour }, i) => {
-      plot.ctx.fillStyle = colour;
-      if (kind === "readings") drawExtremes(plot, 1 + 3 * i, scene());
+export function createPlot(parent: HTMLElement, layers: Layer[], hasLabels: boolean, scene: () => Scene): uPlot {
+  const { axis } = scene();
+  const drawExtremesOfAll = (plot: uPlot): void =>
+    layers.forEach((layer, i) => {
+      plot.ctx.fillStyle = layer.colour;
+      if (layer.kind === "readings") drawExtremes(plot, 1 + 3 * i, scene(), opacityOf(layer, scene()));
     });
+  const hook = (draw: typeof drawAlerts) => (plot: uPlot) => {
+    plot.ctx.save();
+    draw(plot, scene());
     plot.ctx.restore();
   };
   const series = [{}, ...layers.flatMap(seriesFor)];
@@ -166,18 +194,21 @@ export function createPlot(parent: HTMLElement, layers: Layer[], scene: () => Sc
     width: parent.clientWidth,
     height: parent.clientHeight,
     ms: 1,
-    padding: [8 + Math.min(lanesOf(scene()).length, LANES_MAX) * LANE_HEIGHT, 32, 0, 0],
-    ...(!isLocal && { tzDate: (time: number) => uPlot.tzDate(new Date(time), "Etc/UTC") }),
+    padding: [STRIP_HEIGHT, 32, 0, 0],
+    tzDate: (time) => uPlot.tzDate(new Date(time), zone.name),
     legend: { show: false },
     // Chart.svelte handles the pointer, because uPlot ignores touch.
     cursor: { show: false },
-    scales: { x: { range: () => [scene().range.from, scene().range.to] } },
-    axes: axesFor(isLocal),
+    scales: {
+      x: { time: !axis.title, range: () => [scene().range.from, scene().range.to] },
+      y: { range: () => scene().y },
+    },
+    axes: axesFor(axis, hasLabels),
     series,
     bands: layers.flatMap(({ kind, colour }, i): uPlot.Band[] =>
       kind === "readings" ? [] : [{ series: [3 * i + 3, 3 * i + 2], fill: `${colour}30` }],
     ),
-    hooks: { drawAxes: [drawBackground] },
+    hooks: { drawAxes: [hook(drawAlerts), hook(drawExtremesOfAll)], draw: [hook(drawClipped)] },
   };
   return new uPlot(options, [[], ...series.slice(1).map(() => [])], parent);
 }

@@ -1,8 +1,11 @@
 /* recorder_source.ts: reads series from the recorder that serves the page. */
+import { parseIn } from "../calendar";
+import { keyOf, nameOf, tagsOf, unescaped } from "../naming";
+import { TIME_AXIS } from "./axis";
 import { identifier, query, request, selection, type Result } from "./influxql";
-import { concerns, groupBy, idOf, keyOf, nameOf, tagsOf, unescaped, unique, unitOf } from "./series";
+import { concerns, groupBy, idOf, unique, unitOf } from "./series";
 import type { Alert, Bucket, Download, Overlay, Prediction, Range, Series, Source } from "./series";
-import { DAY, HOUR, iso, LIMITS, parseTime } from "./time";
+import { DAY, HOUR, iso, LIMITS } from "./time";
 
 const AGGREGATES = ["min", "max", "mean", "count"];
 /** The longest range of the estimates route. */
@@ -163,7 +166,7 @@ async function forecast(series: Series, signal: AbortSignal): Promise<Overlay> {
     forecast: { time: string; value: number; low: number; high: number }[];
   }>(route(series.stream, "forecast", [["column", nameOf(series)]]), { signal });
   return {
-    points: found.forecast.map(({ time, value, low, high }) => [parseTime(time), value, low, high]),
+    points: found.forecast.map(({ time, value, low, high }) => [parseIn(time, "UTC"), value, low, high]),
     note: found.notes.join(" "),
   };
 }
@@ -201,6 +204,7 @@ function downloads(series: Series[], range: Range, catalog: Series[]): Download[
 }
 
 export const recorderSource: Source = {
+  axis: TIME_AXIS,
   list,
   extent: extentWithOutage,
   buckets,

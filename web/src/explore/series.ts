@@ -1,4 +1,6 @@
-/* series.ts: series, their names, and the interface of a data source. */
+/* series.ts: series, and the interface of a data source. */
+import { nameOf } from "../naming";
+import type { Axis } from "./axis";
 
 /** One field of one device. */
 export interface Series {
@@ -44,6 +46,7 @@ export interface Download {
 
 /** A recorder or a local file. */
 export interface Source {
+  axis: Axis;
   list(signal: AbortSignal): Promise<Series[]>;
   /** The range "All data"; undefined without readings. */
   extent(series: Series[], signal: AbortSignal): Promise<Range | undefined>;
@@ -58,32 +61,9 @@ export interface Source {
 export const idOf = ({ stream, field, key }: Series): string =>
   JSON.stringify([stream, field, key]);
 
-/** The name that the recorder uses within a stream: `temp{room=hall}`. */
-export const nameOf = ({ field, key }: Series): string => (key ? `${field}{${key}}` : field);
-
-export function labelOf({ field, key }: Series): string {
-  return [field, ...tagsOf(key).map((tag) => tag.join("="))].join(" · ");
-}
-
-/** "T (degC)" and "p [hPa]" contain their units. */
+/** "T (degC)" and "p [hPa]" contain their units, but "gyro[0]" does not. */
 export function unitOf(field: string): string {
-  return /[([]([^()[\]]+)[)\]]\s*$/.exec(field)?.[1] ?? "";
-}
-
-export const unescaped = (text: string): string => text.replace(/\\([,= \\])/g, "$1");
-
-export function tagsOf(key: string): [string, string][] {
-  const pairs = key.matchAll(/(?:^|,)((?:\\.|[^\\,=])+)=((?:\\.|[^\\,])*)/gs);
-  return [...pairs].map(([, name, value]) => [unescaped(name!), unescaped(value!)]);
-}
-
-/** The canonical key: sorted by tag name, without empty tags. */
-export function keyOf(tags: [string, string][]): string {
-  return tags
-    .filter(([, value]) => value !== "")
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map((tag) => tag.map((text) => text.replace(/[,=\\]/g, "\\$&")).join("="))
-    .join(",");
+  return /[([](?!\d+[)\]])([^()[\]]+)[)\]]\s*$/.exec(field)?.[1] ?? "";
 }
 
 export function concerns(alert: Alert, series: Series): boolean {

@@ -1,4 +1,4 @@
-/* time.ts: time ranges, bucket sizes and time labels. All times are in ms. */
+/* time.ts: time ranges and bucket sizes. All times are in ms. */
 import type { Range } from "./series";
 
 const SECOND = 1000;
@@ -50,30 +50,3 @@ export function duration(ms: number): string {
 }
 
 export const iso = (ms: number): string => new Date(ms).toISOString().replace(".000", "");
-
-/** ISO 8601, in UTC unless it has a zone, or ms since 1970. NaN if invalid. */
-export function parseTime(text: string): number {
-  if (/^-?\d+$/.test(text)) return Number(text);
-  return Date.parse(/T[\d:.]+$/.test(text) ? `${text}Z` : text);
-}
-
-const offset = (ms: number, isLocal: boolean): number =>
-  isLocal ? -new Date(ms).getTimezoneOffset() * MINUTE : 0;
-
-/** "2016-02-01T12:00:00.000", as a clock in the chosen zone shows it. */
-export function wallTime(ms: number, isLocal: boolean): string {
-  return new Date(ms + offset(ms, isLocal)).toISOString().slice(0, -1);
-}
-
-/** "UTC" or "UTC+02:00" */
-export function zoneAt(ms: number, isLocal: boolean): string {
-  const ahead = offset(ms, isLocal);
-  if (ahead === 0) return "UTC";
-  return `UTC${ahead < 0 ? "−" : "+"}${iso(Math.abs(ahead)).slice(11, 16)}`;
-}
-
-/** "2016-02-01 12:00 UTC", with seconds unless they are 0. */
-export function timeLabel(ms: number, isLocal: boolean): string {
-  const text = wallTime(ms, isLocal).replace(/(:00)?\.000$/, "");
-  return `${text.replace("T", " ")} ${zoneAt(ms, isLocal)}`;
-}

@@ -1,4 +1,9 @@
 <!-- Explore.svelte: plots the series of the recorder, or of a local file. -->
+<script lang="ts" module>
+  /** Stays open while the user visits other pages. */
+  let file = $state.raw<FileSource>();
+</script>
+
 <script lang="ts">
   import { onDestroy } from "svelte";
   import sample from "../../sample/jena.qres?url";
@@ -10,18 +15,18 @@
   import Workspace from "../explore/Workspace.svelte";
   import { frame } from "../frame.svelte";
 
-  let file = $state.raw<FileSource>();
   let error = $state("");
   let isOpening = $state(false);
   let wasConnected = false;
   let chooser: HTMLInputElement;
-  const source = $derived(file ?? (connection.said && recorderSource));
+  const source = $derived((address.get("rows") === "1" ? file?.byRow : undefined) ?? file ?? (connection.said && recorderSource));
 
   connection.greet();
+  resume();
   $effect(() => {
     frame.kind = file ? "File" : "No recorder";
     frame.status = file?.name ?? "";
-    frame.note = file ? "The file stays in this browser." : "";
+    frame.note = file ? "The file stays in this browser. Times without a zone are read as UTC." : "";
     if (!source) frame.facts = [];
   });
 
@@ -30,6 +35,13 @@
     if (file && connection.said) close();
   });
   onDestroy(reconnect);
+
+  /** The menu returns to the open file, but a link to recorded data closes it. */
+  function resume(): void {
+    const stream = address.get("stream");
+    if (address.get("q") !== null || (stream && stream !== file?.name)) file = undefined;
+    if (file) disconnect();
+  }
 
   function disconnect(): void {
     if (connection.state === "off" || connection.state === "error") return;
@@ -94,7 +106,7 @@
   <input type="file" hidden bind:this={chooser} onchange={() => open(chooser.files?.[0])} />
   {#if error}<p role="alert">{error}</p>{/if}
   {#if source}
-    {#key source}
+    {#key file}
       <Workspace {source} isFile={file !== undefined}>{@render buttons()}</Workspace>
     {/key}
   {:else if connection.state !== "asking"}
@@ -115,7 +127,7 @@
     height: 100%;
   }
   .page :global([role="alert"]) {
-    color: var(--storm);
+    color: var(--fault);
     overflow-wrap: anywhere;
   }
   .drop {

@@ -1,0 +1,61 @@
+<!-- Charts.svelte: the charts of a view, their legend, and the tables of a query. -->
+<script lang="ts">
+  import type { Snippet } from "svelte";
+  import { count } from "../words";
+  import Chart from "./Chart.svelte";
+  import Legend from "./Legend.svelte";
+  import { shownRange, type Data } from "./loader.svelte";
+  import { arrange, type Panel } from "./panels";
+  import ResultTable from "./ResultTable.svelte";
+  import type { Range } from "./series";
+  import type { View } from "./view";
+
+  interface Props {
+    data: Data;
+    view: View;
+    cursor?: number | undefined;
+    onchange: (change: Partial<View>) => void;
+    /** Without it, neither axis can be changed. */
+    onzoom?: (range: Range) => void;
+    actions?: Snippet<[Panel]>;
+  }
+  let { data, view, cursor = $bindable(), onchange, onzoom, actions }: Props = $props();
+
+  /** So many charts fit in a window, and share the time labels of the last. */
+  const STACK_COUNT = 3;
+  let focus = $state<string>();
+  const { entries, only, lines, panels } = $derived(arrange(data.sheets && view.table ? [] : data.traces, view));
+  const range = $derived(shownRange(data, view));
+</script>
+
+{#if lines.length > 0 && lines.every(({ buckets }) => buckets.length === 0)}
+  <p>
+    No readings in this range.
+    {#if view.range !== "all"}
+      <button class="framed" onclick={() => onchange({ range: "all" })}>Show all data</button>
+    {/if}
+  </p>
+{/if}
+{#if data.omitted && !view.table}
+  <p>{count(data.omitted)} more series are not plotted. Narrow the query, or show it as a table.</p>
+{/if}
+{#each panels as panel, i (panel.name)}
+  <Chart
+    {data}
+    {panel}
+    {range}
+    scale={view.scales.get(panel.name) ?? ""}
+    hasBands={view.bands}
+    hasLabels={i === panels.length - 1 || (i + 1) % STACK_COUNT === 0}
+    focus={lines.some(({ entry }) => entry === focus) ? focus : undefined}
+    bind:cursor
+    {onzoom}
+    onscale={(scale) => onchange({ scales: new Map([...view.scales, [panel.name, scale]]) })}
+  >
+    {@render actions?.(panel)}
+  </Chart>
+{/each}
+{#if entries.length > 1}<Legend {entries} {only} bind:focus onchange={(only) => onchange({ only })} />{/if}
+{#each data.sheets ?? [] as sheet (sheet.title)}
+  {#if view.table || !sheet.isPlotted}<ResultTable {sheet} />{/if}
+{/each}

@@ -1,0 +1,50 @@
+/* y_range.ts: the vertical range of a chart: automatic, set by the user, or without outliers. */
+import type { Bucket } from "./series";
+
+export type Interval = [low: number, high: number];
+export const ROBUST = "robust";
+export const Y_EXPECTED = "two numbers, the lower first; either may be empty";
+/** At each end, at most this share of the steps can be outliers. */
+const RARE = 0.02;
+
+/** The limits in "-5..30", "0.." or "..30"; the others are infinite. Undefined if invalid. */
+export function parseScale(text: string): Interval | undefined {
+  const parts = text === ROBUST || !text ? ["", ""] : text.replaceAll("−", "-").split("..");
+  const [low = NaN, high = NaN] = parts.map((part, i) => (part.trim() ? Number(part) : (i - 0.5) * Infinity));
+  return parts.length === 2 && low < high ? [low, high] : undefined;
+}
+
+export const extremes = (values: number[]): Interval => [
+  values.reduce((a, b) => Math.min(a, b), Infinity),
+  values.reduce((a, b) => Math.max(a, b), -Infinity),
+];
+
+/**
+ * Values outside these fences are outliers. The bulk of the data comprises all but the rarest
+ * means, and the typical extremes, which matter for a signal that oscillates within a step.
+ */
+function fences(buckets: Bucket[]): Interval {
+  const trimmed = (column: number, share: number): Interval => {
+    const sorted = Float64Array.from(buckets, (bucket) => bucket[column]!).sort();
+    const count = sorted.length < 5 ? 0 : Math.ceil(share * sorted.length);
+    return [sorted[count]!, sorted.at(-1 - count)!];
+  };
+  const [low, high] = extremes([...trimmed(3, RARE), ...trimmed(1, 0.25), ...trimmed(2, 0.25)]);
+  return [low - (high - low) / 2, high + (high - low) / 2];
+}
+
+/** `predicted` are further values to show. `clipped` has the extremes that are out of range. */
+export function yRange(buckets: Bucket[], predicted: number[], scale: string) {
+  const values = buckets.flatMap(([, min, max]) => [min, max]);
+  const [floor, ceiling] = scale === ROBUST ? fences(buckets) : [-Infinity, Infinity];
+  const [min, max] = parseScale(scale)!;
+  const kept = values.concat(buckets.map((bucket) => bucket[3])).filter((value) => value >= floor && value <= ceiling);
+  const shown = kept.concat(predicted, [min, max]).filter((value) => Number.isFinite(value) && value >= min && value <= max);
+  const [low, high] = shown.length > 0 ? extremes(shown) : [0, 1];
+  // Rounding errors in the means of a constant are not a range.
+  const isFlat = high - low <= 1e-13 * Math.abs(high);
+  const margin = isFlat ? Math.abs(high) / 20 || 1 : (high - low) / 20;
+  const range: Interval = [min === low && !(isFlat && max === high) ? min : low - margin, max === high ? max : high + margin];
+  const [lowest, highest] = extremes(values);
+  return { range, clipped: [lowest < range[0] ? lowest : undefined, highest > range[1] ? highest : undefined] };
+}
