@@ -15,6 +15,7 @@
 #include "backup.h"
 #include "cadence_scan.h"
 #include "child_process.h"
+#include "dashboard_child.h"
 #include "directory_owner.h"
 #include "log_checkpoint.h"
 #include "fit_child.h"
@@ -262,6 +263,8 @@ static const struct {
     {INFLUXQL_PACKED_OPTION, INFLUXQL_ARGUMENT_COUNT, influxql_print_packed},
     {CONTINUOUS_OPTION, CONTINUOUS_ARGUMENT_COUNT, continuous_child_run},
     {CADENCE_SCAN_OPTION, 4, cadence_scan_print},
+    {PINS_OPTION, 1, pins_print},
+    {STORAGE_OPTION, STORAGE_ARGUMENT_COUNT, storage_print},
     {FIT_OPTION, 3, fit_child_run},
     {FORWARD_CHILD_OPTION, FORWARD_CHILD_ARGUMENT_COUNT, run_forwarder}};
 

@@ -14,11 +14,13 @@
 
 #include "backup_job.h"
 #include "folder.h"
+#include "scalar_text.h"
 #include "segment_list.h"
 #include "tail_link.h"
 #include "wall_clock.h"
 
 #define SOURCE_ID_FILE "backup-id"
+#define LAST_TIME_PATH "%s/backup-time"
 
 static bool has_child(const char *directory, const char *name) {
     return access(STATE_PATH("%s/%s", directory, name), F_OK) == 0;
@@ -102,6 +104,40 @@ static int run_backup_job(int (*run)(struct backup_job *),
     return fault_code(fault, result);
 }
 
+/* ---- the time of the last backup ---------------------------------------- */
+
+/* A failure only leaves an older or unknown time, so it is not an error. */
+static void record_backup_time(const char *state, int64_t time_s) {
+    const char *path = STATE_PATH(LAST_TIME_PATH, state);
+    const char *text = STATE_PATH("%lld\n", (long long)time_s);
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT},
+                                     {.tv_sec = (time_t)time_s}};
+    struct fault ignored = {0};
+    struct stat facts;
+
+    if (!backup_has(state, "") && stat(state, &facts) == 0 &&
+        state_file_cache(path, qres_cell_of(text), 0644, &ignored) == QRES_OK) {
+        (void)utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW);
+        (void)!lchown(path, facts.st_uid, facts.st_gid);
+    }
+}
+
+int64_t backup_last_time(const char *state) {
+    struct qres_buffer text = {0};
+    struct fault fault = {0};
+    int64_t time_s;
+    size_t at = 0;
+
+    (void)state_file_read(STATE_PATH(LAST_TIME_PATH, state), &text, &fault);
+    if (text.size == 0 || !scalar_parse_integer(state_file_line(&text, &at), 0,
+                                                INT64_MAX / 1000, &time_s)) {
+        time_s =
+            has_child(state, SOURCE_ID_FILE) ? BACKUP_UNKNOWN : BACKUP_NEVER;
+    }
+    qres_buffer_free(&text);
+    return time_s;
+}
+
 /* ---- backing up --------------------------------------------------------- */
 
 static int examine_state(struct backup_job *job) {
@@ -136,6 +172,7 @@ static void identify_source(const struct backup_job *job) {
     struct stat facts;
 
     if (lstat(path, &facts) != 0 && errno == ENOENT && !backup_has(state, "")) {
+        record_backup_time(state, backup_last_time(state));
         (void)state_file_write(path, 0, qres_cell_of(text), &(struct fault){0});
         (void)!lchown(path, (uid_t)job->next.user, (gid_t)job->next.group);
     }
@@ -286,7 +323,11 @@ static int create_backup(struct backup_job *job) {
 
 int backup_create(const struct backup_request *request,
                   struct backup_report *report, struct fault *fault) {
-    return run_backup_job(create_backup, request, report, fault);
+    RETURN_IF_ERROR(run_backup_job(create_backup, request, report, fault));
+    if (report->is_committed) {
+        record_backup_time(request->state, report->time_s);
+    }
+    return QRES_OK;
 }
 
 /* ---- restoring ---------------------------------------------------------- */
@@ -428,9 +469,11 @@ int backup_restore(const struct backup_request *request,
     if (lock >= 0) {
         (void)close(lock);
     }
-    return result == QRES_OK && report->is_committed
-               ? backup_promote(request->state, fault)
-               : result;
+    if (result == QRES_OK && report->is_committed) {
+        RETURN_IF_ERROR(backup_promote(request->state, fault));
+        record_backup_time(request->state, report->time_s);
+    }
+    return result;
 }
 
 /* ---- checking ----------------------------------------------------------- */

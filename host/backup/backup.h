@@ -46,6 +46,11 @@ int backup_create(const struct backup_request *request,
 int backup_restore(const struct backup_request *request,
                    struct backup_report *report, struct fault *fault);
 
+#define BACKUP_NEVER   0
+#define BACKUP_UNKNOWN (-1)
+/* The start of a state directory's last completed backup, or one of those. */
+int64_t backup_last_time(const char *state);
+
 /*
  * Appends the files that differ from the list, unless `found` has them. Does
  * nothing for a directory that is not a backup.

@@ -258,9 +258,10 @@ static int hold_steadily(struct state_walk *walk, struct snapshot_unit *unit,
 
 static bool is_left_out(const char *path) {
     static const char *const patterns[] = {
-        "*/.*",      "*.qres~",         "watched/*:last", "run",
-        "manifest",  "damage/files",    "lost+found",     "*/lost+found",
-        BACKUP_META, ("." BACKUP_META), "wal/*.wal"};
+        "*/.*",          "*.qres~",         "watched/*:last", "run",
+        "manifest",      "damage/files",    "lost+found",     "*/lost+found",
+        BACKUP_META,     ("." BACKUP_META), "wal/*.wal",      "backup-time",
+        ".backup-time.*"};
 
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
         if (backup_path_is(path, patterns[i])) {

@@ -31,6 +31,7 @@ extern const struct file_kind log_file_kind;
 extern const struct file_kind catalog_file_kind;
 extern const struct file_kind owner_file_kind;
 extern const struct file_kind continuous_file_kind;
+extern const struct file_kind pins_file_kind;
 extern const struct file_kind tombstone_file_kind;
 
 static inline const char *examined_name(const struct examined_file *file) {

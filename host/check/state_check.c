@@ -16,6 +16,7 @@
 #include "dir_list.h"
 #include "file_kinds.h"
 #include "log_gaps.h"
+#include "pin_list.h"
 #include "qres/hash.h"
 #include "rollup_update.h"
 #include "stream_catalog.h"
@@ -377,6 +378,8 @@ int state_check_run(struct state_check *check) {
                        STATE_PATH(DATABASES_PATH, check->state));
     (void)examine_path(check, &continuous_file_kind, NULL,
                        STATE_PATH(CONTINUOUS_QUERIES_PATH, check->state));
+    (void)examine_path(check, &pins_file_kind, NULL,
+                       STATE_PATH(PINS_PATH, check->state));
     (void)backup_verify(check->state, &check->problems, &check->fault);
     settle_reports(check);
     return check->fault.result;

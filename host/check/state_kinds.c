@@ -9,6 +9,7 @@
 #include "continuous_list.h"
 #include "databases.h"
 #include "file_kinds.h"
+#include "pin_list.h"
 #include "segment_list.h"
 #include "shared_log_format.h"
 #include "shared_log_writer.h"
@@ -158,6 +159,28 @@ static int repair_tombstone_file(struct examined_file *file,
 
 const struct file_kind tombstone_file_kind = {verify_tombstone_file,
                                               repair_tombstone_file, false};
+
+/* ---- pinned charts ------------------------------------------------------ */
+
+static int verify_pins_file(const struct examined_file *file,
+                            struct fault *damage) {
+    struct pin_list list = {0};
+
+    (void)pin_list_read(&list, file->state, damage);
+    pin_list_free(&list);
+    return recognise_newer_file(file, damage);
+}
+
+/* No request replaces the damaged file, so this needs no lock. */
+static int repair_pins_file(struct examined_file *file, struct fault *fault) {
+    RETURN_IF_ERROR(examined_set_aside(
+        file, false, "pin the charts again; their views are in damage/files",
+        fault));
+    return examined_remove(file, fault);
+}
+
+const struct file_kind pins_file_kind = {verify_pins_file, repair_pins_file,
+                                         false};
 
 /* ---- continuous queries ------------------------------------------------- */
 

@@ -182,6 +182,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
     code += read_code(serve / "uplink_status.c")
     code += read_code(serve / "web_predictive.c")
     code += read_code(serve / "forward_status.c")
+    code += read_code(serve / "dashboard_child.c")
     labels = {
         "qres_predictive_rows_total": [
             "`stream`",

@@ -63,6 +63,11 @@ static const struct route {
     {HTTP_GET, "/api/v1/model/policy", .page = web_get_model_policy},
     {HTTP_POST, "/api/v1/model", .page = web_post_model, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
+    {HTTP_GET, "/api/v1/storage", .page = web_storage},
+    {HTTP_GET, "/api/v1/pins", .page = web_get_pins},
+    {HTTP_POST, "/api/v1/pins", .page = web_post_pin, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/pins/remove", .page = web_post_pin,
+     .kind = HTTP_WRITE},
     {HTTP_POST, "/write", .page = web_ingest_write, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v2/write", .page = web_ingest_write, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/prom/write", .page = web_ingest_prometheus,
@@ -404,6 +409,7 @@ static bool begin(struct web *web) {
     }
     web->socket = config.socket;
     web_readers_open(web);
+    web_survey_open(web);
     hook_add_listener(web->config.hook, is_told, web);
     web->config.hook->has_written = has_written;
     web->config.hook->context = web;
@@ -438,6 +444,7 @@ void web_close(struct web *web) {
         web->config.hook->has_written = NULL;
         web_ingest_close(web);
         web_readers_close(web);
+        web_survey_close(web);
         http_close(web->server);
     }
 }
@@ -448,6 +455,7 @@ void web_free(struct web *web) {
         tls_server_free(web->tls);
         line_protocol_free(&web->ingest.parser);
         web_free_submission(web);
+        free(web->survey.metrics);
         if (web->dashboard >= 0) {
             (void)close(web->dashboard);
         }

@@ -316,6 +316,9 @@ void web_metrics(const struct web_call *call) {
     }
     if (out != NULL) {
         write_process(call->web, out);
+        if (call->web->survey.metrics != NULL) {
+            (void)fputs(call->web->survey.metrics, out);
+        }
         write_damage_metrics(call->web->config.status, out);
         if (call->web->config.status->mqtt != NULL) {
             write_mqtt(call->web->config.status->mqtt, out);

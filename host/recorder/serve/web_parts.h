@@ -41,6 +41,14 @@ struct web_readers {
     uv_timer_t timer; /* runs while a request waits or a process is idle */
 };
 
+/* The state of web_storage.c. */
+struct web_survey {
+    uv_timer_t timer;
+    struct child *child;
+    uint64_t due_ms; /* time of the loop; while the child runs, its start */
+    char *metrics;   /* or NULL */
+};
+
 struct web {
     struct web_config config;
     struct http_server *server;
@@ -53,6 +61,7 @@ struct web {
     struct web_submission *submission; /* web_model.c; or NULL */
     struct web_ingest ingest;
     struct web_readers readers;
+    struct web_survey survey;
 };
 
 struct web_call {
@@ -112,7 +121,18 @@ void web_run_child(struct web *web, const struct http_request *request,
                    const struct web_child *child,
                    struct http_exchange *exchange);
 
+/* web_pins.c */
+web_page web_get_pins;
+web_page web_post_pin;
+
+/* web_storage.c */
+web_page web_storage;
+void web_survey_open(struct web *web);
+void web_survey_close(struct web *web);
+
 /* web_query.c */
+/* Calls `page` with the parameters of a form added to those of the URL. */
+void web_with_form(const struct web_call *call, web_page *page);
 void web_refuse_long_query(struct http_exchange *exchange);
 web_page web_query;
 web_page web_influx_query;

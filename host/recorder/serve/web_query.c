@@ -55,8 +55,10 @@ static const char *choose_access(const struct settings *settings,
  * The Python client asks for MessagePack, and expects floats to stay floats.
  * It also reads JSON, which can be streamed, but not for a chunked data frame.
  */
-static void start_query(struct web *web, const struct http_request *request,
-                        struct http_exchange *exchange) {
+static void start_query(const struct web_call *call) {
+    struct web *web = call->web;
+    const struct http_request *request = call->request;
+    struct http_exchange *exchange = call->exchange;
     const struct settings *settings = web->config.settings;
     const char *text = web_influx_parameter(request, "q");
     const char *epoch = web_influx_parameter(request, "epoch");
@@ -105,13 +107,13 @@ static void start_query(struct web *web, const struct http_request *request,
     }
 }
 
-void web_query(const struct web_call *call) {
+void web_with_form(const struct web_call *call, web_page *page) {
     struct http_request merged = *call->request;
     char *form = NULL;
 
     if (call->request->body_size == 0 ||
         strncmp(call->request->type, FORM_TYPE, strlen(FORM_TYPE)) != 0) {
-        start_query(call->web, call->request, call->exchange);
+        page(call);
     } else if ((form = strndup(call->request->body,
                                call->request->body_size)) == NULL) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
@@ -121,9 +123,16 @@ void web_query(const struct web_call *call) {
             call->exchange, 400, "invalid",
             "invalid form: it has a NUL byte or more than 32 parameters");
     } else {
-        start_query(call->web, &merged, call->exchange);
+        struct web_call whole = *call;
+
+        whole.request = &merged;
+        page(&whole);
     }
     free(form);
+}
+
+void web_query(const struct web_call *call) {
+    web_with_form(call, start_query);
 }
 
 void web_influx_query(const struct web_call *call) {
