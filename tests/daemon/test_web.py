@@ -183,6 +183,27 @@ def estimates_are_as_documented() -> None:
         assert low < 27.9 < high < 37.9  # the true and the drifted reading
 
 
+def checks_are_as_documented() -> None:
+    path = "/api/v1/streams/{name}/checks"
+    with recorder("--influx", "yes") as it:
+        assert it.ask("/write", "POST", b"air v=1").status == 204
+        assert it.ask("/api/status").json()["streams"][0]["input"] == "influx"
+        cache = it.state / "watched/old:checks:last"
+        cache.parent.mkdir(exist_ok=True)
+        intact = b"4a\x000b\n\x00"
+        sensors = [
+            {"name": "a", "check": "neighbours"},
+            {"name": "b\n", "check": "none", "unchecked": "too few complete days"}]
+        cases = [(intact[:size], intact[:size].count(0)) for size in range(8)]
+        cases += [(intact + damage, 2) for damage in (b"5c\0", b"/c\0", b"\0")]
+        for content, count in cases:
+            cache.write_bytes(content)
+            answer = it.ask(path.replace("{name}", "old"))
+            assert answer.json() == {"sensors": sensors[:count]}, content
+            check_answer("GET", path, answer)
+        assert it.ask(path.replace("{name}", "none")).json() == {"sensors": []}
+
+
 def tells_events() -> None:
     still = "time,a\n" + "".join(f"2026-12-20T{i // 60:02}:{i % 60:02}:00Z,{i % 9}\n"
                                  for i in range(600))
@@ -824,7 +845,7 @@ def refuses_to_start_open() -> None:
 
 CASES: tuple[Callable[[], None], ...] = (
     has_all_routes, says_what_is_documented,
-    forecast_is_as_documented, estimates_are_as_documented,
+    forecast_is_as_documented, estimates_are_as_documented, checks_are_as_documented,
     says_each_documented_status, tells_events, leaves_a_swarm_and_joins_it,
     tells_of_its_swarm, gives_its_pages, gives_no_other_files, lists_all_settings,
     holds_what_its_preset_says, refuses_what_its_preset_excludes,

@@ -125,6 +125,7 @@ export interface Stream {
   uplinks?: { devices: UplinkDevice[] };
   predictive?: { devices: PredictiveDevice[] };
   source: string | null;
+  input?: string;
   rows_rejected: number;
   datagrams_dropped: number;
 }

@@ -212,6 +212,7 @@ static int take_batch(struct forward_receiver *receiver,
     if (reply->stream == NULL) {
         return fault->result != QRES_OK ? fault->result : QRES_E_STATE;
     }
+    ((struct source *)reply->stream->config.context)->last_input = "receive";
     reply->position = forward_receipts_position(&receiver->receipts, &receipt);
     if (request->first < reply->position) {
         receiver->duplicate_count++;

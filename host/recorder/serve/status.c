@@ -85,6 +85,9 @@ static void write_stream(const struct status *status,
               source->own_name == NULL && source->type != NULL
                   ? source->type->key
                   : NULL);
+    if (source->own_name != NULL && source->last_input != NULL) {
+        json_text(json, "input", source->last_input);
+    }
     json_count(json, "columns", stream->stats.columns);
     json_count(json, "rows_read", stream->stats.read[STREAM_ROWS]);
     json_count(json, "rows_safe", stream->stats.durable[STREAM_ROWS]);

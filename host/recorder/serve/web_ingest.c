@@ -258,7 +258,10 @@ static void on_slice(uv_timer_t *timer) {
     struct web_write *write = timer->data;
     struct source_set *set = write->web->config.status->set;
     struct measurement_input input = {
-        .set = set, .now_s = wall_clock_s(), .writer = write->writer};
+        .set = set,
+        .now_s = wall_clock_s(),
+        .protocol = write->is_prometheus ? "prometheus" : "influx",
+        .writer = write->writer};
     struct fault fault = {0};
 
     http_extend_timeout(write->exchange, WAIT_MAX_S);

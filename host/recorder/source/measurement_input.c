@@ -171,6 +171,8 @@ int measurement_input_put(struct measurement_input *input,
         stream_note_input(into);
         input->now_s = into->stats.last_input_s;
     }
+    ((struct source *)into->config.context)->last_input =
+        own != NULL ? input->origin->type->key : input->protocol;
     if (own != NULL && own != into) {
         stream_note_time(own, series_seconds(row->time_ns));
     }

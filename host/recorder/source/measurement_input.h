@@ -14,6 +14,7 @@ struct measurement_input {
     struct source_set *set;
     struct source *origin; /* NULL for HTTP */
     int64_t now_s;
+    const char *protocol;     /* for HTTP, as the status names it */
     uint32_t writer;          /* from database_routes_select(), or 0 */
     struct stream *last;      /* of the last row; NULL if it has none */
     struct u32_array targets; /* the other sources that got rows, by number */

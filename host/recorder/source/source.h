@@ -32,7 +32,8 @@ struct source {
     const struct uplink_settings *uplink_settings; /* NULL: it carries rows */
     struct uplink_input *uplinks;        /* with those, once it is open */
     struct predictive_input *predictive; /* if its stream has a link */
-    char *own_name; /* of the stream of a measurement; else NULL */
+    char *own_name;         /* of the stream of a measurement; else NULL */
+    const char *last_input; /* how such a stream last got rows; or NULL */
     struct message_options options; /* the stream's settings for its input */
     struct source_time time;
     struct stream stream;

@@ -20,11 +20,14 @@ export interface Row {
 
 const NOT_YET = "none since the start";
 const WAITING: Pick<Row, "states" | "label"> = { states: ["waiting"] };
-/** By the setting that defines a source. */
+/** By the `source` or `input` of a stream. */
 const INPUTS: Record<string, string> = {
   follow: "followed file",
+  influx: "line protocol over HTTP",
   parts: "several sources",
   post: "HTTP POST",
+  prometheus: "Prometheus remote write",
+  receive: "another recorder",
   stdin: "standard input",
   topic: "MQTT",
   udp: "UDP",
@@ -73,13 +76,14 @@ export function silenceRows({ silences }: Said): Row[] {
 function sourceRow(name: string, live: Stream | undefined, stored: StoredStream | undefined, problems: Problem[]): Row {
   const own = problems.filter(({ noun }) => noun === "stream");
   const silent = live?.silent_s ?? null;
+  const input = live?.source ?? live?.input ?? (live?.rows_read ? "import or query" : NOT_YET);
   const devices = [...(live?.uplinks?.devices ?? []), ...(live?.predictive?.devices ?? [])];
   const newest = stored?.newest === undefined ? NOT_YET : `newest row ${timestamp(stored.newest)}`;
   let status: Pick<Row, "states" | "label"> = { states: statesOf(own) };
   if (own.length === 0 && problems.length > 0) status = { states: ["trouble"], label: `Alerts on ${affected(problems)}` };
   else if (own.length === 0 && silent === null) status = WAITING;
   const cells = [
-    live?.source ? (INPUTS[live.source] ?? live.source) : live ? "line protocol" : NOT_YET,
+    INPUTS[input] ?? input,
     silent === null ? newest : ago(silent),
     stored
       ? `${some(stored.readings, "reading")} in ${some(stored.fieldCount, "field")}`
