@@ -78,12 +78,13 @@ export async function withFullBrowser(use) {
 /**
  * Opens a page at 1440x900 in the dark, if nothing else is wanted, waits until
  * `ready` is in it, and lets `use` have it. Afterwards no error may have come,
- * but for those of Chromium about a server that is lost.
+ * but for those of Chromium about a server that is lost, and those that match
+ * `expected`.
  */
 export async function open(
   hash,
   use,
-  { ready = "h2", route, at = address, losing = false, using = browser, ...options } = {},
+  { ready = "h2", route, at = address, losing = false, expected, using = browser, ...options } = {},
 ) {
   const context = await using.newContext({
     viewport: { width: 1440, height: 900 },
@@ -96,6 +97,7 @@ export async function open(
   const faults = [];
   page.on("pageerror", (error) => faults.push(error.message));
   page.on("console", (message) => {
+    if (expected?.test(message.text())) return;
     if (losing && /net::ERR_/.test(message.text())) return;
     if (message.type() === "error" || message.type() === "warning") {
       faults.push(message.text());
@@ -136,8 +138,8 @@ const SIZES = [
 ];
 
 /** Nothing overflows, in windows of any size; a table may be longer. */
-export async function fits(page, isTable = false) {
-  for (const [width, height] of SIZES) {
+export async function fits(page, isTable = false, sizes = SIZES) {
+  for (const [width, height] of sizes) {
     await page.setViewportSize({ width, height });
     const found = await page.evaluate(async () => {
       // Charts follow the window in the next frame.
@@ -156,12 +158,13 @@ export async function fits(page, isTable = false) {
   }
 }
 
-/** Axe finds nothing, in light and dark. */
-export async function isAccessible(page) {
+/** Axe finds nothing, in light and dark. `prepare` runs first in each theme. */
+export async function isAccessible(page, prepare) {
   // Beside the policy of the page, as a debugger does.
   await page.evaluate(readFileSync(require.resolve("axe-core"), "utf8"));
   for (const colorScheme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme });
+    await prepare?.();
     const found = await page.evaluate(async () => {
       const { violations, passes } = await window.axe.run();
       const faults = violations.flatMap(({ id, nodes }) =>

@@ -141,7 +141,7 @@ test("panicked nodes are red, evolved nodes are purple stars, and the legend cou
     assert.ok(legends[0].evolved > legends[1].evolved && legends[1].panicked > 0);
     await page.keyboard.press("End");
     await shows(page.locator(".answer"), /^\d+\.\d s with sharing$/);
-    await shows(page.locator(".reason"), "never without, in 29.0 s");
+    await shows(page.locator(".reason"), "without sharing: not reached after 29.0 s");
     await fits(page);
     await isAccessible(page);
   }));

@@ -77,12 +77,13 @@ test("a dead and a drifting sensor each have an alert, and the others have none"
   visit(
     "health?stream=stations",
     async (page) => {
-      await shows(row(page, "Active alerts", "Shunyi"), /No data.*\d\d:30 UTC\+05:30/s);
+      await shows(row(page, "Active alerts", "Shunyi"), /Offline.*\d\d:30 UTC\+05:30/s);
       await shows(row(page, "Active alerts", "Dongsi"), /Faulty.*too high/s);
-      await shows(row(page, "Sensors", "Shunyi"), /No data.*2 d before the newest row\s*912/s);
+      await shows(row(page, "Sensors", "Shunyi"), /Offline.*2 d before the newest row\s*912/s);
       await shows(row(page, "Sensors", "Dongsi"), "Faulty");
       await shows(row(page, "Sources", "stations"), "Alerts on 2 sensors");
       assert.equal(await row(page, "Sensors", "No alerts").count(), 4);
+      await shows(row(page, "Sensors", "Wanliu"), "against neighbours");
       const stored = cluster.qres("query", "--state", "state1", "stations", "--columns", "Wanliu");
       const shown = await row(page, "Sensors", "Wanliu").locator("td").nth(1).textContent();
       assert.equal(Number(shown), Number(stored.trim().split("\n").at(-1)));
@@ -94,7 +95,7 @@ test("a dead and a drifting sensor each have an alert, and the others have none"
 test("markup in a device name is text, and sample data is never live", () =>
   visit("health?stream=room", async (page) => {
     for (const table of ["Active alerts", "Sensors"]) {
-      await shows(row(page, table, "<b>&amp;"), "Repeating");
+      await shows(row(page, table, "<b>&amp;"), "Stuck");
     }
     assert.equal(await page.locator("main img, main b").count(), 0);
     await page.getByRole("link", { name: /Weather Replay/ }).click();
@@ -129,7 +130,7 @@ test("alerts and stored data survive a crash, and a node that returns ends its a
   visit(
     "health?stream=stations",
     async (page) => {
-      const faults = () => row(page, "Active alerts", /Overdue|No data|Repeating|Faulty/).locator("th, td:last-child").allTextContents();
+      const faults = () => row(page, "Active alerts", /Overdue|Offline|Stuck|Faulty/).locator("th, [data-header=Since]").allTextContents();
       await shows(row(page, "Active alerts", "Node 7"), "Overdue");
       const known = await faults();
       await cluster.kill(1);
@@ -139,7 +140,7 @@ test("alerts and stored data survive a crash, and a node that returns ends its a
       await cluster.start(1, ...FIRST, "--watch-days", "0");
       await page.reload();
       await shows(row(page, "Sources", "stations"), /newest row.*5,712 readings in 6 fields/s);
-      await shows(row(page, "Sensors", "Wanliu"), /960$/);
+      await shows(row(page, "Sensors", "Wanliu").locator("[data-header=Readings]"), /^960$/);
       assert.deepEqual(await faults(), known);
       await cluster.start(7);
       await shows(row(page, "Past alerts", "Node 7"), "Overdue");

@@ -106,8 +106,8 @@ test("devices, targets, neighbours and a thousand streams are listed, the worst 
     "hive?mark=stream+s700", // a link of release 0.3
     async (page) => {
       await shows(row(page, "Sources", "s700"), /1 min 10 s ago.*2 rows lost4 rows not synced/s);
-      await shows(row(page, "Uplink devices", "<b>barn"), /2 Jan 2026, 03:04 UTC.*2 rows lost3 frames/s);
-      await shows(row(page, "Forwarding", "hub"), /2 Jan 1970.*1 row rejected1,200 rows unsent/s);
+      await shows(row(page, "Uplink devices", "<b>barn"), /2026-01-02 03:04:05 UTC.*2 rows lost3 frames/s);
+      await shows(row(page, "Forwarding", "hub"), /1970-01-02.*1 row rejected1,200 rows unsent/s);
       await shows(row(page, "Neighbouring", "Node 4"), "11.9 ± 1.2");
       const subjects = await row(page, "Active alerts", "").locator("th").allTextContents();
       assert.deepEqual(subjects, [target.url, "Node 4: t", "Node 3: t", "Node 2: t", "<b>barn"]);
@@ -140,7 +140,7 @@ test("what changes is told once, and what makes no sense is dropped", () => {
       await shows(page.locator(".answer"), "No active alerts");
       members[6] = { ...member(7, "storm", { since_s: 0 }), stamp: 5000 };
       await shows(page.locator(".answer"), "1 active alert");
-      await shows(page.locator(".events li"), "Node 7: unusual readings");
+      await shows(page.locator(".events li"), "Node 7: storm");
       members[6] = { ...members[6], healed_by: 9, stamp: 5001 };
       await shows(page.locator(".events li"), "Node 7: recovering");
       assert.equal(await page.locator(".events li").count(), 2);
@@ -224,10 +224,10 @@ test("the inspector and Health give the reason for distrust", () => {
     "hive",
     async (page) => {
       for (const [node, text] of [
-        ["2", "0.05 of 1, not trusted; signed 3 invalid proofs"],
-        ["3", /^0.35 of 1, trusted; signed 1 invalid proof$/],
-        ["4", "0.18 of 1, not trusted; sent harmful updates"],
-        ["5", /^0.52 of 1, trusted$/],
+        ["2", "distrusted, score 5 %; signed 3 invalid proofs"],
+        ["3", /^trusted, score 35 %; signed 1 invalid proof$/],
+        ["4", "distrusted, score 18 %; sent harmful updates"],
+        ["5", /^trusted, score 52 %$/],
       ]) {
         await page.getByRole("searchbox").fill(node);
         await shows(fact(page, "Reputation"), text);

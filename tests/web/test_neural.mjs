@@ -87,7 +87,7 @@ test("a jump is the newest input of the next reading", () =>
 test("another sensor has an address", () =>
   open("neural?reading=938", async (page) => {
     await page.getByLabel("Field").selectOption("Pressure");
-    await shows(page.locator("header"), "Sample data, Jena, 28 Jan 2016 08:20 Jena time");
+    await shows(page.locator("header"), "Sample data, Jena, 2016-01-28 07:20 UTC");
     await shows(page.locator(".answer"), "mbar");
     await page.waitForURL(/sensor=Pressure/);
     await page.evaluate(() => (location.hash = "neural?sensor=humidity"));

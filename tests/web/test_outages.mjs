@@ -169,7 +169,7 @@ test("the header counts the stored streams, and an outage is listed once", () =>
   visit("health?stream=gap", async (page) => {
     await shows(page.locator(".answer"), "6 streams");
     await shows(page.locator("header"), "6 streams recorded");
-    await shows(rowsOf(page, "Sensors", "device=b"), "No data");
-    assert.equal((await rowsOf(page, "Sensors", "device=b").textContent()).match(/No data/g).length, 1);
+    await shows(rowsOf(page, "Sensors", "device=b"), "Offline");
+    assert.equal((await rowsOf(page, "Sensors", "device=b").textContent()).match(/Offline/g).length, 1);
     assert.equal(await rowsOf(page, "Active alerts", "device=b").count(), 1);
   }));

@@ -58,7 +58,7 @@ test("a live stream drives both pages, also after the recorder restarts", async 
   const use = async (page) => {
     const header = page.locator("header");
     await page.getByRole("button", { name: "Live stream" }).click();
-    await shows(header, "Live, air,device=<b>it's a,b</b>, 14 Nov 2023 22:18:19 UTC");
+    await shows(header, `Live, air{device="<b>it's a,b</b>"}, 2023-11-14 22:18:19 UTC`);
     await showsPrediction(page, 300);
     await fits(page);
     await isAccessible(page);
@@ -89,7 +89,7 @@ test("a live stream drives both pages, also after the recorder restarts", async 
     await page.getByLabel("Stream", { exact: true }).selectOption("air,device=z");
     await shows(entry(page, "pressure"), /^7$/);
     await page.reload();
-    await shows(header, "Live, air,device=z");
+    await shows(header, "Live, air{device=z}");
     await page.getByRole("button", { name: "Sample" }).click();
     await shows(header, "Sample data");
     assert.doesNotMatch(await page.evaluate(() => location.href), /stream=/);

@@ -127,7 +127,7 @@ test("as a machine, the module replays its vibration", () =>
     await page.getByRole("img", { name: /^Vibration at .* mm\/s, storm since/ }).waitFor();
     await page.getByRole("button", { name: "Step" }).click();
     await shows(page.locator(".reason"), "Vibration: LEARNING");
-    await page.getByRole("img", { name: /^Vibration .* LEARNING since 13:30 Jena time/ }).waitFor();
+    await page.getByRole("img", { name: /^Vibration .* LEARNING since 12:30 UTC/ }).waitFor();
     await page.getByRole("button", { name: "Show pressure" }).click();
     await page.getByRole("img", { name: /^Pressure/ }).waitFor();
   }));

@@ -53,4 +53,5 @@ export function nameLabel(name: string): string {
 }
 
 /** Rewrites the names in a text of the recorder. */
-export const withLabels = (text: string): string => text.replace(/\{[^{}]*\\[^{}]*\}/g, nameLabel);
+export const withLabels = (text: string): string =>
+  text.replace(/\{(?:[^{}]|\{[^{}]*\})*\}/g, (name) => (name.includes("\\") ? nameLabel(name) : name));

@@ -43,9 +43,9 @@ export const LOOKS = {
   distrusted: solid("Distrusted", "fault", WEDGE),
   missing: OFFLINE,
   silent: OFFLINE,
-  suspect: solid("Faulty", "fault", WEDGE),
   frozen: STUCK,
   still: STUCK,
+  suspect: solid("Faulty", "fault", WEDGE),
   // Timelines show a storm beside a prestorm, so it needs a colour of its own.
   storm: { ...solid("Storm", "warning", DIAMOND), colour: "--storm" },
   trouble: hollow("Degraded", "warning", WEDGE),
