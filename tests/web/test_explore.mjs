@@ -62,7 +62,7 @@ before(async () => {
 after(() => recorder.end());
 
 test("all columns and days are plotted; zoom, URL and export agree", () =>
-  explore("", async (page) => {
+  explore("units=1", async (page) => {
     for (const name of ["Changping", "Dongsi", "Gucheng", "Huairou", "Shunyi", "Wanliu"]) {
       const rows = readings(stored("query", "box", "--columns", `time,${name}`));
       const expected = rows.map(([time, value]) => [time, value, value, value]);
@@ -91,7 +91,7 @@ test("all columns and days are plotted; zoom, URL and export agree", () =>
   }));
 
 test("a dead sensor has a band and estimates; forecasts match the command", () =>
-  explore("stream=box&field=Shunyi", async (page) => {
+  explore("stream=box&field=Shunyi&bands=1", async (page) => {
     await shows(page.locator(".charts li"), /Offline.*Shunyi/s);
     assert.doesNotMatch(await page.locator(".charts ul").textContent(), /Dongsi/);
     assert.ok((await opacityAt(page, END - 100 * HOUR)) > 0, "band");
@@ -125,7 +125,7 @@ test("a device with markup in its name keeps its spike and its gap", () =>
     assert.equal(await page.getByRole("group", { name: "plugs" }).locator("label").count(), 3);
     await page.getByRole("searchbox").fill("PLUGS onerror pow");
     await page.getByRole("button", { name: "Plot all" }).click();
-    await shows(page.locator(".statistics"), MARKUP);
+    await shows(page.locator(".statistics"), MARKUP.replaceAll('"', '""'));
     assert.equal(await page.locator("main img").count(), 0);
     const label = `readings power{device=${MARKUP.replace(/[,=]/g, "\\$&")}}`;
     const query = (...more) =>
@@ -188,7 +188,7 @@ test("without a recorder, it opens .qres files, and wide and long CSV files", ()
   open("explore", async (page) => {
     await isAccessible(page);
     await drop(page, "notes.csv", "a,b\nx,y\nz,w\n");
-    await shows(page.getByRole("alert"), "expected a timestamp column");
+    await shows(page.getByRole("alert"), "at least one numeric column");
 
     const path = join(root, "web/sample/jena.qres");
     await page.locator("input[type=file]").setInputFiles(path);

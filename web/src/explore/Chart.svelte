@@ -12,12 +12,12 @@
   import { unique, type Range } from "./series";
   import { timeAt } from "./time";
   import Tooltip from "./Tooltip.svelte";
-  import { yRange } from "./y_range";
+  import type { yRange } from "./y_range";
 
-  interface Props extends Pick<Scene, "range" | "hasBands" | "focus"> {
+  interface Props extends Pick<Scene, "range" | "gutter" | "hasBands" | "focus"> {
     data: Data;
     panel: Panel;
-    scale: string;
+    vertical: ReturnType<typeof yRange>;
     hasLabels: boolean;
     /** A fraction of the range, so that it stays under the pointer when the range changes. */
     cursor: number | undefined;
@@ -25,7 +25,8 @@
     onscale: (scale: string) => void;
     children: Snippet;
   }
-  let { data, panel, range, scale, hasBands, hasLabels, focus, cursor = $bindable(), onzoom, onscale, children }: Props = $props();
+  let { data, panel, range, vertical, gutter, hasBands, hasLabels, focus, cursor = $bindable(), onzoom, onscale, children }: Props =
+    $props();
 
   /** Pixels from the top left corner of the plot. */
   type Point = { x: number; y: number };
@@ -42,16 +43,11 @@
   const { lines, title } = $derived(panel);
   const { step, source } = $derived(data);
   const buckets = $derived(lines.flatMap((line) => line.buckets));
-  const predicted = $derived(
-    lines
-      .flatMap(({ estimates, forecast }) => [estimates, forecast].flatMap((own) => own?.points ?? []))
-      .flatMap(([time, ...values]) => (time >= range.from && time <= range.to ? values : [])),
-  );
-  const { range: y, clipped } = $derived(yRange(buckets, predicted, scale));
+  const { scale, range: y, clipped } = $derived(vertical);
   const alerts = $derived(alertsOf(data, lines));
-  const scene = $derived({ lines, alerts, axis: source.axis, range, step, y, hasBands, focus });
+  const scene = $derived({ lines, alerts, axis: source.axis, range, step, y, gutter, hasBands, focus });
   const content = $derived(layersOf(lines, range, step));
-  const layout = $derived(JSON.stringify([content.layers, zone.name, source.axis.title, hasLabels]));
+  const layout = $derived(JSON.stringify([content.layers, zone.name, source.axis.title, hasLabels, gutter]));
   /** A clearly vertical drag selects values, and any other selects times. */
   const drag = $derived.by(() => {
     if (!anchor || !pointer) return undefined;

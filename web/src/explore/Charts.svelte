@@ -7,8 +7,9 @@
   import { shownRange, type Data } from "./loader.svelte";
   import { arrange, type Panel } from "./panels";
   import ResultTable from "./ResultTable.svelte";
-  import type { Range } from "./series";
+  import { unique, type Range } from "./series";
   import type { View } from "./view";
+  import { yRange } from "./y_range";
 
   interface Props {
     data: Data;
@@ -26,6 +27,9 @@
   let focus = $state<string>();
   const { entries, only, lines, panels } = $derived(arrange(data.sheets && view.table ? [] : data.traces, view));
   const range = $derived(shownRange(data, view));
+  const verticals = $derived(panels.map(({ name, lines }) => yRange(lines, range, view.scales.get(name))));
+  const gutter = $derived(Math.max(52, ...verticals.map(({ characters }) => 7 * characters + 12)));
+  const overlays = $derived(lines.flatMap(({ estimates, forecast }) => [estimates, forecast]));
 </script>
 
 {#if lines.length > 0 && lines.every(({ buckets }) => buckets.length === 0)}
@@ -36,6 +40,7 @@
     {/if}
   </p>
 {/if}
+{#each unique(overlays.flatMap((one) => (one?.points.length === 0 ? one.note : []))) as note (note)}<p>{note}</p>{/each}
 {#if data.omitted && !view.table}
   <p>{count(data.omitted)} more series are not plotted. Narrow the query, or show it as a table.</p>
 {/if}
@@ -44,7 +49,8 @@
     {data}
     {panel}
     {range}
-    scale={view.scales.get(panel.name) ?? ""}
+    vertical={verticals[i]!}
+    {gutter}
     hasBands={view.bands}
     hasLabels={i === panels.length - 1 || (i + 1) % STACK_COUNT === 0}
     focus={lines.some(({ entry }) => entry === focus) ? focus : undefined}

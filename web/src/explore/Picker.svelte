@@ -47,7 +47,7 @@
   </button>
   <button class="quiet" disabled={ids.length === 0} onclick={() => onchange([])}>Clear</button>
 </p>
-{#if ids.length >= SERIES_MAX}<p>At most {SERIES_MAX} series can be plotted.</p>{/if}
+{#if ids.length >= SERIES_MAX && catalog.length > SERIES_MAX}<p>At most {SERIES_MAX} series can be plotted.</p>{/if}
 <div class="catalog">
   {#each groupBy(matches.slice(0, limit), (one) => one.stream) as [stream, own] (stream)}
     <div role="group" aria-label={stream}>

@@ -21,7 +21,8 @@ export interface Sheet {
 /** Quoted text and comments match too, so that variables in them are skipped. */
 const VARIABLES = /'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|--.*|\$(?:__)?(timeFilter|interval)\b/g;
 
-export const followsRange = (text: string): boolean => [...text.matchAll(VARIABLES)].some(([, name]) => name === "timeFilter");
+const uses = (text: string, variable: string): boolean => [...text.matchAll(VARIABLES)].some(([, name]) => name === variable);
+export const followsRange = (text: string): boolean => uses(text, "timeFilter");
 
 /** A query for the selected series, as a starting point. */
 export function queryFor(series: Series[]): string {
@@ -66,7 +67,7 @@ function curvesOf({ name: stream, tags, columns, values = [] }: Result<Row>, tag
 }
 
 /** Without `chosen`, the range is that of the answer. */
-export async function loadAnswer(text: string, chosen: Range | undefined, pixels: number, signal: AbortSignal) {
+export async function loadAnswer(text: string, chosen: Range | undefined, pixels: number, signal: AbortSignal): Promise<Omit<Data, "source">> {
   const variables: Record<string, string> = {
     timeFilter: chosen ? `(time >= ${chosen.from}ms AND time < ${chosen.to}ms)` : "time <= now()",
     interval: `${chosen ? stepFor(chosen, pixels) : HOUR}ms`,
@@ -75,9 +76,16 @@ export async function loadAnswer(text: string, chosen: Range | undefined, pixels
   const statements = await query<Row>(text.trim() ? [expanded] : [], signal);
   const hasText = ({ columns, values }: Result<Row>) => columns[0] === "time" && values?.[0]?.some((cell) => typeof cell !== "number");
   const [tagKeys = []] = await query<Row>(statements.flat().some(hasText) ? ["SHOW TAG KEYS"] : [], signal);
+  const found = statements.map((results) => results.flatMap((result) => curvesOf(result, tagKeys)));
+  if (!chosen && followsRange(text) && uses(text, "interval")) {
+    // Hours reveal the extent of the data, but are too coarse if that is short.
+    const [from, last] = extremes(found.flat().flatMap(({ times }) => times));
+    const extent = aligned({ from, to: Math.min(last + HOUR, Date.now()) }, 1000);
+    if (from < extent.to && stepFor(extent, pixels) < HOUR) return loadAnswer(text, extent, pixels, signal);
+  }
   const curves: ReturnType<typeof curvesOf> = [];
   const sheets = statements.map((results, i): Sheet => {
-    const own = results.flatMap((result) => curvesOf(result, tagKeys));
+    const own = found[i]!;
     const isPlotted = own.some(({ times }) => times[0] !== times.at(-1));
     // Two statements can both return `mean`, of different quantities.
     const taken = new Set(curves.map(({ series }) => series.field));
@@ -97,5 +105,5 @@ export async function loadAnswer(text: string, chosen: Range | undefined, pixels
     unit: unitOf(series.field),
     buckets: bucketsOf(times.keys(), times, values, range, step),
   }));
-  return { range, step, traces, sheets, omitted: curves.length - shown.length, alerts: [] } satisfies Partial<Data>;
+  return { range, step, traces, sheets, omitted: curves.length - shown.length, alerts: [] };
 }

@@ -62,6 +62,11 @@ export class FileSource implements Source {
     });
   }
 
+  /** The number of rows that cannot be plotted on this axis. */
+  get untimed(): number {
+    return this.#times.filter(Number.isNaN).length;
+  }
+
   async list(): Promise<Series[]> {
     return [...this.#fields.keys()].flatMap((field) =>
       [...this.#rows.keys()].map((key) => ({ stream: this.name, field, key })),

@@ -19,6 +19,8 @@ export interface Scene {
   range: Range;
   step: number;
   y: Interval;
+  /** The width of the y axis, which charts share so that their times line up. */
+  gutter: number;
   hasBands: boolean;
   /** The entry of the legend that is highlighted. */
   focus: string | undefined;
@@ -35,7 +37,7 @@ export interface Layer {
 const DASHES = { readings: [], estimates: [6, 4], forecast: [2, 3] };
 const FONT = "system-ui, sans-serif";
 /** The space above the plot, with one row of markers for faults and one for other alerts. */
-const STRIP_HEIGHT = 18;
+const STRIP_HEIGHT = 20;
 const MARKER_HEIGHT = 5;
 /** uPlot bridges the times that only other series have, unless a gap expands over them. */
 const EXPAND_NULLS: uPlot.JoinNullMode = 2;
@@ -114,16 +116,20 @@ function drawAlerts(plot: uPlot, { alerts, range, hasBands }: Scene): void {
   ctx.font = `${11 * ratio}px ${FONT}`;
   ctx.textAlign = "left";
   ctx.textBaseline = "top";
+  ctx.fillStyle = cssColour("--ink3");
+  if (alerts.length > 0) ctx.fillText("Alerts", 0, 2 * ratio);
   for (const [colour, own] of groupBy(alerts, (alert) => lookOf(alert).colour).sort()) {
     // One path is filled once, so overlapping bands do not become opaque.
-    const bands = new Path2D();
+    const [bands, periods] = [new Path2D(), new Path2D()];
     ctx.fillStyle = cssColour(colour);
     ctx.globalAlpha = 1;
     for (const alert of own) {
       const start = plot.valToPos(Math.max(alert.start_ms, range.from), "x", true);
       const right = plot.valToPos(Math.min(alert.end_ms ?? Date.now(), range.to), "x", true);
       const [left, width] = [Math.round(start - ratio), Math.round(Math.max(right - start, 0) + 2 * ratio)];
-      ctx.fillRect(left, (isFault(alert) ? 2 : 4 + MARKER_HEIGHT) * ratio, width, MARKER_HEIGHT * ratio);
+      const top = (isFault(alert) ? 2 : 4 + MARKER_HEIGHT) * ratio;
+      if (alert.start_ms >= range.from) ctx.fillRect(left, top, 2 * ratio, MARKER_HEIGHT * ratio);
+      periods.rect(left, top, width, MARKER_HEIGHT * ratio);
       if (!hasBands) continue;
       bands.rect(left, bbox.top, width, bbox.height);
       const label = `${lookOf(alert).label}: ${subjectOf(alert)}`;
@@ -132,6 +138,8 @@ function drawAlerts(plot: uPlot, { alerts, range, hasBands }: Scene): void {
       labels.push([left, end]);
       ctx.fillText(label, left + 4 * ratio, bbox.top + 4 * ratio);
     }
+    ctx.globalAlpha = 0.35;
+    ctx.fill(periods);
     ctx.globalAlpha = 0.1;
     ctx.fill(bands);
   }
@@ -147,7 +155,7 @@ function timeTicks(ticks: number[], spacing: number): string[] {
   });
 }
 
-function axesFor(axis: Axis, hasLabels: boolean): uPlot.Axis[] {
+function axesFor({ axis, gutter }: Scene, hasLabels: boolean): uPlot.Axis[] {
   const grid = { stroke: cssColour("--line"), width: 1 };
   const ticks = { ...grid, size: 4 };
   const common = { stroke: cssColour("--ink2"), font: `11px ${FONT}`, grid, ticks };
@@ -162,8 +170,8 @@ function axesFor(axis: Axis, hasLabels: boolean): uPlot.Axis[] {
     },
     {
       ...common,
-      space: 24,
-      size: (_plot, texts) => Math.max(52, ...(texts ?? []).map(({ length }) => 7 * length + 12)),
+      space: (_plot, _axis, _min, _max, height) => Math.max(20, height / 10),
+      size: gutter,
       values: (_plot, all) => all.map((value) => valueLabel(Number(value.toPrecision(14)))),
     },
   ];
@@ -203,7 +211,7 @@ export function createPlot(parent: HTMLElement, layers: Layer[], hasLabels: bool
       x: { time: !axis.title, range: () => [scene().range.from, scene().range.to] },
       y: { range: () => scene().y },
     },
-    axes: axesFor(axis, hasLabels),
+    axes: axesFor(scene(), hasLabels),
     series,
     bands: layers.flatMap(({ kind, colour }, i): uPlot.Band[] =>
       kind === "readings" ? [] : [{ series: [3 * i + 3, 3 * i + 2], fill: `${colour}30` }],

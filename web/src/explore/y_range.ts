@@ -1,5 +1,6 @@
 /* y_range.ts: the vertical range of a chart: automatic, set by the user, or without outliers. */
-import type { Bucket } from "./series";
+import type { Trace } from "./loader.svelte";
+import type { Bucket, Range } from "./series";
 
 export type Interval = [low: number, high: number];
 export const ROBUST = "robust";
@@ -30,11 +31,15 @@ function fences(buckets: Bucket[]): Interval {
     return [sorted[count]!, sorted.at(-1 - count)!];
   };
   const [low, high] = extremes([...trimmed(3, RARE), ...trimmed(1, 0.25), ...trimmed(2, 0.25)]);
-  return [low - (high - low) / 2, high + (high - low) / 2];
+  return [low - (high - low) / 3, high + (high - low) / 3];
 }
 
-/** `predicted` are further values to show. `clipped` has the extremes that are out of range. */
-export function yRange(buckets: Bucket[], predicted: number[], scale: string) {
+/** `clipped` has the extremes that are out of range, and `characters` bounds the length of a label. */
+export function yRange(traces: Trace[], { from, to }: Range, scale = "") {
+  const buckets = traces.flatMap((trace) => trace.buckets);
+  const predicted = traces
+    .flatMap(({ estimates, forecast }) => [estimates, forecast].flatMap((own) => own?.points ?? []))
+    .flatMap(([time, ...own]) => (time >= from && time <= to ? own : []));
   const values = buckets.flatMap(([, min, max]) => [min, max]);
   const [floor, ceiling] = scale === ROBUST ? fences(buckets) : [-Infinity, Infinity];
   const [min, max] = parseScale(scale)!;
@@ -46,5 +51,7 @@ export function yRange(buckets: Bucket[], predicted: number[], scale: string) {
   const margin = isFlat ? Math.abs(high) / 20 || 1 : (high - low) / 20;
   const range: Interval = [min === low && !(isFlat && max === high) ? min : low - margin, max === high ? max : high + margin];
   const [lowest, highest] = extremes(values);
-  return { range, clipped: [lowest < range[0] ? lowest : undefined, highest > range[1] ? highest : undefined] };
+  const clipped = [lowest < range[0] ? lowest : undefined, highest > range[1] ? highest : undefined];
+  const places = Math.min(Math.max(Math.ceil(Math.log10(25 / (range[1] - range[0]))), 0), 12);
+  return { scale, range, clipped, characters: Math.max(...range.map((end) => end.toFixed(places).length)) };
 }

@@ -14,6 +14,7 @@
   import { recorderSource } from "../explore/recorder_source";
   import Workspace from "../explore/Workspace.svelte";
   import { frame } from "../frame.svelte";
+  import { some } from "../words";
 
   let error = $state("");
   let isOpening = $state(false);
@@ -25,7 +26,8 @@
   resume();
   $effect(() => {
     frame.kind = file ? "File" : "No recorder";
-    frame.status = file?.name ?? "";
+    const skipped = source === file && file?.untimed ? `, omitting ${some(file.untimed, "row")} without a time` : "";
+    frame.status = file ? file.name + skipped : "";
     frame.note = file ? "The file stays in this browser. Times without a zone are read as UTC." : "";
     if (!source) frame.facts = [];
   });
