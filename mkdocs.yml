@@ -65,6 +65,7 @@ nav:
           - guides/check-health.md
           - guides/monitor-the-recorder.md
           - guides/monitor-devices.md
+          - guides/alert-rules.md
       - Faults and anomalies:
           - guides/find-anomalies.md
           - guides/faulty-sensors.md

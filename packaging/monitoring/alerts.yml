@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the recorder is unreachable"
       - alert: QresCannotWrite
-        expr: qres_stream_writes == 0
+        expr: qres_stream_writes == 0 unless on (instance, stream) qres_alert_silenced{kind="unwritten"}
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -21,7 +21,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: stream {{ $labels.stream }} dropped datagrams"
       - alert: QresSilent
-        expr: time() - qres_stream_last_timestamp_seconds > 3600
+        expr: |
+          time() - qres_stream_last_timestamp_seconds > 3600
+          unless on (instance, stream) qres_alert_silenced{kind="silent", series=""}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -56,7 +58,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: over 90 % of max-series or max-streams is in use"
       - alert: QresDevicesSilent
-        expr: qres_stream_devices_silent > 0
+        expr: |
+          qres_stream_devices_silent > 0 unless on (instance, stream)
+          qres_stream_devices_silent <= on (instance, stream)
+          count by (instance, stream) (qres_alert_silenced{kind="silent", series!=""})
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -68,23 +73,42 @@ groups:
           summary: "{{ $labels.instance }}: unusual readings in stream {{ $labels.stream }}"
           description: "qres_anomalies_total names the column or series. The recorder's log gives the reason."
       - alert: QresStorm
-        expr: count by (instance, stream) (qres_regime == 2) > 0
+        expr: |
+          count by (instance, stream) (qres_regime == 2 unless on (instance, stream, column)
+          label_replace(qres_alert_silenced{kind="storm"}, "column", "$1", "series", "(.*)")) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: anomaly in {{ $value }} columns or series of stream {{ $labels.stream }}"
       - alert: QresIncident
-        expr: qres_incident == 1 unless on (instance) qres_incidents_active > 20
+        expr: |
+          qres_incident == 1 unless on (instance) qres_incidents_active > 20
+          unless on (instance, stream, device, node, number)
+          label_replace(qres_alert_silenced{kind="incident"}, "device", "$1", "series", "(.*)")
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: incident in {{ $labels.stream }}{{ $labels.device }}"
           description: "A device has unusual readings, is faulty or is silent. The dashboard's Health page gives the reason."
       - alert: QresManyIncidents
-        expr: qres_incidents_active > 20
+        expr: |
+          qres_incidents_active > 20 unless on (instance)
+          qres_incidents_active <= on (instance) count by (instance) (qres_alert_silenced{kind="incident"})
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} active incidents"
           description: "Look for a common cause, such as a gateway. The dashboard's Health page lists the devices."
+      - alert: QresRule
+        expr: qres_rule_firing == 1 unless on (instance, rule, stream, series) qres_alert_silenced
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: rule {{ $labels.rule }} is firing for {{ $labels.stream }}:{{ $labels.series }}"
+      - alert: QresRuleProblem
+        expr: qres_rule_problem == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: rule {{ $labels.rule }} is not in effect"
+          description: "Look for a typo in the rule. The dashboard's Health page gives the reason."
       - alert: QresAlone
         expr: qres_peers == 0
         for: 15m

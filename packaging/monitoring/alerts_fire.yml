@@ -121,3 +121,33 @@ tests:
         exp_samples:
           - {labels: '{alertname="QresIncident", instance="hut"}', value: 1}
           - {labels: '{alertname="QresManyIncidents", instance="farm"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'qres_rule_problem{instance="hut", stream="k", rule="typo"}', values: '1x99'}
+      - {series: 'qres_rule_firing{instance="hut", stream="k", rule="hot", series="t"}', values: '1x99'}
+      - {series: 'qres_alert_silenced{instance="hut", stream="k", kind="rule", rule="hot", series="t"}', values: '1x72'}
+      - {series: 'qres_incident{instance="hut", stream="k", device="{d=a}", number="1"}', values: '1x99'}
+      - {series: 'qres_alert_silenced{instance="hut", stream="k", kind="incident", series="{d=a}", number="1"}', values: '1x72'}
+      - {series: 'qres_regime{instance="hut", stream="k", column="t"}', values: '2x99'}
+      - {series: 'qres_alert_silenced{instance="hut", stream="k", kind="storm", series="t"}', values: '1x72'}
+      - {series: 'qres_stream_devices_silent{instance="hut", stream="k"}', values: '1x99'}
+      - {series: 'qres_alert_silenced{instance="hut", stream="k", kind="silent", series="{d=a}"}', values: '1x72'}
+      - {series: 'qres_stream_last_timestamp_seconds{instance="hut", stream="k"}', values: '0x99'}
+      - {series: 'qres_alert_silenced{instance="hut", stream="k", kind="silent"}', values: '1x72'}
+      - {series: 'qres_stream_writes{instance="hut", stream="k"}', values: '0x99'}
+      - {series: 'qres_alert_silenced{instance="hut", stream="k", kind="unwritten"}', values: '1x72'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="QresRuleProblem"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 99m
+        exp_samples:
+          - {labels: '{alertname="QresRuleProblem"}', value: 1}
+          - {labels: '{alertname="QresRule"}', value: 1}
+          - {labels: '{alertname="QresIncident"}', value: 1}
+          - {labels: '{alertname="QresStorm"}', value: 1}
+          - {labels: '{alertname="QresDevicesSilent"}', value: 1}
+          - {labels: '{alertname="QresSilent"}', value: 1}
+          - {labels: '{alertname="QresCannotWrite"}', value: 1}

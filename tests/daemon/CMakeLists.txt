@@ -63,6 +63,9 @@ endif()
 
 if(mosquitto)
   recorder_tests(peers mqtt mqtt_delivery)
+  if(http_server)
+    recorder_tests(peers rules)
+  endif()
   recorder_test(uplink_acceptance GROUP firmware ARGS 2)
   long_recorder_test(uplink.acceptance uplink test_uplink_acceptance.py 60)
   long_recorder_test(mqtt mqtt test_mqtt_delivery.py 1000

@@ -55,6 +55,11 @@ EVENTS = {
         "new-file": "Rows go to an additional file for the day, because the existing "
         "one has other columns, is corrupt, or was deleted.",
     },
+    "Rule events": {
+        "firing": "A series has met the condition of a rule for its duration. The text "
+        "has the rule, the series, the start and the value.",
+        "recovered": "The condition has ended, or the rule or series no longer exists.",
+    },
     "Sensor events": {
         "suspect": "A sensor is faulty: it drifts or is offset relative to similar "
         "sensors.",
@@ -120,6 +125,7 @@ Each hourly check reports at most 10 new and 10 ended faults of a stream with se
 and 60 of each in all. The rest are counted in one event per kind and stream. The status
 lists 50 earlier faults per stream, and 500 in all. The file `STATE/watched/STREAM` has
 every current fault.""",
+    "Rule events": "These come from your [alert rules](../guides/alert-rules.md).",
     "Swarm events": "In these events, `stream` is the name of the swarm.",
     "Forwarding events": "In these events, `stream` is the site of the sender.",
     "WebSocket events": "This kind is neither logged nor passed to `exec`.",
@@ -183,7 +189,13 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
     code += read_code(serve / "web_predictive.c")
     code += read_code(serve / "forward_status.c")
     code += read_code(serve / "dashboard_child.c")
+    code += read_code(serve / "web_alerts.c")
+    subject = ["`rule`", "`stream`", "`series`"]
     labels = {
+        "qres_incident": ["`stream`", "`device`", "`node`", "`number`"],
+        "qres_rule_firing": subject,
+        "qres_alert_silenced": ["`kind`", *subject, "`node`", "`number`"],
+        "qres_silence_end_timestamp_seconds": ["`kind`", *subject, "`node`"],
         "qres_predictive_rows_total": [
             "`stream`",
             "`device`",
@@ -204,6 +216,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
         ("swarm_metrics", "`swarm`"),
         ("target_metrics", "`target`"),
         ("site_metrics", "`site`"),
+        ("rule_metrics", "`rule`"),
     ):
         labels |= {
             found[1]: [name] for found in METRIC.finditer(initialiser(code, array))

@@ -15,11 +15,12 @@
 #define FIELD_COUNT          8
 #define INCIDENT_FIELD_COUNT 15
 #define INCIDENT_QUEUE       2
+#define RULE_QUEUE           3
 
 const char *alert_kind_name(enum alert_kind kind) {
     static const char *const names[ALERT_KIND_COUNT] = {
-        "missing",   "frozen",  "suspect", "still",   "silent",
-        "unwritten", "overdue", "storm",   "anomaly", "incident"};
+        "missing", "frozen", "suspect", "still",    "silent", "unwritten",
+        "overdue", "storm",  "anomaly", "incident", "rule"};
 
     QRES_ASSERT(kind < ALERT_KIND_COUNT);
     return names[kind];
@@ -69,6 +70,18 @@ size_t alert_format(const struct alert *alert, char out[ALERT_RECORD_SIZE]) {
     return size;
 }
 
+bool alert_split(char *line, char **fields, size_t count) {
+    fields[0] = line;
+    for (size_t i = 1; i < count; i++) {
+        fields[i] = strchr(fields[i - 1], '\t');
+        if (fields[i] == NULL) {
+            return false;
+        }
+        *fields[i]++ = '\0';
+    }
+    return true;
+}
+
 static bool parse_time(const char *text, int64_t *time_s) {
     return scalar_parse_integer(text, -ALERT_TIME_MAX_S, ALERT_TIME_MAX_S,
                                 time_s);
@@ -99,12 +112,8 @@ bool alert_parse(char *line, struct alert *alert) {
     char *end;
 
     line[strcspn(line, "\n")] = '\0';
-    for (size_t i = 1; i < count; i++) {
-        fields[i] = strchr(fields[i - 1], '\t');
-        if (fields[i] == NULL) {
-            return false;
-        }
-        *fields[i]++ = '\0';
+    if (!alert_split(line, fields, count)) {
+        return false;
     }
     while (kind < ALERT_KIND_COUNT &&
            strcmp(line, alert_kind_name((enum alert_kind)kind)) != 0) {
@@ -124,6 +133,30 @@ bool alert_parse(char *line, struct alert *alert) {
 }
 
 /* ---- the list ----------------------------------------------------------- */
+
+static uint64_t mix_hash(uint64_t hash, uint64_t word) {
+    hash = (hash + word + 1) * UINT64_C(0x9e3779b97f4a7c15);
+    return hash ^ hash >> 32;
+}
+
+uint64_t alert_hash(uint64_t hash, const char *text) {
+    for (size_t at = 0; stored_byte(text, at) != 0; at++) {
+        hash = mix_hash(hash, stored_byte(text, at));
+    }
+    return mix_hash(hash, 0);
+}
+
+uint64_t alert_key_id(const struct alert_key *key) {
+    uint64_t hash = mix_hash(mix_hash(0, key->kind), key->node);
+
+    return alert_hash(alert_hash(hash, key->stream), key->series);
+}
+
+uint64_t alert_id(const struct alert *alert) {
+    return mix_hash(
+        mix_hash(alert_key_id(&alert->key), (uint64_t)alert->start_s),
+        (uint64_t)alert->incident.number);
+}
 
 static uint32_t hash_text(uint32_t hash, const char *text) {
     for (size_t at = 0; stored_byte(text, at) != 0; at++) {
@@ -173,8 +206,7 @@ struct alert *alert_list_find(struct alert_list *list,
                                    : *find_link(find_bucket(list, key), key, 0);
 }
 
-/* One allocation holds the alert and its strings. */
-static struct alert *copy_alert(const struct alert *alert) {
+struct alert *alert_copy(const struct alert *alert) {
     struct alert moved = *alert;
     const char **texts[] = {&moved.key.stream, &moved.key.series, &moved.text,
                             &moved.incident.columns, &moved.incident.faults};
@@ -238,7 +270,7 @@ bool alert_list_put(struct alert_list *list, const struct alert *alert) {
                                : list->active_count - list->incident_count;
     bool is_active = alert->end_s == ALERT_ACTIVE;
     bool is_full = *link == NULL && count == ALERT_ACTIVE_MAX;
-    struct alert *copy = is_active && is_full ? NULL : copy_alert(alert);
+    struct alert *copy = is_active && is_full ? NULL : alert_copy(alert);
 
     if (copy == NULL) {
         return false;
@@ -257,7 +289,9 @@ bool alert_list_put(struct alert_list *list, const struct alert *alert) {
         list->incident_count += is_incident;
     } else {
         enqueue(&list->past[is_incident ? INCIDENT_QUEUE
-                                        : alert_is_fault(copy->key.kind)],
+                            : copy->key.kind == ALERT_RULE
+                                ? RULE_QUEUE
+                                : alert_is_fault(copy->key.kind)],
                 copy);
     }
     return true;
@@ -282,7 +316,7 @@ void alert_list_visit_active(struct alert_list *list, alert_visitor *visit,
 
 void alert_list_visit_past(struct alert_list *list, alert_visitor *visit,
                            void *context) {
-    for (size_t i = 0; i <= INCIDENT_QUEUE; i++) {
+    for (size_t i = 0; i <= RULE_QUEUE; i++) {
         visit_chain(list->past[i].oldest, visit, context);
     }
 }

@@ -32,6 +32,7 @@ enum alert_kind {
     ALERT_STORM,
     ALERT_ANOMALY,
     ALERT_INCIDENT,
+    ALERT_RULE, /* its text starts with the name of the rule and a colon */
     ALERT_KIND_COUNT
 };
 
@@ -40,7 +41,7 @@ struct alert_key {
     enum alert_kind kind;
     const char *stream; /* or swarm */
     const char *series; /* column, FIELD{KEY}, {KEY} for a device, or "" */
-    uint64_t node;      /* 0: none */
+    uint64_t node;      /* 0: none; for a rule, alert_hash() of its name */
 };
 
 enum incident_state {
@@ -83,7 +84,7 @@ struct alert_list {
         struct alert *oldest;
         struct alert *newest;
         size_t count;
-    } past[3]; /* anomalies and storms, faults, incidents */
+    } past[4]; /* anomalies and storms, faults, incidents, rules */
 };
 
 const char *alert_kind_name(enum alert_kind kind);
@@ -91,6 +92,16 @@ static inline bool alert_is_fault(enum alert_kind kind) {
     return kind < ALERT_STORM;
 }
 
+/* Continues a hash, which is part of the format, with a string. */
+uint64_t alert_hash(uint64_t hash, const char *text);
+/* Identify all alerts with a key, and one of them. */
+uint64_t alert_key_id(const struct alert_key *key);
+uint64_t alert_id(const struct alert *alert);
+/* One allocation holds the copy and its strings. NULL without memory. */
+struct alert *alert_copy(const struct alert *alert);
+
+/* Splits a line at its first tabs. False if it has too few fields. */
+bool alert_split(char *line, char **fields, size_t count);
 /* Writes a line with its line feed and a NUL byte. Returns its length. */
 size_t alert_format(const struct alert *alert, char out[ALERT_RECORD_SIZE]);
 /* Splits a line in place; `alert` points into it. False if it is invalid. */

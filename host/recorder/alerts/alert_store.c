@@ -12,6 +12,7 @@
 
 #define DAY_S        INT64_C(86400)
 #define EXPIRY_TICKS 600
+#define ENDINGS_MAX  4 /* silences at once; each may run the `exec` program */
 #define PENDING_MAX  ((size_t)4 << 20) /* bytes, while the disk fails */
 
 void alert_store_put(struct alert_store *store, const struct alert *alert) {
@@ -50,6 +51,11 @@ void alert_store_raise(struct alert_store *store, struct alert_key key,
             .key = key, .onset_s = start_s, .until_s = start_s, .text = text};
         bool is_finding = known == NULL && is_always_incident(key.kind);
 
+        if (known == NULL && alert.end_s == ALERT_ACTIVE &&
+            store->marks.count != 0) {
+            /* It may recur within the second in which it last began. */
+            alert_store_unmark(store, alert_id(&alert));
+        }
         alert_store_put(store, &alert);
         if (is_finding) {
             incident_add(store, &finding);
@@ -97,6 +103,113 @@ void alert_store_end_check(struct alert_store *store, const char *stream) {
     alert_list_visit_active(&store->list, end_unconfirmed, &checked);
 }
 
+/* ---- marks -------------------------------------------------------------- */
+
+void alert_store_change(struct alert_store *store, struct mark_change *change) {
+    struct mark_change **link = &store->changes;
+
+    while (*link != NULL) {
+        link = &(*link)->next;
+    }
+    *link = change;
+}
+
+void alert_store_unmark(struct alert_store *store, uint64_t id) {
+    const struct mark_change removal = {.removed = {&id, 1, 1}};
+    struct mark_change *change = store->changes;
+
+    if (alert_marks_find(&store->marks, id) == NULL) {
+        return;
+    }
+    /* Removals share the next write. */
+    if (change == NULL) {
+        change = store->changes = calloc(1, sizeof *change);
+    }
+    if (change != NULL) {
+        (void)ARRAY_PUSH(&change->removed, id);
+    }
+    (void)alert_marks_apply(&store->marks, &removal);
+}
+
+struct silenced_alerts {
+    const struct alert_marks *marks;
+    ARRAY(struct alert *) found;
+};
+
+static void collect_silenced(void *context, struct alert *alert) {
+    struct silenced_alerts *silenced = context;
+
+    if (alert_marks_cover(silenced->marks, alert) != NULL) {
+        (void)ARRAY_PUSH(&silenced->found, alert);
+    }
+}
+
+/* The events precede the save, so a crash in between repeats them. */
+static void end_silences(struct alert_store *store) {
+    struct silenced_alerts silenced = {.marks = &store->marks};
+    int64_t now_s = wall_clock_s();
+    unsigned count = 0;
+
+    if (store->on_unsilenced == NULL || store->saving != NULL) {
+        return;
+    }
+    for (size_t i = store->marks.count; i-- > 0;) {
+        const struct alert_mark *mark = &store->marks.items[i];
+
+        if (mark->is_silence && mark->time_s <= now_s &&
+            (count < ENDINGS_MAX || mark->time_s == 0)) {
+            if (count++ == 0) {
+                alert_list_visit_active(&store->list, collect_silenced,
+                                        &silenced);
+            }
+            alert_store_unmark(store, mark->id);
+        }
+    }
+    for (size_t i = 0; i < silenced.found.count; i++) {
+        if (alert_marks_cover(&store->marks, silenced.found.items[i]) == NULL) {
+            store->on_unsilenced(store->context, silenced.found.items[i]);
+        }
+    }
+    ARRAY_FREE(&silenced.found);
+}
+
+static void keep_acknowledgement(void *context, struct alert *alert) {
+    struct alert_mark *mark = alert_marks_find(context, alert_id(alert));
+
+    if (mark != NULL) {
+        mark->is_used = true;
+    }
+}
+
+static void sweep_acknowledgements(struct alert_store *store) {
+    alert_list_visit_active(&store->list, keep_acknowledgement, &store->marks);
+    alert_list_visit_past(&store->list, keep_acknowledgement, &store->marks);
+    for (size_t i = store->marks.count; i-- > 0;) {
+        struct alert_mark *mark = &store->marks.items[i];
+
+        if (mark->is_silence || mark->is_used) {
+            mark->is_used = false;
+        } else {
+            alert_store_unmark(store, mark->id);
+        }
+    }
+}
+
+static void finish_change(struct alert_store *store) {
+    struct mark_change *change = store->saving;
+
+    store->saving = NULL;
+    if (change->fault.result == QRES_OK) {
+        (void)fault_code(&change->fault,
+                         alert_marks_apply(&store->marks, change));
+    }
+    end_silences(store);
+    if (change->on_done != NULL) {
+        change->on_done(change);
+    }
+    mark_change_free(change);
+}
+
 /* ---- life cycle --------------------------------------------------------- */
 
 /* A failure to write belongs to the run that had the rows in memory. */
@@ -118,7 +231,10 @@ static void adopt_fault(void *context, struct alert *alert) {
 }
 
 void alert_store_open(struct alert_store *store, const char *state) {
+    struct fault ignored = {0}; /* without its silence, an alert is sent */
+
     store->state = state;
+    (void)alert_marks_read(&store->marks, state, &ignored);
     (void)alert_journal_read(state, &store->list);
     alert_list_visit_active(&store->list, end_write_failure, store);
     alert_list_visit_active(&store->list, adopt_fault, store);
@@ -127,7 +243,8 @@ void alert_store_open(struct alert_store *store, const char *state) {
 static void end_expired(void *context, struct alert *alert) {
     const struct alert_store *store = context;
 
-    if (wall_clock_s() - alert->raised_s > ALERT_EXPIRY_S + store->skipped_s) {
+    if (alert->key.kind != ALERT_RULE &&
+        wall_clock_s() - alert->raised_s > ALERT_EXPIRY_S + store->skipped_s) {
         alert_store_end(context, alert->key, wall_clock_s());
     }
 }
@@ -135,9 +252,13 @@ static void end_expired(void *context, struct alert *alert) {
 static void on_work(uv_work_t *work) {
     struct alert_store *store = work->data;
 
-    store->is_written =
-        alert_journal_append(&store->journal, store->state, &store->writing,
-                             store->writing_needs_sync);
+    store->is_written = store->writing.size == 0 ||
+                        alert_journal_append(
+                            &store->journal, store->state, &store->writing,
+                            store->writing_needs_sync || store->saving != NULL);
+    if (store->saving != NULL) {
+        alert_marks_save(store->state, store->saving);
+    }
 }
 
 static void on_done(uv_work_t *work, int status) {
@@ -148,12 +269,24 @@ static void on_done(uv_work_t *work, int status) {
     if (!store->is_failing) {
         qres_buffer_free(&store->writing);
     }
+    if (store->saving != NULL) {
+        finish_change(store);
+    }
+    if (store->changes != NULL) {
+        alert_store_flush(store, work->loop);
+    }
 }
 
 void alert_store_tick(struct alert_store *store, uv_loop_t *loop) {
     if (++store->ticks % EXPIRY_TICKS == 0) {
         alert_list_visit_active(&store->list, end_expired, store);
+        sweep_acknowledgements(store);
     }
+    end_silences(store);
+    alert_store_flush(store, loop);
+}
+
+void alert_store_flush(struct alert_store *store, uv_loop_t *loop) {
     if (store->is_busy) {
         return;
     }
@@ -163,8 +296,12 @@ void alert_store_tick(struct alert_store *store, uv_loop_t *loop) {
         store->pending = (struct qres_buffer){0};
         store->pending_needs_sync = false;
     }
+    store->saving = store->changes;
+    if (store->saving != NULL) {
+        store->changes = store->saving->next;
+    }
     store->work.data = store;
-    store->is_busy = store->writing.size != 0 &&
+    store->is_busy = (store->writing.size != 0 || store->saving != NULL) &&
                      uv_queue_work(loop, &store->work, on_work, on_done) == 0;
 }
 
@@ -179,6 +316,14 @@ void alert_store_close(struct alert_store *store) {
     }
     qres_buffer_free(&store->writing);
     qres_buffer_free(&store->pending);
+    while (store->changes != NULL) {
+        struct mark_change *change = store->changes;
+
+        store->changes = change->next;
+        alert_marks_save(store->state, change);
+        mark_change_free(change);
+    }
+    alert_marks_free(&store->marks);
     alert_journal_free(&store->journal);
     alert_list_free(&store->list);
     store->state = NULL;

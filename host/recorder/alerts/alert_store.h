@@ -10,6 +10,7 @@
 #include <uv.h>
 
 #include "alert_journal.h"
+#include "alert_marks.h"
 
 /* Zeroed, it is closed and ignores all alerts. */
 struct alert_store {
@@ -28,12 +29,21 @@ struct alert_store {
     int64_t skipped_s; /* jumps of the clock, which expire no alert */
     unsigned ticks;
     uv_work_t work;
+
+    struct alert_marks marks;
+    struct mark_change *changes; /* that are not durable yet, oldest first */
+    struct mark_change *saving;  /* the worker's; or NULL */
+    /* Receives each active alert whose silence ends. If NULL, none ends. */
+    alert_visitor *on_unsilenced;
+    void *context;
 };
 
 /* Loads the journal. `state` must outlive the store. */
 void alert_store_open(struct alert_store *store, const char *state);
 /* Once a second: saves the changes on a worker thread. */
 void alert_store_tick(struct alert_store *store, uv_loop_t *loop);
+/* The same at any other time. */
+void alert_store_flush(struct alert_store *store, uv_loop_t *loop);
 /* Saves the rest and frees all. Call it after the loop has ended. */
 void alert_store_close(struct alert_store *store);
 
@@ -47,5 +57,10 @@ void alert_store_end(struct alert_store *store, struct alert_key key,
                      int64_t end_s);
 /* Ends the faults of a stream that this hourly check has not raised again. */
 void alert_store_end_check(struct alert_store *store, const char *stream);
+
+/* Queues a change, which takes effect when it is durable. */
+void alert_store_change(struct alert_store *store, struct mark_change *change);
+/* Removes a mark at once, if it exists, and saves that later. */
+void alert_store_unmark(struct alert_store *store, uint64_t id);
 
 #endif

@@ -68,8 +68,7 @@ static const char *add_entry(const char *list, const char *entry,
 
 /* ---- matching ----------------------------------------------------------- */
 
-/* The {KEY} at the end of a label. A column such as "t {C}" has none. */
-static const char *find_device(const char *series) {
+const char *incident_find_device(const char *series) {
     const char *end = series + strlen(series);
     const char *key = strchr(series, '{');
 
@@ -91,7 +90,7 @@ static const char *find_device(const char *series) {
 
 static void begin_match(struct incident_match *match,
                         const struct alert_key *key) {
-    const char *device = find_device(key->series);
+    const char *device = incident_find_device(key->series);
     size_t size = utf8_prefix_size((const uint8_t *)key->series,
                                    (size_t)(device - key->series), COLUMN_MAX);
 
@@ -306,6 +305,10 @@ void incident_add(struct alert_store *store,
                                                        : incident->until_s,
                 finding->until_s - finding->onset_s);
         incident->state = choose_state(&match, incident->state);
+        if (match.found != NULL && incident->state == INCIDENT_PENDING &&
+            match.found->incident.state != INCIDENT_PENDING) {
+            alert_store_unmark(store, alert_id(&alert));
+        }
     }
     if (match.found == NULL || !finding->is_weak ||
         incident->columns == texts[1] ||
@@ -387,7 +390,7 @@ static bool report_incident(const struct incident_tick *tick,
     text[utf8_prefix_size((const uint8_t *)text, strlen(text),
                           ALERT_TEXT_SIZE - 1)] = '\0';
     return tick->report(tick->context, is_resolved ? "resolved" : "incident",
-                        alert->key.stream, text);
+                        alert, text);
 }
 
 static void advance_incident(void *context, struct alert *active) {

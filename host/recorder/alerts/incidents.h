@@ -30,11 +30,13 @@ void incident_release(struct alert_store *store, const struct alert *fault);
 
 /* Reports an `incident` or `resolved` event. False: retry at the next tick. */
 typedef bool incident_reporter(void *context, const char *kind,
-                               const char *stream, const char *text);
+                               const struct alert *alert, const char *text);
 /* Once a second: reports new incidents, and ends those that are over. */
 void incidents_tick(struct alert_store *store, incident_reporter *report,
                     void *context);
 
+/* The {KEY} at the end of a label. A column such as "t {C}" has none. */
+const char *incident_find_device(const char *series);
 /* Moves the first entry of a list to `entry`. False if there is none. */
 bool incident_next_entry(const char **list, struct qres_cell *entry);
 

@@ -176,6 +176,14 @@ void hook_tell(struct hook *hook, const char *kind, const char *stream,
     hook_pass(hook, kind, stream, text);
 }
 
+bool hook_is_silenced(const struct hook *hook, struct alert_key key) {
+    return alert_marks_cover_key(&hook->alerts.marks, &key) != NULL;
+}
+
+struct hook *hook_for(struct hook *hook, struct alert_key key) {
+    return hook == NULL || hook_is_silenced(hook, key) ? NULL : hook;
+}
+
 static void is_late(uv_timer_t *timer) {
     struct hook *hook = timer->data;
 

@@ -24,6 +24,14 @@ struct hook_listener {
     void *context;
 };
 
+/* The listener for `mqtt-events`, whose deliveries are confirmed. */
+struct hook_broker {
+    hook_event_callback *publish;
+    bool (*is_connected)(const void *context);
+    bool (*is_idle)(const void *context); /* no event awaits confirmation */
+    void *context;                        /* NULL: there is none */
+};
+
 /* Events of the current minute; see event_limit.h. */
 struct hook_quota {
     int64_t start_s;
@@ -62,6 +70,8 @@ struct hook {
     } incidents[2];                   /* that begin, and that are resolved */
     unsigned crowded_ticks; /* since an incident last had room in `runs` */
     struct alert_store alerts;
+    struct hook_broker broker;
+    struct rule_set *rules; /* NULL without rules */
 };
 
 /* Passes every event to `on_event`, until its context is removed. */
@@ -85,6 +95,10 @@ void hook_tell(struct hook *hook, const char *kind, const char *stream,
 /* The same without a line on standard error, which says it in other words. */
 void hook_pass(struct hook *hook, const char *kind, const char *stream,
                const char *text);
+
+bool hook_is_silenced(const struct hook *hook, struct alert_key key);
+/* For hook_tell(): NULL while the events of the key are silenced. */
+struct hook *hook_for(struct hook *hook, struct alert_key key);
 
 /*
  * The loop is about to end, and waits so long for programs that still run: one

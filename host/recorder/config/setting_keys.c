@@ -15,6 +15,7 @@
 #include "input_settings.h"
 #include "predictor_settings.h"
 #include "presets.h"
+#include "rule_settings.h"
 #include "scalar_text.h"
 #include "settings_address.h"
 #include "settings_forward.h"
@@ -152,7 +153,7 @@ static bool check_http(const char *value, char reason[REASON_SIZE]) {
     return settings_parse_address(SOCKET_OF_HTTP, value, &ignored, reason);
 }
 
-static uint64_t parse_duration_ms(const char *text) {
+uint64_t setting_duration_ms(const char *text) {
     size_t digits = strspn(text, "0123456789");
     const char *unit = text + digits;
     uint64_t count = digits < 10 ? strtoul(text, NULL, 10) : 0;
@@ -166,7 +167,7 @@ static uint64_t parse_duration_ms(const char *text) {
 }
 
 uint64_t setting_interval_ms(const char *text) {
-    uint64_t ms = strchr(text, 'h') == NULL ? parse_duration_ms(text) : 0;
+    uint64_t ms = strchr(text, 'h') == NULL ? setting_duration_ms(text) : 0;
 
     return ms <= SYNC_MAX_MS ? ms : 0;
 }
@@ -193,14 +194,14 @@ uint32_t settings_anomaly_sensitivity(const struct settings *settings) {
 }
 
 static bool check_late_after(const char *value, char reason[REASON_SIZE]) {
-    return strcmp(value, "off") == 0 || parse_duration_ms(value) >= 1000 ||
+    return strcmp(value, "off") == 0 || setting_duration_ms(value) >= 1000 ||
            refuse_value(
                reason, "late-after", value,
                "expected a duration such as 90s, 30m, 6h or 2d, or off");
 }
 
 int64_t settings_late_after_s(const struct settings *settings) {
-    return (int64_t)(parse_duration_ms(settings->late_after) / 1000);
+    return (int64_t)(setting_duration_ms(settings->late_after) / 1000);
 }
 
 static bool check_hosts(const char *value, char reason[REASON_SIZE]) {
@@ -705,6 +706,11 @@ const struct setting_key setting_keys[] = {
              "malformed cycle within the usual range",
      .details = "See [Changes of shape]"
                 "(../guides/monitor-devices.md#changes-of-shape)."},
+    {"rule", "RULE", TOPIC_GENERAL, .type = "text", .put = rule_settings_put,
+     .get = rule_settings_get, .can_repeat = true,
+     .help = "raise an alert while a condition holds, as in 'freezer: "
+             "kitchen:temp{device=f1} > -15 for 10m'; may be repeated",
+     .details = "See [Alert rules](../guides/alert-rules.md)."},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

@@ -89,6 +89,8 @@ bool setting_keys_put_defaults(struct settings *settings,
 /* Frees the strings of a struct stream_setting, or else a struct settings. */
 void setting_keys_free(void *target, bool is_stream);
 
+/* Parses a count with the unit ms, s, m, h or d; 0 if the text is invalid. */
+uint64_t setting_duration_ms(const char *text);
 /* Parses 200ms, 30s or 5m, up to an hour; 0 if the text is invalid. */
 uint64_t setting_interval_ms(const char *text);
 /* Writes `PROBLEM "VALUE": REMEDY` and returns false. */

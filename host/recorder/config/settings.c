@@ -14,6 +14,7 @@
 #include "archive.h"
 #include "near_word.h"
 #include "predictor_settings.h"
+#include "rule_settings.h"
 #include "setting_keys.h"
 #include "settings_forward.h"
 
@@ -375,6 +376,7 @@ void settings_free(struct settings *settings) {
         free(settings->joins[i]);
     }
     predictor_settings_free(settings);
+    rule_settings_free(settings);
     settings_forward_free(settings);
     setting_keys_free(settings, false);
     *settings = (struct settings){.source_types = settings->source_types};

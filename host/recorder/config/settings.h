@@ -121,6 +121,7 @@ struct settings {
     struct forward_settings forward;
     struct predictor_setting predictors[PREDICTORS_MAX];
     size_t predictor_count;
+    struct rule_setting *rules; /* a list */
     uint64_t keep_size;
     unsigned keep_days;
     unsigned keep_hours_days; /* 0: rollups are deleted with their rows */

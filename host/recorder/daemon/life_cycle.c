@@ -5,6 +5,7 @@
  */
 #include "life_cycle.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -141,7 +142,30 @@ static bool tick_forwarders(struct recorder *recorder, bool is_stored) {
                                                : FORWARD_CONTINUE);
 }
 
+/* An overdue node has no event, and a pending incident is about to get one. */
+static void on_unsilenced(void *context, struct alert *alert) {
+    struct recorder *recorder = context;
+    const struct alert_key *key = &alert->key;
+
+    if (key->kind == ALERT_RULE) {
+        rule_set_repeat(&recorder->rules, key);
+    } else if (key->kind == ALERT_INCIDENT
+                   ? alert->incident.state == INCIDENT_REPORTED
+                   : key->kind != ALERT_OVERDUE) {
+        char node[32] = "";
+
+        if (key->node != 0) {
+            (void)snprintf(node, sizeof node, "node %" PRIu64 ": ", key->node);
+        }
+        hook_tell(&recorder->hook, alert_kind_name(key->kind), key->stream,
+                  "still active after its silence: %s%s%s%s", node, key->series,
+                  key->series[0] != '\0' ? ": " : "", alert->text);
+    }
+}
+
 static void stop_services(struct recorder *recorder) {
+    recorder->hook.alerts.on_unsilenced = NULL;
+    rule_set_stop(&recorder->rules);
     event_limit_report_incidents(&recorder->hook, true);
     group_commit_stop(&recorder->group);
     recorder->on_finish(recorder);
@@ -199,6 +223,7 @@ static void is_second(uv_timer_t *timer) {
         is_over = true;
     }
     is_done &= is_over;
+    is_done &= rule_set_tick(&recorder->rules) || recorder->is_ending;
     recorder->last_ticks += is_over && is_failing && !was_busy;
     if (!is_over && !recorder->is_test && !is_behind &&
         (recorder->settings.count != 0 ||
@@ -301,6 +326,9 @@ int recorder_open(struct recorder *recorder) {
         group_commit_open(&recorder->group);
     }
     bad = !init_sources(recorder) || !learner_set_open(&recorder->learners) ||
+          (!recorder->is_test &&
+           !rule_set_open(&recorder->rules, &recorder->settings,
+                          &recorder->hook)) ||
           !open_forwarding(recorder);
     if (bad == 0 && !recorder->is_test) {
         database_routes_warn(&recorder->set);
@@ -323,6 +351,9 @@ int recorder_open(struct recorder *recorder) {
         recorder->status.tending = &recorder->tending;
         recorder->status.continuous = &recorder->continuous;
         status_open(&recorder->status, &recorder->loop, recorder->state);
+        rule_set_start(&recorder->rules);
+        recorder->hook.alerts.on_unsilenced = on_unsilenced;
+        recorder->hook.alerts.context = recorder;
         row_inbox_open(&recorder->inbox, &recorder->set);
         news("recording to %s", recorder->state);
         bad = !open_web(recorder);
@@ -337,6 +368,7 @@ void recorder_close(struct recorder *recorder) {
     cadence_store_close(&recorder->cadences);
     source_set_free(&recorder->set, !recorder->is_stopped);
     database_routes_free(&recorder->routes);
+    rule_set_close(&recorder->rules);
     mqtt_link_free(recorder->mqtt);
     receiver_link_free(&recorder->receiving);
     forward_receiver_free(&recorder->receiver);

@@ -10,6 +10,7 @@
 #include "forecast_sharing.h"
 #include "group_commit.h"
 #include "row_inbox.h"
+#include "rule_set.h"
 #include "source_set.h"
 #include "status.h"
 #include "tending.h"
@@ -24,6 +25,7 @@ struct recorder {
     uv_timer_t timer;
     struct status status;
     struct hook hook;
+    struct rule_set rules;
     struct membership *joined; /* NULL while it is in no swarm */
     struct learner_set learners;
     struct detector_saver detectors;

@@ -25,6 +25,7 @@
 #include "state_file.h"
 #include "stream.h"
 #include "verdicts.h"
+#include "verdicts.h"
 #include "wall_clock.h"
 
 #define FIRST_MS  3000
@@ -66,7 +67,13 @@ static void take_line(struct tending *tending, char *line, FILE *lasting) {
             (void)fprintf(lasting, "%s\n", line);
         }
         if (!is_old && cut(line, &stream, &text)) {
-            hook_tell(tending->hook, line, stream, "%s", text);
+            char series[ALERT_TEXT_SIZE] = "";
+            struct alert_key key = {.stream = stream, .series = series};
+            bool is_silenced = verdicts_identify(text, &key.kind, series) &&
+                               hook_is_silenced(tending->hook, key);
+
+            hook_tell(is_silenced ? NULL : tending->hook, line, stream, "%s",
+                      text);
         }
     } else if (strncmp(line, "alert ", strlen("alert ")) == 0) {
         if (alert_parse(line + strlen("alert "), &alert)) {

@@ -45,6 +45,13 @@ uint32_t device_silence_add(struct device_silence *silence, const char *label) {
     return number;
 }
 
+/* A silenced event is only logged, and must not appear in a summary. */
+static bool admit_event(struct device_silence *silence, uint32_t number,
+                        enum device_event kind, int64_t now_s) {
+    return hook_is_silenced(silence->hook, key_of(silence, number)) ||
+           event_limit_admit(&silence->limit, silence->hook, kind, now_s);
+}
+
 /* ---- input -------------------------------------------------------------- */
 
 /* A pause of the whole stream is remembered for as long as it lasted. */
@@ -72,10 +79,9 @@ void device_silence_note(struct device_silence *silence, uint32_t number,
     if (entry->is_silent || entry->cadence.last_s == 0) {
         alert_store_end(&silence->hook->alerts, key_of(silence, number), now_s);
     }
-    if (entry->is_silent &&
-        event_limit_admit(&silence->limit, silence->hook, EVENT_BACK, now_s)) {
-        hook_tell(silence->hook, "back", silence->stream,
-                  "receiving data from device %s again",
+    if (entry->is_silent && admit_event(silence, number, EVENT_BACK, now_s)) {
+        hook_tell(hook_for(silence->hook, key_of(silence, number)), "back",
+                  silence->stream, "receiving data from device %s again",
                   device_silence_label(silence, number));
     }
     set_silent(silence, number, false);
@@ -121,9 +127,9 @@ void device_silence_check(struct device_silence *silence, int64_t now_s) {
         set_silent(silence, i, true);
         alert_store_raise(&silence->hook->alerts, key_of(silence, i), seen_s,
                           SILENCE_TEXT);
-        if (event_limit_admit(&silence->limit, silence->hook, EVENT_SILENT,
-                              now_s)) {
-            hook_tell(silence->hook, "silent", silence->stream,
+        if (admit_event(silence, i, EVENT_SILENT, now_s)) {
+            hook_tell(hook_for(silence->hook, key_of(silence, i)), "silent",
+                      silence->stream,
                       "no data received from device %s for %lld s; check the "
                       "device and its connection",
                       device_silence_label(silence, i),

@@ -18,7 +18,7 @@ static bool is_within_minute(int64_t start_s, int64_t now_s) {
     return now_s >= start_s && now_s - start_s < MINUTE_S;
 }
 
-static bool take_quota(struct hook_quota *quota, unsigned max, int64_t now_s) {
+bool event_limit_take(struct hook_quota *quota, unsigned max, int64_t now_s) {
     if (!is_within_minute(quota->start_s, now_s)) {
         *quota = (struct hook_quota){now_s, 0};
     }
@@ -37,11 +37,12 @@ static bool has_room(const struct hook *hook, enum device_event kind) {
 bool event_limit_admit(struct event_limit *limit, struct hook *hook,
                        enum device_event kind, int64_t now_s) {
     struct hook_quotas *all = &hook->quotas[limit->is_late];
-    bool is_admitted = (limit->is_late || has_room(hook, kind)) &&
-                       take_quota(&limit->events, STREAM_EVENTS_MAX, now_s) &&
-                       take_quota(kind == EVENT_ANOMALY ? &all->anomalies
-                                                        : &all->device_events,
-                                  RECORDER_EVENTS_MAX, now_s);
+    bool is_admitted =
+        (limit->is_late || has_room(hook, kind)) &&
+        event_limit_take(&limit->events, STREAM_EVENTS_MAX, now_s) &&
+        event_limit_take(kind == EVENT_ANOMALY ? &all->anomalies
+                                               : &all->device_events,
+                         RECORDER_EVENTS_MAX, now_s);
 
     limit->omitted[kind] += !is_admitted;
     return is_admitted;
@@ -65,8 +66,8 @@ void event_limit_summarise(struct event_limit *limit, struct hook *hook,
     }
     for (unsigned i = 0; i < DEVICE_EVENT_COUNT; i++) {
         if (limit->omitted[i] != 0 &&
-            take_quota(&hook->quotas[limit->is_late].summaries,
-                       RECORDER_SUMMARIES_MAX, now_s)) {
+            event_limit_take(&hook->quotas[limit->is_late].summaries,
+                             RECORDER_SUMMARIES_MAX, now_s)) {
             hook_tell(limit->is_late ? NULL : hook, kinds[i], stream,
                       "further %s: %llu (too many to report individually)",
                       texts[i], (unsigned long long)limit->omitted[i]);
@@ -88,20 +89,25 @@ static bool is_crowded(const struct hook *hook) {
 }
 
 /* An incident waits for running `exec` programs, unless they seem to hang. */
-static bool on_incident(void *context, const char *kind, const char *stream,
-                        const char *text) {
+static bool on_incident(void *context, const char *kind,
+                        const struct alert *alert, const char *text) {
     const struct incident_output *output = context;
     struct hook *hook = output->hook;
     struct incident_quota *quota =
         &hook->incidents[strcmp(kind, "resolved") == 0];
     int64_t now_s = wall_clock_s();
+    const char *stream = alert->key.stream;
     bool is_busy = is_crowded(hook);
 
+    if (alert_marks_cover(&hook->alerts.marks, alert) != NULL) {
+        hook_tell(NULL, kind, stream, "%s", text);
+        return true;
+    }
     if (is_busy && !output->is_last && hook->crowded_ticks < MINUTE_S) {
         return false;
     }
     if (!(is_busy && output->is_last) &&
-        take_quota(&quota->events, RECORDER_EVENTS_MAX, now_s)) {
+        event_limit_take(&quota->events, RECORDER_EVENTS_MAX, now_s)) {
         hook_tell(hook, kind, stream, "%s", text);
     } else {
         quota->omitted++;
@@ -120,7 +126,7 @@ void event_limit_report_incidents(struct hook *hook, bool is_last) {
         struct incident_quota *quota = &hook->incidents[i];
 
         if (quota->omitted != 0 &&
-            (is_last || take_quota(&quota->summaries, 1, now_s))) {
+            (is_last || event_limit_take(&quota->summaries, 1, now_s))) {
             hook_tell(hook, i == 0 ? "incident" : "resolved", quota->stream,
                       "further %sincidents in all streams: %llu (too many to "
                       "report individually)",

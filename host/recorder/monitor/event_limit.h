@@ -33,6 +33,8 @@ struct event_limit {
     uint64_t omitted[DEVICE_EVENT_COUNT]; /* since the last summary */
 };
 
+/* Counts an event, unless the current minute has had `max` of them. */
+bool event_limit_take(struct hook_quota *quota, unsigned max, int64_t now_s);
 /* Whether to raise an event now; otherwise it is counted. */
 bool event_limit_admit(struct event_limit *limit, struct hook *hook,
                        enum device_event kind, int64_t now_s);

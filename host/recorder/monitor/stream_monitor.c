@@ -11,6 +11,7 @@
 
 #include "anomaly_value.h"
 #include "csv_format.h"
+#include "gauge_names.h"
 #include "incidents.h"
 #include "lines.h"
 #include "number.h"
@@ -33,65 +34,18 @@ enum {
     GAUGE_STUCK_NOW = 32 /* in a row that is not late */
 };
 
-/* ---- names -------------------------------------------------------------- */
-
-bool monitor_label(const struct stream_monitor *monitor, uint32_t number,
-                   char out[SERIES_LABEL_SIZE]) {
-    uint32_t key;
-    uint32_t field;
-
-    series_index_at(monitor->index, number, &key, &field);
-    return series_name_label(name_table_at(&monitor->index->fields, field),
-                             name_table_at(&monitor->index->keys, key), out);
-}
-
-static const char *name_kind(const struct row_check *check) {
-    return check->row != NULL ? "series" : "column";
-}
-
-/* For events: the label of a series, or the header cell of a column. */
-static struct qres_cell name_gauge(const struct row_check *check,
-                                   const struct gauge *gauge,
-                                   char label[SERIES_LABEL_SIZE]) {
-    if (check->row == NULL) {
-        return check->monitor->columns[gauge->number].name;
-    }
-    (void)monitor_label(check->monitor, gauge->number, label);
-    return qres_cell_of(label);
-}
-
-/* For saved state and settings. */
-static struct qres_cell name_exactly(const struct row_check *check,
-                                     struct qres_cell field,
-                                     uint8_t text[SERIES_FULL_NAME_SIZE]) {
-    return check->row != NULL ? series_name_join(field, check->row->key, text)
-                              : field;
-}
-
-static void unquote_alert_name(struct qres_cell cell,
-                               char out[ALERT_TEXT_SIZE]) {
-    size_t quote = qres_row_is_quoted(cell) ? 1 : 0;
-    size_t size = 0;
-
-    for (size_t i = quote; i + quote < cell.size && size + 1 < ALERT_TEXT_SIZE;
-         i++) {
-        out[size++] = (char)cell.text[i];
-        i += cell.text[i] == '"' ? quote : 0;
-    }
-    out[size] = '\0';
-}
-
 /* ---- gauges ------------------------------------------------------------- */
 
+/* Late and silenced events are only logged, and have their own limits. */
 static bool admit_event(const struct row_check *check, enum device_event kind,
-                        bool is_late) {
+                        bool is_withheld) {
     struct stream_monitor *monitor = check->monitor;
     bool is_anomaly = kind == EVENT_ANOMALY;
-    struct event_limit *limit = is_late      ? &monitor->late_limits[is_anomaly]
+    struct event_limit *limit = is_withheld  ? &monitor->late_limits[is_anomaly]
                                 : is_anomaly ? &monitor->anomaly_limit
                                              : &monitor->silence.limit;
 
-    if (is_late && !monitor->has_logged_late) {
+    if (is_withheld && check->is_late && !monitor->has_logged_late) {
         monitor->has_logged_late = true;
         news("%s: rows arrive long after their timestamps, so their events "
              "are only logged; set late-after = off to send them",
@@ -175,6 +129,8 @@ static void report_anomaly(const struct row_check *check,
     char label[SERIES_LABEL_SIZE];
     struct qres_cell name = name_gauge(check, gauge, label);
     char reason[ANOMALY_REASON_SIZE];
+    bool is_withheld =
+        check->is_late || gauge_is_silenced(check, gauge, ALERT_ANOMALY);
     char series[ALERT_TEXT_SIZE];
 
     gauge->anomaly->event_count++;
@@ -185,8 +141,8 @@ static void report_anomaly(const struct row_check *check,
         &check->hook->alerts,
         (struct alert_key){ALERT_ANOMALY, monitor->store.stream, series, 0},
         check->time_s, reason);
-    if (admit_event(check, EVENT_ANOMALY, check->is_late)) {
-        hook_tell(check->is_late ? NULL : check->hook, "anomaly",
+    if (admit_event(check, EVENT_ANOMALY, is_withheld)) {
+        hook_tell(is_withheld ? NULL : check->hook, "anomaly",
                   monitor->store.stream, "%s %.*s at %s: %s (score %.1f)",
                   name_kind(check),
                   (int)utf8_prefix_size(name.text, name.size, EVENT_NAME_MAX),
@@ -325,15 +281,16 @@ static void report_still(const struct row_check *check, struct gauge *gauge,
                          struct qres_cell value) {
     /* The end is sent if the start was. */
     bool is_late = gauge->was_still ? gauge->was_still_late : check->is_late;
+    bool is_withheld = is_late || gauge_is_silenced(check, gauge, ALERT_STILL);
 
     gauge->was_still = !gauge->was_still;
     gauge->was_still_late = is_late;
     if (admit_event(check, gauge->was_still ? EVENT_STILL : EVENT_MOVES,
-                    is_late)) {
+                    is_withheld)) {
         char label[SERIES_LABEL_SIZE];
         struct qres_cell name = name_gauge(check, gauge, label);
 
-        hook_tell(is_late ? NULL : check->hook,
+        hook_tell(is_withheld ? NULL : check->hook,
                   gauge->was_still ? "still" : "moves",
                   check->monitor->store.stream, "%s %.*s is %s %.*s",
                   name_kind(check), (int)name.size, (const char *)name.text,
@@ -346,7 +303,8 @@ static void report_still(const struct row_check *check, struct gauge *gauge,
 static void send_withheld_still(const struct row_check *check,
                                 struct gauge *gauge) {
     gauge->was_still_late = false;
-    if (admit_event(check, EVENT_STILL, false)) {
+    if (!gauge_is_silenced(check, gauge, ALERT_STILL) &&
+        admit_event(check, EVENT_STILL, false)) {
         char label[SERIES_LABEL_SIZE];
         struct qres_cell name = name_gauge(check, gauge, label);
         char text[ALERT_TEXT_SIZE];
@@ -433,7 +391,7 @@ static inline void update_alerts(const struct row_check *check,
 /* ---- storms ------------------------------------------------------------- */
 
 /* Names as many gauges as fit into the event. */
-static void report_storm(const struct row_check *check) {
+static void report_storm(const struct row_check *check, bool is_withheld) {
     bool is_table = check->row == NULL;
     char names[SERIES_LABEL_SIZE + 100] = "";
     char label[SERIES_LABEL_SIZE];
@@ -459,7 +417,7 @@ static void report_storm(const struct row_check *check) {
         }
     }
     (void)snprintf(label, sizeof label, " and %" PRIu32 " more", left);
-    hook_tell(check->is_late ? NULL : check->hook, "storm",
+    hook_tell(is_withheld ? NULL : check->hook, "storm",
               check->monitor->store.stream, "anomaly detected in %s%s %s%s",
               name_kind(check),
               is_table && check->group->storm_count != 1 ? "s" : "", names,
@@ -513,19 +471,20 @@ static void check_storm(const struct row_check *check) {
             group->storm_count == 0
                 ? group->is_storm_late
                 : check->is_late && (!group->is_storm || group->is_storm_late);
-        struct hook *hook = is_late ? NULL : check->hook;
+        bool is_silenced = storm_is_silenced(check);
+        struct hook *hook = is_late || is_silenced ? NULL : check->hook;
 
         group->is_storm_late = is_late && group->storm_count != 0;
         group->quiet = 0;
         set_storm(check->monitor, group, group->storm_count != 0);
         if (group->is_storm &&
-            admit_event(check, EVENT_STORM, check->is_late)) {
-            report_storm(check);
+            admit_event(check, EVENT_STORM, check->is_late || is_silenced)) {
+            report_storm(check, check->is_late || is_silenced);
         } else if (check->row == NULL) {
             hook_tell(hook, "calm", stream,
                       "anomaly ended; no column is anomalous");
         } else if (!group->is_storm &&
-                   admit_event(check, EVENT_CALM, is_late)) {
+                   admit_event(check, EVENT_CALM, hook == NULL)) {
             char name[SERIES_LABEL_SIZE];
 
             device_silence_name(check->row->key, name);

@@ -243,6 +243,30 @@ static void print_ends(struct verdicts *verdicts) {
     }
 }
 
+bool verdicts_identify(const char *text, enum alert_kind *kind,
+                       char series[ALERT_TEXT_SIZE]) {
+    const char *name = text + strcspn(text, " ");
+
+    for (unsigned i = 0; i < 2 * VERDICT_KIND_COUNT; i++) {
+        char phrase[40];
+        const char *end;
+
+        (void)snprintf(phrase, sizeof phrase, " %s %s",
+                       i % 2 == 0 ? "has been" : "is no longer", labels[i / 2]);
+        end = strstr(name, phrase);
+        if (end != NULL && end != name) {
+            bool is_whole =
+                strncmp(text, WHOLE_STREAM, strlen(WHOLE_STREAM)) == 0;
+
+            *kind = (enum alert_kind)(i / 2);
+            (void)snprintf(series, ALERT_TEXT_SIZE, "%.*s",
+                           is_whole ? 0 : (int)(end - name - 1), name + 1);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void print_omitted(const struct verdicts *verdicts) {
     for (unsigned age = 0; age < VERDICT_AGE_COUNT; age++) {
         for (unsigned kind = 0; kind < VERDICT_KIND_COUNT; kind++) {

@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "alert_list.h"
 #include "findings.h"
 #include "name_table.h"
 #include "state_file.h"
@@ -56,5 +57,9 @@ void verdicts_add(struct verdicts *verdicts, const struct finding *finding);
 void verdicts_add_unrelated(struct verdicts *verdicts, struct qres_cell checks);
 /* Prints the known faults that have ended, and saves the current ones. */
 void verdicts_close(struct verdicts *verdicts);
+
+/* Finds the alert that the text of an event names. False for a summary. */
+bool verdicts_identify(const char *text, enum alert_kind *kind,
+                       char series[ALERT_TEXT_SIZE]);
 
 #endif

@@ -46,17 +46,17 @@ static void write_estimate(const struct neighbour_news *own,
     }
 }
 
-static void tell_end(const struct neighbour_news *own,
+static void tell_end(const struct neighbour_news *own, struct hook *hook,
                      const struct neighbour_event *event) {
     if (event->was == QRES_SENSOR_MISSING) {
-        hook_tell(own->hook, "healthy", own->file->name,
+        hook_tell(hook, "healthy", own->file->name,
                   "node %" PRIu64 "%s%s is no longer offline", event->author,
                   event->column == NEIGHBOURS_ALL ? "" : ": column ",
                   event->column == NEIGHBOURS_ALL
                       ? ""
                       : own->file->columns[event->column].name);
     } else {
-        hook_tell(own->hook, "healthy", own->file->name,
+        hook_tell(hook, "healthy", own->file->name,
                   event->is_anew ? "node %" PRIu64
                                    ": column %s has been %s for four weeks; "
                                    "its readings are now the new baseline"
@@ -115,6 +115,12 @@ static void tell_event(void *context, const struct neighbour_event *event) {
                              ? ""
                              : own->file->columns[event->column].name;
     const char *since = UTC_TEXT(event->since_s, MINUTE);
+    unsigned state = event->was != 0 ? event->was : event->state;
+    const struct alert_key key = {state == QRES_SENSOR_SUSPECT ? ALERT_SUSPECT
+                                  : state == QRES_SENSOR_STILL ? ALERT_FROZEN
+                                                               : ALERT_MISSING,
+                                  swarm, column, event->author};
+    struct hook *hook = hook_for(own->hook, key);
     char estimate[TEXT];
 
     update_alerts(own, event, column);
@@ -124,20 +130,20 @@ static void tell_event(void *context, const struct neighbour_event *event) {
                   "node %" PRIu64 " has replaced node %" PRIu64, event->author,
                   event->before);
     } else if (event->was != 0) {
-        tell_end(own, event);
+        tell_end(own, hook, event);
     } else if (event->state == QRES_SENSOR_SUSPECT) {
-        hook_tell(own->hook, kind, swarm,
+        hook_tell(hook, kind, swarm,
                   "node %" PRIu64
                   ": column %s has been faulty since %s; reads %.*f too %s",
                   event->author, column, since,
                   neighbours_decimals(&own->file->columns[event->column]),
                   fabs(event->off), event->off < 0 ? "low" : "high");
     } else if (event->state == QRES_SENSOR_STILL) {
-        hook_tell(own->hook, kind, swarm,
+        hook_tell(hook, kind, swarm,
                   "node %" PRIu64 ": column %s has been stuck since %s%s",
                   event->author, column, since, estimate);
     } else {
-        hook_tell(own->hook, kind, swarm,
+        hook_tell(hook, kind, swarm,
                   "node %" PRIu64 "%s%s has been offline since %s%s",
                   event->author, column[0] == '\0' ? "" : ": column ", column,
                   since, estimate);

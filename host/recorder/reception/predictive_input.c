@@ -120,6 +120,16 @@ static bool admit(struct predictive_input *input, enum device_event kind) {
                              wall_clock_s());
 }
 
+static struct hook *find_hook(const struct stream_config *config,
+                              const struct predictive_device *device,
+                              enum alert_kind kind) {
+    char series[ALERT_TEXT_SIZE];
+
+    (void)snprintf(series, sizeof series, "{device=%s}", device->name);
+    return hook_for(config->hook,
+                    (struct alert_key){kind, config->name, series, 0});
+}
+
 /* Raises an alert of a device, or ends it if `text` is NULL. */
 static void set_alert(const struct stream_config *config,
                       const struct predictive_device *device,
@@ -152,12 +162,13 @@ static void report_changes(struct predictive_input *input,
         device->session.receiver.twin.marks.regime == QRES_REGIME_STORM;
 
     if (device->is_silent && admit(input, EVENT_BACK)) {
-        hook_tell(config->hook, "back", config->name,
+        hook_tell(find_hook(config, device, ALERT_SILENT), "back", config->name,
                   "receiving data from device {device=%s} again", device->name);
     }
     if (is_storm != device->is_storm &&
         admit(input, is_storm ? EVENT_STORM : EVENT_CALM)) {
-        hook_tell(config->hook, is_storm ? "storm" : "calm", config->name,
+        hook_tell(find_hook(config, device, ALERT_STORM),
+                  is_storm ? "storm" : "calm", config->name,
                   is_storm ? "anomaly detected by device {device=%s}"
                            : "device {device=%s} no longer reports an anomaly",
                   device->name);
@@ -272,12 +283,12 @@ static void check_silence(struct predictive_input *input,
     predictive_device_settle(device, now_us);
     deliver(input, device);
     if (admit(input, EVENT_SILENT)) {
-        hook_tell(config->hook, "silent", config->name,
-                  "no data received from device {device=%s} for %lld s, which "
-                  "is more than two heartbeats; check the device and its "
-                  "connection",
-                  device->name,
-                  (long long)((now_us - device->heard_us) / 1000000));
+        hook_tell(
+            find_hook(config, device, ALERT_SILENT), "silent", config->name,
+            "no data received from device {device=%s} for %lld s, which "
+            "is more than two heartbeats; check the device and its "
+            "connection",
+            device->name, (long long)((now_us - device->heard_us) / 1000000));
     }
 }
 

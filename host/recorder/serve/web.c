@@ -58,6 +58,14 @@ static const struct route {
     {HTTP_GET, "/api/v1/reputation", .write = web_reputation,
      .needs_swarm = true},
     {HTTP_GET, "/api/v1/alerts", .page = web_alerts},
+    {HTTP_POST, "/api/v1/alerts/{id}/acknowledge", .page = web_acknowledge,
+     .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/alerts/{id}/unacknowledge", .page = web_unacknowledge,
+     .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/alerts/{id}/silence", .page = web_silence,
+     .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/alerts/{id}/unsilence", .page = web_unsilence,
+     .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/genes", .write = web_genes, .needs_swarm = true},
     {HTTP_GET, "/api/v1/model", .page = web_get_model},
     {HTTP_GET, "/api/v1/model/policy", .page = web_get_model_policy},
@@ -127,11 +135,10 @@ static void has_written(void *context) {
 
 /* ---- routes ------------------------------------------------------------- */
 
-/* {name} stands for one name; it goes to `name`. */
+/* {name} or {id} stands for one name; it goes to `name`. */
 static bool is_path(const char *wanted, const char *path,
                     char name[STREAM_NAME_SIZE]) {
-    static const char mark[] = "{name}";
-    const char *at = strstr(wanted, mark);
+    const char *at = strchr(wanted, '{');
     size_t before = at == NULL ? 0 : (size_t)(at - wanted);
     size_t size;
 
@@ -143,7 +150,7 @@ static bool is_path(const char *wanted, const char *path,
     }
     size = strcspn(path + before, "/");
     if (size == 0 || size >= STREAM_NAME_SIZE ||
-        strcmp(path + before + size, at + sizeof mark - 1) != 0) {
+        strcmp(path + before + size, strchr(at, '}') + 1) != 0) {
         return false;
     }
     memcpy(name, path + before, size);

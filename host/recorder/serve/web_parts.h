@@ -92,6 +92,14 @@ web_writer web_write_settings;
 
 /* web_alerts.c */
 web_page web_alerts;
+void web_write_rule_metrics(const struct web *web, FILE *out);
+void web_write_mark_metrics(const struct web *web, FILE *out);
+
+/* web_marks.c */
+web_page web_acknowledge;
+web_page web_unacknowledge;
+web_page web_silence;
+web_page web_unsilence;
 
 /* web_metrics.c */
 web_page web_metrics;

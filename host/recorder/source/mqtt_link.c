@@ -32,6 +32,7 @@ struct mqtt_link {
     struct mqtt_client *client;
     uint64_t skipped[MQTT_SKIP_COUNT];
     uint64_t lost_session_count;
+    uint64_t event_count;           /* passed to the client */
     char signature[SIGNATURE_SIZE]; /* the start of each of its events */
     size_t signature_size;
 };
@@ -62,11 +63,23 @@ static void on_event(void *context, const char *kind, const char *stream,
     json_text(&json, "text", text);
     json_close(&json, '}');
     if (fclose(json.to) == 0 && size != 0) { /* without the line break */
+        link->event_count++;
         (void)mqtt_client_publish(
             link->client, link->set->settings->mqtt.events,
             (struct qres_cell){(const uint8_t *)payload, size - 1});
     }
     free(payload);
+}
+
+static bool is_connected(const void *context) {
+    return mqtt_link_stats(context)->protocol != NULL;
+}
+
+static bool is_idle(const void *context) {
+    const struct mqtt_link *link = context;
+    const struct mqtt_client_stats *stats = mqtt_link_stats(link);
+
+    return stats->published + stats->unpublished >= link->event_count;
 }
 
 /* The signature also finds those of an earlier run that used another topic. */
@@ -257,6 +270,8 @@ static bool open_client(struct mqtt_link *link) {
     }
     if (set->settings->mqtt.events != NULL && !set->config.is_test) {
         hook_add_listener(set->config.hook, on_event, link);
+        set->config.hook->broker =
+            (struct hook_broker){on_event, is_connected, is_idle, link};
     }
     return true;
 }

@@ -11,6 +11,7 @@
 #include "dir_list.h"
 #include "state_file.h"
 #include "tombstones.h"
+#include "rule_set.h"
 #include "wall_clock.h"
 
 /* Only configured sources have day files. */
@@ -39,6 +40,7 @@ struct dropped_series {
     struct drop_notice notice;
     struct name_table labels; /* of its series and devices */
     struct alert_store *alerts;
+    struct rule_set *rules; /* or NULL */
 };
 
 static void end_dropped_alert(void *context, struct alert *alert) {
@@ -68,7 +70,7 @@ static void forget_dropped_key(struct dropped_series *dropped,
 
         detector_store_forget(&monitor->store,
                               series_name_join(field, key, name));
-        if (dropped->alerts->list.active_count != 0) {
+        if (dropped->alerts->list.active_count != 0 || dropped->rules != NULL) {
             (void)series_name_label(field, key, label);
             (void)name_table_add(&dropped->labels, qres_cell_of(label));
         }
@@ -85,6 +87,11 @@ static void forget_monitored(struct dropped_series *dropped,
         monitor_forget(monitor);
     }
     alert_list_visit_active(&dropped->alerts->list, end_dropped_alert, dropped);
+    if (dropped->rules != NULL) {
+        rule_set_drop(dropped->rules, dropped->notice.stream,
+                      dropped->notice.keys.count != 0 ? &dropped->labels
+                                                      : NULL);
+    }
 }
 
 /* ---- places in the limits ----------------------------------------------- */
@@ -171,7 +178,8 @@ void source_deletes_refresh(struct source_set *set) {
     }
     (void)dir_list_open(&notices, directory);
     while ((name = dir_list_next(&notices)) != NULL) {
-        struct dropped_series dropped = {.alerts = &set->config.hook->alerts};
+        struct dropped_series dropped = {.alerts = &set->config.hook->alerts,
+                                         .rules = set->config.hook->rules};
         int result =
             name[0] == '.'
                 ? QRES_E_FOUND

@@ -7,6 +7,7 @@
 #include "group_commit.h"
 
 #include "row_buffer.h"
+#include "rule_set.h"
 #include "stream_writer.h"
 #include "wall_clock.h"
 
@@ -31,14 +32,17 @@ static uint64_t now_ms(const struct group_commit *group) {
 
 /* ---- results ------------------------------------------------------------ */
 
+static struct alert_key failure_key(const struct stream *stream) {
+    return (struct alert_key){ALERT_UNWRITTEN, stream->config.name, "", 0};
+}
+
 static void mark_failing(struct stream *stream, const struct fault *fault) {
     if (!stream->is_failing) {
-        hook_tell(stream->config.hook, "unwritten", stream->config.name,
+        hook_tell(hook_for(stream->config.hook, failure_key(stream)),
+                  "unwritten", stream->config.name,
                   "writing failed, will retry: %s", fault->reason);
-        alert_store_raise(
-            &stream->config.hook->alerts,
-            (struct alert_key){ALERT_UNWRITTEN, stream->config.name, "", 0},
-            wall_clock_s(), fault->reason);
+        alert_store_raise(&stream->config.hook->alerts, failure_key(stream),
+                          wall_clock_s(), fault->reason);
     }
     stream->failure = *fault;
     stream->is_failing = true;
@@ -62,12 +66,11 @@ static void collect(struct stream *stream) {
 
 static void resume(struct stream *stream) {
     if (stream->is_failing) {
-        hook_tell(stream->config.hook, "written", stream->config.name,
+        hook_tell(hook_for(stream->config.hook, failure_key(stream)), "written",
+                  stream->config.name,
                   "writing resumed; all buffered rows were saved");
-        alert_store_end(
-            &stream->config.hook->alerts,
-            (struct alert_key){ALERT_UNWRITTEN, stream->config.name, "", 0},
-            wall_clock_s());
+        alert_store_end(&stream->config.hook->alerts, failure_key(stream),
+                        wall_clock_s());
         stream->is_failing = stream->turn.has_failed_compression = false;
     }
 }
@@ -264,6 +267,9 @@ static void start_compression(struct group_commit *group) {
 static void on_commit_work(uv_work_t *work) {
     struct group_commit *group = work->data;
 
+    if (group->syncs_rules) {
+        rule_state_sync(group->state);
+    }
     stream_writer_commit(&group->batch, group->state);
 }
 
@@ -374,6 +380,13 @@ static bool is_commit_due(struct group_commit *group) {
 static void start_commit(struct group_commit *group) {
     struct commit_batch *batch = &group->batch;
 
+    if (group->hook->rules != NULL) {
+        struct rule_state *rules = &group->hook->rules->state;
+
+        rule_state_flush(rules);
+        group->syncs_rules = rules->needs_sync;
+        rules->needs_sync = false;
+    }
     batch->streams = NULL;
     for (struct stream *stream = group->streams; stream != NULL;
          stream = stream->turn.next) {

@@ -59,6 +59,7 @@ struct group_commit {
     uv_work_t commit_work;
     struct commit_batch batch;
     bool is_committing;
+    bool syncs_rules; /* the running commit does */
 
     uv_work_t compression; /* its data is the stream, or NULL */
 

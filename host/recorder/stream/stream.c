@@ -11,6 +11,7 @@
 #include "csv_output.h"
 #include "membership.h"
 #include "row_buffer.h"
+#include "rule_set.h"
 #include "utf8.h"
 #include "visible.h"
 #include "wall_clock.h"
@@ -129,6 +130,15 @@ static struct row_check begin_check(struct stream *stream, int64_t time_s,
 static void observe_cells(struct stream *stream, const struct stream_row *row) {
     struct row_check check = begin_check(stream, row->time_s, wall_clock_s());
 
+    if (stream->config.hook->rules != NULL &&
+        llabs(row->time_s) < ALERT_TIME_MAX_S) {
+        const struct rule_row origin = {stream->config.name, row->time_s * 1000,
+                                        check.now_s, row->has_own_time,
+                                        stream->is_history};
+
+        rule_set_put_cells(stream->config.hook->rules, &origin, row->header,
+                           row->cells);
+    }
     monitor_put_cells(&check, row->header, row->cells);
     if (stream->config.swarm != NULL && *stream->config.swarm != NULL) {
         membership_row(*stream->config.swarm, &stream->monitor, row->header,
@@ -203,6 +213,17 @@ static void observe_series(struct stream *stream, const struct series_row *row,
     }
 }
 
+static inline void apply_rules(const struct stream *stream,
+                               const struct series_row *row, int64_t now_s) {
+    if (stream->config.hook->rules != NULL) {
+        const struct rule_row origin = {stream->config.name,
+                                        row->time_ns / 1000000, now_s,
+                                        row->has_own_time, stream->is_history};
+
+        rule_set_put_series(stream->config.hook->rules, &origin, row);
+    }
+}
+
 /* Sets `numbers` to the series of the fields, or to NULL beyond the limit. */
 static int index_row(struct stream *stream, const struct series_row *row,
                      struct row_memo *memo, bool may_exceed,
@@ -267,6 +288,7 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
     RETURN_IF_ERROR(
         fault_code(fault, row_buffer_add_series(stream, row, memo)));
     stream->stats.read[STREAM_ROWS]++;
+    apply_rules(stream, row, now_s);
     if (numbers != NULL) {
         observe_series(stream, row, numbers, now_s);
     }
@@ -275,12 +297,14 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
 
 static int index_buffered(void *context, const struct series_row *row,
                           struct fault *fault) {
+    int64_t now_s = wall_clock_s();
     const uint32_t *numbers;
 
+    apply_rules(context, row, now_s);
     RETURN_IF_ERROR(
         index_row(context, row, &(struct row_memo){0}, true, &numbers, fault));
     if (numbers != NULL) {
-        observe_series(context, row, numbers, wall_clock_s());
+        observe_series(context, row, numbers, now_s);
     }
     return QRES_OK;
 }
@@ -379,8 +403,8 @@ static void note_life(struct stream *stream, int64_t now_s) {
     }
     if (stream->stats.is_silent) {
         stream->stats.is_silent = false;
-        hook_tell(stream->config.hook, "back", stream->config.name,
-                  "receiving data again");
+        hook_tell(hook_for(stream->config.hook, silence_key(stream)), "back",
+                  stream->config.name, "receiving data again");
     }
     cadence_note_input(&stream->cadence, now_s);
     stream->stats.last_input_s = now_s;
@@ -446,7 +470,8 @@ void stream_check_silence(struct stream *stream) {
         alert_store_raise(&stream->config.hook->alerts, silence_key(stream),
                           cadence_seen_s(cadence), SILENCE_TEXT);
         hook_tell(
-            stream->config.hook, "silent", stream->config.name,
+            hook_for(stream->config.hook, silence_key(stream)), "silent",
+            stream->config.name,
             "no data received for %lld s; check the device and its connection",
             (long long)(now_s - cadence_seen_s(cadence)));
     }

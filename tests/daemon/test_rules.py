@@ -1,0 +1,415 @@
+#!/usr/bin/env python3
+"""test_rules.py: alert rules, acknowledgements and silences.
+
+Usage: test_rules.py BUILD [CASE...]. Prints TAP.
+"""
+
+import json
+import signal
+import sys
+import time
+
+from harness import DAY_S, NOON, clock, controlled_disk, run_program, stamp, stations
+from http_api import check_answer, read_metrics
+from influx_recorder import TOKEN, Influx
+from mqtt_peers import Broker, Client
+from mqtt_recorder import expect, run_cases, run_qresd
+from test_incidents import HOOK, NOW, kinds, lines, time_of
+from uplink_devices import UPLINKS, simulate
+
+FREEZER = "freezer: k:t{d=a} > -15 for 10m clear -17"
+HOT = "hot: k:t > 5"
+
+
+def options(*rules):
+    return [*HOOK, *(word for rule in rules for word in ("--rule", rule))]
+
+
+def events(node, count=0):
+    """All calls of the hook, once there are at least `count`."""
+    path = node.folder / "events"
+    path.touch()
+    node.wait_for(lambda: path.read_text().count("\n") >= count)
+    return path.read_text().splitlines()
+
+
+def run(node, text, *words, at=NOON, stream="k"):
+    before = len(events(node))
+    process = node.start("--stdin", stream, *words, QRES_CLOCK=clock(at))
+    assert node.end(process, text) == 0, node.said
+    return events(node)[before:]
+
+
+def points(values, device="a"):
+    """From pairs of minutes after NOON and values."""
+    return "".join(f"k,d={device} t={v} {NOON + 60 * m}\n" for m, v in values)
+
+
+def listing(server):
+    answer = server.ask("GET", "/api/v1/alerts")
+    check_answer("GET", "/api/v1/alerts", answer)
+    return answer.json()
+
+
+def active(server, kind="rule"):
+    return [each for each in listing(server)["alerts"]
+            if each["kind"] == kind and each["end_ms"] is None]
+
+
+def act(server, alert, action, **headers):
+    path = f"/api/v1/alerts/{alert['id']}/{action}"
+    return server.ask("POST", path, None, headers).status
+
+
+def crash(server):
+    listing(server)  # the loop is past the event that it was sending
+    server.node.crash(server.process)
+
+
+# ---- evaluation -------------------------------------------------------------
+
+
+def durations_follow_the_timestamps(node):
+    cases = {  # the rows, the minute of the start, and whether it recovers
+        "short": ([(0, -9), (9, -9), (10, -20)], None, False),
+        "exact": ([(0, -9), (10, -9)], 0, False),
+        "equal": ([(0, -15), (10, -15)], None, False),
+        "tiny": ([(0, -14.99999999999), (10, -14.99999999999)], 0, False),
+        "dip": ([(0, -9), (5, -16), (6, -9), (15, -9), (16, -9)], 6, False),
+        "band": ([(0, -9), (10, -9), (11, -16), (12, -9), (13, -16.9)], 0, False),
+        "clear": ([(0, -9), (10, -9), (11, -17)], 0, True),
+        "gap": ([(0, -9), (1, -9), (30, -9), (40, -9)], 30, False),
+        "slow": ([(0, -20), (20, -9), (40, -9)], 20, False),
+        "text": ([(0, -9), (5, '"error"'), (10, -9), (11, '"NaN"')], 0, False),
+        "old": ([(0, -9), (8, -9), (4, -20), (10, -9), (9, -20)], 0, False),
+        "future": ([(9999, -20), (41, -9), (51, -9)], 41, False),
+    }
+    text = "".join(points(case[0], name) for name, case in cases.items())
+    found = run(node, text, *options(FREEZER.replace("{d=a}", "")), at=NOON + 2430)
+    for name, (_, start, recovers) in cases.items():
+        own = [event for event in found if f"t{{d={name}}}" in event]
+        wanted = ["firing"] * (start is not None) + ["recovered"] * recovers
+        assert kinds(own) == wanted, (name, own)
+        assert start is None or stamp(NOON + 60 * start) in own[0], own
+
+
+def operators_work_on_tables_in_every_mode(node):
+    rules = ["a: k.T (degC) <= 2", "b: k:T (degC)<2", "c: k:on = true",
+             "d: k:mode == 'Not home'", "e: k:mode != none", 'f: k:"x=y" >= 7',
+             "g: k:n > 9007199254740992"]
+    rows = ["3,false,none,1,9007199254740992", "2,true,not home,7,9007199254740993",
+            ",,,,", "NaN,true,none,7,1"]
+    text = 'time,"T (degC)",on,mode,x=y,n\n' + "".join(
+        f"{stamp(NOON + i)},{row}\n" for i, row in enumerate(rows))
+    for mode in ("all", "incidents", "findings"):
+        node.state = node.folder / mode
+        found = run(node, text, *options(*rules), "--notify", mode,
+                    "--anomaly-sensitivity", "off")
+        expect(sorted(event[0] + event.split()[3] for event in found),
+               ["fa", "fc", "fd", "fe", "ff", "fg", "rd", "re", "rg"])
+
+
+def uplinks_and_series_beyond_the_limit_are_checked(node):
+    text = "".join(frame.line() for name in "abc" for frame in simulate(30, name))
+    found = run(node, text, *UPLINKS, *options("n: x:n >= 20 for 270s"),
+                "--max-series", "2", "--late-after", "off", stream="x")
+    assert "without sensor checks" in node.said, node.said
+    expect([event.endswith("(value 25)") for event in found], [True] * 3)
+
+
+def names_select_databases_and_tags(node):
+    server = Influx(node, *options(r"a: k@one@autogen:t{d=x\,y} > 5",
+                                   'b: k@two@autogen:t{ e="p q" } > 5',
+                                   "c: Küche 1.a.b = 1"))
+    for name in ("one", "two"):
+        server.write("k,d=x\\,y,e=p\\ q t=9\nk,d=x t=9", f"/write?db={name}")
+    server.write("Küche\\ 1 a.b=true")
+    expect(sorted((each["rule"], each["stream"]) for each in active(server)),
+           [("a", "k"), ("b", "k@two@autogen"), ("c", "Küche 1")])
+    server.ask("POST", "/query?db=two&q=DROP+MEASUREMENT+k")
+    assert "was dropped" in events(node, 4)[3] and len(active(server)) == 2
+
+
+def an_import_sends_only_what_lasts(node):
+    server = Influx(node, *options(HOT), "--notify", "incidents", QRES_CLOCK=clock(NOON))
+    server.write(points((m, 9 * (m % 2)) for m in range(-900, -100)))
+    expect(sum(each["kind"] == "rule" for each in listing(server)["alerts"]), 400)
+    assert "qres_rule_firing{" not in server.ask("GET", "/metrics").text
+    server.stop()
+    assert not events(node)
+    (event,) = run(node, points([(0, 8)]), *options(HOT), "--anomaly-sensitivity", "off")
+    assert f"since {stamp(NOON - 6060)} (value 8)" in event, event
+
+
+def a_backlog_without_timestamps_sends_its_last_state(node):
+    (node.folder / "log").write_text("t,u\n" + "1,1\n9,2\n" * 20)
+    process = node.start("--follow", "k=log", *options(HOT))
+    events(node, 1)
+    node.shut_down(process)
+    expect(kinds(events(node)), ["firing"])
+
+
+def flapping_is_limited_but_no_series_is_left_out(node):
+    found = run(node, points((m, 9 * (m % 2)) for m in range(-40, 0)), *options(HOT))
+    expect(kinds(found), ["firing", "recovered"] * 5)
+    found = run(node, "".join(points([(0, 9)], i) for i in range(80)), *options(HOT))
+    expect((kinds(found), len(set(found))), (["firing"] * 81, 81))
+
+
+def a_clock_that_was_set_back_is_followed(node):
+    start = int(time.time())
+    server = Influx(node, *options(HOT), QRES_CLOCK=f"{start},{NOON},60")
+    server.write(points([(0, 1)]))
+
+    def is_firing():
+        server.write(f"k,d=a t=9 {int((time.time() - start) * 60)}")
+        return "firing" in kinds(events(node))
+
+    node.wait_for(is_firing)
+
+
+# ---- restarts ---------------------------------------------------------------
+
+
+def a_crash_neither_loses_nor_repeats(node):
+    for minute, value, state, count in ((0, -9, "pending", 0), (10, -9, "firing", 1),
+                                        (11, -9, "firing", 1), (12, -20, "ok", 2),
+                                        (10, -9, "ok", 2)):
+        server = Influx(node, *options(FREEZER), QRES_CLOCK=clock(NOON + 900))
+        server.write(points([(minute, value)]))
+        expect(listing(server)["rules"][0]["state"], state)
+        expect(len(active(server)), state == "firing")
+        crash(server)
+        events(node, count)
+    run(node, "", *options(FREEZER))
+    expect(kinds(events(node)), ["firing", "recovered"])
+
+
+def a_state_fires_without_a_second_row(node):
+    words = options("door: k:t = open for 1h")
+    server = Influx(node, *words, QRES_CLOCK=clock(NOON))
+    server.write(points([(0, '"open"')]))
+    crash(server)
+    assert not events(node)
+    Influx(node, *words, QRES_CLOCK=clock(NOON + 3600, 10))
+    assert "t{d=a} is open since" in events(node, 1)[0]
+
+
+def a_reload_resolves_changed_and_removed_rules(node):
+    config = node.folder / "qresd.ini"
+    config.write_text("".join(f"rule = {name}: k:t > 5\n" for name in "abc"))
+    server = Influx(node, *HOOK, "--config", str(config))
+    server.write("k t=9")
+    events(node, 3)
+    config.write_text("rule = b: k:t > 50\nrule = a:k:t>5 ; the same\n")
+    server.process.send_signal(signal.SIGHUP)
+    expect(sorted(events(node, 5)[3:]),
+           [f"recovered k rule {name} ended for t: the rule was changed or removed"
+            for name in "bc"])
+    expect([each["rule"] for each in active(server)], ["a"])
+    assert node.record("", "--rule", HOT) != 0 and "another recorder" in node.said
+    assert node.record("", *HOOK) == 0 and len(events(node)) == 5
+    server.stop()
+    expect(kinds(run(node, "", *HOOK)), ["recovered"])
+    assert not (node.state / "alerts/rules").exists()
+
+
+def mqtt_delivers_after_an_outage_and_a_crash(node):
+    with Broker(node.folder) as broker, Client(broker.port) as listener:
+        words = (*options("hot: k:temp > 5"), "--mqtt-events", "events", "--mqtt")
+        listener.subscribe("events")
+        server = Influx(node, *words, f"mqtt://127.0.0.1:{broker.second}")
+        server.write("k,d=a temp=9")
+        events(node, 1)
+        crash(server)
+        server = Influx(node, *words, broker.url, "--topic", "k=in/+d")
+        expect(json.loads(listener.receive())["kind"], "firing")
+        node.hear(server.process, "subscribed to")
+        expect(act(server, active(server)[0], "silence?for=1h"), 204)
+        broker.publish([("in/a", '{"temp":1}'), ("in/a", '{"temp":8}'),
+                        ("in/b", '{"temp":7}'), ("in/b", '{"temp":2}')])
+        for kind in ("firing", "recovered"):
+            event = json.loads(listener.receive())
+            assert event["kind"] == kind and "{d=b}" in event["text"], event
+        server.stop()
+        server = Influx(node, *words, broker.url)
+        expect(act(server, active(server)[0], "unsilence"), 204)
+        assert b"(value 8)" in listener.receive()
+        server.stop()
+    expect(kinds(events(node)), ["firing", "firing", "recovered", "firing"])
+
+
+# ---- mistakes ---------------------------------------------------------------
+
+
+def errors_name_the_remedy(node):
+    for rule, remedy in {
+        "k.t > 5": "start with a name", "a: t > 5": "STREAM:FIELD",
+        "a: k:t above 5": "expected >", "a: k:t => 5": "expected >",
+        "a: k:t > 5C": "without a unit", "a: k:t > 1,500": "a number",
+        "a: k:t > nan": "a number", "a: k:t =": "expected a value",
+        "a: k:t{d=a > 5": "expected }", "a: k:t{d=~a} > 5": "omit a tag",
+        "a: k:t > 5 for 10": "such as 90s", "a: k:t > 5 and u < 2": "one rule for",
+        "a: k:t > 5 clear 6": "clear below", "a: k:t < 5 clear 4": "clear above",
+        "a: k:t = 5 clear 4": "remove clear", 'a: k:t = "x': "closing quote",
+        HOT: "rename",
+    }.items():
+        done = run_qresd(node, "--stdin", "k", "--show", *options(HOT, rule))
+        assert done.returncode == 2 and remedy in done.stderr, (rule, done.stderr)
+    config = node.folder / "shown.ini"
+    config.write_text(run_qresd(node, "--stdin", "k", "--show", "--rule", FREEZER).stdout)
+    assert f"rule = {FREEZER} " in run_program("qresd", "--config", config, "--show").stdout
+
+
+def a_typo_is_visible(node):
+    problems = {"a: kitchn:temp > 1": '"kitchen"', "b: kitchen:temp{d=b} > 1": "tags",
+                "c: kitchen:tmep > 1": '"temp"', "d: kitchen:temp = open": "type"}
+    server = Influx(node, *options(*problems, "e: kitchen:temp > 5"))
+    server.write("kitchen,d=a temp=3")
+    *wrong, right = listing(server)["rules"]
+    for rule, problem in zip(wrong, problems.values(), strict=True):
+        assert problem in rule["problem"], rule
+        assert server.metric(f'qres_rule_problem{{rule="{rule["name"]}"}}') == 1
+    expect((wrong[0]["state"], right["state"], right["problem"]),
+           ("unmatched", "ok", None))
+    server.stop()
+    expect(node.said.count("warning: rule"), 4)
+
+
+# ---- acknowledgements and silences ------------------------------------------
+
+
+def marks_survive_a_crash_and_a_restore(node):
+    server = Influx(node, *options(HOT), QRES_CLOCK=clock(NOON))
+    server.write(points([(-9, 9)]))
+    (alert,) = active(server)
+    for action in ("acknowledge", "silence?for=2h"):
+        expect(act(server, alert, action), 204)
+    node.crash(server.process)
+    for command in ("backup", "restore"):
+        done = run_program("qres", command, "--state", node.state, node.folder / "copy")
+        assert done.returncode == 0, done.stderr
+        node.state = node.folder / "restored"
+    assert run_program("qres", "check", "--state", node.state).returncode == 0
+    server = Influx(node, *options(HOT), QRES_CLOCK=clock(NOON))
+    (found,) = active(server)
+    assert found["id"] == alert["id"] and found["acknowledged_ms"], found
+    read_metrics(server.ask("GET", "/metrics").text)
+    labels = 'rule="hot",stream="k",series="t{d=a}"'
+    for name in (f"qres_rule_firing{{{labels}}}", "qres_alerts_acknowledged",
+                 f'qres_alert_silenced{{kind="rule",{labels},node="",number=""}}'):
+        expect(server.metric(name), 1)
+    server.write(points([(-8, 1), (-7, 8)]))
+    (found,) = active(server)
+    assert found["silenced_until_ms"] and not found["acknowledged_ms"], found
+    expect(act(server, alert, "unacknowledge"), 204)
+    assert not any(each["acknowledged_ms"] for each in listing(server)["alerts"])
+    server.stop()
+    expect(kinds(events(node)), ["firing"])
+    for wanted in (["firing"], []):
+        expect(kinds(run(node, "", *options(HOT), at=NOON + DAY_S)), wanted)
+
+
+def a_recovery_waits_for_the_end_of_its_silence(node):
+    server = Influx(node, *options(HOT))
+    server.write("k t=9")
+    act(server, active(server)[0], "silence?for=1d")
+    server.write("k t=1")
+    node.hear(server.process, "t is 1; not sent: silenced")
+    expect(act(server, listing(server)["silences"][0], "silence?for=1s"), 204)
+    expect(kinds(events(node, 2)), ["firing", "recovered"])
+    assert not listing(server)["silences"]
+
+
+def a_silenced_incident_covers_the_detectors_of_its_device(node):
+    words = (*options("v: air:v > 500"), "--notify", "all", "--late-after", "off",
+             "--watch-days", "0")
+    server = Influx(node, *words, QRES_CLOCK=clock(time_of(2300)))
+    server.write(lines(range(NOW)) + lines([NOW], t=90))
+    node.hear(server.process, "incident on device")
+    (incident,) = listing(server)["incidents"]
+    for action in ("acknowledge", "silence?for=1d"):
+        expect(act(server, incident, action), 204)
+    assert listing(server)["incidents"][0]["acknowledged_ms"]
+    server.stop()
+    text = lines(range(NOW + 1, 2000)) + lines(range(2000, 2300), t=85)
+    text += lines([2300], t=85, v=900)
+    expect(kinds(run(node, text, *words, at=time_of(2300))), ["firing"])
+    assert "is stuck at 85" in node.said and "incident on" in node.said, node.said
+    found = run(node, "", *words, at=time_of(2300) + 2 * DAY_S)
+    assert {"still", "incident"} <= set(kinds(found)), found
+
+
+def silences_cover_outages_and_the_sensor_check(node):
+    header, *rows = stations(1100)
+    assert node.record("\n".join([header, *rows, ""]), "--watch-days", "0") == 0
+    server = Influx(node, "--post", "x")
+    node.wait_for(lambda: active(server, "missing"))
+    expect(act(server, active(server, "missing")[0], "silence?for=1d"), 204)
+    assert any(each["silence"] for each in listing(server)["incidents"])
+    server.stop()
+    for path in node.state.glob("watched/*"):
+        path.unlink()  # so that the fault is new again
+    server = Influx(node, "--post", "x", *HOOK)
+    node.hear(server.process, "has been offline")
+    server.stop()
+    assert "missing" not in kinds(events(node))
+    server = Influx(node, "--post", "x", *HOOK, "--watch-days", "0",
+                    QRES_CLOCK=clock(int(time.time()) + DAY_S // 2, 10000))
+    node.wait_for(lambda: active(server, "silent"))
+    expect(act(server, active(server, "silent")[0], "silence?for=365d"), 204)
+    server.ask("POST", "/api/v1/streams/x/samples", f"{header}\n{rows[-1]}\n".encode(),
+               {"Content-Type": "text/csv"})
+    node.hear(server.process, "receiving data again")
+    server.stop()
+    assert "back" not in kinds(events(node))
+
+
+def marks_require_the_writer_and_a_disk(node):
+    for name in ("write", "read"):
+        (node.folder / name).write_text(TOKEN + name)
+        (node.folder / name).chmod(0o600)
+    server = Influx(node, "--rule", HOT, "--token-file", "write",
+                    "--read-token-file", "read", preload=controlled_disk(node))
+    writer = {"Authorization": f"Bearer {TOKEN}write"}
+    server.write("k t=9", headers=writer)
+    (alert,) = server.ask("GET", "/api/v1/alerts", None, writer).json()["alerts"]
+    for action in ("acknowledge", "unacknowledge", "silence?for=1h", "unsilence"):
+        expect([act(server, alert, action),
+                act(server, alert, action, Authorization=f"Bearer {TOKEN}read"),
+                act(server, alert, action, Origin="http://localhost:1", **writer),
+                act(server, {"id": "0" * 16}, action, **writer),
+                act(server, alert, action, **writer)], [401, 403, 403, 404, 204])
+    for query in ("", "?for=5", "?for=-1h", "?for=366d"):
+        expect(act(server, alert, "silence" + query, **writer), 400)
+    (node.folder / "broken").touch()
+    expect(act(server, alert, "silence?for=1h", **writer), 503)
+    assert not server.ask("GET", "/api/v1/alerts", None, writer).json()["silences"]
+    (node.folder / "broken").unlink()
+    server.stop()
+
+
+CASES = (
+    durations_follow_the_timestamps,
+    operators_work_on_tables_in_every_mode,
+    uplinks_and_series_beyond_the_limit_are_checked,
+    names_select_databases_and_tags,
+    an_import_sends_only_what_lasts,
+    a_backlog_without_timestamps_sends_its_last_state,
+    flapping_is_limited_but_no_series_is_left_out,
+    a_clock_that_was_set_back_is_followed,
+    a_crash_neither_loses_nor_repeats,
+    a_state_fires_without_a_second_row,
+    a_reload_resolves_changed_and_removed_rules,
+    mqtt_delivers_after_an_outage_and_a_crash,
+    errors_name_the_remedy,
+    a_typo_is_visible,
+    marks_survive_a_crash_and_a_restore,
+    a_recovery_waits_for_the_end_of_its_silence,
+    a_silenced_incident_covers_the_detectors_of_its_device,
+    silences_cover_outages_and_the_sensor_check,
+    marks_require_the_writer_and_a_disk,
+)
+
+if __name__ == "__main__":
+    sys.exit(run_cases(CASES))

@@ -1,0 +1,65 @@
+/*
+ * fuzz_rules.c: any bytes as a rule, as the state of rules and as marks.
+ *
+ * Tests: fuzz of module recorder/rules.
+ */
+#include "fuzz.h"
+#include "rule_set.h"
+
+static void check_rule(const struct qres_buffer *text) {
+    static struct settings settings;
+    char reason[REASON_SIZE] = "";
+    const char *rule = (const char *)text->data;
+    bool is_valid = rule_settings_put(NULL, &settings, rule, reason);
+
+    FUZZ_REQUIRE(is_valid == (reason[0] == '\0'));
+    FUZZ_REQUIRE(!is_valid ||
+                 strcmp(rule_settings_get(&settings, 0), rule) == 0);
+    FUZZ_REQUIRE(!rule_settings_put(NULL, &settings, rule, reason));
+    rule_settings_free(&settings);
+}
+
+static void check_state(const struct qres_buffer *text) {
+    struct rule_state state = {0};
+
+    rule_state_parse(&state, text);
+    FUZZ_REQUIRE(state.sent_count <= state.events.count);
+    for (size_t i = 0; i < state.series.count; i++) {
+        struct rule_subject subject =
+            rule_state_subject(&state, &state.series.items[i]);
+
+        FUZZ_REQUIRE(rule_state_claim(&state, &subject) ==
+                     &state.series.items[i]);
+    }
+    rule_state_free(&state);
+}
+
+static void check_marks(const struct qres_buffer *text) {
+    struct alert_marks marks = {0};
+
+    FUZZ_REQUIRE(alert_marks_parse(&marks, text) == QRES_OK);
+    for (size_t i = 0; i < marks.count; i++) {
+        const struct alert_mark *mark = &marks.items[i];
+
+        FUZZ_REQUIRE(alert_marks_find(&marks, mark->id) == mark);
+        FUZZ_REQUIRE(alert_marks_cover(&marks, mark->alert) != NULL ||
+                     !mark->is_silence);
+    }
+    alert_marks_free(&marks);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    static void (*const checks[])(const struct qres_buffer *) = {
+        check_rule, check_state, check_marks};
+
+    for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
+        struct qres_buffer text = {0};
+
+        FUZZ_REQUIRE(qres_buffer_put(&text, data, size) == QRES_OK);
+        FUZZ_REQUIRE(qres_buffer_put(&text, "", 1) == QRES_OK);
+        text.size--;
+        checks[i](&text);
+        qres_buffer_free(&text);
+    }
+    return 0;
+}
