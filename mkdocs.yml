@@ -54,6 +54,7 @@ nav:
           - guides/line-protocol.md
           - guides/databases.md
           - guides/migrate-from-influxdb.md
+          - guides/site-overview.md
           - guides/explore.md
           - guides/query-the-recorder.md
           - guides/grafana.md

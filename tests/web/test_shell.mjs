@@ -64,6 +64,7 @@ test("by keyboard, all is reached in order and seen", () =>
       "Time zone",
       "Light",
       "Connect",
+      "Overview Devices at a glance",
       "Explore Plot recorded data",
       "Health Alerts and sources",
       "Hive Mind Live fleet status",

@@ -9,7 +9,7 @@
   import ZonePicker from "./ZonePicker.svelte";
 
   const page = $derived(
-    pages.find((one) => one.address === address.page) ?? pages[0],
+    pages.find((one) => one.address === address.page) ?? pages.find((one) => one.address === "explore")!,
   );
   /** Samples, files and simulations are never "Live". */
   const showsRecorder = $derived(

@@ -17,6 +17,12 @@ export interface Page {
 
 export const pages: [Page, ...Page[]] = [
   {
+    address: "overview",
+    name: "Overview",
+    line: "Devices at a glance",
+    load: () => import("./pages/SiteOverview.svelte"),
+  },
+  {
     address: "explore",
     name: "Explore",
     line: "Plot recorded data",

@@ -6,6 +6,7 @@
   import Answer from "../marks/Answer.svelte";
   import { responding } from "../members";
   import type { Alerts, Said, SensorCheck } from "../recorder";
+  import Storage from "../storage/Storage.svelte";
   import { count, megabytes, percent, some } from "../words";
   import { activeProblems, affected, fromAlert, groupProblems } from "./alerts";
   import { storedSensors, storedStreams, type StoredSensor, type StoredStream } from "./archive";
@@ -87,6 +88,7 @@
     reason="{megabytes(process.resident_bytes)} of memory"
   />
 </div>
+<Storage />
 {#if isLive && (streams.error || sensors.error)}
   <p class="panel" role="alert">Cannot query the archive: {streams.error || sensors.error}</p>
 {/if}

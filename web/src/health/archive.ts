@@ -1,14 +1,11 @@
 /* archive.ts: what is stored of streams and sensors, from the query engine. */
-import { fetchJson } from "../connection.svelte";
+import { identifier, query, type Result } from "../explore/influxql";
+import { idOf } from "../explore/series";
 import { keyOf, nameOf } from "../naming";
+import { groupBy } from "./group";
 
 type Value = number | string | boolean | null;
-interface Series {
-  name: string;
-  tags?: Record<string, string>;
-  columns: string[];
-  values?: Value[][];
-}
+type Series = Result<Value[]>;
 
 export interface StoredStream {
   fieldCount: number;
@@ -16,43 +13,69 @@ export interface StoredStream {
   newest: number | undefined;
 }
 
-export interface StoredSensor {
+interface Reading {
+  stream: string;
+  field: string;
+  key: string;
   /** A column, or FIELD{KEY}. */
   name: string;
-  readings: number;
   value: Value;
   time: number;
+}
+
+/** The recent readings of a sensor: their number, and the first and last time. */
+interface Cadence {
+  count: number;
+  first: number;
+  last: number;
+}
+
+/** With its latest reading. */
+export interface Sensor extends Reading {
+  cadence: Cadence;
   /** By the recorder's clock. */
   isOverdue: boolean;
 }
 
-const STATEMENTS_MAX = 20;
+export interface StoredSensor extends Sensor {
+  readings: number;
+}
+
+/** Streams with the same fields, which share their statements. */
+interface Family {
+  from: string;
+  fields: string[];
+}
+
+/** A request may have 64 KiB and 30 s. */
+const STATEMENTS_MAX = 60;
+const REQUEST_SIZE = 60000;
+const FAMILY_SIZE = 200;
 const MINUTE_MS = 60000;
 const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
 /** Only the readings of this period determine a sensor's interval. */
-const RECENT_MS = 30 * 24 * HOUR_MS;
-const FORM = { "content-type": "application/x-www-form-urlencoded" };
-const quote = (name: string): string => `"${name.replace(/["\\]/g, "\\$&").replace(/\n/g, "\\n")}"`;
+const RECENT_MS = 30 * DAY_MS;
+const CENTURY_MS = 36500 * DAY_MS;
+/** Counting those readings occupies at most 0.5 % of a core. */
+const CADENCE_REST_FACTOR = 200;
 
-async function query(statements: string[], signal: AbortSignal): Promise<Series[][]> {
+/** Runs any number of statements, in as few requests as the limits allow. */
+export async function queryAll(statements: string[], signal: AbortSignal): Promise<Series[][]> {
   const found: Series[][] = [];
-  for (let first = 0; first < statements.length; first += STATEMENTS_MAX) {
-    const q = statements.slice(first, first + STATEMENTS_MAX).join(";");
-    const { results } = await fetchJson<{ results: { series?: Series[]; error?: string }[] }>(
-      "api/v1/query?epoch=ms&names=streams",
-      ["results"],
-      { signal, method: "POST", headers: FORM, body: new URLSearchParams({ q }) },
-    );
-    for (const { series = [], error } of results) {
-      if (error) throw new Error(error);
-      found.push(series);
-    }
+  for (let first = 0; first < statements.length; ) {
+    let size = 0;
+    const batch = statements
+      .slice(first, first + STATEMENTS_MAX)
+      .filter((text, i) => (size += new TextEncoder().encode(text).length) <= REQUEST_SIZE || i === 0);
+    found.push(...(await query<Value[]>(batch, signal)));
+    first += batch.length;
   }
   return found;
 }
 
 export async function storedStreams(signal: AbortSignal): Promise<Map<string, StoredStream>> {
-  const [counts = [], rows = []] = await query(
+  const [counts = [], rows = []] = await queryAll(
     ["SELECT count(*) FROM /.*/", "SELECT * FROM /.*/ ORDER BY time DESC LIMIT 1"],
     signal,
   );
@@ -66,8 +89,51 @@ export async function storedStreams(signal: AbortSignal): Promise<Map<string, St
   );
 }
 
-const deviceOf = ({ tags = {} }: Series): string => nameOf({ field: "", key: keyOf(Object.entries(tags)) });
-const firstRows = (found: Series[] = []) => new Map(found.map((series) => [deviceOf(series), series.values?.[0]]));
+export const deviceOf = ({ name, tags = {} }: Series) => ({ stream: name, key: keyOf(Object.entries(tags)) });
+
+async function listFamilies(stream: string | undefined, signal: AbortSignal): Promise<Family[]> {
+  const [found = []] = await queryAll([`SHOW FIELD KEYS${stream ? ` FROM ${identifier(stream)}` : ""}`], signal);
+  const streams = found.map(({ name, values }) => ({ name, fields: [...new Set(values.map(([field]) => String(field)))] }));
+  return [...groupBy(streams, ({ fields }) => JSON.stringify(fields)).values()].flatMap((same) =>
+    Array.from({ length: Math.ceil(same.length / FAMILY_SIZE) }, (_, i) => ({
+      from: same.slice(i * FAMILY_SIZE, (i + 1) * FAMILY_SIZE).map(({ name }) => identifier(name)).join(),
+      fields: same[0]!.fields,
+    })),
+  );
+}
+
+/** first() and last() return the timestamp only as the sole function of a statement. */
+async function readEnds(families: Family[], end: "first" | "last", where: string, signal: AbortSignal): Promise<Reading[]> {
+  const parts = families.flatMap(({ from, fields }) => fields.map((field) => ({ from, field })));
+  const statements = parts.map(({ from, field }) => `SELECT ${end}(${identifier(field)}) FROM ${from} ${where} GROUP BY *`);
+  return (await queryAll(statements, signal)).flatMap((found, i) =>
+    found.map((series) => {
+      const [time, value = null] = series.values[0]!;
+      const sensor = { ...deviceOf(series), field: parts[i]!.field };
+      return { ...sensor, name: nameOf(sensor), value, time: Number(time) };
+    }),
+  );
+}
+
+async function readCounts(sources: string[], where: string, signal: AbortSignal): Promise<Map<string, number>> {
+  const found = await queryAll(sources.map((from) => `SELECT count(*) FROM ${from} ${where} GROUP BY *`), signal);
+  return new Map(
+    found.flat().flatMap((series) =>
+      series.columns.slice(1).map((column, i): [string, number] => [
+        idOf({ ...deviceOf(series), field: column.slice("count_".length) }),
+        Number(series.values[0]![i + 1]),
+      ]),
+    ),
+  );
+}
+
+/** The time of a row with two selectors is the start of its range. The browser's clock may differ. */
+async function readClock({ stream, field }: Reading, signal: AbortSignal): Promise<number> {
+  const last = `last(${identifier(field)})`;
+  const first = `first(${identifier(field)})`;
+  const [found] = await queryAll([`SELECT ${first}, ${last} FROM ${identifier(stream)} WHERE time >= now() - ${CENTURY_MS}ms`], signal);
+  return Number(found?.[0]?.values[0]?.[0]) + CENTURY_MS || Date.now();
+}
 
 /** How long a sensor may pause, from the number of its recent readings and the time that they span. */
 function longestPause(readings: number, span: number): number {
@@ -75,29 +141,49 @@ function longestPause(readings: number, span: number): number {
   return readings < 2 ? 6 * HOUR_MS : Math.max(MINUTE_MS, Math.min(5 * interval, 2 * interval + 6 * HOUR_MS));
 }
 
-export async function storedSensors(stream: string, signal: AbortSignal): Promise<StoredSensor[]> {
-  const all = `FROM ${quote(stream)} GROUP BY *`;
-  const recent = `FROM ${quote(stream)} WHERE time >= now() - ${RECENT_MS}ms AND time <= now() + 1d GROUP BY *`;
-  const [counts = [], recentCounts = []] = await query([`SELECT count(*) ${all}`, `SELECT count(*) ${recent}`], signal);
-  const fieldsOf = ([first]: Series[]) => first?.columns.slice(1).map((column) => column.slice("count_".length)) ?? [];
-  const [fields, recentFields] = [fieldsOf(counts), fieldsOf(recentCounts)];
-  const [byKey, recentByKey] = [firstRows(counts), firstRows(recentCounts)];
-  // The time of a count is the start of its range. The browser's clock may differ.
-  const now = Number(recentCounts[0]?.values?.[0]?.[0]) + RECENT_MS;
-  // first() and last() return the timestamp only as the sole function of a statement.
-  const ends = await query(
-    fields.map(quote).flatMap((field) => [`SELECT first(${field}) ${recent}`, `SELECT last(${field}) ${all}`]),
-    signal,
-  );
-  return fields.flatMap((field, i) => {
-    const firsts = firstRows(ends[2 * i]);
-    const column = recentFields.indexOf(field) + 1;
-    return (ends[2 * i + 1] ?? []).map((series) => {
-      const [last, value = null] = series.values?.[0] ?? [];
-      const [key, time] = [deviceOf(series), Number(last)];
-      const recentCount = column > 0 ? Number(recentByKey.get(key)?.[column] ?? 0) : 0;
-      const isOverdue = recentCount === 0 || now - time > longestPause(recentCount, time - Number(firsts.get(key)?.[0]));
-      return { name: field + key, readings: Number(byKey.get(key)?.[i + 1] ?? 0), value, time, isOverdue };
+/** Reads the latest value of every sensor. Only the occasional count of recent readings depends on their number. */
+export class SensorReader {
+  /** How far the recorder's clock is ahead of the browser's, in ms. */
+  clockOffset = 0;
+  #cadences = new Map<string, Cadence>();
+  #nextCount = 0;
+
+  async read(signal: AbortSignal, stream?: string): Promise<Sensor[]> {
+    const start = Date.now();
+    const families = await listFamilies(stream, signal);
+    const latest = await readEnds(families, "last", "", signal);
+    const isNew = (one: Reading): boolean => {
+      const known = this.#cadences.get(idOf(one));
+      return !known || (known.count < 2 && known.last !== one.time);
+    };
+    if (latest.length > 0 && (performance.now() >= this.#nextCount || latest.some(isNew))) await this.#count(families, latest, signal);
+    return latest.map((one) => {
+      const cadence = this.#cadences.get(idOf(one))!;
+      const pause = start + this.clockOffset - one.time;
+      return { ...one, cadence, isOverdue: cadence.count === 0 || pause > longestPause(cadence.count, cadence.last - cadence.first) };
     });
-  });
+  }
+
+  async #count(families: Family[], latest: Reading[], signal: AbortSignal): Promise<void> {
+    const start = performance.now();
+    const now = await readClock(latest[0]!, signal);
+    this.clockOffset = now - Date.now();
+    // Rollups can answer whole hours.
+    const hour = Math.floor(now / HOUR_MS) * HOUR_MS;
+    const where = `WHERE time >= ${hour - RECENT_MS}ms AND time < ${hour + DAY_MS}ms`;
+    const counts = await readCounts(families.map(({ from }) => from), where, signal);
+    const firsts = new Map((await readEnds(families, "first", where, signal)).map((one) => [idOf(one), one.time]));
+    this.#cadences.clear();
+    for (const one of latest) {
+      const id = idOf(one);
+      this.#cadences.set(id, { count: counts.get(id) ?? 0, first: firsts.get(id) ?? one.time, last: one.time });
+    }
+    this.#nextCount = start + CADENCE_REST_FACTOR * (performance.now() - start);
+  }
+}
+
+export async function storedSensors(stream: string, signal: AbortSignal): Promise<StoredSensor[]> {
+  const sensors = await new SensorReader().read(signal, stream);
+  const counts = await readCounts([identifier(stream)], "", signal);
+  return sensors.map((one) => ({ ...one, readings: counts.get(idOf(one)) ?? 0 }));
 }

@@ -24,7 +24,7 @@ export class Polled<Value> {
         if (control.signal.aborted) return;
         this.error = (error as Error).message;
       }
-      timer = setTimeout(() => void run(), Math.max(periodMs, IDLE_FACTOR * (performance.now() - start)));
+      timer = setTimeout(() => void run(), Math.max(document.hidden ? PERIOD_MS : periodMs, IDLE_FACTOR * (performance.now() - start)));
     };
     void run();
     return () => {

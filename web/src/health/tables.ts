@@ -35,7 +35,7 @@ const INPUTS: Record<string, string> = {
 const CHECKS = { neighbours: "against neighbours", related: "against related sensors", pattern: "large faults only", none: "none" };
 const RULE_STATES = { unmatched: "waiting", ok: "healthy", pending: "pending", firing: "rule" } as const;
 
-function statesOf(problems: Problem[], otherwise: State = "healthy"): State[] {
+export function statesOf(problems: Problem[], otherwise: State = "healthy"): State[] {
   // Several states share a label.
   const byLabel = new Map(problems.map(({ state }) => [LOOKS[state].label, state]));
   return problems.length > 0 ? [...byLabel.values()].sort((a, b) => rank(a) - rank(b)) : [otherwise];
@@ -117,7 +117,7 @@ function finder<Item>(items: Item[], nameOf: (item: Item) => string): (name: str
   ];
 }
 
-function problemFinder(stream: string, problems: Problem[]): (name: string) => Problem[] {
+export function problemFinder(stream: string, problems: Problem[]): (name: string) => Problem[] {
   const own = problems.filter((one) => one.stream === stream && one.noun !== "stream" && one.node === undefined);
   return finder(own, ({ series, subject }) => series ?? subject);
 }

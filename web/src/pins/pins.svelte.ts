@@ -1,5 +1,6 @@
 /* pins.svelte.ts: the views of Explore that the recorder keeps for the overview. */
 import { request } from "../explore/influxql";
+import { write } from "../writer.svelte";
 
 export interface Pin {
   /** The part of Explore's URL after `?`. It identifies the pin. */
@@ -12,7 +13,7 @@ let changeCount = 0;
 
 /** Each change names one pin, so it cannot undo that of another browser. */
 async function change(path: string, form: Record<string, string>): Promise<void> {
-  list = (await request<{ pins: Pin[] }>(path, { method: "POST", body: new URLSearchParams(form) })).pins;
+  list = (await write<{ pins: Pin[] }>(path, new URLSearchParams(form)))?.pins ?? list;
   changeCount++;
 }
 
