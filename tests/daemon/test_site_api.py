@@ -238,8 +238,9 @@ def forecast_respects_retention(node):
     record(node, 5, "m,id=old", -9, -1, 20000)
     record(node, 5, "m,id=burst", 4, 4.4, 20000)
     check_rate()
-    tend(node, 5, "--keep-days", "100", "--keep-hours-days", "200")
+    tend(node, 5)
     check_rate()
+    tend(node, 6, "--keep-days", "100", "--keep-hours-days", "200")
     for options, outlook in (
         ("--keep-days 100", "limited"),
         ("--keep-days 300", "filling"),
@@ -248,7 +249,7 @@ def forecast_respects_retention(node):
         ("--keep-days 100 --keep-hours-days 200", "limited"),
         ("--keep-days 100 --keep-hours-days 36000", "filling"),
     ):
-        assert figures(node, 5, *options.split())["outlook"] == outlook, options
+        assert figures(node, 6, *options.split())["outlook"] == outlook, options
 
 
 def counts_tables_and_unset_clocks(node):

@@ -28,7 +28,7 @@ const write = (recorder, lines) => post(recorder, "write?precision=ms", lines.jo
 test("after a restart, dead stations come first and cards have the stored values", () =>
   visit(stations, "overview", async (page) => {
     await shows(verdict(page), "2 devices need attention");
-    assert.deepEqual((await titles(page)).slice(0, 3), [...Object.keys(DEAD), "st01"].map((name) => `device=${name}`));
+    assert.deepEqual((await titles(page)).slice(0, 3), [...Object.keys(DEAD), "st01"].map((name) => `{device=${name}}`));
     for (const [device, state] of [["st16", "Offline"], ["st02", "No alerts"]]) {
       const { hum, temp, wind } = ROWS.findLast((row) => row.device === device);
       const values = await card(page, device).locator("b").allTextContents();
@@ -108,7 +108,7 @@ test("1,000 devices in 21 streams take few requests, and one that is dead for mo
     await card(page, "d777").getByRole("img", { name: "Means from 777 to 779" }).waitFor();
     await page.reload();
     await card(page, "d777").waitFor();
-    assert.deepEqual(await titles(page), ["id=d777"]);
+    assert.deepEqual(await titles(page), ["{id=d777}"]);
   }, { route, ready: "li > svg" });
 });
 
@@ -129,5 +129,19 @@ test("Health shows the storage figures, and a filling disk needs attention", asy
     await page.getByRole("link", { name: "Details in Health" }).click();
     await shows(fact("Disk full"), "In 3 days at 1 MB per day");
     await shows(fact("Last backup"), / ago /);
+  });
+});
+
+test("a firing rule comes first, and acknowledged alerts need no attention", async () => {
+  await stations.kill();
+  await stations.start(...OPTIONS, "--rule", "gale: weather:wind > 30");
+  await write(stations, [`weather,device=st20 wind=35 ${Date.now()}`]);
+  await visit(stations, "overview", async (page) => {
+    await shows(page.locator("article").first(), /st20.*Rule firing.*gale: 35/s);
+    await shows(verdict(page), "3 devices need attention");
+    const { alerts, incidents } = await stations.ask("/api/v1/alerts?active=yes");
+    for (const { id } of [...alerts, ...incidents]) await post(stations, `api/v1/alerts/${id}/acknowledge`);
+    await shows(verdict(page), "No new problems");
+    await shows(card(page, "st20"), /Rule firing.*Acknowledged/s);
   });
 });

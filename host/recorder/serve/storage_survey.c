@@ -245,18 +245,18 @@ static void add_stream_growth(struct disk_survey *survey,
     if (daily_size > 0) {
         add_growth(survey, daily_size, days, survey->today - survey->first_day,
                    true);
-        add_growth(survey, daily_size * rollup_size / row_size,
-                   retains && (days != 0 || request->keep_size != 0)
-                       ? rollup_days
-                       : days,
-                   survey->today - rollup_day, !retains);
+        add_growth(
+            survey, daily_size * rollup_size / fmax(row_size, daily_size),
+            retains && (days != 0 || request->keep_size != 0) ? rollup_days
+                                                              : days,
+            survey->today - rollup_day, !retains);
     }
 }
 
 static void survey_stream(struct disk_survey *survey, const char *stream) {
     struct stream_catalog catalog;
     struct fault fault = {0};
-    double row_size = 0;
+    double row_size = 0; /* of the files that are old enough for a rollup */
 
     survey->first_day = survey->today;
     memset(survey->sizes, 0, sizeof survey->sizes);
@@ -275,7 +275,9 @@ static void survey_stream(struct disk_survey *survey, const char *stream) {
             survey->figures.raw_size += count * RAW_VALUE_SIZE;
             survey->figures.compressed_size += (double)file->extent.size;
         }
-        row_size += size_on_disk(survey, file->extent.size);
+        if (day_index(file->extent.last_day) < survey->today) {
+            row_size += size_on_disk(survey, file->extent.size);
+        }
         survey->limited_size += (double)file->extent.size;
     }
     add_stream_growth(survey, &catalog, row_size);

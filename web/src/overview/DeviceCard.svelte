@@ -4,6 +4,7 @@
   import { idOf } from "../explore/series";
   import { type Sensor } from "../health/archive";
   import Status from "../marks/Status.svelte";
+  import { splitSeries } from "../naming";
   import { LOOKS } from "../states";
   import { ago, duration, exact, some } from "../words";
   import { timestamp } from "../zone.svelte";
@@ -58,7 +59,12 @@
         {:else}
           <span>{field}</span> <b class="text">{value}</b>
         {/if}
-        {#if state}<small><Status {state} />{sensor.isOverdue ? ago((now - sensor.time) / 1000) : ""}</small>{/if}
+        {#if state}
+          <small>
+            <Status {state} />
+            {#if sensor.isOverdue}for {duration((now - sensor.time) / 1000)}{:else if problems.length === 0}too weak for an incident{/if}
+          </small>
+        {/if}
       </li>
     {/each}
   </ul>
@@ -70,6 +76,7 @@
   {#if problems[0]}
     <a class="problem" href="#health?stream={encodeURIComponent(stream)}" title={problems.map(({ text }) => text).join("\n")}>
       {#if card.need === "handled"}{problems[0].acknowledged ? "Acknowledged" : "Silenced"}:{/if}
+      {#if problems[0].noun === "sensor" && !problems[0].rule}{splitSeries(problems[0].subject)[0]}:{/if}
       {problems[0].text}
     </a>
   {/if}
@@ -133,6 +140,13 @@
     align-items: center;
     line-height: 28px;
     color: var(--ink2);
+  }
+  li:has(small) {
+    margin: 2px -6px;
+    padding: 0 6px 4px;
+    border-radius: 6px;
+    background: var(--bg);
+    outline: 1px solid var(--line);
   }
   li > :not(svg) {
     overflow: hidden;

@@ -99,7 +99,9 @@
   <div aria-live="polite"><h2 style:--state="var({colour})">{verdict}</h2></div>
   <p class="totals">{totals.join(", ")}</p>
   <ul>
-    {#each urgent.slice(0, NAMED_MAX) as { id, states, title } (id)}<li><Status state={states[0]!} />{title}</li>{/each}
+    {#each urgent.slice(0, NAMED_MAX) as { id, key, states, title, problems: [first] } (id)}
+      <li><Status state={first?.state ?? states[0]!} />{key && first?.noun === "sensor" ? first.subject : title}</li>
+    {/each}
     {#each open.slice(0, NAMED_MAX) as { state, subject, text }, i (i)}<li><Status {state} />{subject}: {text}</li>{/each}
     {#if disk}<li><Status state="trouble" />{disk}</li>{/if}
     {#if urgent.length + open.length > 0 || disk}<li><a href="#health">Details in Health</a></li>{/if}

@@ -3,7 +3,7 @@ import { activeProblems, groupProblems, type Problem } from "../health/alerts";
 import type { Sensor } from "../health/archive";
 import { groupBy } from "../health/group";
 import { problemFinder, sensorStates, statesOf } from "../health/tables";
-import { tagsLabel } from "../naming";
+import { labelOf } from "../naming";
 import type { Said } from "../recorder";
 import { LOOKS, rank, type State } from "../states";
 
@@ -35,7 +35,7 @@ const { compare } = new Intl.Collator("en", { numeric: true });
 
 function toDevice(stream: string, key: string, sensors: Sensor[]): Device {
   const time = Math.max(...sensors.map((one) => one.time));
-  return { id: deviceId({ stream, key }), stream, key, title: tagsLabel(key) || stream, sensors, time };
+  return { id: deviceId({ stream, key }), stream, key, title: labelOf({ field: "", key }) || stream, sensors, time };
 }
 
 export function groupDevices(sensors: Sensor[]): Device[] {
@@ -51,7 +51,8 @@ function cardsOf(stream: string, devices: Device[], alerts: Problem[] = [], find
   return devices.map((device) => {
     const { key, sensors, time } = device;
     const names = alerts.length > 0 ? [`{${key}}`, ...sensors.map(({ name }) => name)] : [];
-    const problems = [...new Set([...common, ...names.flatMap(find)])].sort((a, b) => rank(a.state) - rank(b.state));
+    const problems = [...new Set([...common, ...names.flatMap(find)])];
+    problems.sort((a, b) => +isHandled(a) - +isHandled(b) || rank(a.state) - rank(b.state));
     // A field that is no longer sent says nothing about its device.
     const isStale = sensors.some((one) => one.time === time && one.isOverdue);
     const states = statesOf(problems, isStale ? "stale" : sensors.length > 0 ? "healthy" : "waiting");
