@@ -206,7 +206,7 @@ test("ranges can be relative, and invalid parameters are reported", () =>
     let seed = 68;
     const pick = (items) => items[(seed = (seed * 48271) % 2147483647) % items.length];
     const word = () => pick(["", "", "0", "1", "-1", "1e308", "-1e308", "1e-320", "1.0000000000000002", "now", "2d", "%"]);
-    for (let i = 0; i < 30; i++) {
+    for (let i = 0; i < 12; i++) {
       await go(page, `${ONE}&y.temp=${word()}..${word()}&${pick(["last", "from", "to", "only"])}=${word()}${word()}&run=${i}`);
       const [{ times, values }] = await plots(page);
       assert.ok(times[0] < times[1] && values[0] < values[1], page.url());

@@ -1,6 +1,7 @@
 <!-- Charts.svelte: the charts of a view, their legend, and the tables of a query. -->
 <script lang="ts">
   import type { Snippet } from "svelte";
+  import { MediaQuery } from "svelte/reactivity";
   import { count } from "../words";
   import Chart from "./Chart.svelte";
   import Legend from "./Legend.svelte";
@@ -22,8 +23,9 @@
   }
   let { data, view, cursor = $bindable(), onchange, onzoom, actions }: Props = $props();
 
-  /** So many charts fit in a window, and share the time labels of the last. */
+  /** So many charts fit in a large window, and share the time labels of the last. */
   const STACK_COUNT = 3;
+  const small = new MediaQuery("(max-width: 900px), (max-height: 700px)");
   let focus = $state<string>();
   const { entries, only, lines, panels } = $derived(arrange(data.sheets && view.table ? [] : data.traces, view));
   const range = $derived(shownRange(data, view));
@@ -52,7 +54,7 @@
     vertical={verticals[i]!}
     {gutter}
     hasBands={view.bands}
-    hasLabels={i === panels.length - 1 || (i + 1) % STACK_COUNT === 0}
+    hasLabels={small.current || i === panels.length - 1 || (i + 1) % STACK_COUNT === 0}
     focus={lines.some(({ entry }) => entry === focus) ? focus : undefined}
     bind:cursor
     {onzoom}

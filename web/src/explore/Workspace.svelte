@@ -2,7 +2,6 @@
 <script lang="ts">
   import { untrack, type Snippet } from "svelte";
   import { address } from "../address.svelte";
-  import { connection } from "../connection.svelte";
   import { frame } from "../frame.svelte";
   import { pins } from "../pins/pins.svelte";
   import Alerts from "./Alerts.svelte";

@@ -49,9 +49,13 @@ function fromTimestamps(table: Table): Timing | undefined {
   const isDate = (times: Float64Array) => times.every((time) => !(time % DAY));
   if (native?.some((time) => time > DAY) && !isDate(native)) return { axis: TIME_AXIS, times: native, columns: [first] };
   const samples = table.columns.map(({ kind }, i) => ((kind === "time" || kind === "text") && table.texts(i).find(Boolean)) || "");
-  const date = table.columns.findIndex(({ kind }, i) => kind === "time" && !CLOCK.test(samples[i]!));
+  // Spreadsheets count the days since 1899-12-30.
+  const serial = numericColumns(table).find(
+    (i) => /^date ?(time)?$/.test(wordsOf(table.columns[i]!.name)) && !table.column(i).some((days) => days < 3e4 || days > 6e4),
+  );
+  const date = serial ?? table.columns.findIndex(({ kind }, i) => kind === "time" && !CLOCK.test(samples[i]!));
   if (date >= 0) {
-    const times = table.column(date);
+    const times = table.column(date).map((value) => (date === serial ? Date.UTC(1899, 11, 30) + Math.round(value * DAY) : value));
     // In a table with one row per day, a time of day is a reading, such as the sunrise.
     const isClock = (text: string, i: number) =>
       CLOCK.test(text) && (new Set(times).size < times.length || /^time\b/i.test(table.columns[i]!.name));
@@ -59,7 +63,12 @@ function fromTimestamps(table: Table): Timing | undefined {
     if (clock >= 0) table.texts(clock).forEach((text, row) => (times[row]! += clockTime(text)));
     return { axis: TIME_AXIS, times, columns: clock < 0 ? [date] : [date, clock] };
   }
-  if (native) return { axis: TIME_AXIS, times: native, columns: [first] };
+  if (native) {
+    // Times of day without a date continue past midnight.
+    let days = 0;
+    const times = native.map((time, row) => time + DAY * (time < native[row - 1]! - DAY / 2 ? ++days : days));
+    return { axis: TIME_AXIS, times, columns: [first] };
+  }
   const interval = samples.findIndex((text) => /^\d{4}-\d\d-\d\dT[\d:.Z+-]+\//.test(text));
   if (interval < 0) return undefined;
   const times = Float64Array.from(table.texts(interval), (text) => TIME_AXIS.parse(text?.split("/")[0] ?? "", "UTC"));

@@ -40,11 +40,13 @@ export class FileSource implements Source {
 
   private constructor(name: string, table: Table, { axis, times, columns }: Timing, tagColumns: number[]) {
     const nameAt = (i: number): string => table.columns[i]!.name;
-    const fields = numericColumns(table).filter((i) => !columns.includes(i) && !tagColumns.includes(i));
+    const hasValues = (i: number) => table.column(i).some(Number.isFinite);
+    const isField = (i: number) => !columns.includes(i) && !tagColumns.includes(i);
+    const fields = numericColumns(table).filter((i) => isField(i) && hasValues(i));
     for (const i of fields.sort((a, b) => +isCounter(nameAt(a)) - +isCounter(nameAt(b)))) {
       this.#fields.set(!nameAt(i) || this.#fields.has(nameAt(i)) ? `${nameAt(i)}#${i}` : nameAt(i), i);
     }
-    if (fields.length === 0 || table.rows === 0) {
+    if (fields.length === 0) {
       throw new Error(`${name}: expected a table with at least one numeric column and one row`);
     }
     this.name = name;
