@@ -70,7 +70,8 @@ static const struct wording wordings[] = {
          "the closest reading so far was ",
          false},
     [ANOMALY_RUNAWAY] = {"runaway", "",
-                         " has moved far from the earlier range; limit ",
+                         " has moved far from the earlier range, "
+                         "past the alert threshold of ",
                          false},
     [ANOMALY_FROZEN] = {"stuck", "the value is stuck at ",
                         "; repeated readings: ", false},
@@ -122,6 +123,9 @@ void anomaly_reason(const struct qres_anomaly_event *event, double value,
 
     write_figure(observed, unit + fmin(coarse, fabs(observed) * precision),
                  figures[0]);
+    if (event->kind == ANOMALY_RUNAWAY) {
+        precision = 0.005; /* a computed threshold, not a reading */
+    }
     write_figure(nearest, unit + fmin(coarse, fabs(nearest) * precision),
                  figures[1]);
     (void)snprintf(out, ANOMALY_REASON_SIZE, "%s%s%s%s%s%s",
