@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fits, isAccessible, open, shows, withBrowser } from "./browser.mjs";
 import { HOUR, iso, READY } from "./explore.mjs";
+import { Qresd } from "./qresd.mjs";
 import { Recorder } from "./recorder.mjs";
 import { OPTIONS, OUTLIERS, startStations } from "./station_fixture.mjs";
 
@@ -28,11 +29,6 @@ const row = (page, name, hasText) => page.getByRole("region", { name, exact: tru
 const press = (within, name) => within.getByRole("button", { name, exact: true }).click();
 const visit = (hash, token, use, more) =>
   open(hash, use, { at: recorder.address, httpCredentials: { username: "any", password: TOKENS[token] }, ...more });
-
-async function restart(...words) {
-  await recorder.kill();
-  await recorder.start(...options, ...words);
-}
 
 withBrowser();
 before(async () => {
@@ -85,7 +81,8 @@ test("rules show their states, and a reader needs the writer's token once", () =
   ));
 
 test("after a crash, a writer undoes both without a prompt", async () => {
-  await restart(...OPTIONS);
+  await recorder.kill();
+  await recorder.start(...options, ...OPTIONS);
   await visit("health", "token-file", async (page) => {
     const alert = row(page, "Active alerts", "warm");
     await press(alert, "Unacknowledge");
@@ -122,8 +119,11 @@ test("a past alert opens at its time, and the remembered zone applies to every p
     assert.doesNotMatch(await page.locator("main").textContent(), /UTC\+/);
   }));
 
-test("an unchecked sensor has a reason, and a read-only recorder explains its refusal", async () => {
-  await restart("--influx", "yes", "--http-read-only", "yes");
+test("an unchecked sensor has a reason, and a read-only recorder explains its refusal", async (t) => {
+  await recorder.kill();
+  const readOnly = new Qresd(["--state", recorder.state, "--http", "0", "--http-read-only", "yes", "--follow", "x=x.csv", ...options], recorder.state);
+  t.after(() => readOnly.kill());
+  recorder.port = await readOnly.port;
   while ((await (await ask("api/v1/streams/kitchen/checks")).json()).sensors.length === 0) {
     await new Promise((done) => setTimeout(done, 200));
   }

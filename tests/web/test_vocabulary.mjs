@@ -24,14 +24,15 @@ const codesIn = (text) => [...text.matchAll(/`([^`]+)`/g)].map(([, code]) => cod
 test("the manual lists the states of the pages, with the alerts and events of the API", () => {
   const [table] = /^\| State \|.*?(?=\n\n)/ms.exec(read("docs/guides/check-health.md"));
   const rows = table.split("\n").slice(2).map((line) => line.split("|").slice(1).map((cell) => cell.trim()));
-  const { Alert, Event } = JSON.parse(read("docs/openapi.json")).components.schemas;
+  const { Alert } = JSON.parse(read("docs/openapi.json")).components.schemas;
+  const events = read("tools/reference/metrics_page.py");
   const kinds = Alert.properties.kind.enum;
   assert.deepEqual(
     rows.map((row) => row.slice(0, 3)),
     Object.entries(LOOKS).map(([state, { label, severity }]) => [label, severity, kinds.includes(state) ? `\`${state}\`` : ""]),
   );
   assert.deepEqual(kinds.filter((kind) => !LOOKS[kind]), []);
-  assert.deepEqual(rows.flatMap((row) => codesIn(row[3])).filter((kind) => !Event.properties.kind.enum.includes(kind)), []);
+  assert.deepEqual(rows.flatMap((row) => codesIn(row[3])).filter((kind) => !events.includes(`"${kind}": `)), []);
 });
 
 test("pages and manual have no names or time formats of their own", () => {
