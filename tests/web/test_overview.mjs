@@ -137,7 +137,7 @@ test("a firing rule comes first, and acknowledged alerts need no attention", asy
   await stations.start(...OPTIONS, "--rule", "gale: weather:wind > 30");
   await write(stations, [`weather,device=st20 wind=35 ${Date.now()}`]);
   await visit(stations, "overview", async (page) => {
-    await shows(page.locator("article").first(), /st20.*Rule firing.*gale: 35/s);
+    await shows(page.locator("article").first(), /st20.*Rule firing.*gale: above 30/s);
     await shows(verdict(page), "3 devices need attention");
     const { alerts, incidents } = await stations.ask("/api/v1/alerts?active=yes");
     for (const { id } of [...alerts, ...incidents]) await post(stations, `api/v1/alerts/${id}/acknowledge`);

@@ -100,10 +100,10 @@
   <p class="totals">{totals.join(", ")}</p>
   <ul>
     {#each urgent.slice(0, NAMED_MAX) as { id, key, states, title, problems: [first] } (id)}
-      <li><Status state={first?.state ?? states[0]!} />{key && first?.noun === "sensor" ? first.subject : title}</li>
+      <li><Status state={first?.state ?? states[0]!} /> {key && first?.noun === "sensor" ? first.subject : title}</li>
     {/each}
-    {#each open.slice(0, NAMED_MAX) as { state, subject, text }, i (i)}<li><Status {state} />{subject}: {text}</li>{/each}
-    {#if disk}<li><Status state="trouble" />{disk}</li>{/if}
+    {#each open.slice(0, NAMED_MAX) as { state, subject, text }, i (i)}<li><Status {state} /> {subject}: {text}</li>{/each}
+    {#if disk}<li><Status state="trouble" /> {disk}</li>{/if}
     {#if urgent.length + open.length > 0 || disk}<li><a href="#health">Details in Health</a></li>{/if}
   </ul>
 </section>

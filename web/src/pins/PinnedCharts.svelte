@@ -63,6 +63,10 @@
     flex-direction: column;
     min-height: 274px;
   }
+  /* The pin's title replaces that of its only chart. */
+  .pin :global(figure:only-of-type figcaption b) {
+    display: none;
+  }
   .title {
     display: flex;
     align-items: center;

@@ -21,7 +21,11 @@ const DAY_S = 86400;
 const WARNING_S = 14 * DAY_S;
 const FREE_SIZE_MIN = 64e6;
 
-export const loadFigures = (signal: AbortSignal) => request<Figures>("storage", { signal });
+export async function loadFigures(signal: AbortSignal): Promise<Figures> {
+  const figures = await request<Figures | null>("storage", { signal });
+  if (typeof figures?.used_bytes !== "number") throw new Error("invalid response from the recorder");
+  return figures;
+}
 
 /** 1234567 -> "1.23 MB" */
 export function byteSize(bytes: number): string {
