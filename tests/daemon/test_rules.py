@@ -131,13 +131,15 @@ def names_select_databases_and_tags(node):
 
 
 def an_import_sends_only_what_lasts(node):
-    server = Influx(node, *options(HOT), "--notify", "incidents", QRES_CLOCK=clock(NOON))
+    server = Influx(node, *options(HOT), "--notify", "incidents",
+                    QRES_CLOCK=clock(NOON))
     server.write(points((m, 9 * (m % 2)) for m in range(-900, -100)))
     expect(sum(each["kind"] == "rule" for each in listing(server)["alerts"]), 400)
     assert "qres_rule_firing{" not in server.ask("GET", "/metrics").text
     server.stop()
     assert not events(node)
-    (event,) = run(node, points([(0, 8)]), *options(HOT), "--anomaly-sensitivity", "off")
+    (event,) = run(node, points([(0, 8)]), *options(HOT),
+                   "--anomaly-sensitivity", "off")
     assert f"since {stamp(NOON - 6060)} (value 8)" in event, event
 
 
@@ -252,13 +254,16 @@ def errors_name_the_remedy(node):
         "a: k:t > 5 for 10": "such as 90s", "a: k:t > 5 and u < 2": "one rule for",
         "a: k:t > 5 clear 6": "clear below", "a: k:t < 5 clear 4": "clear above",
         "a: k:t = 5 clear 4": "remove clear", 'a: k:t = "x': "closing quote",
-        HOT: "rename",
+        HOT: "rename", '"a: k:t > 5"': "remove the quotes",
+        "a: k:t > 5 # hot": "semicolon", "a:\xa0k:t > 5": "no-break",
     }.items():
         done = run_qresd(node, "--stdin", "k", "--show", *options(HOT, rule))
         assert done.returncode == 2 and remedy in done.stderr, (rule, done.stderr)
     config = node.folder / "shown.ini"
-    config.write_text(run_qresd(node, "--stdin", "k", "--show", "--rule", FREEZER).stdout)
-    assert f"rule = {FREEZER} " in run_program("qresd", "--config", config, "--show").stdout
+    done = run_qresd(node, "--stdin", "k", "--show", "--rule", FREEZER)
+    config.write_text(done.stdout)
+    done = run_program("qresd", "--config", config, "--show")
+    assert f"rule = {FREEZER} " in done.stdout, done.stderr
 
 
 def a_typo_is_visible(node):

@@ -253,7 +253,9 @@ def event_kinds(root: Path) -> set[str]:
     kinds = set(literals(initialiser(verdicts, "kinds")))
     for path in recorder.rglob("*.c"):
         for argument in re.findall(
-            r"\b(?:hook_tell|hook_pass|tell)\([^,()]+, ([^,()]+),", read_code(path)
+            r"\b(?:hook_tell|hook_pass|tell)\("
+            r"(?:[^,()]|\((?:[^()]|\([^()]*\))*\))+, ([^,()]+),",
+            read_code(path),
         ):
             kinds.update(literals(argument))
     server = read_code(root / "host/protocol/http/http_events.c")

@@ -160,13 +160,14 @@ int alert_marks_parse(struct alert_marks *marks,
         struct alert_mark mark = {.alert = &alert};
         char *fields[3];
 
-        if (alert_split(line, fields, 3) && alert_parse(fields[2], &alert) &&
-            scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S,
-                                 &mark.time_s)) {
-            mark.is_silence = strcmp(line, mark_names[1]) == 0;
-            if (strcmp(line, mark_names[mark.is_silence]) == 0) {
-                RETURN_IF_ERROR(put_mark(marks, mark));
-            }
+        if (!alert_split(line, fields, 3) || !alert_parse(fields[2], &alert) ||
+            !scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S,
+                                  &mark.time_s)) {
+            continue;
+        }
+        mark.is_silence = strcmp(line, mark_names[1]) == 0;
+        if (strcmp(line, mark_names[mark.is_silence]) == 0) {
+            RETURN_IF_ERROR(put_mark(marks, mark));
         }
     }
     return QRES_OK;

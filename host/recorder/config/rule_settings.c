@@ -10,6 +10,7 @@
 #include "series_name.h"
 
 #define BLANKS          " \t"
+#define NO_BREAK_SPACE  "\xc2\xa0"
 #define RULE_COUNT_MAX  1000
 #define DURATION_MAX_MS (UINT64_C(28) * 86400000)
 
@@ -88,6 +89,9 @@ static const char *parse_series(struct rule_parser *parser) {
     char label[SERIES_LABEL_SIZE];
 
     rule->name = take_word(parser, ":{<>=!");
+    if (*parser->at == '\0' && strchr(rule->name, ':') != NULL) {
+        return "remove the quotes around the rule";
+    }
     if (rule->name[0] == '\0' || !take_symbol(parser, ":")) {
         return "start with a name and a colon" EXAMPLE;
     }
@@ -164,6 +168,9 @@ static const char *parse_clause(struct rule_parser *parser) {
     const char *word = take_word(parser, BLANKS);
     uint64_t duration_ms;
 
+    if (word[0] == '#') {
+        return "start a comment with a semicolon";
+    }
     if (strcmp(word, "clear") == 0 && rule->clear.type == SERIES_NULL) {
         return parse_clear(parser);
     }
@@ -187,6 +194,12 @@ static const char *parse_rule(struct rule_setting *rule) {
 
     if (strpbrk(rule->text, "\r\n") != NULL) {
         return "write the rule on one line";
+    }
+    if (remedy == NULL &&
+        (strstr(rule->name, NO_BREAK_SPACE) != NULL ||
+         strstr(parser.at, NO_BREAK_SPACE) != NULL ||
+         strstr(rule->target, NO_BREAK_SPACE) == rule->target)) {
+        return "replace the no-break spaces with ordinary ones";
     }
     remedy = remedy != NULL ? remedy : parse_comparison(&parser);
     while (remedy == NULL && parser.at[strspn(parser.at, BLANKS)] != '\0') {
