@@ -230,6 +230,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
         for found in METRIC.finditer(initialiser(code, "column_metrics"))
     }
     labels |= {name: [] for name in re.findall(r'write_one\( ?out, "(\w+)"', code)}
+    labels |= {name: [] for name in re.findall(r'print_if_finite\( ?"(\w+)"', code)}
     metrics = {found[1]: found for found in METRIC.finditer(code) if found[3]}
     used = {
         re.sub(r"_(bucket|sum|count)$", "", name) if name not in metrics else name
