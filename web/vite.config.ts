@@ -26,6 +26,8 @@ export default defineConfig({
     rolldownOptions: { external },
     target: "es2022",
     cssTarget: ["chrome123", "firefox120", "safari17.5"],
+    /* One style sheet compresses much better than one for each page. */
+    cssCodeSplit: false,
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
   },
