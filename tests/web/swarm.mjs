@@ -33,6 +33,7 @@ export function answering(members, more = {}, isPublishing = () => false) {
     "/api/v1/reputation": () => ({ reputation: [] }),
     "/api/v1/alerts": () => ({ alerts: [], dropped: 0, writes: true }),
     "/api/v1/query": () => ({ results: [] }),
+    "/api/v1/storage": () => ({}),
     "/api/status": (query) => {
       if (isPublishing()) {
         answer.round++;
