@@ -145,3 +145,15 @@ test("a firing rule comes first, and acknowledged alerts need no attention", asy
     await shows(card(page, "st20"), /Rule firing.*Acknowledged/s);
   });
 });
+
+test("neither a typo in a rule nor a misdated row hides a warm freezer", async (context) => {
+  const kitchen = new Recorder();
+  context.after(() => kitchen.end());
+  await kitchen.start(...OPTIONS, "--rule", "freezer: kitchen:tmep > -15");
+  await write(kitchen, [`kitchen temp=4 ${Date.now()}`, `kitchen temp=-20 ${Date.now() + 9000 * HOUR}`]);
+  await visit(kitchen, "overview", async (page) => {
+    await shows(verdict(page), "1 rule not in effect");
+    await shows(page.locator(".verdict li"), /Rule freezer: .*"temp"/);
+    await shows(card(page, "kitchen").locator("b"), /^4$/);
+  });
+});

@@ -151,7 +151,12 @@ export class SensorReader {
   async read(signal: AbortSignal, stream?: string): Promise<Sensor[]> {
     const start = Date.now();
     const families = await listFamilies(stream, signal);
-    const latest = await readEnds(families, "last", "", signal);
+    let latest = await readEnds(families, "last", "", signal);
+    if (latest.some(({ time }) => time > start + this.clockOffset + DAY_MS)) {
+      // One misdated row would hide all later readings, and an outage.
+      const current = await readEnds(families, "last", "WHERE time <= now() + 1d", signal);
+      latest = [...new Map([...latest, ...current].map((one) => [idOf(one), one])).values()];
+    }
     const isNew = (one: Reading): boolean => {
       const known = this.#cadences.get(idOf(one));
       return !known || (known.count < 2 && known.last !== one.time);

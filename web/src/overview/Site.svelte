@@ -34,6 +34,7 @@
   const open = $derived(others.filter((one) => !isHandled(one)));
   const handledCount = $derived(cards.filter(({ need }) => need === "handled").length + others.length - open.length);
   const waitingCount = $derived(cards.filter(({ need }) => need === "waiting").length);
+  const idleRules = $derived(said.rules.filter(({ problem }) => problem));
   const disk = $derived(storage.value && diskWarning(storage.value));
 
   const filter = $derived(address.get("filter") ?? "");
@@ -56,6 +57,7 @@
     if (!isLive || sensors.error) return ["--calm", "The current state is unknown"];
     if (!devices) return ["--calm", "Loading…"];
     if (subjects.length > 0) return ["--fault", `${subjects.join(" and ")} ${urgent.length + otherCount > 1 ? "need" : "needs"} attention`];
+    if (idleRules.length > 0 && devices.length > 0) return ["--prestorm", `${some(idleRules.length, "rule")} not in effect`];
     if (handledCount > 0) return ["--prestorm", "No new problems"];
     return devices.length > 0 ? ["--ok", "All is well"] : ["--calm", "No readings yet"];
   });
@@ -103,6 +105,7 @@
       <li><Status state={first?.state ?? states[0]!} /> {key && first?.noun === "sensor" ? first.subject : title}</li>
     {/each}
     {#each open.slice(0, NAMED_MAX) as { state, subject, text }, i (i)}<li><Status {state} /> {subject}: {text}</li>{/each}
+    {#each idleRules.slice(0, NAMED_MAX) as { name, problem } (name)}<li>Rule {name}: {problem}</li>{/each}
     {#if disk}<li><Status state="trouble" /> {disk}</li>{/if}
     {#if urgent.length + open.length > 0 || disk}<li><a href="#health">Details in Health</a></li>{/if}
   </ul>
