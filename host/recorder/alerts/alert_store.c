@@ -144,6 +144,14 @@ static void collect_silenced(void *context, struct alert *alert) {
     }
 }
 
+/* The recorder that has the rule must see its silence end. */
+static bool is_foreign_rule(struct alert_store *store,
+                            const struct alert_key *key) {
+    const struct alert *alert = alert_list_find(&store->list, key);
+
+    return key->kind == ALERT_RULE && alert != NULL && !alert->is_confirmed;
+}
+
 /* The events precede the save, so a crash in between repeats them. */
 static void end_silences(struct alert_store *store) {
     struct silenced_alerts silenced = {.marks = &store->marks};
@@ -157,6 +165,7 @@ static void end_silences(struct alert_store *store) {
         const struct alert_mark *mark = &store->marks.items[i];
 
         if (mark->is_silence && mark->time_s <= now_s &&
+            !is_foreign_rule(store, &mark->alert->key) &&
             (count < ENDINGS_MAX || mark->time_s == 0)) {
             if (count++ == 0) {
                 alert_list_visit_active(&store->list, collect_silenced,

@@ -189,6 +189,7 @@ static void check_value(struct rule_set *set,
     }
     if (series->rule == NULL) {
         series->rule = rule;
+        series->owner = set->owner;
         series->last_ms = sample.row->time_ms;
         rule->counts[RULE_OK]++;
     }

@@ -75,7 +75,7 @@ static void describe_phase(const struct rule_set *set,
 
 /* ---- alerts and events -------------------------------------------------- */
 
-static struct alert_key make_key(const struct rule_set *set,
+struct alert_key rule_series_key(const struct rule_set *set,
                                  const struct rule_series *series) {
     struct rule_subject subject = rule_state_subject(&set->state, series);
 
@@ -85,7 +85,7 @@ static struct alert_key make_key(const struct rule_set *set,
 
 void rule_series_list(struct rule_set *set, const struct rule_series *series) {
     const struct rule_setting *setting = series->rule->setting;
-    const struct alert_key key = make_key(set, series);
+    const struct alert_key key = rule_series_key(set, series);
     const struct alert *known = alert_list_find(&set->hook->alerts.list, &key);
     bool has_duration = setting->duration_text != NULL;
     char text[ALERT_TEXT_SIZE];
@@ -110,7 +110,7 @@ static bool is_event_due(const struct rule_series *series) {
 /* False if no event is due, or if it has to wait. */
 static bool queue_event(struct rule_set *set, struct rule_series *series,
                         const char *reason) {
-    const struct alert_key key = make_key(set, series);
+    const struct alert_key key = rule_series_key(set, series);
     bool is_firing = series->phase == RULE_FIRING;
     struct rule_event *event;
     char text[HOOK_TEXT_SIZE];
@@ -134,7 +134,7 @@ static bool queue_event(struct rule_set *set, struct rule_series *series,
 
 static void set_phase(struct rule_set *set, struct rule_series *series,
                       enum rule_phase phase) {
-    const struct alert_key key = make_key(set, series);
+    const struct alert_key key = rule_series_key(set, series);
     bool was_firing = series->phase == RULE_FIRING;
 
     series->rule->counts[series->phase]--;
@@ -169,9 +169,11 @@ void rule_series_retire(struct rule_set *set, struct rule_series *series,
         series->rule->counts[series->phase]--;
     }
     series->phase = RULE_OK;
-    alert_store_end(&set->hook->alerts, make_key(set, series), wall_clock_s());
+    alert_store_end(&set->hook->alerts, rule_series_key(set, series),
+                    wall_clock_s());
     (void)queue_event(set, series, reason);
     series->rule = NULL;
+    series->is_foreign = false;
 }
 
 /* ---- time --------------------------------------------------------------- */
@@ -268,6 +270,9 @@ void rule_series_tick(struct rule_set *set, struct rule_series *series,
                       int64_t now_s) {
     int64_t idle_s = now_s - series->seen_s;
 
+    if (series->is_foreign) {
+        return;
+    }
     series->is_undated &= llabs(idle_s) < SETTLE_S;
     if (!series->is_late && (series->seen_s > set->start_s ||
                              llabs(now_s - set->start_s) >= START_GRACE_S)) {

@@ -123,6 +123,76 @@ void rule_set_drop(struct rule_set *set, const char *stream,
     rule_state_sweep(&set->state);
 }
 
+/* ---- other recorders of the state directory ----------------------------- */
+
+/* The high half is for the configuration file, the low one for the inputs. */
+static uint64_t identify_recorder(const struct settings *settings) {
+    uint64_t inputs = alert_hash(settings_accept_measurements(settings),
+                                 settings->http != NULL ? settings->http : "");
+    uint64_t file = 0;
+
+    for (size_t i = 0; i < settings->count; i++) {
+        const struct stream_setting *stream = &settings->streams[i];
+
+        inputs += alert_hash(alert_hash(0, stream->name), stream->type->key);
+    }
+    for (size_t i = 0; i < SETTING_KEYS && file == 0; i++) {
+        const char *name = settings->origins[i].file;
+        uv_fs_t path = {0};
+
+        if (name != NULL && uv_fs_realpath(NULL, &path, name, NULL) == 0) {
+            file = alert_hash(0, path.ptr);
+        }
+        uv_fs_req_cleanup(&path);
+    }
+    return (file != 0 ? file : inputs) << 32 | (inputs & UINT32_MAX);
+}
+
+static bool has_other_owner(const struct rule_set *set,
+                            const struct rule_series *series) {
+    uint64_t difference = series->owner ^ set->owner;
+
+    return difference >> 32 != 0 && (difference & UINT32_MAX) != 0 &&
+           wall_clock_s() - series->seen_s <= ALERT_EXPIRY_S;
+}
+
+static void read_state(struct rule_state *state, const char *path) {
+    struct qres_buffer text = {0};
+    struct fault fault = {0};
+
+    if (state_file_read(path, &text, &fault) != QRES_OK) {
+        news("rules start without their saved state: %s", fault.reason);
+    }
+    rule_state_parse(state, &text);
+    qres_buffer_free(&text);
+}
+
+/* Takes no lock, which could keep the owner from starting. */
+static bool is_all_foreign(const struct rule_set *set, const char *path) {
+    struct rule_state state = {0};
+    bool is_foreign;
+
+    read_state(&state, path);
+    is_foreign = state.series.count != 0;
+    for (size_t i = 0; is_foreign && i < state.series.count; i++) {
+        is_foreign = has_other_owner(set, &state.series.items[i]);
+    }
+    rule_state_free(&state);
+    return is_foreign;
+}
+
+static void confirm_foreign_alerts(struct rule_set *set, bool is_confirmed) {
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        const struct rule_series *series = &set->state.series.items[i];
+        const struct alert_key key = rule_series_key(set, series);
+        struct alert *alert = alert_list_find(&set->hook->alerts.list, &key);
+
+        if (series->is_foreign && alert != NULL) {
+            alert->is_confirmed = is_confirmed;
+        }
+    }
+}
+
 /* ---- life cycle --------------------------------------------------------- */
 
 static void end_stale_alert(void *context, struct alert *alert) {
@@ -132,10 +202,15 @@ static void end_stale_alert(void *context, struct alert *alert) {
 }
 
 static void restore_series(struct rule_set *set, struct rule_series *series) {
-    uint64_t fingerprint = rule_state_subject(&set->state, series).fingerprint;
+    struct rule_subject subject = rule_state_subject(&set->state, series);
+    bool is_foreign = has_other_owner(set, series);
 
     for (size_t i = 0; i < set->rules.count; i++) {
-        if (set->rules.items[i].setting->fingerprint == fingerprint) {
+        const struct rule_setting *setting = set->rules.items[i].setting;
+
+        is_foreign &= strcmp(setting->name, subject.rule) != 0;
+        if (setting->fingerprint == subject.fingerprint) {
+            series->owner = set->owner;
             series->rule = &set->rules.items[i];
             series->rule->counts[series->phase]++;
             if (series->phase == RULE_FIRING) {
@@ -144,18 +219,14 @@ static void restore_series(struct rule_set *set, struct rule_series *series) {
             return;
         }
     }
-    rule_series_retire(set, series, "the rule was changed or removed");
+    series->is_foreign = is_foreign;
+    if (!is_foreign) {
+        rule_series_retire(set, series, "the rule was changed or removed");
+    }
 }
 
 static void restore_state(struct rule_set *set, const char *path) {
-    struct qres_buffer text = {0};
-    struct fault fault = {0};
-
-    if (state_file_read(path, &text, &fault) != QRES_OK) {
-        news("rules start without their saved state: %s", fault.reason);
-    }
-    rule_state_parse(&set->state, &text);
-    qres_buffer_free(&text);
+    read_state(&set->state, path);
     for (size_t i = 0; i < set->state.series.count; i++) {
         restore_series(set, &set->state.series.items[i]);
     }
@@ -178,6 +249,10 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
         }
     }
     if (settings->rules != NULL || access(path, F_OK) == 0) {
+        set->owner = identify_recorder(settings);
+        if (settings->rules == NULL && is_all_foreign(set, path)) {
+            return true;
+        }
         /* A full disk, which prevents the lock, must not prevent alerts. */
         set->lock = state_file_lock(STATE_PATH("%s/alerts/.lock-rules", state),
                                     "locked", &fault);
@@ -195,7 +270,9 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
         hook->rules = settings->rules != NULL ? set : NULL;
         restore_state(set, path);
     }
+    confirm_foreign_alerts(set, true);
     alert_list_visit_active(&hook->alerts.list, end_stale_alert, &hook->alerts);
+    confirm_foreign_alerts(set, false);
     return true;
 }
 
@@ -240,7 +317,8 @@ static void release_state(struct rule_set *set) {
     if (state->directory == NULL) {
         return;
     }
-    if (set->rules.count == 0 && state->events.count == 0) {
+    if (set->rules.count == 0 && state->events.count == 0 &&
+        state->series.count == 0) {
         (void)unlink(STATE_PATH(RULE_STATE_PATH, state->directory));
     } else {
         rule_state_rewrite(state);

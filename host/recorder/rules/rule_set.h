@@ -44,6 +44,7 @@ struct rule_set {
     int64_t start_s;
     ARRAY(struct rule) rules;
     struct rule_state state;
+    uint64_t owner; /* of its series */
     int lock;
 
     struct name_table streams;
@@ -116,6 +117,8 @@ struct rule_sample {
     bool is_met;
 };
 
+struct alert_key rule_series_key(const struct rule_set *set,
+                                 const struct rule_series *series);
 void rule_series_step(struct rule_set *set, struct rule_series *series,
                       const struct rule_sample *sample);
 /* Fires a state that has lasted, and sends an event that was withheld. */

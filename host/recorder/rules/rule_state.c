@@ -71,7 +71,8 @@ void rule_state_sweep(struct rule_state *state) {
 
     for (uint32_t i = 0; i < state->series.count; i++) {
         state->series.items[i].is_changed = false;
-        if (state->series.items[i].rule != NULL &&
+        if ((state->series.items[i].rule != NULL ||
+             state->series.items[i].is_foreign) &&
             name_table_add(&kept, name_table_at(&state->subjects, i)) !=
                 NAME_NONE) {
             state->series.items[kept.count - 1] = state->series.items[i];
@@ -94,10 +95,10 @@ static void print_series(struct rule_state *state,
         state_file_print(
             &state->records,
             "series\t%" PRIu64 "\t%s\t%s\t%s\t%d\t%" PRId64 "\t%" PRId64
-            "\t%" PRId64 "\t%s\n",
+            "\t%" PRId64 "\t%" PRIu64 "\t%s\n",
             subject.fingerprint, subject.rule, subject.stream, subject.series,
             (int)series->phase * 4 + series->is_reported * 2 + series->is_late,
-            series->since_ms, series->last_ms, series->seen_s,
+            series->since_ms, series->last_ms, series->seen_s, series->owner,
             series->value) != QRES_OK;
 }
 
@@ -105,10 +106,11 @@ static void parse_series(struct rule_state *state, char *text) {
     struct rule_series read = {0};
     struct rule_subject subject;
     struct rule_series *series;
-    char *fields[9];
+    char *fields[10];
     int64_t flags;
 
-    if (!alert_split(text, fields, 9) ||
+    if (!alert_split(text, fields, 10) ||
+        !scalar_read_unsigned(qres_cell_of(fields[8]), &read.owner) ||
         !scalar_read_unsigned(qres_cell_of(fields[0]), &subject.fingerprint) ||
         !scalar_parse_integer(fields[4], 0, 4 * RULE_PHASE_COUNT - 1, &flags) ||
         !scalar_parse_integer(fields[5], -TIME_MAX_MS, TIME_MAX_MS,
@@ -126,7 +128,7 @@ static void parse_series(struct rule_state *state, char *text) {
     read.is_late = (flags & 1) != 0;
     read.pace.mark_s = read.seen_s;
     read.pace.mark_delay_s = read.seen_s - read.last_ms / 1000;
-    (void)snprintf(read.value, sizeof read.value, "%s", fields[8]);
+    (void)snprintf(read.value, sizeof read.value, "%s", fields[9]);
     series = rule_state_claim(state, &subject);
     if (series != NULL) {
         *series = read;

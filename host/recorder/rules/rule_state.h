@@ -27,7 +27,9 @@ struct rule_subject {
 
 /* One series under one rule. */
 struct rule_series {
-    struct rule *rule; /* NULL: rule_state_sweep() removes it */
+    struct rule *rule; /* NULL: rule_state_sweep() removes it, unless foreign */
+    uint64_t owner;    /* identifies its recorder */
+    bool is_foreign;   /* it is only kept for that recorder */
     enum rule_phase phase;
     bool is_reported; /* its last event was `firing` */
     bool is_late;     /* its last sample was */

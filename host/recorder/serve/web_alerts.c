@@ -303,7 +303,7 @@ static void put_firing_series(const struct web *web,
          i < state->series.count && count < ALERT_METRICS_MAX; i++) {
         const struct rule_series *series = &state->series.items[i];
 
-        if (series->phase == RULE_FIRING &&
+        if (series->phase == RULE_FIRING && !series->is_foreign &&
             (!series->is_late || series->is_reported)) {
             struct rule_subject subject = rule_state_subject(state, series);
             char shown[STREAM_NAME_SIZE];
