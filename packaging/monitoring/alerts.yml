@@ -67,7 +67,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} devices of stream {{ $labels.stream }} have stopped reporting"
       - alert: QresAnomaly
-        expr: increase(qres_stream_anomalies_total[15m]) > 0
+        expr: |
+          increase(qres_stream_anomalies_total[15m]) > 0
+          unless increase(qres_stream_anomalies_unsilenced_total[15m]) == 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: unusual readings in stream {{ $labels.stream }}"

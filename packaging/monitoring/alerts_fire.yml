@@ -123,6 +123,8 @@ tests:
           - {labels: '{alertname="QresManyIncidents", instance="farm"}', value: 1}
   - interval: 1m
     input_series:
+      - {series: 'qres_stream_anomalies_total{instance="hut", stream="k"}', values: '0+1x99'}
+      - {series: 'qres_stream_anomalies_unsilenced_total{instance="hut", stream="k"}', values: '0x72 1+1x26'}
       - {series: 'qres_rule_problem{instance="hut", stream="k", rule="typo"}', values: '1x99'}
       - {series: 'qres_rule_firing{instance="hut", stream="k", rule="hot", series="t"}', values: '1x99'}
       - {series: 'qres_alert_silenced{instance="hut", stream="k", kind="rule", rule="hot", series="t"}', values: '1x72'}
@@ -145,6 +147,7 @@ tests:
         eval_time: 99m
         exp_samples:
           - {labels: '{alertname="QresRuleProblem"}', value: 1}
+          - {labels: '{alertname="QresAnomaly"}', value: 1}
           - {labels: '{alertname="QresRule"}', value: 1}
           - {labels: '{alertname="QresIncident"}', value: 1}
           - {labels: '{alertname="QresStorm"}', value: 1}

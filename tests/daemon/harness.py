@@ -145,6 +145,13 @@ class Node(Recorder):
     def record(self, text: str, *words: str) -> int:
         return self.end(self.start("--stdin", "x", *words), text)
 
+    def silence(self, kind: str, stream: str, names: list[str]) -> None:
+        """Saves lasting silences, for the next start."""
+        (self.state / "alerts").mkdir(parents=True, exist_ok=True)
+        (self.state / "alerts/marks").write_text("".join(
+            f"silenced\t{2**33}\t{kind}\t0\t0\t0\t0\t{stream}\t{name}\ttext\n"
+            for name in names))
+
     def tend(self, stream: str, *words: str) -> list[str]:
         """The first four words of each printed line, without the word "column"."""
         if "--config" not in words:

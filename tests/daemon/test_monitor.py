@@ -100,6 +100,9 @@ def counts_the_faults_that_it_does_not_name(node):
     assert len(printed) == 11, printed
     assert "new missing m: further sensors that are offline: 30;" in printed[0], printed
     assert len((node.state / "watched/m").read_text().splitlines()) == 40
+    (node.state / "watched/m").unlink()  # so that the faults are new again
+    node.silence("missing", "m", [f"v{{d={device}}}" for device in range(1, 29)])
+    assert "further sensors that are offline: 2;" in "".join(tend(node)), node.printed
 
 
 def summarises_each_series_with_late_rows_and_retries(node):

@@ -380,6 +380,23 @@ def silence_needs_two_missed_heartbeats(node):
     assert "no data received for" not in node.said
 
 
+def silenced_devices_are_in_no_summary(node):
+    weather(node)
+    frames = one_way(node, *MODEL[:-1], "64", "--wait", "50")[1]
+    names = [f"d{i}" for i in range(30)]
+    node.silence("silent", "x", [f"{{device={name}}}" for name in names])
+    now = int(time.time())
+    recorder = Receiver(node, "a.qst", QRES_CLOCK=f"{now},{now},100")
+    with udp_socket() as sender:
+        for frame in frames[:2]:
+            recorder.feed(sender, [wrap(name, frame) for name in names])
+            time.sleep(0.6)
+    node.wait_for(lambda: node.stream_status()["devices_silent"] == len(names))
+    recorder.stop()
+    assert node.said.count("two heartbeats") >= len(names), node.said
+    assert "too many to report" not in node.said, node.said
+
+
 def predicted_values_are_not_stuck(node):
     """Both columns stop moving, but only the exact one is known to."""
     draws = random.Random(1)
@@ -528,6 +545,7 @@ CASES = (
     sender_runs_twice,
     recorder_restarts_lose_and_repeat_nothing,
     silence_needs_two_missed_heartbeats,
+    silenced_devices_are_in_no_summary,
     losses_are_repaired,
     overrun_loses_rows_but_no_order,
     missing_end_is_logged,

@@ -212,8 +212,29 @@ def a_reload_resolves_changed_and_removed_rules(node):
     assert node.record("", "--rule", HOT) != 0 and "another recorder" in node.said
     assert node.record("", *HOOK) == 0 and len(events(node)) == 5
     server.stop()
-    expect(kinds(run(node, "", *HOOK)), ["recovered"])
+    config.write_text("watch-days = 0\n")
+    expect(kinds(run(node, "", *HOOK, "--config", "qresd.ini")), ["recovered"])
     assert not (node.state / "alerts/rules").exists()
+
+
+def other_recorders_leave_the_rules_of_a_stopped_one(node):
+    words = options(FREEZER.replace("{d=a}", ""))
+    server = Influx(node, *words, QRES_CLOCK=clock(NOON))
+    server.write(points([(-10, 9), (0, 9)]) + points([(0, 9)], "b"))
+    (alert,) = active(server)
+    for action in ("acknowledge", "silence?for=1h"):
+        expect(act(server, alert, action), 204)
+    server.stop()
+    for rules in ((), ("cold: x:t < 0",), ()):
+        assert not run(node, "x t=1\n", *options(*rules), at=NOON + 5400, stream="x")
+    server = Influx(node, *words, QRES_CLOCK=clock(NOON + 5400))
+    expect(kinds(events(node, 2)), ["firing"] * 2)  # the silence has ended
+    (found,) = active(server)
+    assert found["id"] == alert["id"] and found["acknowledged_ms"], found
+    expect(listing(server)["rules"][0]["pending"], 1)
+    server.stop()
+    Influx(node, *HOOK, QRES_CLOCK=clock(NOON + 5400)).stop()
+    expect(kinds(events(node, 3)[2:]), ["recovered"])
 
 
 def mqtt_delivers_after_an_outage_and_a_crash(node):
@@ -370,6 +391,21 @@ def silences_cover_outages_and_the_sensor_check(node):
     assert "back" not in kinds(events(node))
 
 
+def silenced_anomalies_are_counted_separately(node):
+    server = Influx(node, "--late-after", "off", "--watch-days", "0",
+                    QRES_CLOCK=clock(time_of(2000)))
+
+    def counts():
+        return [server.metric(f'qres_stream_anomalies{part}_total{{stream="air"}}')
+                for part in ("", "_unsilenced")]
+
+    server.write(lines(range(NOW)) + lines([NOW], t=90))
+    total, unsilenced = counts()
+    expect(act(server, listing(server)["incidents"][0], "silence?for=1d"), 204)
+    server.write(lines(range(NOW + 1, 2000)) + lines([2000], t=300))
+    assert counts()[0] > total == unsilenced == counts()[1] > 0, counts()
+
+
 def marks_require_the_writer_and_a_disk(node):
     for name in ("write", "read"):
         (node.folder / name).write_text(TOKEN + name)
@@ -406,6 +442,7 @@ CASES = (
     a_crash_neither_loses_nor_repeats,
     a_state_fires_without_a_second_row,
     a_reload_resolves_changed_and_removed_rules,
+    other_recorders_leave_the_rules_of_a_stopped_one,
     mqtt_delivers_after_an_outage_and_a_crash,
     errors_name_the_remedy,
     a_typo_is_visible,
@@ -413,6 +450,7 @@ CASES = (
     a_recovery_waits_for_the_end_of_its_silence,
     a_silenced_incident_covers_the_detectors_of_its_device,
     silences_cover_outages_and_the_sensor_check,
+    silenced_anomalies_are_counted_separately,
     marks_require_the_writer_and_a_disk,
 )
 

@@ -25,7 +25,6 @@
 #include "state_file.h"
 #include "stream.h"
 #include "verdicts.h"
-#include "verdicts.h"
 #include "wall_clock.h"
 
 #define FIRST_MS  3000

@@ -30,6 +30,7 @@ struct check {
     struct findings tables;
     struct verdict_lines lines;
     size_t alerts_left;
+    struct alert_marks marks;
 };
 
 /* `index` is that of the stream's setting, or their count if it has none. */
@@ -44,6 +45,7 @@ static void check_stream(struct check *check, const char *stream,
     struct fault fault = check->log_fault;
     struct findings series = {.clock = check->tables.clock};
     struct verdicts verdicts = {.stream = stream,
+                                .marks = &check->marks,
                                 .all_lines = has_series ? &check->lines : NULL};
 
     request.saved_path =
@@ -135,6 +137,9 @@ int review(const struct settings *settings, const char *state) {
     }
     result = sensor_review_tables(&check.request, settings, &check.tables);
     if (result == QRES_OK) {
+        struct fault ignored = {0};
+
+        (void)alert_marks_read(&check.marks, state, &ignored);
         (void)mkdir(STATE_PATH("%s/watched", state), 0777);
         (void)series_log_read(&log, state, NULL, &check.log_fault);
         for (size_t i = 0; i < settings->count; i++) {
@@ -144,6 +149,7 @@ int review(const struct settings *settings, const char *state) {
     } else {
         news("cannot check for faulty sensors: out of memory");
     }
+    alert_marks_free(&check.marks);
     series_log_free(&log);
     findings_free(&check.tables);
     return result;

@@ -135,6 +135,8 @@ static void report_anomaly(const struct row_check *check,
 
     gauge->anomaly->event_count++;
     monitor->anomaly_count++;
+    monitor->unsilenced_count +=
+        !gauge_is_silenced(check, gauge, ALERT_ANOMALY);
     anomaly_reason(event, value, reason);
     unquote_alert_name(name, series);
     alert_store_raise(

@@ -78,7 +78,8 @@ struct stream_monitor {
     bool has_logged_late;
     uint32_t storm_groups;
     uint32_t stuck_series;
-    uint64_t anomaly_count; /* including those beyond the limit */
+    uint64_t anomaly_count;    /* including those beyond the limit */
+    uint64_t unsilenced_count; /* of those */
 };
 
 /* What a row is checked with. */

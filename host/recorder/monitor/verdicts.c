@@ -93,17 +93,30 @@ static const char *noun_of(const char *name) {
     return strchr(name, '{') != NULL ? "series " : "column ";
 }
 
+static struct alert_key make_key(const struct verdicts *verdicts,
+                                 enum watch_kind kind, const char *name) {
+    return (struct alert_key){(enum alert_kind)kind, verdicts->stream,
+                              strcmp(name, WHOLE_STREAM) == 0 ? "" : name, 0};
+}
+
 /* Whether a fault gets a line of its own; otherwise it is counted. */
 static bool admit_line(struct verdicts *verdicts, enum verdict_age age,
-                       enum watch_kind kind) {
+                       enum watch_kind kind, const char *name) {
     struct verdict_lines *all = verdicts->all_lines;
+    const struct alert_key key = make_key(verdicts, kind, name);
+    bool is_counted = true;
 
     if (all == NULL) {
         return true;
     }
+    /* A silenced fault is no event, so it shares the limit of the old ones. */
+    if (alert_marks_cover_key(verdicts->marks, &key) != NULL) {
+        is_counted = age != VERDICT_END;
+        age = VERDICT_OLD;
+    }
     if (verdicts->lines.count[age] == stream_lines_max.count[age] ||
         all->count[age] == all_lines_max.count[age]) {
-        verdicts->omitted[age][kind]++;
+        verdicts->omitted[age][kind] += is_counted;
         return false;
     }
     verdicts->lines.count[age]++;
@@ -141,12 +154,10 @@ static void print_alert(struct verdicts *verdicts,
                         const char *details) {
     char text[ALERT_TEXT_SIZE];
     char line[ALERT_RECORD_SIZE];
-    const struct alert alert = {
-        .key = {(enum alert_kind)finding->kind, verdicts->stream,
-                strcmp(name, WHOLE_STREAM) == 0 ? "" : name, 0},
-        .start_s = finding->from_s,
-        .end_s = ALERT_ACTIVE,
-        .text = text};
+    const struct alert alert = {.key = make_key(verdicts, finding->kind, name),
+                                .start_s = finding->from_s,
+                                .end_s = ALERT_ACTIVE,
+                                .text = text};
 
     if (verdicts->alerts_left == NULL || *verdicts->alerts_left == 0) {
         return;
@@ -182,7 +193,7 @@ void verdicts_add(struct verdicts *verdicts, const struct finding *finding) {
     print_alert(verdicts, finding, name, details);
     age = mark_known(verdicts, kind, name) ? VERDICT_OLD : VERDICT_NEW;
     (void)fprintf(verdicts->next, "%s %s\n", kinds[kind], name);
-    if (admit_line(verdicts, age, kind)) {
+    if (admit_line(verdicts, age, kind, name)) {
         (void)printf("%s %s %s: %s%s has been %s since %s%s%s\n", ages[age],
                      kinds[kind], verdicts->stream, noun_of(name), name,
                      labels[kind], UTC_TEXT(finding->from_s, MINUTE),
@@ -235,7 +246,7 @@ static void print_ends(struct verdicts *verdicts) {
         const char *space = strchr(line, ' ');
 
         if (verdicts->is_seen[i] == 0 && space != NULL &&
-            admit_line(verdicts, VERDICT_END, kind_of(line))) {
+            admit_line(verdicts, VERDICT_END, kind_of(line), space + 1)) {
             (void)printf("end healthy %s: %s%s is no longer %s\n",
                          verdicts->stream, noun_of(space + 1), space + 1,
                          labels[kind_of(line)]);

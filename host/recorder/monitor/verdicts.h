@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "alert_list.h"
+#include "alert_marks.h"
 #include "findings.h"
 #include "name_table.h"
 #include "state_file.h"
@@ -32,9 +32,10 @@ struct verdict_lines {
     unsigned count[VERDICT_AGE_COUNT];
 };
 
-/* Zeroed, with the first three filled in, is ready to be opened. */
+/* Zeroed, with the first four filled in, is ready to be opened. */
 struct verdicts {
     const char *stream;
+    const struct alert_marks *marks;
     /* Of all streams with series, whose lines are limited; otherwise NULL. */
     struct verdict_lines *all_lines;
     size_t *alerts_left; /* of all streams; NULL: print no alerts */

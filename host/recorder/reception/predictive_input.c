@@ -115,11 +115,6 @@ static void on_notice(void *context, enum predictive_notice notice,
     }
 }
 
-static bool admit(struct predictive_input *input, enum device_event kind) {
-    return event_limit_admit(&input->limit, input->stream->config.hook, kind,
-                             wall_clock_s());
-}
-
 static struct hook *find_hook(const struct stream_config *config,
                               const struct predictive_device *device,
                               enum alert_kind kind) {
@@ -128,6 +123,18 @@ static struct hook *find_hook(const struct stream_config *config,
     (void)snprintf(series, sizeof series, "{device=%s}", device->name);
     return hook_for(config->hook,
                     (struct alert_key){kind, config->name, series, 0});
+}
+
+/* A silenced event is only logged, and must not appear in a summary. */
+static bool admit(struct predictive_input *input,
+                  const struct predictive_device *device,
+                  enum device_event kind) {
+    struct hook *hook = find_hook(
+        &input->stream->config, device,
+        kind == EVENT_STORM || kind == EVENT_CALM ? ALERT_STORM : ALERT_SILENT);
+
+    return hook == NULL ||
+           event_limit_admit(&input->limit, hook, kind, wall_clock_s());
 }
 
 /* Raises an alert of a device, or ends it if `text` is NULL. */
@@ -161,12 +168,12 @@ static void report_changes(struct predictive_input *input,
         !device->has_ended &&
         device->session.receiver.twin.marks.regime == QRES_REGIME_STORM;
 
-    if (device->is_silent && admit(input, EVENT_BACK)) {
+    if (device->is_silent && admit(input, device, EVENT_BACK)) {
         hook_tell(find_hook(config, device, ALERT_SILENT), "back", config->name,
                   "receiving data from device {device=%s} again", device->name);
     }
     if (is_storm != device->is_storm &&
-        admit(input, is_storm ? EVENT_STORM : EVENT_CALM)) {
+        admit(input, device, is_storm ? EVENT_STORM : EVENT_CALM)) {
         hook_tell(find_hook(config, device, ALERT_STORM),
                   is_storm ? "storm" : "calm", config->name,
                   is_storm ? "anomaly detected by device {device=%s}"
@@ -282,7 +289,7 @@ static void check_silence(struct predictive_input *input,
     set_alert(config, device, ALERT_SILENT, SILENCE_TEXT);
     predictive_device_settle(device, now_us);
     deliver(input, device);
-    if (admit(input, EVENT_SILENT)) {
+    if (admit(input, device, EVENT_SILENT)) {
         hook_tell(
             find_hook(config, device, ALERT_SILENT), "silent", config->name,
             "no data received from device {device=%s} for %lld s, which "

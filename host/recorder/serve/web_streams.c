@@ -43,6 +43,8 @@ static const struct described_metric stream_metrics[] = {
      "Series whose value has repeated for longer than ever before."},
     {"qres_stream_anomalies_total", "counter",
      "Anomalies in all columns and series since the recorder started."},
+    {"qres_stream_anomalies_unsilenced_total", "counter",
+     "Anomalies that no silence covered."},
     {"qres_stream_devices", "gauge",
      "Distinct keys (sets of tags) of those series."},
     {"qres_stream_devices_silent", "gauge",
@@ -74,6 +76,7 @@ static double read_stream_metric(const struct stream *stream, size_t metric) {
         series_index_count(&stream->series),
         devices != 0 ? monitor->stuck_series : none,
         (double)monitor->anomaly_count,
+        (double)monitor->unsilenced_count,
         devices != 0 ? devices : none,
         devices != 0 ? monitor->silence.silent_count + stats->silent_devices
                      : none};
