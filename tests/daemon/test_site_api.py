@@ -54,7 +54,9 @@ def get(server, path, headers=None):
 
 
 def post(server, path=PINS, headers=None, **form):
-    response = server.ask("POST", path, urlencode(form).encode(), FORM | (headers or {}))
+    response = server.ask(
+        "POST", path, urlencode(form).encode(), FORM | (headers or {})
+    )
     check_answer("POST", path, response)
     return response.status
 
