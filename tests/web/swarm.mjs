@@ -30,6 +30,7 @@ export function answering(members, more = {}, isPublishing = () => false) {
     ...{ regime: "calm", sent_bytes: 4200, revoked: [] },
   };
   const bodies = {
+    "/api/v1/storage": () => ({}),
     "/api/v1/reputation": () => ({ reputation: [] }),
     "/api/v1/alerts": () => ({ alerts: [], dropped: 0, writes: true }),
     "/api/v1/query": () => ({ results: [] }),
