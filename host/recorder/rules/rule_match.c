@@ -40,7 +40,7 @@ static void suggest_name(struct rule *rule, enum rule_match match,
 
 const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]) {
     static const char *const problems[] = {
-        "its stream has had no rows since the start; check the stream name",
+        "its stream has had no rows yet; if this lasts, check the stream name",
         "no row of its stream has had these tags; check the tags",
         "no selected row has had this field; check the field name",
         "the field has had no value of this type; check the rule's value"};

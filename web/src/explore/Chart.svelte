@@ -214,4 +214,9 @@
     border-left: 1px solid var(--ink3);
     background: var(--band);
   }
+  @media (max-width: 900px) {
+    .chart {
+      flex-basis: 200px;
+    }
+  }
 </style>

@@ -68,7 +68,7 @@
 
 {#snippet row({ index, label }: Line, note: string, value: string, isTarget = false)}
   <p class="row" class:target={isTarget}>
-    <i style:background={colourOf(index)}></i><span>{label}</span> <small>{note}</small> {value}
+    <i style:background={colourOf(index)}></i><span>{label}</span> <small>{note}</small> <b>{value}</b>
   </p>
 {/snippet}
 
@@ -152,6 +152,11 @@
     flex: auto;
     overflow: hidden;
     text-overflow: ellipsis;
+  }
+  b {
+    min-width: 3.6em;
+    font-weight: inherit;
+    text-align: right;
   }
   .target {
     background: var(--line);
