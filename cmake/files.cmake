@@ -26,6 +26,8 @@ target_link_libraries(libqres_files_shared PRIVATE m ${zlib} Threads::Threads
 # It finds libqres.so beside it, wherever both are installed.
 set_target_properties(libqres_files_shared PROPERTIES
   INSTALL_RPATH $<IF:$<PLATFORM_ID:Darwin>,@loader_path,$ORIGIN>)
+file(GLOB files_headers ${doors}/qres-*.h)
+qres_export_symbols(libqres_files_shared ${files_headers})
 add_library(qres::files ALIAS libqres_files_shared)
 set(files_libraries libqres_files_shared)
 
@@ -60,11 +62,9 @@ if(DEFINED QRES_INSTALL AND NOT QRES_INSTALL)
   return()
 endif()
 
-install(TARGETS ${files_libraries} EXPORT qres
+install(TARGETS ${files_libraries} EXPORT qres RUNTIME COMPONENT library
         LIBRARY COMPONENT library NAMELINK_COMPONENT development)
-install(FILES ${doors}/qres-files.h ${doors}/qres-sensors.h
-              ${doors}/qres-schema.h ${doors}/qres-scan.h
-              ${doors}/qres-merge.h ${doors}/qres_uplink.h
+install(FILES ${files_headers} ${doors}/qres_uplink.h
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 configure_file(${CMAKE_CURRENT_LIST_DIR}/qres-files.pc.in qres-files.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/qres-files.pc

@@ -140,9 +140,15 @@ foreach(line ${host_layers})
     continue()
   endif()
 
+  file(GLOB sources RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
+       host/${path}/*.c)
+  qres_select_sources(sources)
+  if(NOT sources)
+    continue()
+  endif()
+
   set(target qres_host_${module})
   add_library(${target} STATIC)
-  file(GLOB sources CONFIGURE_DEPENDS host/${path}/*.c)
   foreach(source ${sources})
     get_filename_component(name ${source} NAME_WE)
     if(NOT name MATCHES "${omitted}")
@@ -172,6 +178,27 @@ foreach(line ${host_layers})
     list(PREPEND host_libraries ${target})
   endif()
 endforeach()
+
+# Input that gzip packed.
+if(ZLIB_INCLUDE_DIR AND ZLIB_LIBRARY)
+  target_compile_definitions(qres_host_io PRIVATE QRES_HAVE_ZLIB=1)
+  target_include_directories(qres_host_io SYSTEM PRIVATE ${ZLIB_INCLUDE_DIR})
+  target_link_libraries(qres_host_io PUBLIC ${ZLIB_LIBRARY})
+  if(TARGET qres_host_weights)
+    target_compile_definitions(qres_host_weights PRIVATE QRES_HAVE_ZLIB=1)
+    target_include_directories(qres_host_weights SYSTEM PRIVATE
+      ${ZLIB_INCLUDE_DIR})
+  endif()
+  set(zlib ${ZLIB_LIBRARY})
+  set(zlib_flag -lz)
+else()
+  set(zlib)
+  message(STATUS "zlib not found: gzip files are refused")
+endif()
+
+if(WIN32) # it has none of the modules below
+  return()
+endif()
 
 if(UV_INCLUDE_DIR AND UV_LIBRARY)
   target_include_directories(qres_host_os SYSTEM PUBLIC ${UV_INCLUDE_DIR})
@@ -244,21 +271,4 @@ if(curl)
   target_include_directories(qres_host_sender SYSTEM PRIVATE
     ${CURL_INCLUDE_DIR} ${ZLIB_INCLUDE_DIR})
   target_link_libraries(qres_host_sender PUBLIC ${CMAKE_DL_LIBS})
-endif()
-
-# Input that gzip packed.
-if(ZLIB_INCLUDE_DIR AND ZLIB_LIBRARY)
-  target_compile_definitions(qres_host_io PRIVATE QRES_HAVE_ZLIB=1)
-  target_include_directories(qres_host_io SYSTEM PRIVATE ${ZLIB_INCLUDE_DIR})
-  target_link_libraries(qres_host_io PUBLIC ${ZLIB_LIBRARY})
-  if(TARGET qres_host_weights)
-    target_compile_definitions(qres_host_weights PRIVATE QRES_HAVE_ZLIB=1)
-    target_include_directories(qres_host_weights SYSTEM PRIVATE
-      ${ZLIB_INCLUDE_DIR})
-  endif()
-  set(zlib ${ZLIB_LIBRARY})
-  set(zlib_flag -lz)
-else()
-  set(zlib)
-  message(STATUS "zlib not found: gzip files are refused")
 endif()

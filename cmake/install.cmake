@@ -4,7 +4,7 @@ include(CMakePackageConfigHelpers)
 
 # Each part is a package of its own; what names none is for who compiles.
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME development)
-install(TARGETS libqres libqres_shared EXPORT qres
+install(TARGETS libqres libqres_shared EXPORT qres RUNTIME COMPONENT library
         LIBRARY COMPONENT library NAMELINK_COMPONENT development)
 install(DIRECTORY include/qres DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 

@@ -48,11 +48,14 @@ target_link_libraries(qres_peers INTERFACE qres_peer_rows)
 file(GLOB programs RELATIVE ${PROJECT_SOURCE_DIR}/apps CONFIGURE_DEPENDS
      apps/*)
 foreach(program ${programs})
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS apps/${program}/*.c)
+  file(GLOB_RECURSE sources RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
+       apps/${program}/*.c)
   if(program STREQUAL qres) # what `qres bench` measures, and with whom
-    file(GLOB compared CONFIGURE_DEPENDS bench/compare/*.c)
+    file(GLOB compared RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
+         bench/compare/*.c)
     list(APPEND sources ${compared})
   endif()
+  qres_select_sources(sources)
   if(program STREQUAL qres-sim AND NOT TARGET qres_simulator)
     set(sources)
   endif()

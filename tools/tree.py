@@ -109,6 +109,16 @@ def host_modules(root):
     return modules
 
 
+def portable_files(root):
+    """The C sources and headers that tools/portable.txt selects."""
+    table = text(root / "tools" / "portable.txt")
+    chosen = tuple(re.findall(r"^[a-z].*", table, re.MULTILINE))
+    excepted = tuple(re.findall(r"^!(.*)", table, re.MULTILINE))
+    return [path for path in files(root, ".c", ".h")
+            if (name := path.relative_to(root).as_posix()).startswith(chosen)
+            and not name.startswith(excepted)]
+
+
 class Report:
     """Collects findings; ends the checker with exit code 0 or 1."""
 

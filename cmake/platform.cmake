@@ -1,0 +1,69 @@
+# cmake/platform.cmake: the differences between POSIX and Windows builds.
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
+             tools/portable.txt)
+file(STRINGS tools/portable.txt portable_paths REGEX "^[a-z]")
+file(STRINGS tools/portable.txt posix_paths REGEX "^!")
+list(JOIN portable_paths "|" portable_paths)
+list(JOIN posix_paths "|" posix_paths)
+string(REPLACE "!" "" posix_paths "${posix_paths}")
+
+# Removes the sources that the target system does not build from a list of
+# paths that are relative to the root of the tree.
+macro(qres_select_sources list)
+  if(WIN32)
+    list(FILTER ${list} INCLUDE REGEX "^(${portable_paths})")
+    list(FILTER ${list} EXCLUDE REGEX "^(${posix_paths})|_posix\\.c$")
+  else()
+    list(FILTER ${list} EXCLUDE REGEX "/platform/.*_windows\\.c$")
+  endif()
+endmacro()
+
+# qres_export_symbols(target header...)
+#
+# A DLL has no symbol visibility, and dllexport would also affect the static
+# libraries, which share its objects. So the DLL gets a list of the functions
+# and constants that its public headers declare. tests/windows compares that
+# list with the symbols of the Linux library.
+function(qres_export_symbols target)
+  if(NOT WIN32)
+    return()
+  endif()
+  set(exports)
+  set(inline)
+  foreach(header ${ARGN})
+    file(READ ${header} text)
+    string(REGEX REPLACE "(extern const[^;[]+)" "\\1 DATA(" text "${text}")
+    string(REGEX MATCHALL "\n(QRES_API|[a-z])[A-Za-z0-9_ *\n]+\\(" declarations
+           "${text}")
+    foreach(declaration ${declarations})
+      string(REGEX MATCH "qres_[a-z0-9_]+( DATA)?\\($" name "${declaration}")
+      if(declaration MATCHES "^\n(static|typedef) ")
+        list(APPEND inline ${name})
+      else()
+        list(APPEND exports ${name})
+      endif()
+    endforeach()
+  endforeach()
+  list(REMOVE_ITEM exports ${inline} "")
+  string(REPLACE "(" "\n" exports ${exports})
+  set(file ${PROJECT_BINARY_DIR}/generated/${target}.def)
+  file(CONFIGURE OUTPUT ${file} CONTENT "EXPORTS\n${exports}")
+  target_sources(${target} PRIVATE ${file})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
+endfunction()
+
+if(WIN32)
+  if(NOT MINGW OR NOT CMAKE_SIZEOF_VOID_P EQUAL 8)
+    message(FATAL_ERROR "a Windows build requires 64-bit MinGW-w64; other "
+                        "compilers can link to its DLLs")
+  endif()
+  # The system's printf and strtod do not conform to C99.
+  add_compile_definitions(QRES_PORTABLE_ONLY __USE_MINGW_ANSI_STDIO=1)
+  # GCC spills AVX registers with aligned moves, but cannot align the stack of
+  # Windows to 32 bytes (GCC bug 54412).
+  add_compile_options($<$<C_COMPILER_ID:GNU>:-Wa,-muse-unaligned-vector-move>)
+  # Only system DLLs are required, and stacks are as large as on Linux.
+  set(CMAKE_FIND_LIBRARY_SUFFIXES .a)
+  add_link_options(-static LINKER:--stack,8388608 LINKER:--no-insert-timestamp)
+endif()
