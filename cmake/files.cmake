@@ -27,7 +27,7 @@ target_link_libraries(libqres_files_shared PRIVATE m ${zlib} Threads::Threads
 set_target_properties(libqres_files_shared PROPERTIES
   INSTALL_RPATH $<IF:$<PLATFORM_ID:Darwin>,@loader_path,$ORIGIN>)
 file(GLOB files_headers ${doors}/qres-*.h)
-qres_export_symbols(libqres_files_shared ${files_headers})
+qres_export_symbols(libqres_files_shared "\n[a-z]" ${files_headers})
 add_library(qres::files ALIAS libqres_files_shared)
 set(files_libraries libqres_files_shared)
 

@@ -19,34 +19,35 @@ macro(qres_select_sources list)
   endif()
 endmacro()
 
-# qres_export_symbols(target header...)
+# qres_export_symbols(target start header...)
 #
 # A DLL has no symbol visibility, and dllexport would also affect the static
 # libraries, which share its objects. So the DLL gets a list of the functions
-# and constants that its public headers declare. tests/windows compares that
-# list with the symbols of the Linux library.
-function(qres_export_symbols target)
+# and constants that its public headers declare; `start` matches the beginning of
+# such a declaration. tests/windows compares the list with the Linux library.
+function(qres_export_symbols target start)
   if(NOT WIN32)
     return()
   endif()
-  set(exports)
-  set(inline)
+  separate_arguments(options NATIVE_COMMAND
+                     "${CMAKE_C_COMPILER_ARG1} ${CMAKE_C_FLAGS}")
+  set(text)
   foreach(header ${ARGN})
-    file(READ ${header} text)
-    string(REGEX REPLACE "(extern const[^;[]+)" "\\1 DATA(" text "${text}")
-    string(REGEX MATCHALL "\n(QRES_API|[a-z])[A-Za-z0-9_ *\n]+\\(" declarations
-           "${text}")
-    foreach(declaration ${declarations})
-      string(REGEX MATCH "qres_[a-z0-9_]+( DATA)?\\($" name "${declaration}")
-      if(declaration MATCHES "^\n(static|typedef) ")
-        list(APPEND inline ${name})
-      else()
-        list(APPEND exports ${name})
-      endif()
-    endforeach()
+    string(APPEND text "#include \"${header}\"\n")
   endforeach()
-  list(REMOVE_ITEM exports ${inline} "")
-  string(REPLACE "(" "\n" exports ${exports})
+  set(file ${PROJECT_BINARY_DIR}/generated/${target}_headers.c)
+  file(WRITE ${file} "${text}")
+  execute_process(COMMAND ${CMAKE_C_COMPILER} ${options} -E -P
+    -I${PROJECT_SOURCE_DIR}/include ${file}
+    OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
+  string(REPLACE "((visibility(\"default\")))" " QRES_API" text "${text}")
+  string(REPLACE "((warn_unused_result))" "" text "${text}")
+  string(REGEX REPLACE "(extern const[^;[]+)" "\\1 DATA(" text "${text}")
+  set(name "qres_[a-z0-9_]+( DATA)?")
+  string(REGEX MATCHALL "${start}[A-Za-z0-9_ *\n]+${name}\\(" exports "${text}")
+  list(FILTER exports EXCLUDE REGEX "(static|typedef) ")
+  list(TRANSFORM exports REPLACE "^.*(${name})\\($" "\\1\n")
+  string(CONCAT exports ${exports})
   set(file ${PROJECT_BINARY_DIR}/generated/${target}.def)
   file(CONFIGURE OUTPUT ${file} CONTENT "EXPORTS\n${exports}")
   target_sources(${target} PRIVATE ${file})

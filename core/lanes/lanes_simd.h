@@ -74,7 +74,7 @@ SIMD_INLINE size_t wide_count(size_t mask) {
 #if defined(QRES_NEON)
     return UINT64_C(0x4332322132212110) >> 4 * mask & 7;
 #else
-    return (size_t)__builtin_popcountl(mask);
+    return (size_t)__builtin_popcountll(mask);
 #endif
 }
 
