@@ -13,5 +13,6 @@ cppcheck --quiet --std=c11 --error-exitcode=1 --inline-suppr -j 2 \
     -DQRES_CHECKED --max-configs=1 \
     --enable=warning,performance,portability \
     --suppress=missingIncludeSystem --suppress=ctuuninitvar \
-    -I include -I host/base/collections -I host/base/io "$joined"
+    -I include -I host/base/collections -I host/base/io \
+    -I host/base/platform "$joined"
 echo "cppcheck: 0 faults"

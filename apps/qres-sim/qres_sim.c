@@ -9,7 +9,7 @@
 #include "cli_help.h"
 #include "qres/base.h"
 #include "sim_options.h"
-#include "standard_streams.h"
+#include "platform_program.h"
 
 /* What was printed but not written, as on a full disk, is an error too. */
 static int close_output(enum exit_code code) {
@@ -24,7 +24,7 @@ int main(int argc, const char **argv) {
     struct sim_options options;
     enum exit_code code;
 
-    standard_streams_block();
+    platform_block_streams();
     if (argc < 2) {
         cli_print_help(&sim_program);
         return (int)EXIT_CODE_USAGE;

@@ -12,7 +12,7 @@
 
 #include "cli_help.h"
 #include "options.h"
-#include "standard_streams.h"
+#include "platform_program.h"
 #include "wall_clock.h"
 
 static bool is_one_of(const char *word, const char *a, const char *b) {
@@ -49,7 +49,7 @@ int main(int argc, const char **argv) {
     enum exit_code code;
 
     hold_streams();
-    standard_streams_block();
+    platform_block_streams();
     /* Where a file may not grow, a write fails and can be cleaned up after. */
     (void)signal(SIGXFSZ, SIG_IGN);
     if (!wall_clock_set(getenv(WALL_CLOCK_NAME))) {

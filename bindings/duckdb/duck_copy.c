@@ -264,12 +264,12 @@ static bool check_staging(const struct copy_file *file, struct duck_call call) {
 static void keep_permissions(const struct copy_file *file) {
     int fd = open(file->path, O_RDONLY | O_CLOEXEC);
     struct permissions permissions;
-    struct stat old;
+    struct platform_status old;
 
     if (fd < 0) {
         return; /* DuckDB's rename fails too */
     }
-    if (stat(file->statement->target, &old) == 0) {
+    if (platform_stat(file->statement->target, &old) == 0) {
         permissions_init(&permissions);
         permissions_limit(&permissions, &old);
         permissions_give(&permissions, fd, NULL);

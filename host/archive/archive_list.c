@@ -6,8 +6,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "archive.h"
 #include "archive_paths.h"
@@ -41,10 +39,11 @@ int archive_open_streams(struct dir_list *streams, const char *state,
 }
 
 bool archive_is_stream(const struct dir_list *streams, const char *name) {
-    struct stat facts;
+    struct platform_status facts;
 
     return stream_name_is_stored(name) &&
-           (!dir_list_stat(streams, name, &facts) || S_ISDIR(facts.st_mode));
+           (!dir_list_stat(streams, name, &facts) ||
+            facts.kind == PLATFORM_DIRECTORY);
 }
 
 /* STATE, archive and STREAM. */
@@ -276,6 +275,6 @@ void archive_remove_hour_cache(const char *state, const char *stream) {
             dir_list_remove(&files, files.names.items[i]);
         }
         dir_list_close(&files);
-        (void)rmdir(path);
+        (void)platform_rmdir(path);
     }
 }

@@ -42,10 +42,10 @@ static uint32_t version_of(const struct qres_blake3 *hash) {
 }
 
 static void add_modification_time(struct qres_blake3 *hash, const char *path) {
-    struct stat facts;
+    struct platform_status facts;
 
-    add_number(hash, path != NULL && stat(path, &facts) == 0
-                         ? (uint64_t)facts.st_mtime
+    add_number(hash, path != NULL && platform_stat(path, &facts) == 0
+                         ? (uint64_t)facts.modified.seconds
                          : 0);
 }
 
@@ -183,10 +183,10 @@ int rollup_list_read(struct rollup_list *list, const char *state,
     }
     while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
         struct rollup_file file;
-        struct stat facts;
+        struct platform_status facts;
 
         if (parse_name(name, &file) && dir_list_stat(&entries, name, &facts)) {
-            file.size = (uint64_t)facts.st_size;
+            file.size = facts.size;
             result = ARRAY_PUSH(&found, file);
         }
     }

@@ -6,6 +6,7 @@
 #include "stream_catalog.h"
 
 #include <errno.h>
+#include <sys/stat.h>
 
 #include "archive.h"
 #include "dir_list.h"

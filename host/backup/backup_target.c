@@ -16,7 +16,7 @@
 #include "folder.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
-#include "writeback.h"
+#include "platform.h"
 
 #define TRANSFER_SIZE ((size_t)1 << 16)
 
@@ -199,7 +199,7 @@ int backup_target_stage(struct backup_target *target, const struct input *input,
         return fault->result;
     }
     target->unsynced[target->unsynced_count++] = out;
-    writeback_begin(out, 0, input->size);
+    platform_hint_writeback(out, 0, input->size);
     return target->unsynced_count < target->unsynced_max &&
                    target->unsynced_count < BACKUP_UNSYNCED_MAX
                ? QRES_OK

@@ -6,6 +6,7 @@
 #include "state_check.h"
 
 #include <errno.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "archive.h"

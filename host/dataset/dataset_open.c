@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "batch_cast.h"
 #include "column_types.h"
@@ -107,7 +106,7 @@ static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
     }
     /* The working directory may have changed since the dataset was opened. */
     if ((loader == NULL || dataset->is_reopened) &&
-        dataset_is_local(&own->input) && path[0] != '/' &&
+        dataset_is_local(&own->input) && platform_root_size(path) == 0 &&
         dataset->directory[0] != '\0') {
         (void)snprintf(absolute, sizeof absolute, "%s/%s", dataset->directory,
                        path);
@@ -679,8 +678,15 @@ static int list_dataset(struct qres_dataset *dataset,
     RETURN_IF_ERROR(check_dataset_plan(plan, fault));
     if (preset != NULL) {
         RETURN_IF_ERROR(adopt_preset(dataset, preset));
-    } else if (getcwd(dataset->directory, sizeof dataset->directory) == NULL) {
-        dataset->directory[0] = '\0';
+    } else {
+        char *current = platform_current_directory();
+
+        if (current == NULL ||
+            (size_t)snprintf(dataset->directory, sizeof dataset->directory,
+                             "%s", current) >= sizeof dataset->directory) {
+            dataset->directory[0] = '\0';
+        }
+        free(current);
     }
     first = dataset_place(&plan->inputs[0]);
     last = dataset_place(&plan->inputs[plan->input_count - 1]);

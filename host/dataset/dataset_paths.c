@@ -3,14 +3,13 @@
  *
  * Module: dataset. Write-ahead logs and the order follow recorded_names.h.
  */
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "dataset.h"
 #include "dataset_select.h"
+#include "dir_list.h"
 #include "recorded_names.h"
 
 #define PATTERN_SIZE  8192
@@ -33,9 +32,10 @@ struct directory_walk {
 };
 
 static bool names_directory(const char *path) {
-    struct stat status;
+    struct platform_status status;
 
-    return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
+    return platform_stat(path, &status) == 0 &&
+           status.kind == PLATFORM_DIRECTORY;
 }
 
 bool dataset_is_single(const char *path) {
@@ -60,8 +60,9 @@ static int add_table_path(struct path_lister *lister,
     bool is_local = dataset_is_local(input);
 
     file.input.path = file.input.listed_in = NULL;
-    file.path = is_local ? strndup(input->path, recorded_name_size(input->path))
-                         : strdup(input->path);
+    file.path = is_local
+                    ? string_copy(input->path, recorded_name_size(input->path))
+                    : strdup(input->path);
     if (file.path == NULL ||
         ARRAY_PUSH(&lister->dataset->files, file) != QRES_OK) {
         free(file.path);
@@ -71,40 +72,6 @@ static int add_table_path(struct path_lister *lister,
 }
 
 /* ---- local directories and patterns ------------------------------------- */
-
-/* An unreadable directory must not pass for an empty one. */
-static int on_glob_error(const char *path, int number) {
-    (void)number;
-    return names_directory(path);
-}
-
-/* Matches `rest` below a literal directory, which is "" for the current one. */
-static int match_below(const char *directory, const char *rest,
-                       const char *suffix, glob_t *found) {
-    char pattern[PATTERN_SIZE];
-    size_t used = 0;
-    int result;
-
-    memset(found, 0, sizeof *found);
-    if (2 * strlen(directory) + strlen(rest) + strlen(suffix) + 2 >
-        sizeof pattern) {
-        return QRES_E_LIMIT;
-    }
-    for (; *directory != '\0'; directory++) {
-        if (strchr("*?[\\", *directory) != NULL) {
-            pattern[used++] = '\\';
-        }
-        pattern[used++] = *directory;
-    }
-    if (used != 0 && pattern[used - 1] != '/') {
-        pattern[used++] = '/';
-    }
-    (void)stpcpy(stpcpy(pattern + used, rest), suffix);
-    result = glob(pattern, 0, on_glob_error, found);
-    return result == GLOB_NOSPACE   ? QRES_E_MEMORY
-           : result == GLOB_ABORTED ? QRES_E_IO
-                                    : QRES_OK;
-}
 
 /* A write-ahead log without rows and without a file is not a table. */
 static bool is_log_of_table(const char *path) {
@@ -117,31 +84,36 @@ static bool is_log_of_table(const char *path) {
 
 /* A pipe would block. A broken link is listed, so that opening reports it. */
 static bool may_be_table_file(const char *path) {
-    struct stat status;
+    struct platform_status status;
 
     return path[recorded_name_size(path)] != '\0'
                ? is_log_of_table(path)
-               : stat(path, &status) != 0 || S_ISREG(status.st_mode);
+               : platform_stat(path, &status) != 0 ||
+                     status.kind == PLATFORM_REGULAR;
 }
 
 /* Logs are listed first, because a log becomes a file and never the reverse. */
 static int add_matches(struct path_lister *lister, const char *directory,
                        const char *rest) {
-    int result = QRES_OK;
+    char logs[PATTERN_SIZE];
+    int result =
+        (size_t)snprintf(logs, sizeof logs, "%s-tail", rest) < sizeof logs
+            ? QRES_OK
+            : QRES_E_LIMIT;
 
     for (unsigned pass = 0; pass < 2 && result == QRES_OK; pass++) {
-        glob_t found;
+        struct string_array found = {0};
 
-        result = match_below(directory, rest, pass == 0 ? "-tail" : "", &found);
-        for (size_t i = 0; result == QRES_OK && i < found.gl_pathc; i++) {
-            const struct qres_input input = {.path = found.gl_pathv[i]};
+        result = path_match(directory, pass == 0 ? logs : rest, &found);
+        for (size_t i = 0; result == QRES_OK && i < found.count; i++) {
+            const struct qres_input input = {.path = found.items[i]};
 
             if (pass == 0 ? is_log_of_table(input.path)
                           : may_be_table_file(input.path)) {
                 result = add_table_path(lister, &input);
             }
         }
-        globfree(&found);
+        string_array_free(&found);
     }
     return result;
 }
@@ -151,13 +123,13 @@ static int visit_directory(struct directory_walk *walk, const char *path) {
     uint32_t count = walk->visited.count;
     uint64_t identity[2];
     const struct qres_cell key = {(const uint8_t *)identity, sizeof identity};
-    struct stat status;
+    struct platform_status status;
 
-    if (stat(path[0] != '\0' ? path : ".", &status) != 0) {
+    if (platform_stat(path[0] != '\0' ? path : ".", &status) != 0) {
         return 0;
     }
-    identity[0] = (uint64_t)status.st_dev;
-    identity[1] = (uint64_t)status.st_ino;
+    identity[0] = status.device;
+    identity[1] = status.inode;
     return name_table_add(&walk->visited, key) == NAME_NONE
                ? QRES_E_MEMORY
                : walk->visited.count != count;
@@ -205,15 +177,15 @@ static bool skips_subdirectory(struct path_lister *lister, const char *path,
 
 static int list_subdirectories(struct path_lister *lister,
                                struct directory_walk *walk, const char *path) {
-    glob_t found;
+    struct string_array found = {0};
     int result;
 
     RETURN_IF_ERROR(authorize_path(lister, path[0] != '\0' ? path : "./"));
-    result = match_below(path, "*/", "", &found);
-    for (size_t i = 0; result == QRES_OK && i < found.gl_pathc; i++) {
-        char *below = found.gl_pathv[i];
+    result = path_match(path, "*/", &found);
+    for (size_t i = 0; result == QRES_OK && i < found.count; i++) {
+        char *below = found.items[i];
         char *slash = below + strlen(below) - 1;
-        struct stat status;
+        struct platform_status status;
         bool is_link;
 
         if (*slash != '/' || skips_subdirectory(lister, below, NULL,
@@ -222,12 +194,13 @@ static int list_subdirectories(struct path_lister *lister,
             continue;
         }
         *slash = '\0';
-        is_link = lstat(below, &status) == 0 && S_ISLNK(status.st_mode);
+        is_link =
+            platform_lstat(below, &status) == 0 && status.kind == PLATFORM_LINK;
         *slash = '/';
         result = is_link ? string_array_add(&walk->links, below)
                          : enter_directory(walk, below);
     }
-    globfree(&found);
+    string_array_free(&found);
     return result == QRES_E_IO
                ? fault_set(lister->fault, result,
                            "cannot list the files: directory %.120s is not "
@@ -267,17 +240,17 @@ static int descend_into(struct path_lister *lister,
 static int match_directories(struct string_array *roots, const char *pattern,
                              size_t size) {
     struct string_array matches = {0};
-    char *part = strndup(pattern, size);
+    char *part = string_copy(pattern, size);
     int result = part != NULL ? QRES_OK : QRES_E_MEMORY;
 
     for (size_t k = 0; k < roots->count && result == QRES_OK; k++) {
-        glob_t found;
+        struct string_array found = {0};
 
-        result = match_below(roots->items[k], part, "", &found);
-        for (size_t i = 0; result == QRES_OK && i < found.gl_pathc; i++) {
-            result = string_array_add(&matches, found.gl_pathv[i]);
+        result = path_match(roots->items[k], part, &found);
+        for (size_t i = 0; result == QRES_OK && i < found.count; i++) {
+            result = string_array_add(&matches, found.items[i]);
         }
-        globfree(&found);
+        string_array_free(&found);
     }
     free(part);
     string_array_free(roots);

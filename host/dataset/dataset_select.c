@@ -6,7 +6,6 @@
  */
 #include "dataset_select.h"
 
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -135,15 +134,17 @@ static const char *finish_names(struct shown_names *names) {
 
 /* See spec/series.md 3.1. */
 static bool names_segment(const char *name) {
-    return strspn(name, "0123456789-_") == strcspn(name, ".") &&
-           fnmatch("????????"
-                   "-????????_*-*_*.qres",
-                   name, 0) == 0;
+    size_t stem = strspn(name, "0123456789-_");
+    const char *dash = stem > 18 ? strchr(name + 18, '-') : NULL;
+
+    return dash != NULL && name[8] == '-' && name[17] == '_' &&
+           strchr(dash, '_') != NULL && name[stem] == '.' &&
+           strcmp(name + strlen(name) - strlen(".qres"), ".qres") == 0;
 }
 
 static bool names_daily_file(const char *name) {
     return strspn(name, "0123456789-") == 10 && name[4] == '-' &&
-           fnmatch("*.qres*", name, 0) == 0 && name[10] == '.';
+           strstr(name, ".qres") != NULL && name[10] == '.';
 }
 
 static bool contains_name(const char *path, bool (*matches)(const char *)) {
@@ -160,16 +161,17 @@ static bool contains_name(const char *path, bool (*matches)(const char *)) {
 }
 
 static bool is_two_below_archive(const char *path) {
-    struct stat archive;
-    struct stat above;
+    struct platform_status archive;
+    struct platform_status above;
     char *paths[2];
     bool is_found;
 
     paths[0] = path_join(path, "../..");
     paths[1] = path_join(path, "../../../archive");
     is_found = paths[0] != NULL && paths[1] != NULL &&
-               stat(paths[0], &above) == 0 && stat(paths[1], &archive) == 0 &&
-               above.st_dev == archive.st_dev && above.st_ino == archive.st_ino;
+               platform_stat(paths[0], &above) == 0 &&
+               platform_stat(paths[1], &archive) == 0 &&
+               above.device == archive.device && above.inode == archive.inode;
     free(paths[0]);
     free(paths[1]);
     return is_found;
@@ -313,16 +315,18 @@ static bool starts_with_file(const char *compressed, const char *source,
 static bool contains_source(const struct dataset_listing *listing,
                             const struct listed_entry *kept,
                             const struct listed_entry *copy) {
-    struct stat compressed;
-    struct stat source;
+    struct platform_status compressed;
+    struct platform_status source;
 
     if (listing->is_remote || kept->rank != RANK_QRES ||
-        stat(kept->path, &compressed) != 0 || stat(copy->path, &source) != 0 ||
-        !S_ISREG(compressed.st_mode) || !S_ISREG(source.st_mode)) {
+        platform_stat(kept->path, &compressed) != 0 ||
+        platform_stat(copy->path, &source) != 0 ||
+        compressed.kind != PLATFORM_REGULAR ||
+        source.kind != PLATFORM_REGULAR) {
         return false;
     }
-    return (source.st_mtime == compressed.st_mtime &&
-            source.st_ctime < compressed.st_ctime) ||
+    return (source.modified.seconds == compressed.modified.seconds &&
+            source.changed.seconds < compressed.changed.seconds) ||
            starts_with_file(kept->path, copy->path, listing->prior);
 }
 

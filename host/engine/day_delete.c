@@ -7,6 +7,7 @@
 #include "day_delete.h"
 
 #include <errno.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 

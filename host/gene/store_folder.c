@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "folder.h"
-#include "writeback.h"
+#include "platform.h"
 
 #define NAME_MAX_SIZE 200
 
@@ -70,7 +70,7 @@ static int write_slot(void *context, unsigned slot, uint32_t offset,
 }
 
 static int sync_file(int file) {
-    while (writeback_sync(file) != 0) {
+    while (platform_sync(file) != 0) {
         if (errno != EINTR) {
             return QRES_E_IO;
         }

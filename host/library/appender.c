@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 /* So much text is coded at a time; the groups in it are as large as any. */
 #define TEXT_MOST ((size_t)1 << 24)
@@ -84,7 +83,7 @@ static void forget(struct qres_appender *appender, size_t size) {
 }
 
 static bool has_file(const struct qres_appender *appender) {
-    return access(appender->target, F_OK) == 0;
+    return platform_exists(appender->target);
 }
 
 /* The first bytes of what waits; cells that were pushed have commas. */

@@ -5,7 +5,6 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "appender.h"
 #include "chunks.h"
@@ -45,7 +44,7 @@ int appender_find_target(struct qres_appender *appender, struct fault *fault) {
     QRES_ASSERT(appender->text.size == 0);
     batch_schema_free(&appender->table);
     appender->found = TARGET_NONE;
-    if (appender_is_direct(appender) || access(appender->target, F_OK) != 0) {
+    if (appender_is_direct(appender) || !platform_exists(appender->target)) {
         return QRES_OK;
     }
     result = input_open(&in, appender->target, fault);

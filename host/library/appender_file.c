@@ -6,7 +6,6 @@
  * are column batches. Files with the same header row share row groups.
  */
 #include <string.h>
-#include <unistd.h>
 
 #include "appender.h"
 #include "files_rows.h"
@@ -49,7 +48,7 @@ static int begin_long(struct arrival *arrival) {
 
     arrival->is_long = true;
     arrival->target_size = UINT64_MAX;
-    if (result == QRES_OK && access(appender->target, F_OK) == 0) {
+    if (result == QRES_OK && platform_exists(appender->target)) {
         result = input_open(&in, appender->target, arrival->fault);
         arrival->target_size = in.size;
         input_close(&in);
@@ -125,15 +124,22 @@ static int take(void *context, const void *bytes, size_t size) {
 /* Nothing of a file goes in if not all of it does. */
 static void take_back(const struct arrival *arrival) {
     struct qres_appender *appender = arrival->appender;
+    int file;
 
     appender->text.size = 0;
     appender->rows = 0;
     appender->fits = false;
     if (arrival->target_size == UINT64_MAX) {
-        (void)unlink(appender->target);
-    } else if (truncate(appender->target, (off_t)arrival->target_size) != 0) {
+        (void)platform_unlink(appender->target);
+        return;
+    }
+    file = platform_open(appender->target, PLATFORM_WRITE);
+    if (file < 0 || platform_truncate(file, arrival->target_size) != 0) {
         (void)fault_system(arrival->fault,
                            "cannot roll back the appended rows");
+    }
+    if (file >= 0) {
+        (void)platform_close(file);
     }
 }
 

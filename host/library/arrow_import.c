@@ -381,7 +381,7 @@ static int fail_arrow_stream(struct ArrowArrayStream *stream, int code,
                                          : QRES_E_IO,
                      "cannot read the Arrow stream: %.*s",
                      text != NULL ? (int)strcspn(text, "\n") : 80,
-                     text != NULL ? text : strerror(code));
+                     text != NULL ? text : platform_error_text(code));
 }
 
 static int drain_arrow_stream(struct arrow_import *import,

@@ -520,13 +520,13 @@ static struct files_details *keep(const struct qres_file *file,
     struct qres_file *self = file->self;
     struct files_details *kept;
 
-    (void)pthread_mutex_lock(&self->lock);
+    platform_mutex_lock(&self->lock);
     kept = self->details;
     if (kept == NULL) {
         kept = self->details = own;
         own = NULL;
     }
-    (void)pthread_mutex_unlock(&self->lock);
+    platform_mutex_unlock(&self->lock);
     files_details_free(own);
     return kept;
 }

@@ -7,7 +7,6 @@
 #ifndef QRES_FILE_FILES_DOOR_H
 #define QRES_FILE_FILES_DOOR_H
 
-#include <pthread.h>
 #include <stdatomic.h>
 
 #include "c_locale.h"
@@ -36,8 +35,8 @@ struct qres_file {
     char *time_texts[2];     /* copies of what the program said: */
     struct time_choice time;
     struct files_hints hints;
-    pthread_mutex_t lock; /* of what follows, and of `qres` if a pipe */
-    bool is_foreign;      /* the input is not a .qres file */
+    struct platform_mutex lock; /* of what follows, and of `qres` if a pipe */
+    bool is_foreign;            /* the input is not a .qres file */
     bool is_converted;
     bool has_inferred_times;
     bool keeps_timestamps;         /* see files_types.h */

@@ -504,9 +504,9 @@ static const struct printer *known(const struct qres_file *file) {
     struct qres_file *self = file->self;
     bool is_known;
 
-    (void)pthread_mutex_lock(&self->lock);
+    platform_mutex_lock(&self->lock);
     is_known = self->is_known && self->fault.result == QRES_OK;
-    (void)pthread_mutex_unlock(&self->lock);
+    platform_mutex_unlock(&self->lock);
     return is_known ? &self->printer : NULL;
 }
 

@@ -393,13 +393,13 @@ int files_input(const struct qres_file *file, bool whole, struct input *in,
     struct qres_file *self = file->self;
     int result = QRES_OK;
 
-    (void)pthread_mutex_lock(&self->lock);
+    platform_mutex_lock(&self->lock);
     if (NATIVE_ONLY(!self->qres.can_seek) && (whole || self->is_spent)) {
         result = keep_whole(self, fault);
     }
     self->is_spent = !self->qres.can_seek;
     *in = self->qres;
-    (void)pthread_mutex_unlock(&self->lock);
+    platform_mutex_unlock(&self->lock);
     return result;
 }
 
@@ -431,12 +431,12 @@ static int look(struct qres_file *file, struct fault *fault) {
 int files_know(const struct qres_file *file, struct fault *fault) {
     struct qres_file *self = file->self;
 
-    (void)pthread_mutex_lock(&self->lock);
+    platform_mutex_lock(&self->lock);
     if (!self->is_known) {
         self->is_known = true;
         (void)look(self, &self->fault);
     }
-    (void)pthread_mutex_unlock(&self->lock);
+    platform_mutex_unlock(&self->lock);
     files_check_encoding(file, &self->printer.encoding.converter);
     if (self->fault.result != QRES_OK) {
         *fault = self->fault;
@@ -450,7 +450,7 @@ int files_directory(const struct qres_file *file,
     struct qres_file *self = file->self;
     int result = QRES_OK;
 
-    (void)pthread_mutex_lock(&self->lock);
+    platform_mutex_lock(&self->lock);
     if (!self->has_directory && self->qres.can_seek) {
         result = page_directory_read(&self->directory, &self->qres, fault);
     }
@@ -458,7 +458,7 @@ int files_directory(const struct qres_file *file,
     if (result != QRES_OK) {
         page_directory_free(&self->directory);
     }
-    (void)pthread_mutex_unlock(&self->lock);
+    platform_mutex_unlock(&self->lock);
     *directory = &self->directory;
     return result;
 }
@@ -506,7 +506,7 @@ static struct qres_file *make(const char *path,
         file->options.memory_max = FILES_MEMORY_DEFAULT;
     }
     atomic_init(&file->users, 1);
-    (void)pthread_mutex_init(&file->lock, NULL);
+    platform_mutex_init(&file->lock);
     file->self = file;
     file->in.fd = -1;
     file->qres.fd = -1;
@@ -692,6 +692,6 @@ void qres_file_close(struct qres_file *file) {
     free(file->time_texts[0]);
     free(file->time_texts[1]);
     files_hints_free(&file->hints);
-    (void)pthread_mutex_destroy(&file->lock);
+    platform_mutex_destroy(&file->lock);
     free(file);
 }

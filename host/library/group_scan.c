@@ -7,7 +7,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "prefetch.h"
 
@@ -58,7 +57,7 @@ int group_scan_open(struct group_scan *scan, struct fault *fault) {
  */
 static void recover_from_fork(struct group_scan *scan) {
     if (scan->prefetch == NULL || scan->worker_count < 2 ||
-        scan->process == getpid()) {
+        scan->process == platform_process_id()) {
         return;
     }
     scan->prefetch = NULL;
@@ -114,7 +113,7 @@ int group_scan_next(struct group_scan *scan, struct scan_batch **batch,
 
     QRES_ASSERT(scan->next < scan->end);
     recover_from_fork(scan);
-    scan->process = getpid();
+    scan->process = platform_process_id();
     if (scan->prefetch == NULL &&
         prefetch_open(&scan->prefetch, &job) != QRES_OK) {
         (void)fault_code(fault, QRES_E_MEMORY);

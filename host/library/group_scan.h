@@ -7,8 +7,6 @@
 #ifndef QRES_GROUP_SCAN_H
 #define QRES_GROUP_SCAN_H
 
-#include <sys/types.h>
-
 #include "batch_filter.h"
 #include "files_rows.h"
 
@@ -131,7 +129,7 @@ struct group_scan {
     struct scan_cursor *cursors; /* one for each worker */
     struct scan_batch *slots;
     struct prefetch *prefetch; /* started by the first group_scan_next */
-    pid_t process;             /* that started it */
+    uint32_t process;          /* that started it */
 };
 
 /* Call it on a zeroed scan after scan_plan_make. Close the scan in any case. */

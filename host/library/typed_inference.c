@@ -102,19 +102,19 @@ int typed_infer_times(const struct qres_file *file,
     bool is_known;
     int result = files_know(file, fault);
 
-    (void)pthread_mutex_lock(&self->lock);
+    platform_mutex_lock(&self->lock);
     is_known = self->has_inferred_times;
     *times = self->inferred_times;
-    (void)pthread_mutex_unlock(&self->lock);
+    platform_mutex_unlock(&self->lock);
     if (result != QRES_OK || is_known) {
         return result;
     }
     result = infer_from_sample(file, given, times, fault);
-    (void)pthread_mutex_lock(&self->lock);
+    platform_mutex_lock(&self->lock);
     if (result == QRES_OK) {
         self->inferred_times = *times;
         self->has_inferred_times = true;
     }
-    (void)pthread_mutex_unlock(&self->lock);
+    platform_mutex_unlock(&self->lock);
     return result;
 }

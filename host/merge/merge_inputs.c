@@ -3,9 +3,6 @@
  *
  * Module: merge. They are those of a dataset (docs/reference/datasets.md).
  */
-/* NOLINTNEXTLINE(bugprone-reserved-identifier): declares realpath() */
-#define _XOPEN_SOURCE 700
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,13 +24,13 @@ struct input_lister {
 /* ---- files -------------------------------------------------------------- */
 
 static bool are_same_files(const char *a, const char *b) {
-    struct stat first;
-    struct stat second;
+    struct platform_status first;
+    struct platform_status second;
 
     return strcmp(a, b) == 0 ||
-           (stat(a, &first) == 0 && stat(b, &second) == 0 &&
-            first.st_ino != 0 && first.st_ino == second.st_ino &&
-            first.st_dev == second.st_dev);
+           (platform_stat(a, &first) == 0 && platform_stat(b, &second) == 0 &&
+            first.inode != 0 && first.inode == second.inode &&
+            first.device == second.device);
 }
 
 static const struct merge_input *
@@ -43,9 +40,9 @@ find_earlier_input(const struct merge_job *merge,
         const struct merge_input *other = &merge->inputs[i];
 
         if (strcmp(other->path, input->path) == 0 ||
-            (input->status.st_ino != 0 &&
-             other->status.st_ino == input->status.st_ino &&
-             other->status.st_dev == input->status.st_dev)) {
+            (input->status.inode != 0 &&
+             other->status.inode == input->status.inode &&
+             other->status.device == input->status.device)) {
             return other;
         }
     }
@@ -57,11 +54,11 @@ static int examine_merge_input(struct merge_job *merge, const char *path,
     merge->blamed = path;
     *input =
         (struct merge_input){.path = path, .is_stored = merge_is_stored(path)};
-    if (strcmp(path, "-") != 0 && stat(path, &input->status) != 0 &&
+    if (strcmp(path, "-") != 0 && platform_stat(path, &input->status) != 0 &&
         !input->is_stored) {
         return fault_path(&merge->fault, "cannot open", path);
     }
-    return input->is_stored || S_ISREG(input->status.st_mode)
+    return input->is_stored || input->status.kind == PLATFORM_REGULAR
                ? QRES_OK
                : fault_set(&merge->fault, QRES_E_ARG,
                            "a pipe or device cannot be read repeatedly; save "
@@ -121,7 +118,7 @@ static void find_target_home(struct input_lister *lister) {
 
     (void)snprintf(lister->home, sizeof lister->home, "%.*s.",
                    slash != NULL ? (int)(slash - target) + 1 : 0, target);
-    real = realpath(lister->home, NULL);
+    real = platform_real_path(lister->home);
     (void)snprintf(lister->home, sizeof lister->home, "%s/",
                    real != NULL ? real : "");
     free(real);

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "append_job.h"
 #include "chunks.h"
@@ -150,14 +149,14 @@ static int configure_writer(struct merge_job *merge) {
 bool merge_is_stored(const char *path) {
     uint8_t magic[INPUT_PEEK_MAX];
     struct fault ignored = {0};
-    struct stat status;
+    struct platform_status status;
     struct input in;
     size_t got = 0;
 
-    if (stat(path, &status) != 0) {
+    if (platform_stat(path, &status) != 0) {
         return !recorded_is_absent(path);
     }
-    if (strcmp(path, "-") == 0 || !S_ISREG(status.st_mode) ||
+    if (strcmp(path, "-") == 0 || status.kind != PLATFORM_REGULAR ||
         input_open(&in, path, &ignored) != QRES_OK) {
         return false;
     }
@@ -168,16 +167,15 @@ bool merge_is_stored(const char *path) {
 
 /* Inputs are read several times, and only the target is locked. */
 static bool has_input_changed(struct merge_input *input) {
-    struct stat now = {0};
+    struct platform_status now = {0};
 
-    (void)stat(input->path, &now);
+    (void)platform_stat(input->path, &now);
     if (!input->was_opened) {
         input->status = now;
     }
     input->was_opened = true;
-    return now.st_ino != input->status.st_ino ||
-           now.st_size != input->status.st_size ||
-           now.st_mtime != input->status.st_mtime;
+    return now.inode != input->status.inode || now.size != input->status.size ||
+           now.modified.seconds != input->status.modified.seconds;
 }
 
 int merge_open_input(struct merge_job *merge, size_t index,
@@ -275,19 +273,19 @@ static int lock_merge_target(struct merge_job *merge) {
     RETURN_IF_ERROR(row_tail_claim(&merge->tail, path,
                                    merge->request.plan.replaces != 0, fault));
     /* fold_replace takes this lock itself if the log has rows. */
-    return merge->tail.rows.size == 0 && access(path, W_OK) == 0
+    return merge->tail.rows.size == 0 && platform_is_writable(path)
                ? append_lock(&merge->lock, path, fault)
                : QRES_OK;
 }
 
 static int open_merge_target(struct merge_job *merge) {
     const struct merge_request *request = &merge->request;
-    struct stat status = {0};
+    struct platform_status status = {0};
 
     merge->blamed = merge->target;
-    (void)stat(merge->target, &status);
+    (void)platform_stat(merge->target, &status);
     if (strcmp(merge->target, "-") == 0 ||
-        (status.st_mode != 0 && !S_ISREG(status.st_mode))) {
+        (status.kind != PLATFORM_ABSENT && status.kind != PLATFORM_REGULAR)) {
         return fault_set(&merge->fault, QRES_E_ARG,
                          "the output must be a regular file; specify its name");
     }
@@ -309,10 +307,10 @@ static int open_merge_target(struct merge_job *merge) {
             request->plan.output == NULL || request->plan.replaces != 0,
             &merge->fault));
     for (size_t i = 0; i < merge->input_count; i++) {
-        const struct stat *input = &merge->inputs[i].status;
+        const struct platform_status *input = &merge->inputs[i].status;
 
-        merge->result.input_size += (uint64_t)input->st_size;
-        if (!merge->is_in_place && input->st_mode != 0) {
+        merge->result.input_size += input->size;
+        if (!merge->is_in_place && input->kind != PLATFORM_ABSENT) {
             permissions_limit(&merge->out.permissions, input);
         }
     }
@@ -459,7 +457,7 @@ void merge_close(struct merge_job *merge) {
     qres_file_close(merge->first);
     output_close(&merge->out);
     if (merge->lock >= 0) {
-        (void)close(merge->lock);
+        (void)platform_close(merge->lock);
     }
     row_tail_close(&merge->tail);
     string_array_free(&merge->notices);

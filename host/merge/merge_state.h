@@ -15,8 +15,8 @@
 
 struct merge_input {
     const char *path;
-    struct stat status; /* zeroed if it has only a write-ahead log */
-    bool is_stored;     /* a .qres file */
+    struct platform_status status; /* zeroed if it has only a write-ahead log */
+    bool is_stored;                /* a .qres file */
     bool is_target;
     bool was_opened;
     bool is_muted; /* its notices have been reported */

@@ -23,7 +23,8 @@ import platforms
 
 DEBIAN = {"aarch64-O2": "arm64", "armhf-O2": "armhf", "s390x-O2": "s390x"}
 TESTS = "proof_norm", "proof_forgeries"
-ROOMS = "swarm/proof", "swarm/crypto", "base/json", "base/io", "base/collections"
+ROOMS = ("swarm/proof", "swarm/crypto", "base/json", "base/io",
+         "base/collections", "base/platform")
 
 
 class Missing(Exception):
@@ -63,7 +64,8 @@ def run_target(folder: Path, name: str) -> None:
                "-D_POSIX_C_SOURCE=200809L", "-D_FILE_OFFSET_BITS=64",
                "-DQRES_HAVE_SODIUM=1", "-DQRES_CHECKED", f"-I{TOP}/include",
                f"-I{sodium}/include", *(f"-I{TOP}/host/{room}" for room in ROOMS)]
-    sources = [path for room in ROOMS for path in sorted((TOP / "host" / room).glob("*.c"))]
+    sources = [path for room in ROOMS for path in sorted((TOP / "host" / room).glob("*.c"))
+               if not path.stem.endswith("_windows")]
     subprocess.run([*command, "-c", *platforms.core_sources(), *sources], cwd=folder,
                    check=True)
     for test in TESTS:

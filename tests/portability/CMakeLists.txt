@@ -3,12 +3,13 @@ if(NOT hosted OR CMAKE_CROSSCOMPILING OR QRES_FUZZ)
   return()
 endif()
 
-# The macOS branch of writeback.c, with scripted system calls.
-add_executable(test_full_sync test_full_sync.c ${host_directory_io}/writeback.c)
-target_include_directories(test_full_sync PRIVATE ${host_directory_io})
+# The macOS branch of platform_posix.c, with scripted system calls.
+add_executable(test_full_sync test_full_sync.c
+  ${host_directory_platform}/platform_posix.c)
+target_include_directories(test_full_sync PRIVATE ${host_directory_platform})
 target_compile_definitions(test_full_sync PRIVATE _POSIX_C_SOURCE=200809L
   F_FULLFSYNC=51)
-target_link_libraries(test_full_sync PRIVATE qres_flags)
+target_link_libraries(test_full_sync PRIVATE qres_flags Threads::Threads)
 qres_test(portability.full_sync GROUP main COMMAND test_full_sync)
 
 find_package(Python3 COMPONENTS Interpreter)

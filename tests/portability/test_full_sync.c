@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "writeback.h"
+#include "platform.h"
 
 static const struct sync_case {
     const char *name;
@@ -62,7 +62,7 @@ int main(void) {
         bool is_ok;
 
         current = &cases[i];
-        is_ok = passes(writeback_sync) && passes(writeback_sync_data);
+        is_ok = passes(platform_sync) && passes(platform_sync_data);
         printf("%sok %zu - %s\n", is_ok ? "" : "not ", i + 1, current->name);
         has_failed |= !is_ok;
     }

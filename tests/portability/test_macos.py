@@ -62,7 +62,7 @@ def build_for_macos(work, cpu, **variables):
     # A direct call would not flush the drive's cache.
     imports = run("llvm-nm-14", "-uA", *work.glob("**/*.dir/**/*.c.o"))
     callers = re.findall(r"(?m)(\w+\.c)\.o:.* _f(?:data)?sync$", imports)
-    assert set(callers) == {"writeback.c"}, callers
+    assert set(callers) == {"platform_posix.c"}, callers
 
 
 def links_and_installs(cpu, work):

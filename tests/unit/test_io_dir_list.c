@@ -43,7 +43,7 @@ static void lists_in_byte_order(void **state) {
     const size_t count = sizeof names / sizeof *names;
     char top[] = "dir-list-XXXXXX";
     struct dir_list files;
-    struct stat status;
+    struct platform_status status;
 
     (void)state;
     assert_non_null(mkdtemp(top));
@@ -54,7 +54,7 @@ static void lists_in_byte_order(void **state) {
     for (size_t i = 0; i < count; i++) {
         assert_string_equal(dir_list_next(&files), names[i]);
         assert_true(dir_list_stat(&files, names[i], &status));
-        assert_int_equal(status.st_size, strlen(names[i]));
+        assert_int_equal(status.size, strlen(names[i]));
     }
     assert_null(dir_list_next(&files));
     assert_false(dir_list_stat(&files, "absent", &status));

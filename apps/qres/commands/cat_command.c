@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 
 #include "choices.h"
 #include "dataset_export.h"
@@ -153,16 +152,16 @@ static int open_input(struct cat *cat, const struct options *options) {
 /* The output replaces no input, and is as private as the most private one. */
 static int protect_inputs(struct cat *cat, const char *output) {
     const struct qres_dataset_info *info = qres_dataset_describe(cat->dataset);
-    struct stat replaced;
-    struct stat input;
-    bool exists = stat(output, &replaced) == 0;
+    struct platform_status replaced;
+    struct platform_status input;
+    bool exists = platform_stat(output, &replaced) == 0;
 
     for (uint64_t i = 0; i < info->file_count; i++) {
-        if (stat(info->paths[i], &input) != 0) {
+        if (platform_stat(info->paths[i], &input) != 0) {
             continue;
         }
-        if (exists && input.st_dev == replaced.st_dev &&
-            input.st_ino == replaced.st_ino) {
+        if (exists && input.device == replaced.device &&
+            input.inode == replaced.inode) {
             return fault_set(&cat->from.fault, QRES_E_ARG,
                              "the output %.100s is one of the input files; "
                              "write it to another directory",

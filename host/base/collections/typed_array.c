@@ -49,6 +49,21 @@ int array_pad(void *items, size_t *capacity, size_t *count, size_t min_count,
     return QRES_OK;
 }
 
+char *string_copy(const char *text, size_t size_max) {
+    size_t size = 0;
+    char *copy;
+
+    while (size < size_max && text[size] != '\0') {
+        size++;
+    }
+    copy = malloc(size + 1);
+    if (copy != NULL) {
+        memcpy(copy, text, size);
+        copy[size] = '\0';
+    }
+    return copy;
+}
+
 int string_array_add(struct string_array *strings, const char *text) {
     size_t size = strlen(text) + 1;
     char *copy = ARRAY_RESERVE(strings, 1) == QRES_OK ? malloc(size) : NULL;

@@ -115,6 +115,9 @@ QRES_MUST_CHECK int string_array_add(struct string_array *strings,
 void string_array_sort(struct string_array *strings);
 void string_array_free(struct string_array *strings);
 
+/* Like strndup, which Windows lacks. */
+char *string_copy(const char *text, size_t size_max);
+
 /* Ascending orders for qsort() and ARRAY_SORT(). There must be no NaN. */
 int compare_doubles(const void *a, const void *b);
 int compare_i64s(const void *a, const void *b);

@@ -18,18 +18,15 @@
 static _Thread_local struct c_locale *active_scope;
 
 void c_locale_enter(struct c_locale *scope) {
-    scope->own = HAS_LOCALES && active_scope == NULL
-                     ? newlocale(LC_ALL_MASK, "C", (locale_t)0)
-                     : (locale_t)0;
-    if (scope->own != (locale_t)0) {
+    scope->is_outermost = HAS_LOCALES && active_scope == NULL;
+    if (scope->is_outermost) {
         c_locale_resume(scope);
     }
 }
 
 void c_locale_leave(struct c_locale *scope) {
-    if (HAS_LOCALES && scope->own != (locale_t)0) {
+    if (HAS_LOCALES && scope->is_outermost) {
         (void)c_locale_suspend();
-        freelocale(scope->own);
     }
 }
 
@@ -37,7 +34,7 @@ struct c_locale *c_locale_suspend(void) {
     struct c_locale *scope = HAS_LOCALES ? active_scope : NULL;
 
     if (scope != NULL) {
-        (void)uselocale(scope->before);
+        platform_locale_leave(&scope->saved);
         active_scope = NULL;
     }
     return scope;
@@ -45,7 +42,7 @@ struct c_locale *c_locale_suspend(void) {
 
 void c_locale_resume(struct c_locale *scope) {
     if (HAS_LOCALES && scope != NULL) {
-        scope->before = uselocale(scope->own);
+        platform_locale_enter(&scope->saved);
         active_scope = scope;
     }
 }

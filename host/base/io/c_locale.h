@@ -9,14 +9,11 @@
 #ifndef QRES_C_LOCALE_H
 #define QRES_C_LOCALE_H
 
-#include <locale.h>
-#if defined(__APPLE__)
-#include <xlocale.h> /* older SDKs declare locale_t only here */
-#endif
+#include "platform.h"
 
 struct c_locale {
-    locale_t own; /* 0 in a nested scope */
-    locale_t before;
+    bool is_outermost;
+    struct platform_locale saved;
 };
 
 /* Scopes may nest; each one ends on the thread that began it. */

@@ -6,9 +6,7 @@
 #include "checked_lines.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <unistd.h>
 
 #include "folder.h"
 #include "qres/hash.h"
@@ -64,14 +62,14 @@ static int format_checked_lines(const struct string_array *lines,
 
 bool checked_lines_shrink(const char *path, const struct string_array *lines) {
     struct qres_buffer text = {0};
-    int file = open(path, O_WRONLY | O_CLOEXEC);
+    int file = platform_open(path, PLATFORM_WRITE);
     bool is_done = file >= 0 && format_checked_lines(lines, &text) == QRES_OK &&
                    file_write_at(file, text.data, text.size, 0) &&
-                   ftruncate(file, (off_t)text.size) == 0 &&
+                   platform_truncate(file, text.size) == 0 &&
                    folder_sync_file(file) == 0 && folder_sync(path) == 0;
 
     if (file >= 0) {
-        (void)close(file);
+        (void)platform_close(file);
     }
     qres_buffer_free(&text);
     return is_done;
@@ -83,7 +81,7 @@ int checked_lines_write(const char *path, const struct string_array *lines,
     int result;
 
     if (lines->count == 0) {
-        return ((unlink(path) == 0 || errno == ENOENT) &&
+        return ((platform_unlink(path) == 0 || errno == ENOENT) &&
                 (!is_durable || folder_sync(path) == 0)) ||
                        errno == ENOENT || errno == ENOTDIR
                    ? QRES_OK

@@ -5,24 +5,20 @@
  */
 #include "dir_list.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
-#include <unistd.h>
 
 /* Returns 0 or an errno value. */
-static int read_directory_names(DIR *stream, struct string_array *names) {
+static int read_directory_names(struct platform_listing *stream,
+                                struct string_array *names) {
     for (;;) {
-        const struct dirent *entry;
+        const char *name = platform_listing_next(stream);
 
-        errno = 0;
-        entry = readdir(stream);
-        if (entry == NULL) {
+        if (name == NULL) {
             return errno;
         }
-        if (strcmp(entry->d_name, ".") != 0 &&
-            strcmp(entry->d_name, "..") != 0 &&
-            string_array_add(names, entry->d_name) != QRES_OK) {
+        if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
+            string_array_add(names, name) != QRES_OK) {
             return ENOMEM;
         }
     }
@@ -31,16 +27,15 @@ static int read_directory_names(DIR *stream, struct string_array *names) {
 bool dir_list_open(struct dir_list *list, const char *path) {
     int error;
 
-    *list = (struct dir_list){.descriptor = -1};
+    *list = (struct dir_list){0};
     if (path == NULL) {
         errno = ENOMEM;
         return false;
     }
-    list->stream = opendir(path);
+    list->stream = platform_listing_open(path);
     if (list->stream == NULL) {
         return false;
     }
-    list->descriptor = dirfd(list->stream);
     error = read_directory_names(list->stream, &list->names);
     if (error != 0) {
         dir_list_close(list);
@@ -53,10 +48,10 @@ bool dir_list_open(struct dir_list *list, const char *path) {
 
 void dir_list_close(struct dir_list *list) {
     if (list->stream != NULL) {
-        (void)closedir(list->stream);
+        platform_listing_close(list->stream);
     }
     string_array_free(&list->names);
-    *list = (struct dir_list){.descriptor = -1};
+    *list = (struct dir_list){0};
 }
 
 const char *dir_list_next(struct dir_list *list) {
@@ -76,12 +71,27 @@ const char *dir_list_next_ending(struct dir_list *list, const char *suffix) {
 }
 
 bool dir_list_stat(const struct dir_list *list, const char *name,
-                   struct stat *status) {
-    return fstatat(list->descriptor, name, status, 0) == 0;
+                   struct platform_status *status) {
+    return platform_listing_stat(list->stream, name, status) == 0;
 }
 
 void dir_list_remove(const struct dir_list *list, const char *name) {
-    (void)unlinkat(list->descriptor, name, 0);
+    (void)platform_listing_unlink(list->stream, name);
+}
+
+static int add_matching_path(void *paths, const char *path) {
+    return string_array_add(paths, path);
+}
+
+int path_match(const char *directory, const char *pattern,
+               struct string_array *paths) {
+    if (platform_glob(directory, pattern, add_matching_path, paths) != 0) {
+        return errno == ENOMEM         ? QRES_E_MEMORY
+               : errno == ENAMETOOLONG ? QRES_E_LIMIT
+                                       : QRES_E_IO;
+    }
+    string_array_sort(paths);
+    return QRES_OK;
 }
 
 char *path_join(const char *directory, const char *name) {

@@ -21,15 +21,14 @@
 #define QRES_DIR_LIST_H
 
 #include <stdbool.h>
-#include <sys/stat.h>
 
+#include "platform.h"
 #include "typed_array.h"
 
 struct dir_list {
     struct string_array names; /* in byte order, without "." and ".." */
     size_t next;
-    void *stream;   /* or NULL */
-    int descriptor; /* of the open directory */
+    struct platform_listing *stream; /* or NULL */
 };
 
 /*
@@ -47,10 +46,17 @@ const char *dir_list_next_ending(struct dir_list *list, const char *suffix);
 
 /* Follows symbolic links. Returns false if the file is gone or unreadable. */
 bool dir_list_stat(const struct dir_list *list, const char *name,
-                   struct stat *status);
+                   struct platform_status *status);
 /* Removes a file if possible. Does not sync the directory. */
 void dir_list_remove(const struct dir_list *list, const char *name);
 
+/*
+ * Adds the matches of platform_glob to `paths` and sorts it by byte values.
+ * Returns 0, QRES_E_MEMORY, QRES_E_LIMIT for a long path, or QRES_E_IO for an
+ * unreadable directory.
+ */
+int path_match(const char *directory, const char *pattern,
+               struct string_array *paths);
 /* Returns "DIRECTORY/NAME", allocated; NULL without memory. */
 char *path_join(const char *directory, const char *name);
 

@@ -75,7 +75,8 @@ int fault_system(struct fault *fault, const char *action) {
                  : errno == ENOMEM ? QRES_E_MEMORY
                                    : QRES_E_IO;
 
-    return fault_set(fault, result, "%s: %s", action, strerror(errno));
+    return fault_set(fault, result, "%s: %s", action,
+                     platform_error_text(errno));
 }
 
 int fault_path(struct fault *fault, const char *action, const char *path) {

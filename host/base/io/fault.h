@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "platform.h"
 #include "qres/base.h"
 
 struct fault {
@@ -19,12 +20,6 @@ struct fault {
     uint64_t offset; /* in the file, bytes */
     char reason[200];
 };
-
-#if defined(__GNUC__) || defined(__clang__)
-#define PRINTF_LIKE(text, first) __attribute__((format(printf, text, first)))
-#else
-#define PRINTF_LIKE(text, first)
-#endif
 
 /*
  * Returns the result of `call` from the current function unless it is QRES_OK.

@@ -6,24 +6,21 @@
 #include "folder.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "writeback.h"
+#include "platform.h"
 
 /* To be freed; "." for a bare name. */
 static char *folder_of(const char *path) {
     size_t size = strlen(path);
+    size_t root = platform_root_size(path);
     char *folder;
 
-    while (size > 1 && path[size - 1] == '/') {
+    while (size > root && platform_is_separator(path[size - 1])) {
         size--;
     }
-    while (size != 0 && path[size - 1] != '/') {
+    while (size > root && !platform_is_separator(path[size - 1])) {
         size--;
     }
     folder = malloc(size + 2);
@@ -35,7 +32,7 @@ static char *folder_of(const char *path) {
 }
 
 int folder_sync_file(int file) {
-    while (writeback_sync(file) != 0) {
+    while (platform_sync(file) != 0) {
         if (errno != EINTR) {
             return errno == EINVAL || errno == ENOTSUP ? 0 : -1;
         }
@@ -43,55 +40,43 @@ int folder_sync_file(int file) {
     return 0;
 }
 
-static int open_parent(const char *path) {
-    char *folder = folder_of(path);
-    int file =
-        folder != NULL ? open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+/* Frees a path and returns `result`, with errno unchanged. */
+static int release_folder(char *folder, int result) {
     int error = errno;
 
     free(folder);
     errno = error;
-    return file;
-}
-
-int folder_sync(const char *path) {
-    int file = open_parent(path);
-    int result;
-    int error;
-
-    if (file < 0) {
-        return errno == EACCES ? 0 : -1;
-    }
-    result = folder_sync_file(file);
-    error = errno;
-    (void)close(file);
-    errno = error;
     return result;
 }
 
-int folder_lock(const char *path) {
-    int lock = open_parent(path);
+int folder_sync(const char *path) {
+    char *folder = folder_of(path);
 
-    while (lock >= 0 && flock(lock, LOCK_EX) != 0) {
-        if (errno != EINTR) {
-            (void)close(lock);
-            return -1;
-        }
-    }
-    return lock;
+    return folder != NULL
+               ? release_folder(folder, platform_sync_directory(folder))
+               : -1;
+}
+
+int folder_lock(const char *path) {
+    char *folder = folder_of(path);
+
+    return folder != NULL
+               ? release_folder(folder, platform_lock_directory(
+                                            folder, PLATFORM_LOCK_WAIT))
+               : -1;
 }
 
 bool folder_has_file(int fd, const char *path) {
-    struct stat own;
-    struct stat named;
+    struct platform_status own;
+    struct platform_status named;
 
-    return fstat(fd, &own) == 0 && stat(path, &named) == 0 &&
-           own.st_ino == named.st_ino && own.st_dev == named.st_dev;
+    return platform_fstat(fd, &own) == 0 && platform_stat(path, &named) == 0 &&
+           own.inode == named.inode && own.device == named.device;
 }
 
 bool file_write_at(int fd, const uint8_t *bytes, size_t size, uint64_t offset) {
     while (size != 0) {
-        ssize_t count = pwrite(fd, bytes, size, (off_t)offset);
+        ptrdiff_t count = platform_write_at(fd, bytes, size, offset);
 
         if (count < 0 && errno != EINTR) {
             return false;
@@ -105,10 +90,10 @@ bool file_write_at(int fd, const uint8_t *bytes, size_t size, uint64_t offset) {
     return true;
 }
 
-int folder_make(const char *path, mode_t mode) {
+int folder_make(const char *path, uint32_t mode) {
     int error;
 
-    if (mkdir(path, mode) != 0) {
+    if (platform_mkdir(path, mode) != 0) {
         return errno == EEXIST ? 0 : -1;
     }
     if (folder_sync(path) == 0) {
@@ -116,7 +101,7 @@ int folder_make(const char *path, mode_t mode) {
     }
     /* Otherwise the next attempt would find it and consider it durable. */
     error = errno;
-    (void)rmdir(path);
+    (void)platform_rmdir(path);
     errno = error;
     return -1;
 }
@@ -128,20 +113,21 @@ int folder_keep(const char *path, struct fault *fault) {
 }
 
 int folder_make_path(char *path, size_t synced_levels, struct fault *fault) {
+    char *first = path + platform_root_size(path);
     size_t levels = 1;
 
-    for (const char *at = path + 1; *at != '\0'; at++) {
-        levels += *at == '/';
+    for (const char *at = first; *at != '\0'; at++) {
+        levels += platform_is_separator(*at);
     }
-    for (char *at = path + 1; levels != 0; at++) {
+    for (char *at = first; levels != 0; at++) {
         char end = *at;
         int result = QRES_OK;
 
-        if (end != '/' && end != '\0') {
+        if (!platform_is_separator(end) && end != '\0') {
             continue;
         }
         *at = '\0';
-        if (access(path, F_OK) != 0) {
+        if (!platform_exists(path)) {
             result = folder_make(path, 0777) == 0
                          ? QRES_OK
                          : fault_system(fault, "cannot create the directory");

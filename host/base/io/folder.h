@@ -7,8 +7,6 @@
 #ifndef QRES_FOLDER_H
 #define QRES_FOLDER_H
 
-#include <sys/types.h>
-
 #include "fault.h"
 
 /*
@@ -29,7 +27,7 @@ int folder_keep(const char *path, struct fault *fault);
  * Creates a directory unless it exists, and syncs its parent: 0, or -1 and
  * errno. A new directory whose name could not be synced is removed again.
  */
-int folder_make(const char *path, mode_t mode);
+int folder_make(const char *path, uint32_t mode);
 /*
  * Creates a directory and its parents, durably, and restores `path`. The names
  * of the last `synced_levels` are synced even if they exist: they may come from

@@ -6,39 +6,36 @@
 #include "input.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "native_only.h"
 #include "typed_array.h"
 
 int input_open(struct input *input, const char *path, struct fault *fault) {
-    struct stat status;
+    struct platform_status status;
     bool is_standard = strcmp(path, "-") == 0;
 
     memset(input, 0, sizeof *input);
     input->name = is_standard ? "standard input" : path;
-    input->fd = is_standard ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+    input->fd =
+        is_standard ? PLATFORM_STDIN : platform_open(path, PLATFORM_READ);
     if (input->fd < 0) {
         return fault_path(fault, "cannot open", path);
     }
-    if (fstat(input->fd, &status) != 0) {
+    if (platform_fstat(input->fd, &status) != 0) {
         return fault_system(fault, "cannot get the file status");
     }
-    if (S_ISDIR(status.st_mode)) {
+    if (status.kind == PLATFORM_DIRECTORY) {
         return fault_set(fault, QRES_E_IO,
                          "is a directory; specify the files inside it");
     }
-    if (S_ISREG(status.st_mode)) {
-        off_t position = lseek(input->fd, 0, SEEK_CUR);
+    if (status.kind == PLATFORM_REGULAR) {
+        int64_t position = platform_seek(input->fd, 0, SEEK_CUR);
 
         /* A standard input that someone read from is taken as a pipe. */
         input->can_seek = position == 0;
-        input->size = (uint64_t)status.st_size;
+        input->size = status.size;
     }
     return QRES_OK;
 }
@@ -64,29 +61,10 @@ static size_t copy_memory(const struct input *input, uint64_t offset, void *out,
     return size;
 }
 
-/* Waits for bytes of a pipe, or for whoever has had enough of them. */
-static bool is_stopped(const struct input *input) {
-    struct pollfd both[2] = {{.fd = input->fd, .events = POLLIN},
-                             {.fd = input->stop, .events = POLLIN}};
-
-    while (poll(both, 2, -1) < 0 && errno == EINTR) {
-    }
-    return both[1].revents != 0;
-}
-
-bool input_await_retry(int fd, short events) {
-    struct pollfd ready = {.fd = fd, .events = events};
-
-    if (errno != EAGAIN) {
-        return errno == EINTR;
-    }
-    return poll(&ready, 1, -1) >= 0 || errno == EINTR;
-}
-
-/* An input that can be stopped waits in is_stopped. */
+/* An input that can be stopped waits in platform_await_input. */
 static bool can_read_again(const struct input *input) {
     return (input->stop != 0 && errno == EAGAIN) ||
-           input_await_retry(input->fd, POLLIN);
+           platform_await_retry(input->fd, PLATFORM_READ);
 }
 
 int input_read_at(const struct input *input, uint64_t offset, void *out,
@@ -100,13 +78,13 @@ int input_read_at(const struct input *input, uint64_t offset, void *out,
         *got = copy_memory(input, offset, out, size);
         return QRES_OK;
     }
-    while (done < size &&
-           (input->stop == 0 || input->can_seek || !is_stopped(input))) {
-        ssize_t count =
+    while (done < size && (input->stop == 0 || input->can_seek ||
+                           platform_await_input(input->fd, input->stop))) {
+        ptrdiff_t count =
             input->can_seek
-                ? pread(input->fd, (uint8_t *)out + done, size - done,
-                        (off_t)(offset + done))
-                : read(input->fd, (uint8_t *)out + done, size - done);
+                ? platform_read_at(input->fd, (uint8_t *)out + done,
+                                   size - done, offset + done)
+                : platform_read(input->fd, (uint8_t *)out + done, size - done);
 
         if (count < 0 && !can_read_again(input)) {
             return fault_system(fault, "cannot read");
@@ -156,8 +134,8 @@ void input_seek(struct input *input, uint64_t offset) {
 }
 
 void input_close(struct input *input) {
-    if (input->fd > STDIN_FILENO) {
-        (void)close(input->fd);
+    if (input->fd > PLATFORM_STDIN) {
+        (void)platform_close(input->fd);
     }
     input->fd = -1;
     if (input->release != NULL) {

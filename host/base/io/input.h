@@ -54,11 +54,4 @@ int input_take_all(struct input *input, uint8_t **bytes, size_t *size,
 int input_read_all(const char *path, uint8_t **bytes, size_t *size,
                    struct fault *fault);
 
-/*
- * Whether the read (POLLIN) or write (POLLOUT) that just failed can be
- * repeated. Waits until a non-blocking descriptor is ready: clearing O_NONBLOCK
- * would also affect the process that the descriptor was inherited from.
- */
-bool input_await_retry(int fd, short events);
-
 #endif

@@ -11,23 +11,18 @@
 #include "output.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "c_locale.h"
 #include "native_only.h"
 #include "output_inner.h"
 #include "utf8.h"
-#include "writeback.h"
+#include "platform.h"
 
 #define HELD_SIZE ((size_t)1 << 16)
-#define LINKS_MAX 40
 #define SEND_SIZE ((uint64_t)8 << 20)
 /* Most file systems allow names of 255 bytes; eCryptfs allows 143. */
 #define KEPT_NAME_MAX 128
@@ -57,8 +52,7 @@ static int prepare(struct output *output, const char *name,
 }
 
 char *output_temporary_name(const char *path) {
-    const char *slash = strrchr(path, '/');
-    size_t folder = slash != NULL ? (size_t)(slash - path) + 1 : 0;
+    size_t folder = (size_t)(platform_base_name(path) - path);
     size_t size = strlen(path) + sizeof "..XXXXXX";
     size_t kept = utf8_prefix_size((const uint8_t *)path + folder,
                                    strlen(path + folder), KEPT_NAME_MAX);
@@ -71,39 +65,8 @@ char *output_temporary_name(const char *path) {
     return name;
 }
 
-/* Where the links of `path` end, though nothing may be there; or NULL. */
-static char *follow_links(const char *path) {
-    char *place = strdup(path);
-
-    for (unsigned i = 0; place != NULL && i < LINKS_MAX; i++) {
-        char target[4096];
-        ssize_t size = readlink(place, target, sizeof target - 1);
-        const char *slash = strrchr(place, '/');
-        size_t folder = slash != NULL ? (size_t)(slash - place) + 1 : 0;
-        char *next;
-
-        if (size < 0) {
-            return place;
-        }
-        target[size] = '\0';
-        folder = target[0] == '/' ? 0 : folder;
-        next = malloc(folder + (size_t)size + 1);
-        if (next != NULL) {
-            memcpy(next, place, folder);
-            memcpy(next + folder, target, (size_t)size + 1);
-        }
-        free(place);
-        place = next;
-    }
-    if (place != NULL) {
-        free(place);
-        errno = ELOOP;
-    }
-    return NULL;
-}
-
 static int open_temporary(struct output *output, struct fault *fault) {
-    output->place = follow_links(output->name);
+    output->place = platform_follow_links(output->name);
     if (output->place == NULL) {
         return output_blame(fault, "cannot create");
     }
@@ -112,7 +75,7 @@ static int open_temporary(struct output *output, struct fault *fault) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
     /* Open to its owner only until it is whole. */
-    output->fd = mkstemp(output->temporary);
+    output->fd = platform_open_unique(output->temporary);
     if (output->fd < 0) {
         int result = fault_path(fault, "cannot create", output->name);
 
@@ -121,7 +84,6 @@ static int open_temporary(struct output *output, struct fault *fault) {
         output->temporary = NULL;
         return result;
     }
-    (void)fcntl(output->fd, F_SETFD, FD_CLOEXEC);
     output->spare = strdup(output->temporary);
     if (output->spare == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
@@ -133,7 +95,7 @@ static int open_temporary(struct output *output, struct fault *fault) {
 
 int output_open(struct output *output, const char *path, bool force,
                 struct fault *fault) {
-    struct stat status;
+    struct platform_status status;
     int result = prepare(output, path, fault);
 
     if (result != QRES_OK) {
@@ -141,20 +103,20 @@ int output_open(struct output *output, const char *path, bool force,
     }
     if (strcmp(path, "-") == 0) {
         output->name = "standard output";
-        output->fd = STDOUT_FILENO;
-        output->is_terminal = isatty(STDOUT_FILENO) == 1;
+        output->fd = PLATFORM_STDOUT;
+        output->is_terminal = platform_is_terminal(PLATFORM_STDOUT);
         return QRES_OK;
     }
     output->overwrites = force;
     permissions_init(&output->permissions);
-    if (stat(path, &status) == 0) {
-        if (S_ISDIR(status.st_mode)) {
+    if (platform_stat(path, &status) == 0) {
+        if (status.kind == PLATFORM_DIRECTORY) {
             fault->is_output = true;
             return fault_set(fault, QRES_E_IO,
                              "is a directory; specify a file name");
         }
-        if (!S_ISREG(status.st_mode)) {
-            output->fd = open(path, O_WRONLY | O_CLOEXEC);
+        if (status.kind != PLATFORM_REGULAR) {
+            output->fd = platform_open(path, PLATFORM_WRITE);
             return output->fd < 0 ? output_blame(fault, "cannot open")
                                   : QRES_OK;
         }
@@ -170,20 +132,16 @@ int output_open(struct output *output, const char *path, bool force,
 
 void output_like(struct output *output, const struct input *input,
                  bool is_dated) {
-    struct stat status;
+    struct platform_status status;
 
     QRES_ASSERT(output->name != NULL);
-    if (input->fd < 0 || fstat(input->fd, &status) != 0 ||
-        !S_ISREG(status.st_mode)) {
+    if (input->fd < 0 || platform_fstat(input->fd, &status) != 0 ||
+        status.kind != PLATFORM_REGULAR) {
         return;
     }
     permissions_limit(&output->permissions, &status);
     output->permissions.has_time = is_dated;
-#if defined(__APPLE__)
-    output->permissions.time = status.st_mtimespec;
-#else
-    output->permissions.time = status.st_mtim;
-#endif
+    output->permissions.time = status.modified;
 }
 
 int output_append(struct output *output, const char *path, uint64_t size,
@@ -193,12 +151,12 @@ int output_append(struct output *output, const char *path, uint64_t size,
     if (result != QRES_OK) {
         return result;
     }
-    output->fd = open(path, O_WRONLY | O_CLOEXEC);
+    output->fd = platform_open(path, PLATFORM_WRITE);
     if (output->fd < 0) {
         return output_blame(fault, "cannot open");
     }
-    if (ftruncate(output->fd, (off_t)size) != 0 ||
-        lseek(output->fd, 0, SEEK_END) < 0) {
+    if (platform_truncate(output->fd, size) != 0 ||
+        platform_seek(output->fd, 0, SEEK_END) < 0) {
         return output_blame(fault, "cannot seek to the append position");
     }
     output->size = size;
@@ -208,20 +166,15 @@ int output_append(struct output *output, const char *path, uint64_t size,
 }
 
 int output_scratch(struct output *output, struct fault *fault) {
-    const char *folder = getenv("TMPDIR");
-    char path[4096];
     int result = prepare(output, "temporary file", fault);
 
     if (result != QRES_OK) {
         return result;
     }
-    folder = folder != NULL && folder[0] != '\0' ? folder : "/tmp";
-    (void)snprintf(path, sizeof path, "%s/qres.XXXXXX", folder);
-    output->fd = mkstemp(path);
+    output->fd = platform_open_scratch();
     if (output->fd < 0) {
         return output_blame(fault, "cannot create a temporary file");
     }
-    (void)unlink(path);
     return QRES_OK;
 }
 
@@ -293,9 +246,10 @@ static int write_all(struct output *output, const uint8_t *bytes, size_t size,
                                "cancelled by the caller");
     }
     while (size != 0) {
-        ssize_t count = write(output->fd, bytes, size);
+        ptrdiff_t count = platform_write(output->fd, bytes, size);
 
-        if (count < 0 && !NATIVE_ONLY(input_await_retry(output->fd, POLLOUT))) {
+        if (count < 0 &&
+            !NATIVE_ONLY(platform_await_retry(output->fd, PLATFORM_WRITE))) {
             output->is_broken = true;
             return output_blame(fault, "cannot write");
         }
@@ -317,7 +271,8 @@ static void send_early(struct output *output) {
     uint64_t written = output->size - output->held_size;
 
     if (output->temporary != NULL && written - output->sent >= SEND_SIZE) {
-        writeback_begin(output->fd, output->sent, written - output->sent);
+        platform_hint_writeback(output->fd, output->sent,
+                                written - output->sent);
         output->sent = written;
     }
 }
@@ -377,8 +332,8 @@ int output_restart(struct output *output, uint64_t size, struct fault *fault) {
     output->size = size;
     output->sent = size < output->sent ? size : output->sent;
     if (result == QRES_OK && !output->in_memory &&
-        (ftruncate(output->fd, (off_t)size) != 0 ||
-         lseek(output->fd, 0, SEEK_END) < 0)) {
+        (platform_truncate(output->fd, size) != 0 ||
+         platform_seek(output->fd, 0, SEEK_END) < 0)) {
         output->is_broken = true;
         result = output_blame(fault, "cannot rewind the output");
     }

@@ -7,12 +7,9 @@
  * The replaced file therefore keeps a second name until the output is closed.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "folder.h"
 #include "native_only.h"
@@ -29,7 +26,7 @@ static void extend_reason(struct fault *fault, const char *text) {
 
 /* The caller is already reporting an error, so a failed sync adds nothing. */
 static bool undo_append(const struct output *output) {
-    if (ftruncate(output->fd, (off_t)output->old_size) != 0) {
+    if (platform_truncate(output->fd, output->old_size) != 0) {
         return false;
     }
     (void)folder_sync_file(output->fd);
@@ -37,9 +34,10 @@ static bool undo_append(const struct output *output) {
 }
 
 static bool undo_naming(const struct output *output) {
-    bool is_undone = output->has_backup
-                         ? rename(output->spare, output->place) == 0
-                         : !output->has_replaced && unlink(output->place) == 0;
+    bool is_undone =
+        output->has_backup
+            ? platform_rename(output->spare, output->place) == 0
+            : !output->has_replaced && platform_unlink(output->place) == 0;
 
     if (is_undone) {
         (void)folder_sync(output->place);
@@ -68,11 +66,11 @@ void output_revert(struct output *output, struct fault *fault) {
 
 /* A device or pipe has nothing to sync, and says so with EINVAL or EROFS. */
 static bool sync_data(int file) {
-    struct stat status;
+    struct platform_status status;
 
     return folder_sync_file(file) == 0 ||
-           (errno == EROFS && fstat(file, &status) == 0 &&
-            !S_ISREG(status.st_mode));
+           (errno == EROFS && platform_fstat(file, &status) == 0 &&
+            status.kind != PLATFORM_REGULAR);
 }
 
 static int sync_and_close(struct output *output, struct fault *fault) {
@@ -83,42 +81,43 @@ static int sync_and_close(struct output *output, struct fault *fault) {
     }
     /* An append needs a descriptor to undo it if close() fails. */
     if (output->is_appending) {
-        file = fcntl(file, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+        file = platform_duplicate(file);
     } else {
         output->fd = -1;
     }
-    return file < 0 || close(file) == 0 ? QRES_OK
-                                        : output_blame(fault, "cannot close");
+    return file < 0 || platform_close(file) == 0
+               ? QRES_OK
+               : output_blame(fault, "cannot close");
 }
 
 /* Without hard links, as on FAT, there is no backup. */
 static int replace_old(struct output *output, struct fault *fault) {
-    output->has_backup =
-        !output->skips_backup && link(output->place, output->spare) == 0;
+    output->has_backup = !output->skips_backup &&
+                         platform_link(output->place, output->spare) == 0;
     output->has_replaced =
         output->has_backup || output->skips_backup || errno != ENOENT;
-    return rename(output->temporary, output->place) == 0
+    return platform_rename(output->temporary, output->place) == 0
                ? QRES_OK
                : output_blame(fault, "cannot rename the temporary file");
 }
 
 /* link() refuses a file that has appeared meanwhile; rename() would not. */
 static int create_name(const struct output *output, struct fault *fault) {
-    if (link(output->temporary, output->place) == 0) {
-        (void)unlink(output->temporary);
+    if (platform_link(output->temporary, output->place) == 0) {
+        (void)platform_unlink(output->temporary);
         return QRES_OK;
     }
     if (errno == EEXIST) {
         return output_refuse(fault);
     }
-    return rename(output->temporary, output->place) == 0
+    return platform_rename(output->temporary, output->place) == 0
                ? QRES_OK
                : output_blame(fault, "cannot rename the temporary file");
 }
 
 static void drop_backup(struct output *output) {
     if (output->has_backup) {
-        (void)unlink(output->spare);
+        (void)platform_unlink(output->spare);
         output->has_backup = false;
     }
 }
@@ -152,7 +151,7 @@ static int write_out(struct output *output, struct fault *fault) {
                          "an earlier write failed; write the file again");
     }
     result = output_flush(output, fault);
-    if (result == QRES_OK && NATIVE_ONLY(output->fd > STDERR_FILENO)) {
+    if (result == QRES_OK && NATIVE_ONLY(output->fd > PLATFORM_STDERR)) {
         if (output->temporary != NULL) {
             permissions_give(&output->permissions, output->fd, output->spare);
         }
@@ -188,12 +187,12 @@ void output_close(struct output *output) {
     output->is_appending = false;
     output->is_named = false;
     drop_backup(output);
-    if (output->fd > STDERR_FILENO) {
-        (void)close(output->fd);
+    if (output->fd > PLATFORM_STDERR) {
+        (void)platform_close(output->fd);
         output->fd = -1;
     }
     if (output->temporary != NULL) {
-        (void)unlink(output->temporary);
+        (void)platform_unlink(output->temporary);
         free(output->temporary);
         output->temporary = NULL;
     }

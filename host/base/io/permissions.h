@@ -8,23 +8,23 @@
 #define QRES_PERMISSIONS_H
 
 #include <stdbool.h>
-#include <sys/stat.h>
-#include <time.h>
+
+#include "platform.h"
 
 struct permissions {
-    mode_t mode; /* without an owner, the umask is still to be applied */
-    uid_t owner;
-    gid_t group;
+    uint32_t mode; /* without an owner, the umask is still to be applied */
+    uint32_t owner;
+    uint32_t group;
     bool has_owner;
     bool has_time;
-    struct timespec time; /* of the last change */
+    struct platform_time time; /* of the last change */
 };
 
 /* As files are that come from nowhere. */
 void permissions_init(struct permissions *permissions);
 /* Only what `status` allows, too; the owner is that of the last one. */
 void permissions_limit(struct permissions *permissions,
-                       const struct stat *status);
+                       const struct platform_status *status);
 /* Others may not even read it. */
 void permissions_hide(struct permissions *permissions);
 /* The same for an open file, which an earlier version may have left open to

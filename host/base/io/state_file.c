@@ -6,19 +6,15 @@
 #include "state_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "folder.h"
 #include "output.h"
 
 #define STATE_LEVELS 3 /* as in STATE/archive/STREAM */
 #define PARENT_OF(path)                                                        \
-    STATE_PATH("%.*s", (int)(strrchr(path, '/') - (path)), path)
+    STATE_PATH("%.*s", (int)(platform_base_name(path) - 1 - (path)), path)
 
 char *state_path(char *out, const char *format, ...) {
     va_list arguments;
@@ -42,7 +38,7 @@ int state_file_read(const char *path, struct qres_buffer *text,
                     struct fault *fault) {
     struct fault cause = {0};
 
-    if (access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR)) {
+    if (!platform_exists(path) && (errno == ENOENT || errno == ENOTDIR)) {
         return QRES_OK;
     }
     (void)input_read_all(path, &text->data, &text->size, &cause);
@@ -92,7 +88,7 @@ int state_file_write(const char *path, uint64_t kept_size,
     struct fault cause = {0};
 
     /* Only an existing file shows that its directories have been synced. */
-    if ((access(path, F_OK) == 0 ||
+    if ((platform_exists(path) ||
          folder_make_path(PARENT_OF(path), STATE_LEVELS, &cause) == QRES_OK) &&
         (kept_size != 0
              ? output_append(&output, path, kept_size, &cause)
@@ -107,25 +103,26 @@ int state_file_write(const char *path, uint64_t kept_size,
 int state_file_cache(const char *path, struct qres_cell bytes, unsigned mode,
                      struct fault *fault) {
     const char *directory = PARENT_OF(path);
-    const char *temporary = STATE_PATH("%s/.%s.%ld", directory,
-                                       strrchr(path, '/') + 1, (long)getpid());
-    FILE *file;
+    const char *temporary =
+        STATE_PATH("%s/.%s.%u", directory, platform_base_name(path),
+                   platform_process_id());
+    int file;
     bool is_written;
 
-    (void)mkdir(directory, 0777);
-    (void)unlink(temporary);
-    file = fopen(temporary, "wxe");
-    if (file != NULL && mode != 0) {
-        (void)fchmod(fileno(file), (mode_t)mode);
+    (void)platform_mkdir(directory, 0777);
+    (void)platform_unlink(temporary);
+    file = platform_open(temporary,
+                         PLATFORM_WRITE | PLATFORM_CREATE | PLATFORM_EXCLUSIVE);
+    if (file >= 0 && mode != 0) {
+        (void)platform_set_mode(file, mode);
     }
-    is_written =
-        file != NULL && fwrite(bytes.text, 1, bytes.size, file) == bytes.size;
-    if (file == NULL || fclose(file) != 0 || !is_written ||
-        rename(temporary, path) != 0) {
+    is_written = file >= 0 && file_write_at(file, bytes.text, bytes.size, 0);
+    if (file < 0 || platform_close(file) != 0 || !is_written ||
+        platform_rename(temporary, path) != 0) {
         int result =
             fault_system(fault, STATE_PATH("%.120s: cannot write", path));
 
-        (void)unlink(temporary);
+        (void)platform_unlink(temporary);
         return result;
     }
     return QRES_OK;
@@ -133,11 +130,11 @@ int state_file_cache(const char *path, struct qres_cell bytes, unsigned mode,
 
 /* Returns the descriptor or an error. */
 static int create_state_file(const char *path, struct fault *fault) {
-    int file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+    int file = platform_open(path, PLATFORM_READ_WRITE | PLATFORM_CREATE);
 
     if (file < 0 && errno == ENOENT) {
         RETURN_IF_ERROR(folder_make_path(PARENT_OF(path), STATE_LEVELS, fault));
-        file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+        file = platform_open(path, PLATFORM_READ_WRITE | PLATFORM_CREATE);
     }
     return file >= 0 ? file : fault_system(fault, "cannot create");
 }
@@ -147,14 +144,15 @@ int state_file_mark(const char *path, struct fault *fault) {
     int file = create_state_file(path, &cause);
 
     if (file >= 0) {
-        (void)(close(file) == 0 ? folder_keep(path, &cause)
-                                : fault_system(&cause, "cannot close"));
+        (void)(platform_close(file) == 0
+                   ? folder_keep(path, &cause)
+                   : fault_system(&cause, "cannot close"));
     }
     return blame_state_file(path, &cause, fault);
 }
 
 int state_file_rename(const char *from, const char *to, struct fault *fault) {
-    return rename(from, to) == 0
+    return platform_rename(from, to) == 0
                ? folder_keep(to, fault)
                : fault_system(fault, STATE_PATH("%.120s: cannot rename", from));
 }
@@ -163,16 +161,15 @@ int state_file_lock(const char *path, const char *busy, struct fault *fault) {
     struct fault cause = {0};
     int lock = create_state_file(path, &cause);
 
-    while (lock >= 0 &&
-           flock(lock, LOCK_EX | (busy != NULL ? LOCK_NB : 0)) != 0) {
-        if (errno != EINTR) {
-            int result = errno == EWOULDBLOCK && busy != NULL
-                             ? fault_set(fault, QRES_E_STATE, "%s", busy)
-                             : fault_system(&cause, "cannot lock");
+    if (lock >= 0 &&
+        platform_lock(lock, busy != NULL ? PLATFORM_LOCK_TRY
+                                         : PLATFORM_LOCK_WAIT) != 0) {
+        int result = errno == EAGAIN && busy != NULL
+                         ? fault_set(fault, QRES_E_STATE, "%s", busy)
+                         : fault_system(&cause, "cannot lock");
 
-            (void)close(lock);
-            lock = result;
-        }
+        (void)platform_close(lock);
+        lock = result;
     }
     return cause.result != QRES_OK ? blame_state_file(path, &cause, fault)
                                    : lock;

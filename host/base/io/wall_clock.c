@@ -7,8 +7,8 @@
 
 #include <stdio.h>
 #include <time.h>
-#include <sys/time.h>
 
+#include "platform.h"
 #include "scalar_text.h"
 
 #define SECOND_US  1000000
@@ -56,11 +56,8 @@ int wall_clock_set(const char *text) {
 
 uint64_t wall_clock_us(void) {
     int64_t most_us = INT64_MAX / 2 / story.speed; /* no overflow below */
-    struct timeval now;
-    int64_t since_us;
+    int64_t since_us = platform_real_time_us() - story.real_us;
 
-    (void)gettimeofday(&now, NULL);
-    since_us = (int64_t)now.tv_sec * SECOND_US + now.tv_usec - story.real_us;
     since_us = since_us > most_us    ? most_us
                : since_us < -most_us ? -most_us
                                      : since_us;
@@ -69,10 +66,7 @@ uint64_t wall_clock_us(void) {
 }
 
 uint64_t monotonic_us(void) {
-    struct timespec now = {0};
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * SECOND_US + (uint64_t)now.tv_nsec / 1000;
+    return platform_monotonic_us();
 }
 
 int64_t wall_clock_s(void) {
@@ -103,15 +97,17 @@ uint64_t wall_clock_wait_ms(uint64_t due_us) {
 
 const char *wall_clock_format(int64_t time_s, enum wall_clock_form form,
                               char *out, size_t size) {
-    time_t seconds = (time_t)time_s;
     struct tm date;
+    char clock[16] = "";
 
-    if (seconds != time_s || gmtime_r(&seconds, &date) == NULL ||
-        strftime(out, size,
-                 form == WALL_CLOCK_DAY      ? "%Y-%m-%d"
-                 : form == WALL_CLOCK_MINUTE ? "%Y-%m-%d %H:%M UTC"
-                                             : "%Y-%m-%dT%H:%M:%SZ",
-                 &date) == 0) {
+    if (!platform_split_time(time_s, &date) ||
+        (form != WALL_CLOCK_DAY &&
+         strftime(clock, sizeof clock,
+                  form == WALL_CLOCK_MINUTE ? " %H:%M UTC" : "T%H:%M:%SZ",
+                  &date) == 0) ||
+        /* Microsoft's %Y accepts only the years 0 to 9999. */
+        (size_t)snprintf(out, size, "%lld-%02d-%02d%s", date.tm_year + 1900LL,
+                         date.tm_mon + 1, date.tm_mday, clock) >= size) {
         out[0] = '\0';
     }
     return out;

@@ -5,15 +5,14 @@
  */
 #include "ahead.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
 #include "c_locale.h"
 
 struct qres_ahead {
-    pthread_t thread;
-    pthread_mutex_t lock; /* of all below */
-    pthread_cond_t changed;
+    struct platform_thread thread;
+    struct platform_mutex lock; /* of all below */
+    struct platform_condition changed;
     uint64_t made;
     uint64_t taken;
     uint64_t freed;
@@ -29,20 +28,20 @@ static void *work(void *context) {
     bool more = true;
 
     c_locale_enter(&locale);
-    (void)pthread_mutex_lock(&ahead->lock);
+    platform_mutex_lock(&ahead->lock);
     while (more && !ahead->stop) {
         if (ahead->made - ahead->freed == ahead->slot_count) {
-            (void)pthread_cond_wait(&ahead->changed, &ahead->lock);
+            platform_condition_wait(&ahead->changed, &ahead->lock);
             continue;
         }
-        (void)pthread_mutex_unlock(&ahead->lock);
+        platform_mutex_unlock(&ahead->lock);
         more = ahead->make(ahead->context,
                            (uint32_t)(ahead->made % ahead->slot_count));
-        (void)pthread_mutex_lock(&ahead->lock);
+        platform_mutex_lock(&ahead->lock);
         ahead->made++;
-        (void)pthread_cond_signal(&ahead->changed);
+        platform_condition_signal(&ahead->changed);
     }
-    (void)pthread_mutex_unlock(&ahead->lock);
+    platform_mutex_unlock(&ahead->lock);
     c_locale_leave(&locale);
     return NULL;
 }
@@ -58,11 +57,11 @@ int qres_ahead_open(struct qres_ahead **ahead, uint32_t slot_count,
     made->make = make;
     made->context = context;
     made->slot_count = slot_count;
-    (void)pthread_mutex_init(&made->lock, NULL);
-    (void)pthread_cond_init(&made->changed, NULL);
-    if (pthread_create(&made->thread, NULL, work, made) != 0) {
-        (void)pthread_cond_destroy(&made->changed);
-        (void)pthread_mutex_destroy(&made->lock);
+    platform_mutex_init(&made->lock);
+    platform_condition_init(&made->changed);
+    if (!platform_thread_start(&made->thread, work, made)) {
+        platform_condition_destroy(&made->changed);
+        platform_mutex_destroy(&made->lock);
         free(made);
         return QRES_E_MEMORY;
     }
@@ -73,15 +72,15 @@ int qres_ahead_open(struct qres_ahead **ahead, uint32_t slot_count,
 uint32_t qres_ahead_take(struct qres_ahead *ahead) {
     uint32_t slot;
 
-    (void)pthread_mutex_lock(&ahead->lock);
+    platform_mutex_lock(&ahead->lock);
     ahead->freed = ahead->taken;
-    (void)pthread_cond_signal(&ahead->changed);
+    platform_condition_signal(&ahead->changed);
     while (ahead->made == ahead->taken) {
-        (void)pthread_cond_wait(&ahead->changed, &ahead->lock);
+        platform_condition_wait(&ahead->changed, &ahead->lock);
     }
     slot = (uint32_t)(ahead->taken % ahead->slot_count);
     ahead->taken++;
-    (void)pthread_mutex_unlock(&ahead->lock);
+    platform_mutex_unlock(&ahead->lock);
     return slot;
 }
 
@@ -89,12 +88,12 @@ void qres_ahead_close(struct qres_ahead *ahead) {
     if (ahead == NULL) {
         return;
     }
-    (void)pthread_mutex_lock(&ahead->lock);
+    platform_mutex_lock(&ahead->lock);
     ahead->stop = true;
-    (void)pthread_cond_signal(&ahead->changed);
-    (void)pthread_mutex_unlock(&ahead->lock);
-    (void)pthread_join(ahead->thread, NULL);
-    (void)pthread_cond_destroy(&ahead->changed);
-    (void)pthread_mutex_destroy(&ahead->lock);
+    platform_condition_signal(&ahead->changed);
+    platform_mutex_unlock(&ahead->lock);
+    platform_thread_join(&ahead->thread);
+    platform_condition_destroy(&ahead->changed);
+    platform_mutex_destroy(&ahead->lock);
     free(ahead);
 }

@@ -7,13 +7,13 @@
  */
 #include "pipeline.h"
 
-#include <pthread.h>
+#include "platform.h"
 
 struct line {
     const struct qres_pipeline *how;
-    pthread_mutex_t lock; /* of all below */
-    pthread_cond_t taken_more;
-    pthread_cond_t done_more;
+    struct platform_mutex lock; /* of all below */
+    struct platform_condition taken_more;
+    struct platform_condition done_more;
     bool is_done[QRES_PIPELINE_SLOTS_MAX];
     uint64_t taken;
     uint64_t begun; /* pieces that somebody works at or has done */
@@ -26,11 +26,11 @@ struct line {
 static void work_once(struct line *line, uint32_t worker) {
     uint32_t slot = (uint32_t)(line->begun++ % line->how->slots);
 
-    (void)pthread_mutex_unlock(&line->lock);
+    platform_mutex_unlock(&line->lock);
     line->how->work(line->how->context, slot, worker);
-    (void)pthread_mutex_lock(&line->lock);
+    platform_mutex_lock(&line->lock);
     line->is_done[slot] = true;
-    (void)pthread_cond_signal(&line->done_more);
+    platform_condition_signal(&line->done_more);
 }
 
 /* Task of all threads but the calling one. */
@@ -38,15 +38,15 @@ static void work_along(void *context, uint32_t index, uint32_t worker) {
     struct line *line = context;
 
     (void)index;
-    (void)pthread_mutex_lock(&line->lock);
+    platform_mutex_lock(&line->lock);
     while (line->begun < line->taken || !line->is_over) {
         if (line->begun < line->taken) {
             work_once(line, worker);
         } else {
-            (void)pthread_cond_wait(&line->taken_more, &line->lock);
+            platform_condition_wait(&line->taken_more, &line->lock);
         }
     }
-    (void)pthread_mutex_unlock(&line->lock);
+    platform_mutex_unlock(&line->lock);
 }
 
 static void take_one(struct line *line) {
@@ -54,13 +54,13 @@ static void take_one(struct line *line) {
     bool more = true;
     int result;
 
-    (void)pthread_mutex_unlock(&line->lock);
+    platform_mutex_unlock(&line->lock);
     result = line->how->take(line->how->context, slot, &more);
-    (void)pthread_mutex_lock(&line->lock);
+    platform_mutex_lock(&line->lock);
     if (result == QRES_OK && more) {
         line->is_done[slot] = false;
         line->taken++;
-        (void)pthread_cond_signal(&line->taken_more);
+        platform_condition_signal(&line->taken_more);
     } else {
         line->is_over = true;
         line->result = result;
@@ -72,9 +72,9 @@ static void give_one(struct line *line) {
     uint32_t slot = (uint32_t)(line->given % line->how->slots);
     int result;
 
-    (void)pthread_mutex_unlock(&line->lock);
+    platform_mutex_unlock(&line->lock);
     result = line->how->give(line->how->context, slot);
-    (void)pthread_mutex_lock(&line->lock);
+    platform_mutex_lock(&line->lock);
     line->given++;
     if (result != QRES_OK) {
         line->result = result;
@@ -87,7 +87,7 @@ static void give_one(struct line *line) {
 static void run_line(struct line *line) {
     const struct qres_pipeline *how = line->how;
 
-    (void)pthread_mutex_lock(&line->lock);
+    platform_mutex_lock(&line->lock);
     while (line->given < line->taken || !line->is_over) {
         if (line->given < line->begun &&
             line->is_done[line->given % how->slots]) {
@@ -97,11 +97,11 @@ static void run_line(struct line *line) {
         } else if (line->begun < line->taken) {
             work_once(line, 0);
         } else {
-            (void)pthread_cond_wait(&line->done_more, &line->lock);
+            platform_condition_wait(&line->done_more, &line->lock);
         }
     }
-    (void)pthread_cond_broadcast(&line->taken_more);
-    (void)pthread_mutex_unlock(&line->lock);
+    platform_condition_broadcast(&line->taken_more);
+    platform_mutex_unlock(&line->lock);
 }
 
 int qres_pipeline_run(const struct qres_pipeline *pipeline,
@@ -111,9 +111,9 @@ int qres_pipeline_run(const struct qres_pipeline *pipeline,
 
     QRES_ASSERT(pipeline->slots >= 1 &&
                 pipeline->slots <= QRES_PIPELINE_SLOTS_MAX);
-    (void)pthread_mutex_init(&line.lock, NULL);
-    (void)pthread_cond_init(&line.taken_more, NULL);
-    (void)pthread_cond_init(&line.done_more, NULL);
+    platform_mutex_init(&line.lock);
+    platform_condition_init(&line.taken_more);
+    platform_condition_init(&line.done_more);
     if (workers > 1) {
         qres_threads_begin(threads, work_along, &line, workers - 1);
     }
@@ -121,8 +121,8 @@ int qres_pipeline_run(const struct qres_pipeline *pipeline,
     if (workers > 1) {
         qres_threads_end(threads);
     }
-    (void)pthread_cond_destroy(&line.done_more);
-    (void)pthread_cond_destroy(&line.taken_more);
-    (void)pthread_mutex_destroy(&line.lock);
+    platform_condition_destroy(&line.done_more);
+    platform_condition_destroy(&line.taken_more);
+    platform_mutex_destroy(&line.lock);
     return line.result;
 }

@@ -5,17 +5,18 @@
  */
 #include "prefetch.h"
 
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>
+
+#include "platform.h"
 
 struct prefetch {
     struct prefetch_job job;
     struct qres_threads *threads;
     uint32_t slot_count;
-    pthread_mutex_t lock; /* of job.end and the following fields */
-    pthread_cond_t has_room;
-    pthread_cond_t has_item;
+    struct platform_mutex lock; /* of job.end and the following fields */
+    struct platform_condition has_room;
+    struct platform_condition has_item;
     uint64_t oldest; /* the first item that still occupies its slot */
     uint64_t taken;  /* the next item for the consumer */
     uint64_t next;   /* the next item to compute */
@@ -32,11 +33,11 @@ static bool compute_next_item(struct prefetch *prefetch, uint32_t worker) {
         return false;
     }
     prefetch->next++;
-    (void)pthread_mutex_unlock(&prefetch->lock);
+    platform_mutex_unlock(&prefetch->lock);
     prefetch->job.compute(prefetch->job.context, item, slot, worker);
-    (void)pthread_mutex_lock(&prefetch->lock);
+    platform_mutex_lock(&prefetch->lock);
     prefetch->is_ready[slot] = true;
-    (void)pthread_cond_signal(&prefetch->has_item);
+    platform_condition_signal(&prefetch->has_item);
     return true;
 }
 
@@ -44,13 +45,13 @@ static void compute_items(void *context, uint32_t index, uint32_t worker) {
     struct prefetch *prefetch = context;
 
     (void)index;
-    (void)pthread_mutex_lock(&prefetch->lock);
+    platform_mutex_lock(&prefetch->lock);
     while (prefetch->next < prefetch->job.end) {
         if (!compute_next_item(prefetch, worker)) {
-            (void)pthread_cond_wait(&prefetch->has_room, &prefetch->lock);
+            platform_condition_wait(&prefetch->has_room, &prefetch->lock);
         }
     }
-    (void)pthread_mutex_unlock(&prefetch->lock);
+    platform_mutex_unlock(&prefetch->lock);
 }
 
 int prefetch_open(struct prefetch **prefetch, const struct prefetch_job *job) {
@@ -64,9 +65,9 @@ int prefetch_open(struct prefetch **prefetch, const struct prefetch_job *job) {
     made->job = *job;
     made->slot_count = PREFETCH_SLOTS(job->worker_count);
     made->oldest = made->taken = made->next = job->first;
-    (void)pthread_mutex_init(&made->lock, NULL);
-    (void)pthread_cond_init(&made->has_room, NULL);
-    (void)pthread_cond_init(&made->has_item, NULL);
+    platform_mutex_init(&made->lock);
+    platform_condition_init(&made->has_room);
+    platform_condition_init(&made->has_item);
     qres_threads_begin(made->threads, compute_items, made,
                        job->worker_count - 1);
     *prefetch = made;
@@ -76,18 +77,18 @@ int prefetch_open(struct prefetch **prefetch, const struct prefetch_job *job) {
 uint32_t prefetch_take(struct prefetch *prefetch) {
     uint32_t slot;
 
-    (void)pthread_mutex_lock(&prefetch->lock);
+    platform_mutex_lock(&prefetch->lock);
     QRES_ASSERT(prefetch->taken < prefetch->job.end);
     prefetch->oldest = prefetch->taken++;
     slot = (uint32_t)(prefetch->oldest % prefetch->slot_count);
-    (void)pthread_cond_signal(&prefetch->has_room);
+    platform_condition_signal(&prefetch->has_room);
     while (!prefetch->is_ready[slot]) {
         if (!compute_next_item(prefetch, 0)) {
-            (void)pthread_cond_wait(&prefetch->has_item, &prefetch->lock);
+            platform_condition_wait(&prefetch->has_item, &prefetch->lock);
         }
     }
     prefetch->is_ready[slot] = false;
-    (void)pthread_mutex_unlock(&prefetch->lock);
+    platform_mutex_unlock(&prefetch->lock);
     return slot;
 }
 
@@ -95,14 +96,14 @@ void prefetch_close(struct prefetch *prefetch) {
     if (prefetch == NULL) {
         return;
     }
-    (void)pthread_mutex_lock(&prefetch->lock);
+    platform_mutex_lock(&prefetch->lock);
     prefetch->job.end = 0;
-    (void)pthread_cond_broadcast(&prefetch->has_room);
-    (void)pthread_mutex_unlock(&prefetch->lock);
+    platform_condition_broadcast(&prefetch->has_room);
+    platform_mutex_unlock(&prefetch->lock);
     qres_threads_end(prefetch->threads);
     qres_threads_close(prefetch->threads);
-    (void)pthread_cond_destroy(&prefetch->has_item);
-    (void)pthread_cond_destroy(&prefetch->has_room);
-    (void)pthread_mutex_destroy(&prefetch->lock);
+    platform_condition_destroy(&prefetch->has_item);
+    platform_condition_destroy(&prefetch->has_room);
+    platform_mutex_destroy(&prefetch->lock);
     free(prefetch);
 }

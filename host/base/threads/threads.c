@@ -1,27 +1,25 @@
 /*
- * threads.c: a pool of POSIX threads.
+ * threads.c: a pool of threads.
  *
  * Host room: threads. Tasks are pages, a millisecond and more: one lock that
  * all take for the next one costs nothing beside them.
  */
 #include "threads.h"
 
-#include <pthread.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "c_locale.h"
 
 struct worker {
     struct qres_threads *threads;
-    pthread_t thread;
+    struct platform_thread thread;
     uint32_t number; /* from 1; 0 is the caller */
 };
 
 struct qres_threads {
-    pthread_mutex_t lock; /* of all below */
-    pthread_cond_t begun;
-    pthread_cond_t done;
+    struct platform_mutex lock; /* of all below */
+    struct platform_condition begun;
+    struct platform_condition done;
     qres_task *task;
     void *context;
     uint32_t count;
@@ -33,11 +31,9 @@ struct qres_threads {
 };
 
 uint32_t qres_threads_available(void) {
-    long count = sysconf(_SC_NPROCESSORS_ONLN);
+    uint32_t count = platform_processor_count();
 
-    return count < 1                  ? 1
-           : count > QRES_WORKERS_MAX ? QRES_WORKERS_MAX
-                                      : (uint32_t)count;
+    return count > QRES_WORKERS_MAX ? QRES_WORKERS_MAX : count;
 }
 
 /* Does tasks while there are any; the lock is held around each. */
@@ -46,13 +42,13 @@ static void do_tasks(struct qres_threads *threads, uint32_t worker) {
         uint32_t index = threads->next++;
 
         threads->busy++;
-        (void)pthread_mutex_unlock(&threads->lock);
+        platform_mutex_unlock(&threads->lock);
         threads->task(threads->context, index, worker);
-        (void)pthread_mutex_lock(&threads->lock);
+        platform_mutex_lock(&threads->lock);
         threads->busy--;
     }
     if (threads->busy == 0) {
-        (void)pthread_cond_signal(&threads->done);
+        platform_condition_signal(&threads->done);
     }
 }
 
@@ -62,39 +58,39 @@ static void *work(void *context) {
     struct c_locale locale;
 
     c_locale_enter(&locale);
-    (void)pthread_mutex_lock(&threads->lock);
+    platform_mutex_lock(&threads->lock);
     while (!threads->stop) {
         do_tasks(threads, worker->number);
         if (!threads->stop) {
-            (void)pthread_cond_wait(&threads->begun, &threads->lock);
+            platform_condition_wait(&threads->begun, &threads->lock);
         }
     }
-    (void)pthread_mutex_unlock(&threads->lock);
+    platform_mutex_unlock(&threads->lock);
     c_locale_leave(&locale);
     return NULL;
 }
 
 void qres_threads_begin(struct qres_threads *threads, qres_task *task,
                         void *context, uint32_t count) {
-    (void)pthread_mutex_lock(&threads->lock);
+    platform_mutex_lock(&threads->lock);
     QRES_ASSERT(threads->count == 0);
     threads->task = task;
     threads->context = context;
     threads->count = count;
     threads->next = 0;
-    (void)pthread_cond_broadcast(&threads->begun);
-    (void)pthread_mutex_unlock(&threads->lock);
+    platform_condition_broadcast(&threads->begun);
+    platform_mutex_unlock(&threads->lock);
 }
 
 void qres_threads_end(struct qres_threads *threads) {
-    (void)pthread_mutex_lock(&threads->lock);
+    platform_mutex_lock(&threads->lock);
     do_tasks(threads, 0);
     while (threads->busy != 0) {
-        (void)pthread_cond_wait(&threads->done, &threads->lock);
+        platform_condition_wait(&threads->done, &threads->lock);
     }
     threads->count = 0;
     threads->next = 0;
-    (void)pthread_mutex_unlock(&threads->lock);
+    platform_mutex_unlock(&threads->lock);
 }
 
 static void run(void *host, qres_task *task, void *context, uint32_t count) {
@@ -110,9 +106,9 @@ int qres_threads_open(struct qres_threads **threads_out,
     if (threads == NULL) {
         return QRES_E_MEMORY;
     }
-    (void)pthread_mutex_init(&threads->lock, NULL);
-    (void)pthread_cond_init(&threads->begun, NULL);
-    (void)pthread_cond_init(&threads->done, NULL);
+    platform_mutex_init(&threads->lock);
+    platform_condition_init(&threads->begun);
+    platform_condition_init(&threads->done);
     threads->worker_count = 1;
     while (threads->worker_count < worker_count) {
         uint32_t number = threads->worker_count;
@@ -120,7 +116,7 @@ int qres_threads_open(struct qres_threads **threads_out,
 
         worker->threads = threads;
         worker->number = number;
-        if (pthread_create(&worker->thread, NULL, work, worker) != 0) {
+        if (!platform_thread_start(&worker->thread, work, worker)) {
             break;
         }
         threads->worker_count++;
@@ -144,15 +140,15 @@ void qres_threads_close(struct qres_threads *threads) {
     if (threads == NULL) {
         return;
     }
-    (void)pthread_mutex_lock(&threads->lock);
+    platform_mutex_lock(&threads->lock);
     threads->stop = 1;
-    (void)pthread_cond_broadcast(&threads->begun);
-    (void)pthread_mutex_unlock(&threads->lock);
+    platform_condition_broadcast(&threads->begun);
+    platform_mutex_unlock(&threads->lock);
     for (uint32_t i = 1; i < threads->worker_count; i++) {
-        (void)pthread_join(threads->workers[i - 1].thread, NULL);
+        platform_thread_join(&threads->workers[i - 1].thread);
     }
-    (void)pthread_cond_destroy(&threads->done);
-    (void)pthread_cond_destroy(&threads->begun);
-    (void)pthread_mutex_destroy(&threads->lock);
+    platform_condition_destroy(&threads->done);
+    platform_condition_destroy(&threads->begun);
+    platform_mutex_destroy(&threads->lock);
     free(threads);
 }

@@ -6,10 +6,8 @@
 #include "append_job.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "append_encoding.h"
 #include "compress_job.h"
@@ -17,41 +15,19 @@
 #include "repeat.h"
 #include "typed_import.h"
 
-/*
- * A traditional record lock belongs to the process: it does not exclude other
- * threads, and closing any descriptor of the file releases it. Linux has locks
- * that belong to the descriptor and conflict with the traditional ones.
- */
-#if defined(__linux__) && !defined(F_OFD_SETLK)
-#define F_OFD_SETLK 37 /* <fcntl.h> defines it only with _GNU_SOURCE */
-#endif
-
 /* ---- the file so far ---------------------------------------------------- */
-
-static int lock_whole(int file) {
-    struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-
-#if defined(F_OFD_SETLK)
-    int result = fcntl(file, F_OFD_SETLK, &whole);
-
-    if (result == 0 || errno != EINVAL) {
-        return result;
-    }
-#endif
-    return fcntl(file, F_SETLK, &whole);
-}
 
 /* A merge may replace the file between opening and locking it. */
 static bool is_lock_stale(int lock, const char *path) {
-    struct stat locked;
-    struct stat named;
+    struct platform_status locked;
+    struct platform_status named;
 
-    return fstat(lock, &locked) == 0 && stat(path, &named) == 0 &&
-           locked.st_ino != named.st_ino;
+    return platform_fstat(lock, &locked) == 0 &&
+           platform_stat(path, &named) == 0 && locked.inode != named.inode;
 }
 
 int append_lock(int *lock, const char *path, struct fault *fault) {
-    *lock = open(path, O_RDWR | O_CLOEXEC);
+    *lock = platform_open(path, PLATFORM_READ_WRITE);
     if (*lock < 0) {
         return errno == ENOENT && strstr(path, "://") == NULL
                    ? fault_set(fault, QRES_E_FOUND,
@@ -59,7 +35,8 @@ int append_lock(int *lock, const char *path, struct fault *fault) {
                                "compress` before appending")
                    : fault_path(fault, "cannot open for writing", path);
     }
-    if ((lock_whole(*lock) != 0 && (errno == EACCES || errno == EAGAIN)) ||
+    if ((platform_lock(*lock, PLATFORM_LOCK_TRY_RECORD) != 0 &&
+         errno == EAGAIN) ||
         is_lock_stale(*lock, path)) {
         return fault_set(
             fault, QRES_E_IO,

@@ -5,8 +5,6 @@
  */
 #include "joined.h"
 
-#include <sys/stat.h>
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -236,11 +234,11 @@ size_t joined_count(const struct joined *joined, uint64_t *bytes) {
 
 void joined_permit(const struct joined *joined,
                    struct permissions *permissions) {
-    struct stat status;
+    struct platform_status status;
 
     for (size_t i = 0; i < joined->count; i++) {
         if (joined->parts[i].is_joined && joined->parts[i].number != 0 &&
-            stat(joined->parts[i].path, &status) == 0) {
+            platform_stat(joined->parts[i].path, &status) == 0) {
             permissions_limit(permissions, &status);
         }
     }

@@ -12,8 +12,6 @@
 #ifndef QRES_FILE_JOINED_H
 #define QRES_FILE_JOINED_H
 
-#include <sys/types.h>
-
 #include "output.h"
 #include "source_format.h"
 #include "recoded_input.h"
@@ -31,8 +29,8 @@ struct joined_part {
     uint32_t sum;   /* CRC-32C */
     uint64_t size;
     uint64_t copy_offset;
-    dev_t device;
-    ino_t number; /* 0: it is no regular file */
+    uint64_t device;
+    uint64_t number; /* 0: it is no regular file */
     struct qres_rewrite rewrite;
     char converted_from[ENCODING_NAME_SIZE]; /* to UTF-8; or "" */
     bool is_rewritten; /* lines of JSON, columns cut by spaces */

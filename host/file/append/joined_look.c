@@ -7,8 +7,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "cell_form.h"
 #include "data_run.h"
@@ -68,7 +66,7 @@ static int copy_pipe(struct joined *joined, struct joined_part *part,
 
 static int open_part(struct joined *joined, struct joined_part *part,
                      struct fault *fault) {
-    struct stat status;
+    struct platform_status status;
     const char *twin;
     int result;
 
@@ -84,9 +82,10 @@ static int open_part(struct joined *joined, struct joined_part *part,
     if (result != QRES_OK) {
         return result;
     }
-    if (fstat(joined->in.fd, &status) == 0 && S_ISREG(status.st_mode)) {
-        part->device = status.st_dev;
-        part->number = status.st_ino;
+    if (platform_fstat(joined->in.fd, &status) == 0 &&
+        status.kind == PLATFORM_REGULAR) {
+        part->device = status.device;
+        part->number = status.inode;
     }
     twin = find_twin(joined, part);
     if (twin != NULL) {
@@ -247,13 +246,13 @@ int joined_add_text(struct joined *joined, const char *path,
                     struct fault *fault) {
     const struct qres_head_choice common = joined->table.choice;
     struct joined_part *part = &joined->parts[joined->count++];
-    struct stat status;
+    struct platform_status status;
 
     *part =
         (struct joined_part){.path = path, .given = text, .is_copied = true};
-    if (stat(path, &status) == 0) {
-        part->device = status.st_dev;
-        part->number = status.st_ino;
+    if (platform_stat(path, &status) == 0) {
+        part->device = status.device;
+        part->number = status.inode;
     }
     if (fault->result == QRES_OK) {
         joined->table.choice = *choice;

@@ -7,7 +7,7 @@
 
 #include "array.h"
 #include "group_index.h"
-#include "huge_pages.h"
+#include "platform.h"
 #include "interleave.h"
 #include "text_pipeline.h"
 
@@ -72,7 +72,7 @@ static int write_head(struct restorer *restorer, struct fault *fault) {
         size_t size =
             array->head.size + (size_t)array->rows * qres_array_row_size(array);
 
-        huge_pages_request(output_room(restorer->job->out, size), size);
+        platform_hint_huge_pages(output_room(restorer->job->out, size), size);
     }
     return output_write(restorer->job->out, array->head.data, array->head.size,
                         fault);

@@ -6,14 +6,12 @@
 #include "fold.h"
 #include "folder.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "append_job.h"
 #include "chunks.h"
 #include "qres/hash.h"
-#include "writeback.h"
+#include "platform.h"
 
 static const struct pack_job default_wish = {.level = QRES_LEVEL_DEFAULT};
 
@@ -23,7 +21,7 @@ static const struct pack_job default_wish = {.level = QRES_LEVEL_DEFAULT};
 static int open_if_present(struct input *file, const char *path,
                            struct fault *fault) {
     input_memory(file, NULL, 0);
-    return access(path, F_OK) == 0 ? input_open(file, path, fault) : QRES_OK;
+    return platform_exists(path) ? input_open(file, path, fault) : QRES_OK;
 }
 
 int fold_find(const struct tail_fold *fold, const struct input *file,
@@ -50,12 +48,12 @@ int fold_find(const struct tail_fold *fold, const struct input *file,
 }
 
 static bool truncate_durably(const char *path, uint64_t size) {
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    int fd = platform_open(path, PLATFORM_WRITE);
     bool is_done =
-        fd >= 0 && ftruncate(fd, (off_t)size) == 0 && writeback_sync(fd) == 0;
+        fd >= 0 && platform_truncate(fd, size) == 0 && platform_sync(fd) == 0;
 
     if (fd >= 0) {
-        (void)close(fd);
+        (void)platform_close(fd);
     }
     return is_done;
 }
@@ -67,7 +65,7 @@ static bool remove_durably(const char *path, const struct tail_fold *fold) {
     uint8_t *chunks = NULL;
     bool is_gone = open_if_present(&file, path, &ignored) == QRES_OK &&
                    fold_find(fold, &file, &chunks, &ignored) == QRES_OK &&
-                   (chunks == NULL || unlink(path) == 0);
+                   (chunks == NULL || platform_unlink(path) == 0);
 
     free(chunks);
     input_close(&file);
@@ -95,7 +93,7 @@ static int write_file(const char *path, struct row_tail *tail,
     const struct tail_fold fold = {
         offset, made->size, qres_crc32c(0, made->memory, (size_t)made->size)};
     struct row_tail *marked = tail != NULL && tail->saved != 0 ? tail : NULL;
-    bool is_new = access(path, F_OK) != 0;
+    bool is_new = !platform_exists(path);
     struct fault ignored = {0};
     int result = marked != NULL ? row_tail_mark(marked, &fold, fault) : QRES_OK;
 
@@ -133,7 +131,7 @@ int fold_rows(const char *path, struct row_tail *tail,
     int result = tail != NULL ? row_tail_repair(tail, fault) : QRES_OK;
 
     input_memory(&file, NULL, 0);
-    if (result == QRES_OK && access(path, F_OK) == 0) {
+    if (result == QRES_OK && platform_exists(path)) {
         result = append_lock(&lock, path, fault);
         if (result == QRES_OK) {
             result = input_open(&file, path, fault);
@@ -148,7 +146,7 @@ int fold_rows(const char *path, struct row_tail *tail,
     output_close(&made);
     input_close(&file);
     if (lock >= 0) {
-        (void)close(lock);
+        (void)platform_close(lock);
     }
     return result;
 }
@@ -180,16 +178,16 @@ static bool has_others(const struct input *file, uint64_t offset,
  */
 static int write_again(const char *path, const struct tail_fold *fold,
                        const uint8_t *chunks, struct fault *fault) {
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    int fd = platform_open(path, PLATFORM_WRITE);
     int result =
         fd >= 0 &&
                 file_write_at(fd, chunks, (size_t)fold->size, fold->offset) &&
-                writeback_sync(fd) == 0
+                platform_sync(fd) == 0
             ? folder_keep(path, fault)
             : fault_system(fault, "cannot sync the rows of the previous run");
 
     if (fd >= 0) {
-        (void)close(fd);
+        (void)platform_close(fd);
     }
     return result;
 }
@@ -283,7 +281,7 @@ int fold_lock(const char *path, struct row_tail *tail, int *lock,
 
 /* Its truncation may not be durable, so the old rows could return. */
 static int remove_empty_log(struct row_tail *tail, struct fault *fault) {
-    int result = unlink(tail->path) == 0
+    int result = platform_unlink(tail->path) == 0
                      ? folder_keep(tail->path, fault)
                      : fault_system(fault, "cannot remove the write-ahead log");
 

@@ -7,7 +7,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "fold.h"
 
@@ -57,7 +56,7 @@ static bool is_same(const struct row_tail *tail, const struct row_tail *later) {
 
 static int open_file(struct input *file, const char *path,
                      const struct row_tail *tail, struct fault *fault) {
-    if (tail->rows.size != 0 && access(path, F_OK) != 0) {
+    if (tail->rows.size != 0 && !platform_exists(path)) {
         input_memory(file, NULL, 0);
         file->name = path;
         return QRES_OK;

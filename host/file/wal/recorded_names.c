@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "row_tail.h"
 
@@ -91,10 +90,10 @@ int recorded_name_compare(const char *left, const char *right) {
 bool recorded_is_absent(const char *path) {
     struct fault ignored = {0};
     struct row_tail log;
-    struct stat status;
+    struct platform_status status;
     bool is_empty =
         row_tail_peek(&log, path, &ignored) == QRES_OK && log.rows.size == 0;
 
     row_tail_close(&log);
-    return is_empty && lstat(path, &status) != 0 && errno == ENOENT;
+    return is_empty && platform_lstat(path, &status) != 0 && errno == ENOENT;
 }

@@ -11,18 +11,14 @@
 #include "folder.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "tail_link.h"
-#include "writeback.h"
+#include "platform.h"
 
 #define LINE_SIZE 64
 
@@ -139,20 +135,21 @@ static int open_failed(struct fault *fault) {
 }
 
 /* The descriptor stays -1 if there is no tail. */
-static int open_existing(struct row_tail *tail, const char *path, int mode,
+static int open_existing(struct row_tail *tail, const char *path, unsigned mode,
                          struct fault *fault) {
     RETURN_IF_ERROR(prepare(tail, path, fault));
-    tail->fd = open(tail->path, mode | O_CLOEXEC);
+    tail->fd = platform_open(tail->path, mode);
     /* A file whose name leaves no room for the suffix has no log. */
     return tail->fd >= 0 || errno == ENOENT || errno == ENOTDIR ||
-                   (errno == ENAMETOOLONG && strlen(tail->path) < PATH_MAX)
+                   (errno == ENAMETOOLONG &&
+                    strlen(tail->path) < platform_path_limit())
                ? QRES_OK
                : open_failed(fault);
 }
 
 int row_tail_peek(struct row_tail *tail, const char *path,
                   struct fault *fault) {
-    RETURN_IF_ERROR(open_existing(tail, path, O_RDONLY, fault));
+    RETURN_IF_ERROR(open_existing(tail, path, PLATFORM_READ, fault));
     return tail->fd < 0 ? QRES_OK : read_tail_rows(tail, fault);
 }
 
@@ -222,7 +219,7 @@ static int merge_locked(struct row_tail *tail, enum tail_role role,
                  ? merge_records(tail, role, link, records, fault)
                  : fault_system(fault, "cannot lock the directory");
     if (lock >= 0) {
-        (void)close(lock);
+        (void)platform_close(lock);
     }
     return result;
 }
@@ -262,7 +259,7 @@ int row_tail_checkpoint(const char *path, uint64_t link,
                         const struct qres_buffer *records,
                         struct fault *fault) {
     struct row_tail tail;
-    int result = open_existing(&tail, path, O_RDWR, fault);
+    int result = open_existing(&tail, path, PLATFORM_READ_WRITE, fault);
 
     if (tail.fd >= 0) {
         result = merge_locked(&tail, TAIL_CHECKPOINT, link, records, fault);
@@ -282,18 +279,19 @@ int row_tail_open(struct row_tail *tail, const char *path,
     int result = prepare(tail, path, fault);
 
     while (result == QRES_OK && tail->fd < 0) {
-        tail->fd = open(tail->path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+        tail->fd =
+            platform_open(tail->path, PLATFORM_READ_WRITE | PLATFORM_CREATE);
         if (tail->fd < 0) {
             return open_failed(fault);
         }
-        if (flock(tail->fd, LOCK_EX | LOCK_NB) != 0) {
+        if (platform_lock(tail->fd, PLATFORM_LOCK_TRY) != 0) {
             return fault_set(fault, QRES_E_IO,
                              "file is locked by another process that is "
                              "writing to it; retry when it has finished");
         }
         /* Whoever closed it just now has taken its name away. */
         if (!row_tail_has_name(tail)) {
-            (void)close(tail->fd);
+            (void)platform_close(tail->fd);
             tail->fd = -1;
         }
     }
@@ -304,7 +302,7 @@ int row_tail_open(struct row_tail *tail, const char *path,
 int row_tail_borrow(struct row_tail *tail, const char *path, int fd,
                     struct fault *fault) {
     RETURN_IF_ERROR(prepare(tail, path, fault));
-    tail->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    tail->fd = platform_duplicate(fd);
     tail->has_name = true;
     return tail->fd < 0 ? open_failed(fault) : row_tail_restore(tail, fault);
 }
@@ -313,7 +311,7 @@ int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
                    struct fault *fault) {
     int result = prepare(tail, path, fault);
 
-    if (result != QRES_OK || access(tail->path, F_OK) != 0) {
+    if (result != QRES_OK || !platform_exists(tail->path)) {
         return result;
     }
     row_tail_close(tail);
@@ -329,14 +327,14 @@ int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
 /* ---- writing ------------------------------------------------------------ */
 
 int row_tail_repair(struct row_tail *tail, struct fault *fault) {
-    off_t size = tail->saved == 0 ? 0 : (off_t)(LINE_SIZE + tail->saved);
+    uint64_t size = tail->saved == 0 ? 0 : LINE_SIZE + tail->saved;
 
     if (tail->is_in_doubt) {
         return fault_set(fault, QRES_E_IO,
                          "a failed write could not be rolled back; open the "
                          "file again to recover it");
     }
-    if (tail->has_excess && ftruncate(tail->fd, size) != 0) {
+    if (tail->has_excess && platform_truncate(tail->fd, size) != 0) {
         return fault_system(fault, "cannot truncate the write-ahead log");
     }
     tail->has_excess = false;
@@ -393,14 +391,14 @@ int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
     }
     tail->has_excess = true;
     if (row_tail_repair(tail, &ignored) == QRES_OK) {
-        (void)writeback_sync_data(
+        (void)platform_sync_data(
             tail->fd); /* otherwise the next sync covers it */
     }
     return result;
 }
 
 int row_tail_sync(struct row_tail *tail, struct fault *fault) {
-    int result = writeback_sync_data(tail->fd) == 0
+    int result = platform_sync_data(tail->fd) == 0
                      ? QRES_OK
                      : fault_system(fault, "cannot write the write-ahead log");
 
@@ -442,7 +440,7 @@ void row_tail_unlink_log(struct row_tail *tail) {
 
 /* Synced, so that the rows cannot return beside a file that has changed. */
 int row_tail_clear(struct row_tail *tail, struct fault *fault) {
-    struct stat status;
+    struct platform_status status;
     int result;
 
     if (tail->fd < 0) {
@@ -452,27 +450,27 @@ int row_tail_clear(struct row_tail *tail, struct fault *fault) {
     tail->text.size = 0;
     tail->rows.size = 0;
     memset(&tail->fold, 0, sizeof tail->fold);
-    if (fstat(tail->fd, &status) == 0 && status.st_size == 0) {
+    if (platform_fstat(tail->fd, &status) == 0 && status.size == 0) {
         return QRES_OK;
     }
     tail->has_excess = true;
     result = row_tail_repair(tail, fault);
-    return result == QRES_OK && writeback_sync_data(tail->fd) != 0
+    return result == QRES_OK && platform_sync_data(tail->fd) != 0
                ? fault_system(fault, "cannot empty the write-ahead log")
                : result;
 }
 
 void row_tail_close(struct row_tail *tail) {
     struct fault ignored = {0};
-    struct stat status;
+    struct platform_status status;
 
     if (tail->fd >= 0) {
         (void)row_tail_repair(tail, &ignored);
-        if (tail->is_own && fstat(tail->fd, &status) == 0 &&
-            status.st_size == 0 && row_tail_has_name(tail)) {
-            (void)unlink(tail->path);
+        if (tail->is_own && platform_fstat(tail->fd, &status) == 0 &&
+            status.size == 0 && row_tail_has_name(tail)) {
+            (void)platform_unlink(tail->path);
         }
-        (void)close(tail->fd);
+        (void)platform_close(tail->fd);
     }
     qres_buffer_free(&tail->text);
     free(tail->path);

@@ -7,11 +7,9 @@
 #include "shared_log.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "dir_list.h"
 #include "input.h"
@@ -331,8 +329,8 @@ static int read_log(void *context, const char *file, struct fault *fault) {
     int result;
 
     snapshot.file.fd = reading->selection->fd != NULL
-                           ? fcntl(*reading->selection->fd, F_DUPFD_CLOEXEC, 0)
-                           : open(path, O_RDONLY | O_CLOEXEC);
+                           ? platform_duplicate(*reading->selection->fd)
+                           : platform_open(path, PLATFORM_READ);
     snapshot.file.can_seek = true;
     if (snapshot.file.fd < 0) {
         /* A log is removed only after its checkpoint. */
@@ -340,12 +338,10 @@ static int read_log(void *context, const char *file, struct fault *fault) {
                    ? QRES_OK
                    : fault_system(fault, "cannot open a log in wal/");
     }
-#ifdef POSIX_FADV_RANDOM
     /* Read-ahead caches large folios, which a small commit would dirty. */
-    (void)posix_fadvise(snapshot.file.fd, 0, 0, POSIX_FADV_RANDOM);
-#endif
+    platform_hint_random_reads(snapshot.file.fd);
     result = read_snapshot(reading, file, &snapshot, fault);
-    (void)close(snapshot.file.fd);
+    (void)platform_close(snapshot.file.fd);
     qres_buffer_free(&snapshot.records);
     ARRAY_FREE(&snapshot.runs);
     return result;

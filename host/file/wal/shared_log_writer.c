@@ -7,18 +7,13 @@
 #include "shared_log_writer.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/random.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "folder.h"
 #include "shared_log_format.h"
-#include "writeback.h"
+#include "platform.h"
 
 #define PAGE           SHARED_LOG_PAGE_SIZE
 #define RING           SHARED_LOG_RING_OFFSET
@@ -42,18 +37,14 @@ static size_t round_to_page(size_t offset) {
 
 /* ---- the file ----------------------------------------------------------- */
 
-#if defined(__APPLE__)
-#define st_mtim st_mtimespec
-#endif
-
 /* 0 if the file was deleted. */
 static uint64_t read_modified_ns(const struct shared_log_writer *log) {
-    struct stat facts;
+    struct platform_status facts;
 
-    return fstat(log->fd, &facts) != 0 || facts.st_nlink == 0
+    return platform_fstat(log->fd, &facts) != 0 || facts.link_count == 0
                ? 0
-               : (uint64_t)facts.st_mtim.tv_sec * 1000000000 +
-                     (uint64_t)facts.st_mtim.tv_nsec;
+               : (uint64_t)facts.modified.seconds * 1000000000 +
+                     (uint64_t)facts.modified.nanoseconds;
 }
 
 bool shared_log_is_touched(const struct shared_log_writer *log) {
@@ -80,13 +71,13 @@ static bool extend(struct shared_log_writer *log, size_t size) {
     for (size_t at = log->size; at < size && is_written; at += PAGE) {
         is_written = write_log_at(log, zeros, PAGE, at);
     }
-    if (is_written && writeback_sync_data(log->fd) == 0) {
+    if (is_written && platform_sync_data(log->fd) == 0) {
         log->size = size;
         return true;
     }
     error = errno;
     /* Returns the space to a full disk. If that fails, zeros are harmless. */
-    if (ftruncate(log->fd, (off_t)log->size) == 0) {
+    if (platform_truncate(log->fd, log->size) == 0) {
         errno = error;
     }
     return false;
@@ -136,22 +127,24 @@ bool shared_log_is_lost(struct shared_log_writer *log) {
     }
     return log->is_suspect || !folder_has_file(log->fd, log->path) ||
            (log->size > RING &&
-            lseek(log->fd, 0, SEEK_END) < (off_t)log->size) ||
-           pread(log->fd, bytes, sizeof bytes, 0) != (ssize_t)sizeof bytes ||
+            platform_seek(log->fd, 0, SEEK_END) < (int64_t)log->size) ||
+           platform_read_at(log->fd, bytes, sizeof bytes, 0) !=
+               (ptrdiff_t)sizeof bytes ||
            shared_log_header_read(bytes, &header) != QRES_OK ||
            header.salt != log->salt;
 }
 
 /* Recovery in another process may have removed the file before the lock. */
 static bool lock_file(int fd, const char *path) {
-    return flock(fd, LOCK_EX | LOCK_NB) == 0 && folder_has_file(fd, path);
+    return platform_lock(fd, PLATFORM_LOCK_TRY) == 0 &&
+           folder_has_file(fd, path);
 }
 
 int shared_log_lock(const char *path) {
-    int fd = open(path, O_RDWR | O_CLOEXEC);
+    int fd = platform_open(path, PLATFORM_READ_WRITE);
 
     if (fd >= 0 && !lock_file(fd, path)) {
-        (void)close(fd);
+        (void)platform_close(fd);
         return -1;
     }
     return fd;
@@ -168,13 +161,14 @@ static int create_file(struct shared_log_writer *log, const char *state,
         if (path == NULL) {
             return fault_code(fault, QRES_E_MEMORY);
         }
-        log->fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+        log->fd = platform_open(path, PLATFORM_READ_WRITE | PLATFORM_CREATE |
+                                          PLATFORM_EXCLUSIVE);
         if (log->fd >= 0 && lock_file(log->fd, path)) {
             log->path = path;
             return QRES_OK;
         }
         if (log->fd >= 0) {
-            (void)close(log->fd);
+            (void)platform_close(log->fd);
         } else if (errno != EEXIST) {
             result = fault_system(fault, "cannot create the write-ahead log");
         }
@@ -191,7 +185,7 @@ static int create_file(struct shared_log_writer *log, const char *state,
 
 /* Devices must not guess the salt, or their rows could pass for records. */
 static int choose_salt(struct shared_log_writer *log, struct fault *fault) {
-    if (getentropy(&log->salt, sizeof log->salt) != 0) {
+    if (platform_random(&log->salt, sizeof log->salt) != 0) {
         return fault_system(fault, "cannot get random bytes");
     }
     log->salt |= 0x80; /* readers search for this byte; text rarely has it */
@@ -209,7 +203,7 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
     RETURN_IF_ERROR(create_file(log, state, fault));
     log->size = PAGE + SHARED_LOG_HEADER_SIZE;
     if (!write_header(log, 0, 0) || !write_header(log, 0, 1) ||
-        writeback_sync_data(log->fd) != 0 || folder_sync(log->path) != 0) {
+        platform_sync_data(log->fd) != 0 || folder_sync(log->path) != 0) {
         result = write_failed(fault);
         shared_log_close(log, true);
         return result;
@@ -221,9 +215,9 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
 void shared_log_close(struct shared_log_writer *log, bool is_checkpointed) {
     if (log->path != NULL) {
         if (is_checkpointed && folder_has_file(log->fd, log->path)) {
-            (void)unlink(log->path);
+            (void)platform_unlink(log->path);
         }
-        (void)close(log->fd);
+        (void)platform_close(log->fd);
     }
     free(log->path);
     qres_buffer_free(&log->staged);
@@ -236,7 +230,7 @@ static bool copy_ring(const struct shared_log_writer *log,
     uint8_t page[PAGE];
 
     for (size_t at = RING; at < log->size; at += PAGE) {
-        ssize_t got = pread(log->fd, page, PAGE, (off_t)at);
+        ptrdiff_t got = platform_read_at(log->fd, page, PAGE, at);
 
         if (got > 0 && !write_log_at(copy, page, (size_t)got, at)) {
             return false;
@@ -252,7 +246,7 @@ static bool restore_headers(struct shared_log_writer *log) {
            write_header(log, log->begin.number, 1) &&
            write_log_at(log, no_extent, sizeof no_extent,
                         SHARED_LOG_HEADER_SIZE) &&
-           writeback_sync_data(log->fd) == 0;
+           platform_sync_data(log->fd) == 0;
 }
 
 bool shared_log_salvage(struct shared_log_writer *log, const char *state) {
@@ -266,7 +260,7 @@ bool shared_log_salvage(struct shared_log_writer *log, const char *state) {
         return true;
     }
     /* The log may have moved together with the state directory. */
-    if (access(STATE_PATH("%s/archive", state), F_OK) != 0 ||
+    if (!platform_exists(STATE_PATH("%s/archive", state)) ||
         shared_log_create(&copy, state, &(struct fault){0}) != QRES_OK) {
         return false;
     }
@@ -381,7 +375,7 @@ int shared_log_commit(struct shared_log_writer *log, struct fault *fault) {
     /* After a failed sync the kernel considers the pages clean. */
     if (!write_log_at(log, log->staged.data, size, offset) ||
         !write_extent(log, offset + size, offset < log->begin.offset) ||
-        writeback_sync_data(log->fd) != 0) {
+        platform_sync_data(log->fd) != 0) {
         log->extent_end = 0;
         return write_failed(fault);
     }
@@ -413,7 +407,7 @@ int shared_log_release(struct shared_log_writer *log,
     /* One copy is intact whenever the power fails. */
     for (size_t copy = 0; copy < 2; copy++) {
         if (!write_header(log, mark->number, copy) ||
-            writeback_sync_data(log->fd) != 0) {
+            platform_sync_data(log->fd) != 0) {
             return write_failed(fault);
         }
     }

@@ -3,17 +3,12 @@
  *
  * Module: file/wal. Spec: spec/wal.md 7.
  */
-/* NOLINTNEXTLINE(bugprone-reserved-identifier): declares realpath() */
-#define _XOPEN_SOURCE 700
-
 #include "tail_link.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include <unistd.h>
 
 #define ARCHIVE   "archive/"
 #define NAME_SIZE 256
@@ -22,7 +17,7 @@
 uint64_t tail_link_make(void) {
     uint64_t link = 0;
 
-    return getentropy(&link, sizeof link) == 0 ? link : 0;
+    return platform_random(&link, sizeof link) == 0 ? link : 0;
 }
 
 /* STREAM/FILE at the end of a path; NULL unless "archive/" precedes it. */
@@ -87,7 +82,7 @@ int tail_link_keep(void *context, const struct shared_log_record *record,
 int tail_link_collect(const char *path, uint64_t link,
                       struct qres_buffer *records, struct fault *fault) {
     char *state =
-        below_archive(path) != NULL ? strdup(path) : realpath(path, NULL);
+        below_archive(path) != NULL ? strdup(path) : platform_real_path(path);
     const char *below = state != NULL ? below_archive(state) : NULL;
     char name[NAME_SIZE];
     struct shared_log_selection selection = {.kind = SHARED_LOG_TABLE,

@@ -17,7 +17,7 @@
 #include "segment_list.h"
 #include "series_store.h"
 #include "shared_log.h"
-#include "writeback.h"
+#include "platform.h"
 
 struct queue_paths {
     char stream[STREAM_NAME_SIZE];
@@ -87,10 +87,11 @@ static void survey_days(struct forward_queues *queues, const char *stream,
 }
 
 static bool is_forwarded(const struct dir_list *archive, const char *name) {
-    struct stat facts;
+    struct platform_status facts;
 
     return stream_name_is_stored(name) && !stream_name_is_internal(name) &&
-           dir_list_stat(archive, name, &facts) && S_ISDIR(facts.st_mode);
+           dir_list_stat(archive, name, &facts) &&
+           facts.kind == PLATFORM_DIRECTORY;
 }
 
 static int survey_streams(struct forward_queues *queues, struct fault *fault) {
@@ -204,7 +205,7 @@ void forward_queues_rest(struct forward_queues *queues) {
 /* A log or tail disappears only after its rows are durable elsewhere. */
 static int sync_file(const char *path, struct fault *fault) {
     int file = open(path, O_RDONLY | O_CLOEXEC);
-    int result = (file < 0 ? errno == ENOENT : writeback_sync_data(file) == 0)
+    int result = (file < 0 ? errno == ENOENT : platform_sync_data(file) == 0)
                      ? QRES_OK
                      : fault_system(fault, "cannot sync the write-ahead log");
 

@@ -13,7 +13,7 @@
 
 #include "archive_paths.h"
 #include "state_file.h"
-#include "writeback.h"
+#include "platform.h"
 
 #define JOURNAL_PATH    "%s/alerts/journal"
 #define COMPACTION_SIZE 131072
@@ -185,7 +185,7 @@ static bool append_locked(struct alert_journal *journal, const char *state,
         encode_records(journal, qres_buffer_view(records), &bytes) == QRES_OK &&
         write(file, bytes.data, bytes.size) == (ssize_t)bytes.size &&
         (!needs_sync ||
-         (writeback_sync_data(file) == 0 && writeback_sync(directory) == 0));
+         (platform_sync_data(file) == 0 && platform_sync(directory) == 0));
 
     /* A retry must not repeat the records that were written. */
     while (!is_written && is_open &&

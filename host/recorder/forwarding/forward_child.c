@@ -33,7 +33,7 @@ static void on_report(void *context, const struct forward_report *report) {
 
         if (size >= 0) {
             at += (size_t)size;
-        } else if (!input_await_retry(STDIN_FILENO, POLLOUT)) {
+        } else if (!platform_await_retry(STDIN_FILENO, PLATFORM_WRITE)) {
             *(enum forward_command *)context = FORWARD_STOP;
             return;
         }

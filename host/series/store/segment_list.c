@@ -9,8 +9,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "dir_list.h"
 #include "folder.h"
@@ -197,13 +195,13 @@ static int read_entries(struct segment_list *list, struct segment_array *found,
     while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
         uint64_t end = read_marker(name);
         struct segment segment;
-        struct stat facts;
+        struct platform_status facts;
 
         list->has_leftovers |= is_temporary(name);
         if (parse_name(name, &segment)) {
             end = segment.end_sequence;
             if (dir_list_stat(&entries, name, &facts)) {
-                segment.size = (uint64_t)facts.st_size;
+                segment.size = facts.size;
             }
             result = ARRAY_PUSH(found, segment);
         }
@@ -445,7 +443,7 @@ uint64_t segment_list_stored(const struct segment_list *list, uint32_t month) {
 void segment_list_free(struct segment_list *list) {
     if (list->is_locked) {
         update_manifest(list);
-        (void)close(list->lock);
+        (void)platform_close(list->lock);
     }
     tombstones_free(&list->tombstones);
     ARRAY_FREE(&list->missing);
@@ -480,7 +478,7 @@ int segment_lock(const char *state, const char *stream, const char *name,
     const char *path = STATE_PATH("%s/%s", directory, name);
 
     /* The lock of the claim is created only when its directory is durable. */
-    if (access(STATE_PATH("%s/" SEGMENT_CLAIM_LOCK, directory), F_OK) != 0) {
+    if (!platform_exists(STATE_PATH("%s/" SEGMENT_CLAIM_LOCK, directory))) {
         RETURN_IF_ERROR(folder_make_path(directory, SYNCED_LEVELS, fault));
     }
     /* The last writer may have ended before it synced a segment's name. */
@@ -547,7 +545,7 @@ int segment_list_delete(struct segment_list *list,
         list->has_marker = true;
     }
     RETURN_IF_ERROR(segment_list_forget(list, fault));
-    return unlink(SEGMENT_PATH(list->directory, segment)) == 0
+    return platform_unlink(SEGMENT_PATH(list->directory, segment)) == 0
                ? QRES_OK
                : fault_system(fault, "cannot delete a series file");
 }

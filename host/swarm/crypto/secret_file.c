@@ -14,11 +14,11 @@
 
 #include "folder.h"
 #include "output.h"
-#include "writeback.h"
+#include "platform.h"
 
 static int write_file(int file, const uint8_t *bytes, size_t size) {
     int is_written =
-        write(file, bytes, size) == (ssize_t)size && writeback_sync(file) == 0;
+        write(file, bytes, size) == (ssize_t)size && platform_sync(file) == 0;
 
     return close(file) == 0 && is_written ? QRES_OK : QRES_E_IO;
 }

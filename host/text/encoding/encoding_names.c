@@ -111,7 +111,7 @@ int text_encoding_choose(struct text_encoding *encoding, const char *name,
                          name);
     }
     is_usable = keeps_ascii(table);
-    system_iconv_close(table);
+    platform_converter_close(table);
     return is_usable ? QRES_OK
                      : fault_set(fault, QRES_E_ARG,
                                  "--encoding %s is not supported because it is "

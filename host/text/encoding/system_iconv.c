@@ -5,12 +5,7 @@
  */
 #include "system_iconv.h"
 
-/* These systems have iconv(3) in the C library itself. */
-#if (defined(__linux__) || defined(__FreeBSD__)) && !defined(QRES_NO_ICONV)
-
-#include <errno.h>
-#include <iconv.h>
-#include <string.h>
+#include "platform.h"
 
 #define STEP_SIZE 4096
 
@@ -19,10 +14,8 @@ void *system_iconv_open(const struct text_encoding *encoding, bool to_utf8) {
     const char *name = encoding->kind == ENCODING_SHIFT_JIS
                            ? "CP932"
                            : text_encoding_name(encoding);
-    iconv_t table =
-        to_utf8 ? iconv_open("UTF-8", name) : iconv_open(name, "UTF-8");
 
-    return (intptr_t)table != -1 ? table : NULL;
+    return platform_converter_open(name, to_utf8);
 }
 
 int system_iconv_run(void *table, struct qres_cell *text,
@@ -30,50 +23,13 @@ int system_iconv_run(void *table, struct qres_cell *text,
     char piece[STEP_SIZE];
     bool is_full = true;
     int result = QRES_OK;
-    char *from;
 
-    memcpy(&from, &text->text, sizeof from); /* iconv lacks a const */
     while (result == QRES_OK && is_full) {
-        char *to = piece;
-        size_t room = sizeof piece - 16;
+        size_t size = sizeof piece;
 
-        is_full = iconv(table, &from, &text->size, &to, &room) == (size_t)-1 &&
-                  errno == E2BIG;
-        if (!is_full) {
-            /* Some tables hold a letter back in case an accent follows. */
-            room += 16;
-            (void)iconv(table, NULL, NULL, &to, &room);
-        }
-        result = qres_buffer_put(out, piece, (size_t)(to - piece));
+        is_full =
+            platform_convert(table, &text->text, &text->size, piece, &size);
+        result = qres_buffer_put(out, piece, size);
     }
-    text->text = (const uint8_t *)from;
     return result;
 }
-
-void system_iconv_close(void *table) {
-    if (table != NULL) {
-        (void)iconv_close(table);
-    }
-}
-
-#else
-
-void *system_iconv_open(const struct text_encoding *encoding, bool to_utf8) {
-    (void)encoding;
-    (void)to_utf8;
-    return NULL;
-}
-
-int system_iconv_run(void *table, struct qres_cell *text,
-                     struct qres_buffer *out) {
-    (void)table;
-    (void)text;
-    (void)out;
-    return QRES_OK;
-}
-
-void system_iconv_close(void *table) {
-    (void)table;
-}
-
-#endif

@@ -8,7 +8,7 @@
 
 #include "text_encoding.h"
 
-/* NULL if the system cannot convert the encoding. */
+/* NULL if the system lacks the encoding. See platform_converter_close. */
 void *system_iconv_open(const struct text_encoding *encoding, bool to_utf8);
 /*
  * Appends the conversion of *text to `out`, up to the first sequence that
@@ -16,6 +16,5 @@ void *system_iconv_open(const struct text_encoding *encoding, bool to_utf8);
  */
 int system_iconv_run(void *table, struct qres_cell *text,
                      struct qres_buffer *out);
-void system_iconv_close(void *table);
 
 #endif

@@ -297,8 +297,8 @@ bool text_converter_warning(const struct text_converter *converter,
 }
 
 void text_converter_close(struct text_converter *converter) {
-    system_iconv_close(converter->tables[0]);
-    system_iconv_close(converter->tables[1]);
+    platform_converter_close(converter->tables[0]);
+    platform_converter_close(converter->tables[1]);
     qres_buffer_free(&converter->scratch);
     memset(converter, 0, sizeof *converter);
 }
