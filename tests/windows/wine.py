@@ -1,0 +1,62 @@
+"""wine.py: a private Wine installation for the duration of a test."""
+
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+IDLE_LIMIT_S = 600  # ends the server of a test that was killed
+
+
+@contextmanager
+def session() -> Iterator[dict[str, str]]:
+    """Yields the environment for `wine`, and finally ends all of its processes."""
+    if shutil.which("wine") is None:
+        print("wine not found; ./check windows installs it")
+        sys.exit(77)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    with tempfile.TemporaryDirectory() as top:
+        Path(top, "prefix").mkdir()
+        environment = {
+            **{k: v for k, v in os.environ.items() if not k.startswith("WINE")},
+            "WINEPREFIX": f"{top}/prefix",
+            "WINEDEBUG": "-all",
+            # No downloads, menu entries or debugger that waits after a crash.
+            "WINEDLLOVERRIDES": "mscoree,mshtml,winemenubuilder.exe,winedbg.exe=",
+            "DISPLAY": "",
+            "LC_ALL": "C.UTF-8",  # the encoding of file names
+            "TMPDIR": top,  # for the server's socket
+        }
+
+        def run(*command: str, check: bool = True) -> None:
+            # Wine's services would keep an inherited pipe open.
+            null = subprocess.DEVNULL
+            subprocess.run(command, env=environment, check=check, stdin=null,
+                           stdout=null, stderr=null)
+
+        try:
+            run("wineserver", f"-p{IDLE_LIMIT_S}")
+            run("wine", "wineboot", "--init")
+            yield environment
+        finally:
+            run("wineserver", "--kill", check=False)
+            run("wineserver", "--wait", check=False)
+
+
+def install_command(program: Path, environment: dict[str, str]) -> Path:
+    """Copies a program away from all DLLs, and returns a script that runs it."""
+    directory = Path(environment["WINEPREFIX"], "drive_c", "Program Files", "QRES")
+    directory.mkdir(exist_ok=True)
+    copy = shutil.copy(program, directory)
+    script = directory / program.stem
+    script.write_text(
+        f"#!/bin/sh\nexport LC_ALL=C.UTF-8 TMPDIR={shlex.quote(environment['TMPDIR'])}\n"
+        f'exec wine {shlex.quote(copy)} "$@"\n')
+    script.chmod(0o755)
+    return script
