@@ -125,7 +125,7 @@ foreach(module ${wasm_host})
   list(APPEND sources ${found})
 endforeach()
 list(FILTER sources EXCLUDE REGEX "/(append_job|typed_append|typed_import|appender[a-z_]*|folder|dir_list|\
-platform_windows|files_compress|telemetry_udp|udp_peer|assemble|disassemble|autoencoder|\
+[a-z]*_windows|files_compress|telemetry_udp|udp_peer|assemble|disassemble|autoencoder|\
 bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill|decode_ahead|threes|\
 arrow_[a-z]*|files_arrow|prefetch|[a-z]*_scan|scan_[a-z]*|files_statistics|\
 batch_filter|page_directory|page_fetch|state_file)\\.c$")

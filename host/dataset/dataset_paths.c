@@ -2,6 +2,7 @@
  * dataset_paths.c: expands directories and glob patterns.
  *
  * Module: dataset. Write-ahead logs and the order follow recorded_names.h.
+ * Local paths are stored with '/' as the separator, like URLs.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,7 +41,8 @@ static bool names_directory(const char *path) {
 
 bool dataset_is_single(const char *path) {
     return !names_directory(path) &&
-           (strpbrk(path, "*?[") == NULL || !recorded_is_absent(path));
+           (strpbrk(path + platform_root_size(path), "*?[") == NULL ||
+            !recorded_is_absent(path));
 }
 
 static int authorize_path(const struct path_lister *lister, const char *path) {
@@ -68,7 +70,8 @@ static int add_table_path(struct path_lister *lister,
         free(file.path);
         return QRES_E_MEMORY;
     }
-    return is_local ? authorize_path(lister, file.path) : QRES_OK;
+    return is_local ? authorize_path(lister, platform_use_slashes(file.path))
+                    : QRES_OK;
 }
 
 /* ---- local directories and patterns ------------------------------------- */
@@ -297,12 +300,25 @@ static int expand_pattern(struct path_lister *lister, const char *directory,
                : result;
 }
 
+static int expand_place(struct path_lister *lister, const char *place,
+                        bool is_directory) {
+    char *path = platform_use_slashes(strdup(place));
+    int result = path == NULL   ? QRES_E_MEMORY
+                 : is_directory ? expand_pattern(lister, path, "**")
+                                : expand_pattern(lister, "", path);
+
+    free(path);
+    return result;
+}
+
 /* ---- listings of the caller --------------------------------------------- */
 
 static size_t common_prefix_size(const char *a, const char *b) {
     size_t size = 0;
 
-    while (a[size] != '\0' && a[size] == b[size]) {
+    while (a[size] != '\0' &&
+           (a[size] == b[size] || (platform_is_separator(a[size]) &&
+                                   platform_is_separator(b[size])))) {
         size++;
     }
     return size;
@@ -409,9 +425,9 @@ static int select_files(struct qres_dataset *dataset, size_t first,
 static bool ends_at_stars(const char *pattern) {
     size_t size = strlen(pattern);
 
-    size -= size != 0 && pattern[size - 1] == '/';
+    size -= size != 0 && platform_is_separator(pattern[size - 1]);
     return size >= 2 && strncmp(pattern + size - 2, "**", 2) == 0 &&
-           (size == 2 || pattern[size - 3] == '/');
+           (size == 2 || platform_is_separator(pattern[size - 3]));
 }
 
 static int add_listing(struct path_lister *lister, const char *place,
@@ -433,8 +449,7 @@ static int add_listing(struct path_lister *lister, const char *place,
         RETURN_IF_ERROR(add_given_listing(lister, next));
     } else {
         ++*next;
-        RETURN_IF_ERROR(is_directory ? expand_pattern(lister, place, "**")
-                                     : expand_pattern(lister, "", place));
+        RETURN_IF_ERROR(expand_place(lister, place, is_directory));
     }
     if (dataset->files.count != first) {
         RETURN_IF_ERROR(

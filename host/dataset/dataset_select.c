@@ -56,7 +56,7 @@ static const char *last_component(const char *path) {
     size_t size = strlen(path);
 
     size -= size != 0;
-    while (size != 0 && path[size - 1] != '/') {
+    while (size != 0 && !platform_is_separator(path[size - 1])) {
         size--;
     }
     return path + size;
@@ -342,9 +342,9 @@ static int compare_listed_entries(const void *left, const void *right) {
     const struct listed_entry *b = right;
     int order = compare_stems(a, b);
 
-    return order != 0           ? order
-           : a->rank != b->rank ? (int)a->rank - (int)b->rank
-                                : strcmp(a->path, b->path);
+    order = order != 0 ? order : (int)a->rank - (int)b->rank;
+    order = order != 0 ? order : strcmp(a->path, b->path);
+    return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
 }
 
 static void describe_copies(const struct dataset_listing *listing,

@@ -29,8 +29,7 @@ static bool are_same_files(const char *a, const char *b) {
 
     return strcmp(a, b) == 0 ||
            (platform_stat(a, &first) == 0 && platform_stat(b, &second) == 0 &&
-            first.inode != 0 && first.inode == second.inode &&
-            first.device == second.device);
+            platform_is_same_file(&first, &second));
 }
 
 static const struct merge_input *
@@ -40,9 +39,7 @@ find_earlier_input(const struct merge_job *merge,
         const struct merge_input *other = &merge->inputs[i];
 
         if (strcmp(other->path, input->path) == 0 ||
-            (input->status.inode != 0 &&
-             other->status.inode == input->status.inode &&
-             other->status.device == input->status.device)) {
+            platform_is_same_file(&input->status, &other->status)) {
             return other;
         }
     }
@@ -113,11 +110,10 @@ static int add_merge_inputs(struct merge_job *merge, const char *const *paths,
 
 static void find_target_home(struct input_lister *lister) {
     const char *target = lister->merge->target;
-    const char *slash = strrchr(target, '/');
     char *real;
 
     (void)snprintf(lister->home, sizeof lister->home, "%.*s.",
-                   slash != NULL ? (int)(slash - target) + 1 : 0, target);
+                   (int)(platform_base_name(target) - target), target);
     real = platform_real_path(lister->home);
     (void)snprintf(lister->home, sizeof lister->home, "%s/",
                    real != NULL ? real : "");
@@ -129,8 +125,12 @@ static bool has_foreign_key(const struct input_lister *lister, const char *path,
                             const char *prefix) {
     char name[DATASET_PATH_SIZE];
 
-    for (const char *end; (end = strchr(path, '/')) != NULL; path = end + 1) {
+    for (const char *end = path; *end != '\0'; end++) {
+        if (!platform_is_separator(*end)) {
+            continue;
+        }
         (void)snprintf(name, sizeof name, "/%.*s/", (int)(end - path), path);
+        path = end + 1;
         if (strchr(name, '=') != NULL && strstr(name, prefix) == name &&
             strstr(lister->home, name) == NULL) {
             return true;

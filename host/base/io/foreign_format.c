@@ -270,9 +270,10 @@ static void put_shell_word(struct advice_text *text, const char *path,
                            size_t size, const char *extension) {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyz0123456789_-+./,:@%"
                                 "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+    const char quote = platform_shell_quote();
     size_t quotes = strspn(path, plain) < size;
 
-    put_advice(text, "'", quotes);
+    put_advice(text, &quote, quotes);
     put_advice(text, "./", path[0] == '-' ? 2 : 0);
     for (size_t i = 0; i < size; i++) {
         char escape[16];
@@ -281,14 +282,14 @@ static void put_shell_word(struct advice_text *text, const char *path,
             (void)snprintf(escape, sizeof escape, "'$'\\x%02x''",
                            (unsigned char)path[i]);
             put_advice(text, escape, strlen(escape));
-        } else if (path[i] == '\'') {
+        } else if (path[i] == quote) {
             put_advice(text, "'\\''", 4);
         } else {
             put_advice(text, path + i, 1);
         }
     }
     put_advice(text, extension, strlen(extension));
-    put_advice(text, "'", quotes);
+    put_advice(text, &quote, quotes);
 }
 
 static bool is_advice_word(const char *word, size_t size, const char *wanted) {
@@ -298,8 +299,7 @@ static bool is_advice_word(const char *word, size_t size, const char *wanted) {
 static void put_advice_word(struct advice_text *text, const char *word,
                             size_t size, const char *input,
                             const char *output) {
-    const char *slash = strrchr(input, '/');
-    const char *name = slash != NULL ? slash + 1 : input;
+    const char *name = platform_base_name(input);
     const char *dot = strrchr(name, '.');
     size_t stem =
         dot != NULL && dot != name ? (size_t)(dot - input) : strlen(input);
@@ -309,8 +309,8 @@ static void put_advice_word(struct advice_text *text, const char *word,
     } else if (is_advice_word(word, size, "IN.xlsx")) {
         put_shell_word(text, input, stem, ".xlsx");
     } else if (is_advice_word(word, size, "DIR")) {
-        put_shell_word(text, slash != NULL ? input : ".",
-                       slash != NULL ? (size_t)(name - input) : 1, "");
+        put_shell_word(text, name != input ? input : ".",
+                       name != input ? (size_t)(name - input) : 1, "");
     } else if (is_advice_word(word, size, "OUT.qres") && output != NULL) {
         put_shell_word(text, output, strlen(output), "");
     } else if (is_advice_word(word, size, "OUT.qres")) {

@@ -3,7 +3,7 @@
  *
  * Module: base/platform. Design: docs/contributing/platforms.md.
  *
- * platform_posix.c and platform_windows.c implement this interface. Unless a
+ * platform_posix.c and the *_windows.c files implement this interface. Unless a
  * comment says otherwise, a function behaves like its POSIX namesake, is
  * thread-safe, and fails with -1, NULL or false and errno. EBUSY means that
  * another program holds the file open.
@@ -44,11 +44,13 @@ const char *platform_base_name(const char *path);
 char *platform_use_slashes(char *path);
 /* The length from which a path is too long, whatever its components are. */
 size_t platform_path_limit(void);
+/* The quotation mark for a path in a suggested command. */
+char platform_shell_quote(void);
 
 /* The caller frees these results. The first two are separated by '/'. */
 char *platform_current_directory(void);
 char *platform_real_path(const char *path);
-/* Follows the symbolic links of the last component, which need not exist. */
+/* Follows links in the last component. Windows refuses a dangling link. */
 char *platform_follow_links(const char *path);
 
 /* ---- open files --------------------------------------------------------- */
@@ -71,8 +73,6 @@ int platform_open(const char *path, unsigned flags);
 int platform_open_unique(char *path);
 /* Creates a file in the temporary directory that vanishes when it is closed. */
 int platform_open_scratch(void);
-/* Like fopen, and always binary. */
-FILE *platform_fopen(const char *path, const char *mode);
 /* The result shares the position and locks, and is never a standard stream. */
 int platform_duplicate(int fd);
 int platform_close(int fd);
@@ -95,12 +95,15 @@ bool platform_is_terminal(int fd);
  * affect the process that the descriptor was inherited from.
  */
 bool platform_await_retry(int fd, unsigned direction);
-/* Waits for input. Returns false once `stop`, a pipe, becomes readable. */
+/* Call before each read of a pipe: false once `stop` has been signalled. */
 bool platform_await_input(int fd, int stop);
 
 /* ---- durability and hints ----------------------------------------------- */
 
-/* These also flush the drive's cache. EINVAL: the file cannot be synced. */
+/*
+ * These also flush the drive's cache. Windows requires a descriptor that is
+ * open for writing. EINVAL: the file cannot be synced.
+ */
 int platform_sync(int fd);
 int platform_sync_data(int fd);
 /*
@@ -132,9 +135,6 @@ enum platform_lock {
 int platform_lock(int fd, enum platform_lock kind);
 /* Returns a descriptor that may only be closed. `kind` is WAIT or TRY. */
 int platform_lock_directory(const char *path, enum platform_lock kind);
-/* Many exclusive locks on one descriptor. ENOTSUP except on Linux. */
-int platform_lock_byte(int fd, uint64_t offset);
-bool platform_is_byte_locked(int fd, uint64_t offset);
 
 /* ---- file status -------------------------------------------------------- */
 
@@ -185,8 +185,6 @@ int platform_set_mode(int fd, uint32_t mode);
 bool platform_get_umask(uint32_t *mask);
 /* Sets both times. Windows requires a descriptor that is open for writing. */
 int platform_set_time(int fd, struct platform_time time);
-/* In bytes, for the file system that contains a directory. */
-int platform_disk_space(const char *path, uint64_t *available, uint64_t *total);
 
 /* ---- names and directories ---------------------------------------------- */
 
@@ -265,13 +263,11 @@ uint64_t platform_monotonic_us(void);
 /* Like gmtime_r, also before 1970. False if the year overflows. */
 bool platform_split_time(int64_t seconds, struct tm *date);
 
+/* The CPU time of the calling thread. */
+uint64_t platform_thread_cpu_us(void);
 /* At most 256 bytes from the system's secure generator. */
 int platform_random(void *out, size_t size);
 uint32_t platform_process_id(void);
-/* The number of files that may be open at once; UINT64_MAX if unknown. */
-uint64_t platform_descriptor_limit(void);
-/* Always false on Windows. */
-bool platform_is_superuser(void);
 /* NULL if unset. "HOME" falls back to USERPROFILE on Windows. */
 const char *platform_getenv(const char *name);
 

@@ -23,14 +23,12 @@
 #include <sys/file.h>
 #include <sys/random.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
 #if !defined(__wasm__)
 #include <sys/mman.h>
-#include <sys/resource.h>
 #endif
 
 #if defined(__APPLE__)
@@ -91,6 +89,10 @@ char *platform_use_slashes(char *path) {
 
 size_t platform_path_limit(void) {
     return PATH_MAX;
+}
+
+char platform_shell_quote(void) {
+    return '\'';
 }
 
 char *platform_current_directory(void) {
@@ -168,10 +170,6 @@ int platform_open_scratch(void) {
         (void)unlink(path);
     }
     return fd;
-}
-
-FILE *platform_fopen(const char *path, const char *mode) {
-    return fopen(path, mode);
 }
 
 int platform_duplicate(int fd) {
@@ -349,30 +347,6 @@ int platform_lock_directory(const char *path, enum platform_lock kind) {
     return fd;
 }
 
-static bool request_byte_lock(int fd, uint64_t offset, bool is_test) {
-#if defined(__linux__)
-    struct flock range = {.l_type = F_WRLCK,
-                          .l_whence = SEEK_SET,
-                          .l_start = (off_t)offset,
-                          .l_len = 1};
-
-    return fcntl(fd, is_test ? F_OFD_GETLK : F_OFD_SETLK, &range) == 0 &&
-           range.l_type == F_WRLCK;
-#else
-    (void)fd, (void)offset, (void)is_test;
-    errno = ENOTSUP;
-    return false;
-#endif
-}
-
-int platform_lock_byte(int fd, uint64_t offset) {
-    return request_byte_lock(fd, offset, false) ? 0 : -1;
-}
-
-bool platform_is_byte_locked(int fd, uint64_t offset) {
-    return request_byte_lock(fd, offset, true);
-}
-
 /* ---- file status -------------------------------------------------------- */
 
 static int convert_status(int result, const struct stat *native,
@@ -460,18 +434,6 @@ int platform_set_time(int fd, struct platform_time time) {
     const struct timespec both[2] = {native, native};
 
     return futimens(fd, both);
-}
-
-int platform_disk_space(const char *path, uint64_t *available,
-                        uint64_t *total) {
-    struct statvfs disk;
-
-    if (statvfs(path, &disk) != 0) {
-        return -1;
-    }
-    *available = (uint64_t)disk.f_bavail * disk.f_frsize;
-    *total = (uint64_t)disk.f_blocks * disk.f_frsize;
-    return 0;
 }
 
 /* ---- names and directories ---------------------------------------------- */
@@ -657,11 +619,15 @@ int64_t platform_real_time_us(void) {
     return (int64_t)now.tv_sec * 1000000 + now.tv_usec;
 }
 
-uint64_t platform_monotonic_us(void) {
+static uint64_t read_clock_us(clockid_t clock) {
     struct timespec now = {0};
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    (void)clock_gettime(clock, &now);
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
+uint64_t platform_monotonic_us(void) {
+    return read_clock_us(CLOCK_MONOTONIC);
 }
 
 bool platform_split_time(int64_t seconds, struct tm *date) {
@@ -675,19 +641,12 @@ int platform_random(void *out, size_t size) {
 }
 
 #if !defined(__wasm__)
+uint64_t platform_thread_cpu_us(void) {
+    return read_clock_us(CLOCK_THREAD_CPUTIME_ID);
+}
+
 uint32_t platform_process_id(void) {
     return (uint32_t)getpid();
-}
-
-uint64_t platform_descriptor_limit(void) {
-    struct rlimit files;
-
-    return getrlimit(RLIMIT_NOFILE, &files) == 0 ? (uint64_t)files.rlim_cur
-                                                 : UINT64_MAX;
-}
-
-bool platform_is_superuser(void) {
-    return geteuid() == 0;
 }
 #endif
 

@@ -42,7 +42,7 @@ struct sort_key {
     const char *path;
     size_t stem;
     const char *rest;
-    unsigned long part;
+    uint64_t part;
 };
 
 static struct sort_key make_key(const char *path) {
@@ -61,7 +61,7 @@ static struct sort_key make_key(const char *path) {
     }
     if (ends_like(path, at, DAY_PATTERN ".")) {
         key = (struct sort_key){path, at - 1, path + end,
-                                strtoul(path + at, NULL, 10)};
+                                strtoull(path + at, NULL, 10)};
     }
     return key;
 }

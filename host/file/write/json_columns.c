@@ -36,9 +36,7 @@ static int read_json(void *context, uint64_t offset, uint8_t *out, size_t size,
 }
 
 static bool is_named_as_lines(const char *name) {
-    const char *base = name != NULL ? strrchr(name, '/') : NULL;
-
-    name = base != NULL ? base : name;
+    name = name != NULL ? platform_base_name(name) : NULL;
     return name != NULL &&
            (strstr(name, ".jsonl") != NULL || strstr(name, ".ndjson") != NULL);
 }

@@ -39,7 +39,7 @@ int platform_character_width(uint32_t code);
  */
 void platform_unlink_on_interrupt(const char *path);
 /*
- * From now on, the first two interrupts only make the returned pipe readable,
+ * From now on, the first two interrupts only signal the returned descriptor,
  * for platform_await_input. Returns 0 on failure.
  */
 int platform_catch_interrupts(void);
