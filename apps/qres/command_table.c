@@ -5,6 +5,15 @@
  */
 #include "options.h"
 
+/* For the commands that tools/portable.txt excludes from Windows builds. */
+#ifdef QRES_PORTABLE_ONLY
+#define POSIX_ONLY(run) NULL
+#define POSIX_NOTE      " (requires Linux or macOS)"
+#else
+#define POSIX_ONLY(run) run
+#define POSIX_NOTE      ""
+#endif
+
 const struct cli_command command_table[COMMAND_COUNT] = {
     [COMMAND_COMPRESS] =
         {"compress", "IN...", "compress CSV, JSON, NumPy or raw sample files",
@@ -129,7 +138,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres bench weather.csv --view text --peers zstd,xz\n"},
     [COMMAND_UPLINK] =
         {"uplink", "ACTION [ARGUMENT...]",
-         "plan, simulate and decode the frames of a battery sensor",
+         "plan, simulate and decode the frames of a battery sensor" POSIX_NOTE,
          "plan FILE\tpropose a schema for the sample data in FILE, replay the "
          "data over a lossy link, and compare bytes, LoRa airtime, delay and "
          "lost rows with CayenneLPP and a packed struct. FILE may be a .qres "
@@ -226,7 +235,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres gene list\n"},
     [COMMAND_STREAM] =
         {"stream", "send|receive|simulate|link FILE",
-         "send or receive rows with predictive suppression",
+         "send or receive rows with predictive suppression" POSIX_NOTE,
          "The sender and the receiver keep the same model of each column. A "
          "row that the model predicts within the error bound is not sent. A "
          "stream has at most 24 columns.\n"
@@ -286,7 +295,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "# Impute missing values and plot each column against its estimate\n"
          "qres watch stations.csv --fill filled.csv --svg stations.svg\n"},
     [COMMAND_QUERY] =
-        {"query", "[STREAM]", "print rows recorded by qresd",
+        {"query", "[STREAM]", "print rows recorded by qresd" POSIX_NOTE,
          "Prints the rows of STREAM as one table in time order, or lists the "
          "streams if none is given. Tags are columns. Rows can be queried as "
          "soon as they are synced to disk, while the recorder is running. "
@@ -300,7 +309,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres query --influxql 'SELECT mean(power) FROM plugs GROUP BY "
          "time(1h)'\n"},
     [COMMAND_CHECK] =
-        {"check", "", "check and repair the state directory of qresd",
+        {"check", "",
+         "check and repair the state directory of qresd" POSIX_NOTE,
          "Verifies the stored rows of a running or stopped recorder, or of a "
          "backup, and lists damaged files, missing files and earlier losses. "
          "Changes nothing without --repair or --accept-loss. Exits with status "
@@ -322,7 +332,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres forecast stations.csv --column Dongsi --json\n"},
     [COMMAND_NODE] =
         {"node", "status|peers|leave",
-         "show the status of running recorders, or leave a swarm",
+         "show the status of running recorders, or leave a swarm" POSIX_NOTE,
          "Contacts each qresd process that uses the state directory. Exits "
          "with status 1 if no such recorder is running, or, for peers and "
          "leave, if none is in a swarm.\n"
@@ -335,7 +345,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres node peers --json\n"},
     [COMMAND_BACKUP] =
         {"backup", "BACKUP",
-         "back up a recorder's state directory while it runs",
+         "back up a recorder's state directory while it runs" POSIX_NOTE,
          "Copies the state directory to the directory BACKUP, with every row "
          "that was acknowledged before the command began. If BACKUP is an "
          "earlier backup, only changed files are copied, and deleted data is "
@@ -346,14 +356,14 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          1, 1, "qres backup --state data copy\n"},
     [COMMAND_RESTORE] =
         {"restore", "BACKUP",
-         "restore a recorder's state directory from a backup",
+         "restore a recorder's state directory from a backup" POSIX_NOTE,
          "Verifies every file of BACKUP and copies it to the state directory, "
          "which must be empty or missing. BACKUP is not changed. Exits with "
          "status 1 if a file is damaged or missing.",
          1, 1, "qres restore --state restored copy\n"},
     [COMMAND_SWARM] =
         {"swarm", "ACTION [NAME|FILE|FOLDER]",
-         "create a swarm, or average a model through it",
+         "create a swarm, or average a model through it" POSIX_NOTE,
          "A swarm is a group of recorders that train a model together, or "
          "check each other's sensors, without a server. A vector swarm (init "
          "--vector) averages the weights of your own model. For a large model "
@@ -403,7 +413,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "w.npz\n"},
     [COMMAND_CERT] =
         {"cert", "revoke|renew FOLDER NUMBER... | install FILE...",
-         "revoke or renew the certificates of swarm nodes",
+         "revoke or renew the certificates of swarm nodes" POSIX_NOTE,
          "revoke\tsign a revocation for each node NUMBER with the authority "
          "key in FOLDER, the directory that swarm init created. Writes one "
          "small file per node, which is not secret. Exits with status 1 if a "
@@ -424,7 +434,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres cert install greenhouse/node-03.revoked\n"},
     [COMMAND_PROOF] =
         {"proof", "make [FILE] | check FILE...",
-         "create or verify a zero-knowledge norm proof",
+         "create or verify a zero-knowledge norm proof" POSIX_NOTE,
          "A norm proof shows that a model update is no longer than --bound, in "
          "the Euclidean norm, without revealing the weights. The update is the "
          "difference from the weights in --parent.\n"
@@ -443,7 +453,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres proof check update.proof --bound 0.5\n"},
     [COMMAND_PRIVACY] =
         {"privacy", "plan",
-         "estimate the cost of differential privacy in a swarm",
+         "estimate the cost of differential privacy in a swarm" POSIX_NOTE,
          "Nodes can add noise to their model updates to limit what others "
          "learn about their samples. plan reports the noise that a privacy "
          "budget requires, the error that it adds to the global model, and the "
@@ -487,18 +497,31 @@ const char manual_tail[] =
     ".BR qresd (8)\n";
 
 command_run *const command_runs[COMMAND_COUNT] = {
-    [COMMAND_COMPRESS] = run_compress, [COMMAND_DECOMPRESS] = run_decompress,
-    [COMMAND_APPEND] = run_append,     [COMMAND_MERGE] = run_merge,
-    [COMMAND_INFO] = run_info,         [COMMAND_VERIFY] = run_verify,
-    [COMMAND_CAT] = run_cat,           [COMMAND_BENCH] = run_bench,
-    [COMMAND_PACKETS] = run_packets,   [COMMAND_TRAIN] = run_train,
-    [COMMAND_NEURON] = run_neuron,     [COMMAND_GENE] = run_gene,
-    [COMMAND_STREAM] = run_stream,     [COMMAND_WATCH] = run_watch,
-    [COMMAND_QUERY] = run_query,       [COMMAND_FORECAST] = run_forecast,
-    [COMMAND_NODE] = run_node,         [COMMAND_BACKUP] = run_backup,
-    [COMMAND_RESTORE] = run_restore,   [COMMAND_SWARM] = run_swarm,
-    [COMMAND_CERT] = run_cert,         [COMMAND_PROOF] = run_proof,
-    [COMMAND_PRIVACY] = run_privacy,   [COMMAND_HELP] = run_help,
-    [COMMAND_UPLINK] = run_uplink,     [COMMAND_ANOMALIES] = run_anomalies,
-    [COMMAND_CHECK] = run_check,
+    [COMMAND_COMPRESS] = run_compress,
+    [COMMAND_DECOMPRESS] = run_decompress,
+    [COMMAND_APPEND] = run_append,
+    [COMMAND_MERGE] = run_merge,
+    [COMMAND_INFO] = run_info,
+    [COMMAND_VERIFY] = run_verify,
+    [COMMAND_CAT] = run_cat,
+    [COMMAND_BENCH] = run_bench,
+    [COMMAND_PACKETS] = run_packets,
+    [COMMAND_TRAIN] = run_train,
+    [COMMAND_NEURON] = run_neuron,
+    [COMMAND_GENE] = run_gene,
+    [COMMAND_STREAM] = POSIX_ONLY(run_stream),
+    [COMMAND_WATCH] = run_watch,
+    [COMMAND_QUERY] = POSIX_ONLY(run_query),
+    [COMMAND_FORECAST] = run_forecast,
+    [COMMAND_NODE] = POSIX_ONLY(run_node),
+    [COMMAND_BACKUP] = POSIX_ONLY(run_backup),
+    [COMMAND_RESTORE] = POSIX_ONLY(run_restore),
+    [COMMAND_SWARM] = POSIX_ONLY(run_swarm),
+    [COMMAND_CERT] = POSIX_ONLY(run_cert),
+    [COMMAND_PROOF] = POSIX_ONLY(run_proof),
+    [COMMAND_PRIVACY] = POSIX_ONLY(run_privacy),
+    [COMMAND_HELP] = run_help,
+    [COMMAND_UPLINK] = POSIX_ONLY(run_uplink),
+    [COMMAND_ANOMALIES] = run_anomalies,
+    [COMMAND_CHECK] = POSIX_ONLY(run_check),
 };

@@ -195,6 +195,7 @@ extern const struct cli_program qres_program;
 extern const struct cli_command command_table[COMMAND_COUNT];
 extern const char manual_description[]; /* see struct cli_program */
 extern const char manual_tail[];
+/* NULL for a command that this system lacks. */
 extern command_run *const command_runs[COMMAND_COUNT];
 
 /* Reads the words behind the command's name; EXIT_CODE_DONE or _USAGE. */

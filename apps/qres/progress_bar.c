@@ -7,7 +7,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "visible.h"
 #include "wall_clock.h"
@@ -21,7 +20,7 @@ void progress_bar_begin(struct progress_bar *progress, const char *name,
     memset(progress, 0, sizeof *progress);
     progress->name = name;
     progress->total = total;
-    progress->wanted = wanted && isatty(STDERR_FILENO) == 1;
+    progress->wanted = wanted && platform_is_terminal(PLATFORM_STDERR);
     progress->started_ms = progress->wanted ? monotonic_ms() : 0;
 }
 

@@ -3,17 +3,15 @@
  *
  * Program: qres.
  */
-#include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "cli_help.h"
 #include "options.h"
 #include "platform_program.h"
 #include "wall_clock.h"
+#include "wildcards.h"
 
 static bool is_one_of(const char *word, const char *a, const char *b) {
     return strcmp(word, a) == 0 || strcmp(word, b) == 0;
@@ -23,6 +21,7 @@ static bool is_one_of(const char *word, const char *a, const char *b) {
 static enum exit_code close_output(enum exit_code code) {
     struct fault fault = {0};
 
+    say_flush();
     if (fflush(stdout) == 0 && ferror(stdout) == 0) {
         return code;
     }
@@ -30,29 +29,40 @@ static enum exit_code close_output(enum exit_code code) {
     return fault_say(&fault, "standard output");
 }
 
-/*
- * A standard stream that the caller closed would lend its number to the next
- * file, and messages would go into that. In its place comes one that cannot
- * be used.
- */
-static void hold_streams(void) {
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-        if (fcntl(fd, F_GETFD) == -1) {
-            (void)open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
-        }
+static enum exit_code run_command(enum command_id command, size_t word_count,
+                                  const char **words) {
+    struct string_array paths = {0};
+    struct options options;
+    enum exit_code code;
+
+    if (command_runs[command] == NULL &&
+        (word_count == 0 ||
+         !is_one_of(words[word_count - 1], "--help", "-h"))) {
+        say("%s: this command requires Linux or macOS",
+            command_table[command].name);
+        return EXIT_CODE_INTERNAL;
     }
+    code = options_parse(&options, command, word_count, words);
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    if (options.help || command_runs[command] == NULL) {
+        cli_print_command_help(&qres_program, command);
+        return EXIT_CODE_DONE;
+    }
+    code = wildcards_expand(&options, command, &paths);
+    if (code == EXIT_CODE_DONE) {
+        code = command_runs[command](&options);
+    }
+    string_array_free(&paths);
+    return code;
 }
 
 int main(int argc, const char **argv) {
     struct cli_line line = {.program = &qres_program};
-    struct options options;
-    enum exit_code code;
 
-    hold_streams();
-    platform_block_streams();
-    /* Where a file may not grow, a write fails and can be cleaned up after. */
-    (void)signal(SIGXFSZ, SIG_IGN);
-    if (!wall_clock_set(getenv(WALL_CLOCK_NAME))) {
+    platform_program_start(&argc, &argv);
+    if (!wall_clock_set(platform_getenv(WALL_CLOCK_NAME))) {
         return (int)say_usage(NULL, WALL_CLOCK_WANTED);
     }
     if (argc < 2) {
@@ -69,12 +79,6 @@ int main(int argc, const char **argv) {
     if (!cli_find_command(&line, argv[1])) {
         return (int)say_usage(NULL, "%s", line.message);
     }
-    code = options_parse(&options, (enum command_id)line.command,
-                         (size_t)argc - 2, argv + 2);
-    if (code == EXIT_CODE_DONE && options.help) {
-        cli_print_command_help(&qres_program, line.command);
-    } else if (code == EXIT_CODE_DONE) {
-        code = command_runs[line.command](&options);
-    }
-    return (int)close_output(code);
+    return (int)close_output(
+        run_command((enum command_id)line.command, (size_t)argc - 2, argv + 2));
 }

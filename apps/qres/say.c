@@ -3,21 +3,23 @@
  *
  * Program: qres.
  */
-/* For wcwidth. */
-#define _XOPEN_SOURCE 700 /* NOLINT: the name is reserved for this use */
-
 #include "say.h"
 
 #include <inttypes.h>
-#include <locale.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
-#include <wchar.h>
 
 #include "foreign_format.h"
+#include "platform_program.h"
+
+void say_flush(void) {
+    if (platform_is_terminal(PLATFORM_STDOUT)) {
+        (void)fflush(stdout);
+    }
+    (void)fflush(stderr);
+}
 
 enum exit_code fault_exit_code(int result) {
     switch (result) {
@@ -57,6 +59,7 @@ static enum exit_code print_fault(const struct fault *fault, const char *file,
         (void)fprintf(stderr, " at byte %" PRIu64, fault->offset);
     }
     (void)fputs(")\n", stderr);
+    say_flush();
     return fault_exit_code(fault->result);
 }
 
@@ -104,14 +107,13 @@ void say_other_extension(const char *output, const char *format, bool is_json) {
 }
 
 void say_if_exposed(const char *path, const char *secrets) {
-    struct stat status;
+    struct platform_status status;
 
-    if (stat(path, &status) == 0 &&
-        (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+    if (platform_stat(path, &status) == 0 && (status.mode & 077) != 0) {
         say("warning: %s has mode %03o because its file system ignores "
             "permissions, so other users can access %s; use another file "
             "system, or mount this one with umask=077",
-            path, (unsigned)status.st_mode & 0777, secrets);
+            path, (unsigned)status.mode & 0777, secrets);
     }
 }
 
@@ -135,6 +137,7 @@ static void say_line(const char *format, va_list arguments) {
     (void)fputs("qres: ", stderr);
     visible_vprint(stderr, format, arguments);
     (void)fputc('\n', stderr);
+    say_flush();
 }
 
 void say(const char *format, ...) {
@@ -156,23 +159,13 @@ enum exit_code say_usage(const char *command, const char *format, ...) {
     return EXIT_CODE_USAGE;
 }
 
-/* Without the locale C.UTF-8, every character counts as one column. */
 static int character_width(const uint8_t *sequence, size_t size) {
-    static locale_t utf8; /* kept until the program ends */
     uint32_t code = sequence[0] & (0x7fu >> size);
-    locale_t before;
-    int width;
 
-    if (utf8 == (locale_t)0) {
-        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-    }
     for (size_t i = 1; i < size; i++) {
         code = code << 6 | (sequence[i] & 0x3fu);
     }
-    before = uselocale(utf8);
-    width = wcwidth((wchar_t)code);
-    (void)uselocale(before);
-    return width >= 0 ? width : 1;
+    return platform_character_width(code);
 }
 
 int shown_width(const char *text) {
@@ -210,6 +203,6 @@ bool say_report_is_lost(void) {
         return false;
     }
     /* What could not be written is not tried, or complained of, again. */
-    (void)!freopen("/dev/null", "w", stdout);
+    platform_discard_stdout();
     return true;
 }

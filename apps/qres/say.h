@@ -36,6 +36,8 @@ void say_other_extension(const char *output, const char *format, bool is_json);
 /* Like say_foreign_output, and also warns about HTML that is named .xls. */
 struct input;
 void say_foreign_files(const struct input *in, const char *output, bool quiet);
+/* Shows pending messages; Windows does not buffer streams by line. */
+void say_flush(void);
 /* Warns if other users can access a file that was created with mode 600. */
 void say_if_exposed(const char *path, const char *secrets);
 enum exit_code fault_exit_code(int result);

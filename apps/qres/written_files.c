@@ -5,28 +5,21 @@
  */
 #include "written_files.h"
 
-#include <sys/stat.h>
-
 bool written_has(const struct written *files, size_t count, const char *path) {
-    struct stat status;
+    struct platform_status status;
     bool is_known = false;
 
-    if (count != 0 && stat(path, &status) == 0 && S_ISREG(status.st_mode)) {
+    if (count != 0 && platform_stat(path, &status) == 0 &&
+        status.kind == PLATFORM_REGULAR) {
         for (size_t i = 0; i < count; i++) {
-            is_known |= files[i].number == status.st_ino &&
-                        files[i].device == status.st_dev;
+            is_known |= platform_is_same_file(&files[i].status, &status);
         }
     }
     return is_known;
 }
 
 void written_note(struct written *file, const char *path) {
-    struct stat status;
-
-    if (stat(path, &status) == 0) {
-        file->device = status.st_dev;
-        file->number = status.st_ino;
-    }
+    (void)platform_stat(path, &file->status);
 }
 
 bool written_is_input(const char *path, const char *const *inputs,

@@ -6,13 +6,10 @@
 #ifndef QRES_APP_WRITTEN_H
 #define QRES_APP_WRITTEN_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <sys/types.h>
+#include "platform.h"
 
 struct written {
-    dev_t device;
-    ino_t number;
+    struct platform_status status;
 };
 
 /* Whether `path` is one of the files [count]. */

@@ -34,8 +34,6 @@ int bench_code(const struct sample_set *set, const struct bench_coder *coder,
 int bench_code_series(struct sample_set *set, const struct bench_coder *coder,
                       struct fault *fault);
 
-/* CPU seconds of this process. */
-double cpu_seconds(void);
 /*
  * The best of up to five runs, which end after `budget` seconds: the same for
  * this codec and all others. There are `least` runs in any case: where the

@@ -5,9 +5,9 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "bench.h"
+#include "platform_program.h"
 #include "compress_job.h"
 #include "unpacker.h"
 
@@ -21,30 +21,24 @@ const struct bench_level bench_levels[] = {
 };
 const size_t bench_level_count = sizeof bench_levels / sizeof bench_levels[0];
 
-double cpu_seconds(void) {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
-
 int bench_time(int (*once)(void *context), void *context, int least,
                double budget, double *seconds) {
-    double begin = cpu_seconds();
+    double begin = platform_benchmark_seconds();
     unsigned times = 1; /* between two looks at the clock */
     int result = QRES_OK;
 
     *seconds = 0;
-    for (int i = 0; result == QRES_OK && i < RUNS_MAX &&
-                    (i < least || cpu_seconds() - begin < budget);
+    for (int i = 0;
+         result == QRES_OK && i < RUNS_MAX &&
+         (i < least || platform_benchmark_seconds() - begin < budget);
          i++) {
-        double start = cpu_seconds();
+        double start = platform_benchmark_seconds();
         double took;
 
         for (unsigned k = 0; result == QRES_OK && k < times; k++) {
             result = once(context);
         }
-        took = (cpu_seconds() - start) / times;
+        took = (platform_benchmark_seconds() - start) / times;
         *seconds = i == 0 || took < *seconds ? took : *seconds;
         if (took * times < CLOCK_LEAST) {
             times = 1 + (unsigned)(CLOCK_LEAST / (took + 1e-7));

@@ -3,14 +3,13 @@
  *
  * Program: qres. Only their names stand here, to find their files.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "bench.h"
+#include "dir_list.h"
 
 const struct public_set public_sets[PUBLIC_SETS] = {
     {"smoothsine_proxy", true, true},
@@ -43,26 +42,20 @@ static char *join(const char *folder, const char *name, const char *suffix) {
     return path;
 }
 
-static int is_csv(const struct dirent *entry) {
-    size_t size = strlen(entry->d_name);
-
-    return size > 4 && strcmp(entry->d_name + size - 4, ".csv") == 0;
-}
-
 static int find_in_folder(struct public_files *files, const char *folder,
                           struct fault *fault) {
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, is_csv, alphasort);
+    struct dir_list list;
+    const char *name;
     int result = QRES_OK;
 
-    if (count < 0) {
+    if (!dir_list_open(&list, folder)) {
         return errno == ENOENT || errno == ENOTDIR
                    ? QRES_OK
                    : fault_system(fault, "cannot list the directory");
     }
-    files->paths = calloc((size_t)count + 1, sizeof *files->paths);
-    for (int i = 0; i < count; i++) {
-        char *path = join(folder, entries[i]->d_name, "");
+    files->paths = calloc(list.names.count + 1, sizeof *files->paths);
+    while ((name = dir_list_next_ending(&list, ".csv")) != NULL) {
+        char *path = path_join(folder, name);
 
         if (path != NULL && files->paths != NULL) {
             files->paths[files->count++] = path;
@@ -70,9 +63,8 @@ static int find_in_folder(struct public_files *files, const char *folder,
             free(path);
             result = fault_set(fault, QRES_E_MEMORY, "out of memory");
         }
-        free(entries[i]);
     }
-    free(entries);
+    dir_list_close(&list);
     return result;
 }
 
@@ -85,7 +77,7 @@ int public_files_find(struct public_files *files, const char *folder,
     memset(files, 0, sizeof *files);
     if (single == NULL || several == NULL) {
         result = fault_set(fault, QRES_E_MEMORY, "out of memory");
-    } else if (access(single, F_OK) == 0) {
+    } else if (platform_exists(single)) {
         files->paths = calloc(1, sizeof *files->paths);
         if (files->paths == NULL) {
             result = fault_set(fault, QRES_E_MEMORY, "out of memory");

@@ -7,7 +7,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "input.h"
 #include "scalar_text.h"
@@ -59,7 +58,7 @@ static int refuse_version(const struct gene_shelf *shelf, struct fault *fault) {
 }
 
 bool gene_shelf_is_there(const char *store) {
-    return access(store != NULL ? store : STORE_FOLDER_DEFAULT, F_OK) == 0;
+    return platform_exists(store != NULL ? store : STORE_FOLDER_DEFAULT);
 }
 
 int gene_shelf_open(struct gene_shelf *shelf, const char *store,
@@ -156,7 +155,7 @@ static int load_bytes(struct gene_copy *copy, const char *name,
     uint32_t size = 0;
     int result;
 
-    if (access(name, F_OK) == 0 || !is_hex(name)) {
+    if (platform_exists(name) || !is_hex(name)) {
         return input_read_all(name, &copy->bytes, &copy->size, fault);
     }
     if (!gene_shelf_is_there(store)) {

@@ -6,14 +6,11 @@
 #include "store_folder.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "folder.h"
-#include "platform.h"
+#include "state_file.h"
 
 #define NAME_MAX_SIZE 200
 
@@ -28,7 +25,8 @@ static int read_slot(void *context, unsigned slot, uint32_t offset, void *out,
     uint8_t *bytes = out;
 
     while (size != 0) {
-        ssize_t got = pread(file_of(context, slot), bytes, size, (off_t)offset);
+        ptrdiff_t got =
+            platform_read_at(file_of(context, slot), bytes, size, offset);
 
         if (got < 0 && errno == EINTR) {
             continue;
@@ -53,8 +51,8 @@ static int write_slot(void *context, unsigned slot, uint32_t offset,
         folder->unsynced_from[slot] = offset;
     }
     while (size != 0) {
-        ssize_t put =
-            pwrite(file_of(context, slot), bytes, size, (off_t)offset);
+        ptrdiff_t put =
+            platform_write_at(file_of(context, slot), bytes, size, offset);
 
         if (put < 0 && errno == EINTR) {
             continue;
@@ -85,7 +83,7 @@ static int sync_file(int file) {
 static void drop_unsynced(const struct store_folder *folder, unsigned slot) {
     int reason = errno;
 
-    if (ftruncate(folder->slots[slot], (off_t)folder->unsynced_from[slot]) ==
+    if (platform_truncate(folder->slots[slot], folder->unsynced_from[slot]) ==
         0) {
         (void)sync_file(folder->slots[slot]);
     }
@@ -97,8 +95,8 @@ static int sync_slot(void *context, unsigned slot) {
     struct store_folder *folder = context;
     int error = sync_file(folder->slots[slot]);
 
-    if (error == QRES_OK) {
-        error = sync_file(folder->folder);
+    if (error == QRES_OK && platform_sync_directory(folder->path) != 0) {
+        error = QRES_E_IO;
     }
     if (error != QRES_OK && folder->has_unsynced[slot]) {
         drop_unsynced(folder, slot);
@@ -108,7 +106,7 @@ static int sync_slot(void *context, unsigned slot) {
 }
 
 static int erase_slot(void *context, unsigned slot) {
-    while (ftruncate(file_of(context, slot), 0) != 0) {
+    while (platform_truncate(file_of(context, slot), 0) != 0) {
         if (errno != EINTR) {
             return QRES_E_IO;
         }
@@ -129,22 +127,18 @@ static int is_name(const char *name) {
 
 /* The lock ends with the process, however that ends. */
 static int lock_file(int file) {
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-
-    if (fcntl(file, F_SETLK, &lock) == 0) {
+    if (platform_lock(file, PLATFORM_LOCK_TRY_RECORD) == 0) {
         return QRES_OK;
     }
-    return errno == EACCES || errno == EAGAIN ? QRES_E_STATE : QRES_E_IO;
+    return errno == EAGAIN ? QRES_E_STATE : QRES_E_IO;
 }
 
 static int open_slots(struct store_folder *folder, const char *name) {
-    char file[NAME_MAX_SIZE + 3];
-
     for (unsigned i = 0; i < QRES_STORE_SLOTS; i++) {
-        (void)snprintf(file, sizeof file, "%s.%u", name, i);
-        folder->slots[i] = openat(folder->folder, file,
-                                  O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
-                                  S_IRUSR | S_IWUSR);
+        folder->slots[i] =
+            platform_open(STATE_PATH("%s/%s.%u", folder->path, name, i),
+                          PLATFORM_READ_WRITE | PLATFORM_CREATE |
+                              PLATFORM_PRIVATE | PLATFORM_NO_FOLLOW);
         if (folder->slots[i] < 0) {
             return QRES_E_IO;
         }
@@ -155,10 +149,10 @@ static int open_slots(struct store_folder *folder, const char *name) {
 /* The previous process may have been killed between a write and its sync. */
 static int sync_leftovers(struct store_folder *folder) {
     for (unsigned i = 0; i < QRES_STORE_SLOTS; i++) {
-        struct stat status;
+        struct platform_status status;
 
-        if (fstat(folder->slots[i], &status) != 0 ||
-            (status.st_size != 0 && sync_file(folder->slots[i]) != QRES_OK)) {
+        if (platform_fstat(folder->slots[i], &status) != 0 ||
+            (status.size != 0 && sync_file(folder->slots[i]) != QRES_OK)) {
             return QRES_E_IO;
         }
     }
@@ -177,8 +171,8 @@ int store_folder_open(struct store_folder *folder, const char *path,
     if (folder_make(path, 0700) != 0) {
         return QRES_E_IO;
     }
-    folder->folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    error = folder->folder < 0 ? QRES_E_IO : open_slots(folder, name);
+    folder->path = strdup(path);
+    error = folder->path == NULL ? QRES_E_IO : open_slots(folder, name);
     if (error == QRES_OK) {
         error = sync_leftovers(folder);
     }
@@ -198,11 +192,9 @@ int store_folder_open(struct store_folder *folder, const char *path,
 void store_folder_close(struct store_folder *folder) {
     for (unsigned i = 0; i < QRES_STORE_SLOTS; i++) {
         if (folder->slots[i] >= 0) {
-            (void)close(folder->slots[i]);
+            (void)platform_close(folder->slots[i]);
         }
     }
-    if (folder->folder >= 0) {
-        (void)close(folder->folder);
-    }
+    free(folder->path);
     *folder = (struct store_folder)STORE_FOLDER_CLOSED;
 }

@@ -14,11 +14,11 @@
 #define STORE_FOLDER_SLOT_MAX (16u << 20)
 #define STORE_FOLDER_CLOSED                                                    \
     {                                                                          \
-        .folder = -1, .slots = { -1, -1 }                                      \
+        .slots = { -1, -1 }                                                    \
     }
 
 struct store_folder {
-    int folder;
+    char *path;
     int slots[QRES_STORE_SLOTS];
     bool has_unsynced[QRES_STORE_SLOTS];
     uint32_t unsynced_from[QRES_STORE_SLOTS]; /* lowest such offset */

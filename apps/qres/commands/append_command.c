@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "append_job.h"
 #include "dataset_times.h"
@@ -248,7 +247,7 @@ static const char *try_append(const struct options *options,
     append_job_close(&task.job);
     input_close(&task.file);
     if (task.lock >= 0) {
-        (void)close(task.lock);
+        (void)platform_close(task.lock);
     }
     return task.blamed;
 }

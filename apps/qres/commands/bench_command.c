@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "bench.h"
 #include "choices.h"
@@ -321,9 +320,10 @@ static enum exit_code draw(const struct bench *bench) {
 }
 
 static bool is_folder(const char *path) {
-    struct stat status;
+    struct platform_status status;
 
-    return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
+    return platform_stat(path, &status) == 0 &&
+           status.kind == PLATFORM_DIRECTORY;
 }
 
 enum exit_code run_bench(const struct options *options) {

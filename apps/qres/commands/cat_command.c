@@ -160,8 +160,7 @@ static int protect_inputs(struct cat *cat, const char *output) {
         if (platform_stat(info->paths[i], &input) != 0) {
             continue;
         }
-        if (exists && input.device == replaced.device &&
-            input.inode == replaced.inode) {
+        if (exists && platform_is_same_file(&input, &replaced)) {
             return fault_set(&cat->from.fault, QRES_E_ARG,
                              "the output %.100s is one of the input files; "
                              "write it to another directory",

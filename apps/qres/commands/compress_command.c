@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "interrupt.h"
 #include "choices.h"
@@ -105,7 +104,7 @@ static int open_output(struct task *task, struct fault *fault) {
         interrupt_open(&task->out, task->out_name, task->options->force, fault);
 
     if (result == QRES_OK && task->options->json &&
-        task->out.fd == STDOUT_FILENO) {
+        task->out.fd == PLATFORM_STDOUT) {
         return fault_set(fault, QRES_E_ARG,
                          "--json cannot be used when the data goes to standard "
                          "output; use -o FILE");
@@ -188,6 +187,7 @@ static enum exit_code for_each(const struct options *options,
         task.tail.fd = -1;
         code = one(&task);
         close_task(&task);
+        say_flush();
         worst = code > worst ? code : worst;
     }
     if (options->json) {
@@ -422,8 +422,7 @@ enum exit_code run_compress(const struct options *options) {
 
 /* log.txt.qres was log.txt. */
 static bool has_inner_suffix(const char *path) {
-    const char *slash = strrchr(path, '/');
-    const char *name = slash != NULL ? slash + 1 : path;
+    const char *name = platform_base_name(path);
     const char *dot = strchr(name, '.');
 
     return dot != NULL && dot != name && dot != strrchr(name, '.');

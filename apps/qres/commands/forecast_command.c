@@ -6,17 +6,19 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
-#include "archive.h"
-#include "archive_paths.h"
 #include "choices.h"
-#include "databases.h"
 #include "forecast_report.h"
 #include "options.h"
+#include "wall_clock.h"
+
+#ifndef QRES_PORTABLE_ONLY
+#include "archive.h"
+#include "archive_paths.h"
+#include "databases.h"
 #include "state_folder.h"
 #include "stream_name.h"
-#include "wall_clock.h"
+#endif
 
 /* Enough for two significant digits of the narrowest interval. */
 static int choose_decimals(const struct forecast_report *report) {
@@ -112,33 +114,15 @@ static void print_report(const struct forecast_report *report) {
     }
 }
 
-/* A stream has precedence over a file of the same name. */
-static bool is_file(const char *state, const char *name) {
-    char stored[STREAM_NAME_SIZE];
-    struct stat status;
-    char *stream;
-    bool is_stream;
-
-    if (!database_resolve_stream(state, name, stored) ||
-        strcmp(name, "-") == 0) {
-        return true;
-    }
-    stream = archive_path(state, stored, NULL);
-    is_stream = stream != NULL && stat(stream, &status) == 0;
-    free(stream);
-    return !is_stream && (!archive_is_name(name) || (stat(name, &status) == 0 &&
-                                                     !S_ISDIR(status.st_mode)));
-}
-
+/* `state` is NULL for a file. */
 static enum exit_code forecast(const struct options *options, const char *state,
                                struct forecast_report *report) {
     const char *name = options->operands[0];
-    const struct hourly_request request = {
-        .state = is_file(state, name) ? NULL : state,
-        .source = strcmp(name, "-") == 0 ? "/dev/stdin" : name,
-        .column = options->column,
-        .reading = choice_of_table(options),
-        .now_s = wall_clock_s()};
+    const struct hourly_request request = {.state = state,
+                                           .source = name,
+                                           .column = options->column,
+                                           .reading = choice_of_table(options),
+                                           .now_s = wall_clock_s()};
     struct fault fault = {0};
     int result = forecast_report_make(
         report, &request,
@@ -168,12 +152,51 @@ static enum exit_code forecast(const struct options *options, const char *state,
     return EXIT_CODE_DONE;
 }
 
+#ifdef QRES_PORTABLE_ONLY
+
+enum exit_code run_forecast(const struct options *options) {
+    static struct forecast_report report;
+
+    if (options->state != NULL) {
+        say("forecast: --state requires Linux or macOS; name a file instead");
+        return EXIT_CODE_INTERNAL;
+    }
+    return forecast(options, NULL, &report);
+}
+
+#else
+
+/* A stream has precedence over a file of the same name. */
+static bool is_file(const char *state, const char *name) {
+    char stored[STREAM_NAME_SIZE];
+    struct platform_status status;
+    char *stream;
+    bool is_stream;
+
+    if (!database_resolve_stream(state, name, stored) ||
+        strcmp(name, "-") == 0) {
+        return true;
+    }
+    stream = archive_path(state, stored, NULL);
+    is_stream = stream != NULL && platform_stat(stream, &status) == 0;
+    free(stream);
+    return !is_stream &&
+           (!archive_is_name(name) || (platform_stat(name, &status) == 0 &&
+                                       status.kind != PLATFORM_DIRECTORY));
+}
+
 enum exit_code run_forecast(const struct options *options) {
     static struct forecast_report report;
     char *state = state_folder(options->state);
     enum exit_code code =
-        state == NULL ? EXIT_CODE_INTERNAL : forecast(options, state, &report);
+        state == NULL
+            ? EXIT_CODE_INTERNAL
+            : forecast(options,
+                       is_file(state, options->operands[0]) ? NULL : state,
+                       &report);
 
     free(state);
     return code;
 }
+
+#endif

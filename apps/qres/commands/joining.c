@@ -8,8 +8,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "merge_job.h"
 #include "say_counts.h"
@@ -86,21 +84,21 @@ void joining_report(const struct joined *joined, const struct options *options,
 
 /* Also where the shell has opened it: `qres ... -o - > x.csv`. */
 static const char *find_output(const struct options *options) {
-    struct stat output;
-    struct stat input;
+    struct platform_status output;
+    struct platform_status input;
     bool is_standard = strcmp(options->output, "-") == 0;
 
-    if ((is_standard ? fstat(STDOUT_FILENO, &output)
-                     : stat(options->output, &output)) != 0 ||
-        !S_ISREG(output.st_mode)) {
+    if ((is_standard ? platform_fstat(PLATFORM_STDOUT, &output)
+                     : platform_stat(options->output, &output)) != 0 ||
+        output.kind != PLATFORM_REGULAR) {
         return NULL;
     }
     for (size_t i = 0; i < options->operand_count; i++) {
         const char *path = options->operands[i];
 
-        if ((strcmp(path, "-") == 0 ? fstat(STDIN_FILENO, &input)
-                                    : stat(path, &input)) == 0 &&
-            input.st_ino == output.st_ino && input.st_dev == output.st_dev) {
+        if ((strcmp(path, "-") == 0 ? platform_fstat(PLATFORM_STDIN, &input)
+                                    : platform_stat(path, &input)) == 0 &&
+            platform_is_same_file(&input, &output)) {
             return path;
         }
     }

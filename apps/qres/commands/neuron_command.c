@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "choices.h"
 #include "gene_shelf.h"
@@ -29,9 +28,9 @@ static const char *const colours[TRACE_SHADES] = {
     "\033[32m", "\033[33m", "\033[31m", "\033[36m", "\033[35m"};
 
 static bool has_colour(void) {
-    const char *no = getenv("NO_COLOR");
+    const char *no = platform_getenv("NO_COLOR");
 
-    return isatty(STDOUT_FILENO) == 1 && (no == NULL || *no == '\0');
+    return platform_is_terminal(PLATFORM_STDOUT) && (no == NULL || *no == '\0');
 }
 
 /* ---- a column in words --------------------------------------------------- */

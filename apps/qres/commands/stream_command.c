@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "interrupt.h"
+#include "platform_program.h"
 #include "choices.h"
 #include "stream_simulate.h"
 #include "telemetry.h"
@@ -86,12 +87,12 @@ static int receive_rows(struct telemetry_ends *ends,
     int result = interrupt_open(&out, options->output, options->force, fault);
 
     if (result == QRES_OK) {
-        choice.stop = interrupt_stop();
+        choice.stop = platform_catch_interrupts();
         in->stop = choice.stop;
         result = options->udp != NULL
                      ? telemetry_receive_udp(ends, link, &choice, &out, fault)
                      : telemetry_receive_file(ends, link, in, &out, fault);
-        if (result == QRES_E_END && interrupt_came()) {
+        if (result == QRES_E_END && platform_was_interrupted()) {
             *fault = late;
             result = QRES_OK; /* a frame was on its way */
         }

@@ -214,7 +214,8 @@ static void draw_ticks(struct plot *plot, double y) {
             qres_moment_write(&moment, text);
             text[step >= 86400 ? 10 : step >= 60 ? 16 : 19] = '\0';
         } else {
-            (void)snprintf(text, sizeof text, "row %lu", (unsigned long)clock);
+            (void)snprintf(text, sizeof text, "row %llu",
+                           (unsigned long long)clock);
         }
         svg_print(&plot->svg,
                   "<path d=\"M%.1f %.1fv5\" stroke=\"#57606a\"/><text "

@@ -10,13 +10,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "number_table.h"
+
+#ifndef QRES_PORTABLE_ONLY
 #include "archive.h"
 #include "databases.h"
-#include "number_table.h"
 #include "series_name.h"
 #include "series_scan.h"
 #include "series_store.h"
 #include "stream_name.h"
+#endif
 
 #define HOUR_S    3600
 #define DAY_S     86400
@@ -199,6 +202,15 @@ static int add_file(struct hourly_reader *reader, const char *path,
 
 /* ---- a stream ----------------------------------------------------------- */
 
+#ifdef QRES_PORTABLE_ONLY
+
+static int add_stream(struct hourly_reader *reader, struct fault *fault) {
+    (void)reader;
+    return fault_set(fault, QRES_E_ARG, "streams require Linux or macOS");
+}
+
+#else
+
 /* Newest first. A time zone can put a row into the file of an adjacent day. */
 static int add_days(struct hourly_reader *reader, const char *stream,
                     struct fault *fault) {
@@ -337,6 +349,8 @@ static int add_stream(struct hourly_reader *reader, struct fault *fault) {
 
     return result == QRES_OK ? add_series(reader, stream, fault) : result;
 }
+
+#endif
 
 static int check_column(const struct hourly_reader *reader,
                         struct fault *fault) {

@@ -7,7 +7,6 @@
 
 #include <math.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "cell_text.h"
 #include "files_door.h"
@@ -147,7 +146,7 @@ static int write_filled(struct fill *fill) {
 
 int watch_fill_csv(const struct watch_tables *all, struct output *out,
                    struct qres_error *error) {
-    const struct input standard = {.fd = STDIN_FILENO};
+    const struct input standard = {.fd = PLATFORM_STDIN};
     struct fill fill = {.all = all, .out = out, .error = error};
 
     output_like(out,

@@ -66,7 +66,7 @@ char *sensor_unit_of(const char *name) {
     }
     from = strrchr(name, name[size - 1] == ')' ? '(' : '[');
     return from != NULL && from != name && from + 2 < name + size
-               ? strndup(from + 1, (size_t)(name + size - from) - 2)
+               ? string_copy(from + 1, (size_t)(name + size - from) - 2)
                : NULL;
 }
 

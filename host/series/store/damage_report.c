@@ -7,7 +7,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "checked_lines.h"
 #include "segment_list.h"
@@ -195,7 +194,7 @@ int damage_list_update(const char *state, const struct damage_list *found,
         }
     }
     if (lock >= 0) {
-        (void)close(lock);
+        (void)platform_close(lock);
     }
     ARRAY_FREE(&list);
     return fault_code(fault, result);
@@ -226,7 +225,7 @@ void damage_record_error(const char *state, int result, const char *text) {
                             &(struct fault){0});
     } else if (end != NULL) {
         (void)state_path(file, "archive/%.*s", (int)(end - name), name);
-        if (access(STATE_PATH("%s/%s", state, file), F_OK) == 0) {
+        if (platform_exists(STATE_PATH("%s/%s", state, file))) {
             (void)damage_record(
                 state, damage_report_make(DAMAGE_UNREADABLE, file, end + 2),
                 &(struct fault){0});

@@ -6,19 +6,18 @@
 #include "manifest.h"
 
 #include <errno.h>
-#include <sys/stat.h>
 
 void manifest_prepare(const char *path) {
     char *directory = STATE_PATH("%s", path);
 
     *strrchr(directory, '/') = '\0';
-    if (mkdir(directory, 0777) != 0 && errno == ENOENT) {
+    if (platform_mkdir(directory, 0777) != 0 && errno == ENOENT) {
         char *slash = strrchr(directory, '/');
 
         *slash = '\0';
-        (void)mkdir(directory, 0777);
+        (void)platform_mkdir(directory, 0777);
         *slash = '/';
-        (void)mkdir(directory, 0777);
+        (void)platform_mkdir(directory, 0777);
     }
 }
 

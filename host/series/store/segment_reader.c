@@ -5,8 +5,6 @@
  */
 #include "segment_reader.h"
 
-#include <sys/stat.h>
-
 #include "typed_table.h"
 
 #define DAMAGED_INDEX                                                          \
@@ -16,7 +14,7 @@
 struct segment_file {
     struct input in;
     bool is_open;
-    struct stat facts;               /* when it was first opened */
+    struct platform_status facts;    /* when it was first opened */
     struct segment_decoder *decoder; /* or NULL */
 };
 
@@ -34,21 +32,20 @@ struct segment_decoder {
 static int open_segment_file(struct segment_reader *reader,
                              struct fault *fault) {
     struct segment_file *file = reader->file;
-    struct stat facts;
+    struct platform_status facts;
 
     if (file->is_open) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(input_open(&file->in, reader->path, fault));
     file->is_open = true;
-    if (!file->in.can_seek || fstat(file->in.fd, &facts) != 0) {
+    if (!file->in.can_seek || platform_fstat(file->in.fd, &facts) != 0) {
         return fault_set(fault, QRES_E_IO, "it is not a regular file");
     }
-    if (file->facts.st_size == 0) {
+    if (file->facts.size == 0) {
         file->facts = facts;
     }
-    return facts.st_ino == file->facts.st_ino &&
-                   facts.st_size == file->facts.st_size
+    return facts.inode == file->facts.inode && facts.size == file->facts.size
                ? QRES_OK
                : fault_set(fault, QRES_E_FOUND, "it has been replaced");
 }

@@ -32,6 +32,8 @@ bool platform_shell_expands_patterns(void);
 void platform_discard_stdout(void);
 /* The terminal columns of a printable code point: 0, 1 or 2. */
 int platform_character_width(uint32_t code);
+/* The process's CPU time; elapsed time on Windows, which counts 16 ms ticks. */
+double platform_benchmark_seconds(void);
 
 /*
  * Deletes a file, which may be open, if Ctrl-C or a termination request ends

@@ -12,6 +12,7 @@
 #include <locale.h>
 #include <signal.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 #include <wchar.h>
 #if defined(__APPLE__)
@@ -92,6 +93,13 @@ void platform_program_start(int *argc, const char ***argv) {
 
 bool platform_shell_expands_patterns(void) {
     return true;
+}
+
+double platform_benchmark_seconds(void) {
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
+    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
 void platform_discard_stdout(void) {

@@ -144,6 +144,15 @@ bool platform_shell_expands_patterns(void) {
     return false;
 }
 
+double platform_benchmark_seconds(void) {
+    LARGE_INTEGER count;
+    LARGE_INTEGER frequency;
+
+    (void)QueryPerformanceCounter(&count);
+    (void)QueryPerformanceFrequency(&frequency);
+    return (double)count.QuadPart / (double)frequency.QuadPart;
+}
+
 void platform_discard_stdout(void) {
     (void)!freopen("NUL", "wb", stdout);
 }
