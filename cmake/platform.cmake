@@ -64,6 +64,8 @@ if(WIN32)
   # GCC spills AVX registers with aligned moves, but cannot align the stack of
   # Windows to 32 bytes (GCC bug 54412).
   add_compile_options($<$<C_COMPILER_ID:GNU>:-Wa,-muse-unaligned-vector-move>)
+  # MinGW's isnan() and signbit() pass a double as a float in an unused branch.
+  target_compile_options(qres_flags INTERFACE -Wno-float-conversion)
   # Only system DLLs are required, and stacks are as large as on Linux.
   set(CMAKE_FIND_LIBRARY_SUFFIXES .a)
   add_link_options(-static LINKER:--stack,8388608 LINKER:--no-insert-timestamp)
