@@ -227,8 +227,7 @@ int dataset_fail(const struct qres_dataset *dataset, const char *path,
                  const struct fault *fault, struct qres_error *error);
 /* Passes a notice about `path`, unless the text is empty. */
 void dataset_warn(const struct qres_dataset *dataset, const char *path,
-                  const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+                  const char *format, ...) PRINTF_LIKE(3, 4);
 
 static inline bool dataset_is_local(const struct qres_input *input) {
     return input->bytes == NULL && input->read == NULL;

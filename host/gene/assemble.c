@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "assembler.h"
+#include "platform.h"
 #include "qres/fix.h"
 
 #define WORDS_MAX  24
@@ -50,11 +51,8 @@ struct assembler {
     struct qres_assembly_fault *fault;
 };
 
-#if defined(__GNUC__) || defined(__clang__)
-__attribute__((format(printf, 2, 3)))
-#endif
-static int
-fail(struct assembler *own, const char *format, ...) {
+PRINTF_LIKE(2, 3)
+static int fail(struct assembler *own, const char *format, ...) {
     va_list list;
 
     va_start(list, format);
