@@ -143,6 +143,7 @@ nav:
       - contributing/code-tour.md
       - contributing/code-conventions.md
       - contributing/add-a-format.md
+      - contributing/platforms.md
       - Design decisions:
           - DESIGN.md
           - contributing/design-codec.md

@@ -3,6 +3,7 @@
 
 Usage: check_layers.py [TREE]. The tables are tools/layers.txt for core and
 tools/host_layers.txt for host; the rules for what lies above are below.
+tools/portable.txt lists the files that may not use the operating system.
 """
 
 import re
@@ -17,6 +18,22 @@ KERNELS = {"emmintrin.h": "_sse2.h", "immintrin.h": ("_avx2.h", "simd.h"),
            "arm_neon.h": ("_neon.h", "simd.h"), "wasm_simd128.h": "simd.h"}
 # The simulator is deterministic: no clock, no socket.
 SIM_FORBIDDEN = re.compile(r"^(time|unistd|poll|netdb)\.h$|^(sys|netinet)/")
+# The system headers of portable code: ISO C without signals, locales, threads
+# and wide characters, and libraries that exist everywhere. strings.h declares
+# only strcasecmp and its relatives.
+PORTABLE_HEADERS = FREESTANDING | set(KERNELS) | {
+    "assert.h", "ctype.h", "errno.h", "float.h", "inttypes.h", "math.h",
+    "stdalign.h", "stdatomic.h", "stdio.h", "stdlib.h", "strings.h", "time.h",
+    "zlib.h", "zstd.h", "lzma.h", "lz4.h", "lz4hc.h", "bzlib.h",
+    "brotli/decode.h", "brotli/encode.h"}
+# Those headers also declare functions that Windows lacks, or that mishandle
+# Unicode names, open files, large offsets, early dates or binary data there.
+UNPORTABLE = re.compile(
+    r"(?<![\w.>])(fopen|freopen|fdopen|fileno|popen|system|remove|rename|fseeko?"
+    r"|ftello?|tmpfile|tmpnam|mk[sd]temp|realpath|(get|put|set)env|strerror"
+    r"|(gm|local|mk)time(_r)?|clock_gettime|nanosleep|strndup|stpcpy)(?=\()"
+    r"|\b(_*WIN(32|64)_*|__MINGW\w+|_MSC_VER|__(APPLE|linux|unix|CYGWIN)__)\b")
+PLATFORM = "host/base/platform/"
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]', re.MULTILINE)
 
 
@@ -63,6 +80,18 @@ def check_client(path, inner, report):
                 report.fault(path, line, f'"{name}" is behind qres-files.h')
 
 
+def check_portable(path, report):
+    """Portable code reaches the operating system only through platform.h."""
+    remedy = "is not portable; use platform.h"
+    for line, quoted, name in includes(path):
+        if name == "windows_private.h" or not (quoted or name in PORTABLE_HEADERS):
+            report.fault(path, line, f"<{name}> {remedy}")
+    content = tree.bare(tree.text(path))
+    for match in UNPORTABLE.finditer(content):
+        report.fault(path, content.count("\n", 0, match.start()) + 1,
+                     f"{match[0]} {remedy}")
+
+
 def main():
     root = tree.root_argument()
     report = tree.Report(root)
@@ -101,6 +130,9 @@ def main():
                 for line, _, name in includes(path):
                     if SIM_FORBIDDEN.search(name):
                         report.fault(path, line, f"sim may not use {name}")
+    for path in tree.portable_files(root):
+        if not path.relative_to(root).as_posix().startswith(PLATFORM):
+            check_portable(path, report)
     report.end("layers")
 
 

@@ -20,7 +20,7 @@ if(WIN32)
   file(GLOB sections CONFIGURE_DEPENDS ../conformance/conform*.c)
   add_windows_program(conformance libqres ${sections} ../conformance/port.c
     ../conformance/port_posix.c)
-  foreach(name codec_examples file host_file_typed table_golden)
+  foreach(name codec_examples file host_file_typed platform table_golden)
     add_windows_program(test_${name} qres_host_library ../unit/test_${name}.c
       ../support/example.c)
   endforeach()
