@@ -22,7 +22,7 @@ static enum exit_code close_output(enum exit_code code) {
     struct fault fault = {0};
 
     say_flush();
-    if (fflush(stdout) == 0 && ferror(stdout) == 0) {
+    if (platform_flush_stdout()) {
         return code;
     }
     (void)fault_system(&fault, "cannot write");

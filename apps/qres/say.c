@@ -199,7 +199,7 @@ void print_visible(const char *format, ...) {
 }
 
 bool say_report_is_lost(void) {
-    if (fflush(stdout) == 0 && ferror(stdout) == 0) {
+    if (platform_flush_stdout()) {
         return false;
     }
     /* What could not be written is not tried, or complained of, again. */

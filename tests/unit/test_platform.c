@@ -218,7 +218,7 @@ static void replaces_and_deletes_open_files(void **state) {
     assert_fails(platform_rename(IN_TOP("absent"), IN_TOP("a")), ENOENT);
     assert_true(folder_has_file(first, IN_TOP("a")));
     assert_ok(platform_rename(IN_TOP("b"), IN_TOP("a")));
-    assert_true(folder_has_file(second, IN_TOP("a")));
+    expect_and_close(platform_open(IN_TOP("a"), PLATFORM_READ), "second");
     assert_ok(platform_unlink(IN_TOP("a")));
     assert_ok(platform_close(create(IN_TOP("a"), "third")));
     expect_and_close(first, "first");

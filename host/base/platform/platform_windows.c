@@ -580,12 +580,18 @@ static struct platform_time convert_time(LARGE_INTEGER ticks) {
 }
 
 /* ReFS has identifiers of 128 bits, and some network drives have none. */
-static uint64_t identify_file(HANDLE handle, uint64_t index) {
+static void identify_file(HANDLE handle, struct platform_status *status) {
     const uint64_t multiplier = UINT64_C(0x9e3779b97f4a7c15);
     uint64_t id[3]; /* FILE_ID_INFO */
+    BY_HANDLE_FILE_INFORMATION file;
+    uint64_t index = 0;
 
     if (GetFileInformationByHandleEx(handle, FileIdInfo, id, sizeof id)) {
         index = id[1] + id[2] * multiplier;
+        status->device = id[0];
+    } else if (GetFileInformationByHandle(handle, &file)) {
+        index = (uint64_t)file.nFileIndexHigh << 32 | file.nFileIndexLow;
+        status->device = file.dwVolumeSerialNumber;
     }
     if (index == 0 || index == UINT64_MAX) {
         wide_path name;
@@ -598,12 +604,12 @@ static uint64_t identify_file(HANDLE handle, uint64_t index) {
             index = (index ^ name[i]) * multiplier;
         }
     }
-    return index;
+    status->inode = index;
 }
 
 int platform_fstat(int fd, struct platform_status *status) {
     HANDLE handle = handle_of(fd);
-    BY_HANDLE_FILE_INFORMATION file;
+    FILE_STANDARD_INFO file;
     FILE_BASIC_INFO basic;
     FILE_ATTRIBUTE_TAG_INFO tag = {0};
 
@@ -612,7 +618,8 @@ int platform_fstat(int fd, struct platform_status *status) {
         status->kind = PLATFORM_SPECIAL;
         return 0;
     }
-    if (!GetFileInformationByHandle(handle, &file) ||
+    if (!GetFileInformationByHandleEx(handle, FileStandardInfo, &file,
+                                      sizeof file) ||
         !GetFileInformationByHandleEx(handle, FileBasicInfo, &basic,
                                       sizeof basic)) {
         return check(FALSE);
@@ -628,11 +635,9 @@ int platform_fstat(int fd, struct platform_status *status) {
                        : PLATFORM_REGULAR;
     status->mode =
         (basic.FileAttributes & FILE_ATTRIBUTE_READONLY) != 0 ? 0400 : 0600;
-    status->size = (uint64_t)file.nFileSizeHigh << 32 | file.nFileSizeLow;
-    status->device = file.dwVolumeSerialNumber;
-    status->inode = identify_file(handle, (uint64_t)file.nFileIndexHigh << 32 |
-                                              file.nFileIndexLow);
-    status->link_count = file.nNumberOfLinks;
+    status->size = (uint64_t)file.EndOfFile.QuadPart;
+    status->link_count = file.NumberOfLinks;
+    identify_file(handle, status);
     status->modified = convert_time(basic.LastWriteTime);
     status->changed = convert_time(basic.ChangeTime);
     return 0;

@@ -28,6 +28,8 @@ void platform_block_streams(void);
 
 /* False on Windows, where programs expand * and ? themselves. */
 bool platform_shell_expands_patterns(void);
+/* False if any output to stdout has been lost. */
+bool platform_flush_stdout(void);
 /* Discards buffered and future output to stdout. */
 void platform_discard_stdout(void);
 /* The terminal columns of a printable code point: 0, 1 or 2. */

@@ -102,6 +102,10 @@ double platform_benchmark_seconds(void) {
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
+bool platform_flush_stdout(void) {
+    return fflush(stdout) == 0 && ferror(stdout) == 0;
+}
+
 void platform_discard_stdout(void) {
     (void)!freopen("/dev/null", "w", stdout);
 }

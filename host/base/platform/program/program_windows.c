@@ -153,6 +153,17 @@ double platform_benchmark_seconds(void) {
     return (double)count.QuadPart / (double)frequency.QuadPart;
 }
 
+/* The C runtime reports a closed pipe as EINVAL. */
+bool platform_flush_stdout(void) {
+    bool is_written = fflush(stdout) == 0 && ferror(stdout) == 0;
+
+    if (!is_written &&
+        GetFileType(GetStdHandle(STD_OUTPUT_HANDLE)) == FILE_TYPE_PIPE) {
+        on_broken_pipe();
+    }
+    return is_written;
+}
+
 void platform_discard_stdout(void) {
     (void)!freopen("NUL", "wb", stdout);
 }
