@@ -56,7 +56,7 @@ static bool match_name(const wchar_t *pattern, const wchar_t *name) {
 /* Like the shell, wildcards skip hidden entries such as $RECYCLE.BIN. */
 static bool match_entry(const char *pattern, size_t size,
                         WIN32_FIND_DATAW *entry) {
-    wchar_t *name = CharUpperW(entry->cFileName);
+    wchar_t *name = windows_to_upper(entry->cFileName);
     wchar_t wide[PATH_SIZE];
 
     if (pattern[0] != '.' && (name[0] == '.' || (entry->dwFileAttributes &
@@ -65,7 +65,8 @@ static bool match_entry(const char *pattern, size_t size,
     }
     wide[MultiByteToWideChar(CP_UTF8, 0, pattern, (int)size, wide,
                              PATH_SIZE - 1)] = 0;
-    return name[wcsspn(name, L".")] != 0 && match_name(CharUpperW(wide), name);
+    return name[wcsspn(name, L".")] != 0 &&
+           match_name(windows_to_upper(wide), name);
 }
 
 static int expand(struct pattern_search *search, size_t used,

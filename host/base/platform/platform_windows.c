@@ -599,9 +599,9 @@ static void identify_file(HANDLE handle, struct platform_status *status) {
             handle, name, PATH_SIZE, FILE_NAME_OPENED | VOLUME_NAME_NT);
 
         index = 0;
-        for (DWORD i = 0; size < PATH_SIZE && i < size; i++) {
-            (void)CharUpperBuffW(&name[i], 1);
-            index = (index ^ name[i]) * multiplier;
+        name[size < PATH_SIZE ? size : 0] = 0;
+        for (const wchar_t *at = windows_to_upper(name); *at != 0; at++) {
+            index = (index ^ *at) * multiplier;
         }
     }
     status->inode = index;

@@ -36,4 +36,13 @@ extern _Atomic(HANDLE) windows_awaited_input;
 /* The caller frees the result. NULL if out of memory. */
 char *windows_to_utf8(const wchar_t *text);
 
+/* Like CharUpperW, whose user32.dll is slow to load. Returns `text`. */
+static inline wchar_t *windows_to_upper(wchar_t *text) {
+    int size = (int)wcslen(text);
+
+    (void)LCMapStringW(LOCALE_INVARIANT, LCMAP_UPPERCASE, text, size, text,
+                       size);
+    return text;
+}
+
 #endif

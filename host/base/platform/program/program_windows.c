@@ -7,7 +7,6 @@
 
 #include <fcntl.h>
 #include <io.h>
-#include <shellapi.h>
 
 #include "platform_program.h"
 
@@ -88,17 +87,24 @@ bool platform_was_interrupted(void) {
 
 /* ---- starting ----------------------------------------------------------- */
 
+/* The C runtime's parser. CommandLineToArgvW would load the shell's DLLs. */
+__declspec(dllimport) int __wgetmainargs(int *argc, wchar_t ***argv,
+                                         wchar_t ***environment,
+                                         int expands_patterns, int *new_mode);
+
 static bool convert_arguments(int *argc, const char ***argv) {
-    wchar_t **wide = CommandLineToArgvW(GetCommandLineW(), argc);
+    wchar_t **wide = NULL;
+    wchar_t **environment;
+    int new_mode = 0;
     bool is_done;
 
+    (void)__wgetmainargs(argc, &wide, &environment, 0, &new_mode);
     *argv = calloc((size_t)*argc + 1, sizeof **argv);
     is_done = wide != NULL && *argv != NULL;
     for (int i = 0; is_done && i < *argc; i++) {
         (*argv)[i] = windows_to_utf8(wide[i]);
         is_done = (*argv)[i] != NULL;
     }
-    (void)LocalFree(wide);
     return is_done;
 }
 
