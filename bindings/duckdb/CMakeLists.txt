@@ -21,7 +21,7 @@ if(APPLE)
       LINKER:-exported_symbol,_qres_duckdb_set_warning_handler)
   endif()
   target_link_options(qres_duckdb PRIVATE LINKER:-dead_strip)
-else()
+elseif(NOT WIN32)
   target_link_options(qres_duckdb PRIVATE LINKER:--gc-sections
     LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/duck_exports.map)
 endif()
@@ -36,7 +36,7 @@ set_target_properties(qres_duckdb_stable PROPERTIES
   LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR} C_VISIBILITY_PRESET hidden
   LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/add_trailer.sh)
 target_include_directories(qres_duckdb_stable PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
+  . ../../include)
 target_link_libraries(qres_duckdb_stable PRIVATE qres_flags ${CMAKE_DL_LIBS})
 add_custom_command(TARGET qres_duckdb_stable POST_BUILD VERBATIM
   COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/add_trailer.sh

@@ -180,7 +180,8 @@ static char *make_label(const struct duck_table *table, struct duck_call call,
     if (label == NULL) {
         return NULL;
     }
-    end = stpcpy(label, name);
+    end = label + strlen(name);
+    memcpy(label, name, strlen(name) + 1);
     (void)duck_str_repair(label);
     for (size_t number = 1; has_label(table, label); number++) {
         (void)snprintf(end, SUFFIX_SIZE, "_%zu", number);

@@ -18,12 +18,20 @@
 #endif
 #if defined(__APPLE__)
 #define DUCK_PLATFORM "osx_" DUCK_PROCESSOR
+#elif defined(_WIN32) /* the C interface also suits builds by MSVC */
+#define DUCK_PLATFORM "windows_" DUCK_PROCESSOR
 #elif defined(__FreeBSD__)
 #define DUCK_PLATFORM "freebsd_" DUCK_PROCESSOR
 #elif defined(__GLIBC__)
 #define DUCK_PLATFORM "linux_" DUCK_PROCESSOR
 #else
 #define DUCK_PLATFORM "linux_" DUCK_PROCESSOR "_musl"
+#endif
+
+#if defined(_WIN32)
+#define DUCK_EXPORT __declspec(dllexport)
+#else
+#define DUCK_EXPORT __attribute__((visibility("default")))
 #endif
 
 /* add_trailer.sh finds this in the library, which also suits cross builds. */

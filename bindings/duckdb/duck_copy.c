@@ -4,12 +4,9 @@
  * Module: duckdb. DuckDB converts the rows to Arrow, so the file has the types
  * that qres_arrow_write gives to the same result.
  */
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "arrow_import.h"
 #include "duck_extension.h"
@@ -222,15 +219,16 @@ static void on_copy_batch_size(duck_info info, duck_context context,
 
 /* ---- replacing a file ---------------------------------------------------- */
 
-/* To replace DIRECTORY/NAME, DuckDB asks for DIRECTORY/tmp_NAME. */
+/*
+ * To replace DIRECTORY/NAME, DuckDB asks for DIRECTORY/tmp_NAME. It may change
+ * the separators of DIRECTORY.
+ */
 static bool is_staging_path(const char *path, const char *target) {
-    const char *slash = strrchr(target, '/');
-    size_t start = slash != NULL ? (size_t)(slash + 1 - target) : 0;
+    const char *name = platform_base_name(path);
     size_t size = strlen(COPY_STAGING_PREFIX);
 
-    return strncmp(path, target, start) == 0 &&
-           strncmp(path + start, COPY_STAGING_PREFIX, size) == 0 &&
-           strcmp(path + start + size, target + start) == 0;
+    return strncmp(name, COPY_STAGING_PREFIX, size) == 0 &&
+           strcmp(name + size, platform_base_name(target)) == 0;
 }
 
 /*
@@ -241,16 +239,17 @@ static bool check_staging(const struct copy_file *file, struct duck_call call) {
     const char *target = file->statement->target;
     char *tail = duck_concat(call, target, "-tail");
     const char *problem = NULL;
-    struct stat status;
+    struct platform_status status;
 
     if (tail == NULL) {
         return false;
     }
-    if (lstat(tail, &status) == 0) {
+    if (platform_lstat(tail, &status) == 0) {
         problem = "the file has a write-ahead log";
-    } else if (lstat(target, &status) == 0 && S_ISLNK(status.st_mode)) {
+    } else if (platform_lstat(target, &status) == 0 &&
+               status.kind == PLATFORM_LINK) {
         problem = "the file is a symbolic link";
-    } else if (lstat(file->path, &status) == 0) {
+    } else if (platform_lstat(file->path, &status) == 0) {
         problem = "DuckDB would overwrite the file of this name with the "
                   "prefix " COPY_STAGING_PREFIX;
     }
@@ -262,7 +261,7 @@ static bool check_staging(const struct copy_file *file, struct duck_call call) {
 }
 
 static void keep_permissions(const struct copy_file *file) {
-    int fd = open(file->path, O_RDONLY | O_CLOEXEC);
+    int fd = platform_open(file->path, PLATFORM_READ);
     struct permissions permissions;
     struct platform_status old;
 
@@ -274,7 +273,7 @@ static void keep_permissions(const struct copy_file *file) {
         permissions_limit(&permissions, &old);
         permissions_give(&permissions, fd, NULL);
     }
-    (void)close(fd);
+    (void)platform_close(fd);
 }
 
 /* ---- files --------------------------------------------------------------- */
@@ -463,7 +462,7 @@ static void on_copy_finish(duck_info info, duck_context context,
 
 static void on_copy_statistics(duck_info info, duck_context context,
                                duck_error *error) {
-    struct stat status;
+    struct platform_status status;
     void *state;
 
     (void)context;
@@ -471,9 +470,8 @@ static void on_copy_statistics(duck_info info, duck_context context,
         const struct copy_file *file = state;
 
         duck.copy_to_statistics_set_row_count(info, file->row_count, error);
-        if (stat(file->path, &status) == 0) {
-            duck.copy_to_statistics_set_file_size(
-                info, (uint64_t)status.st_size, error);
+        if (platform_stat(file->path, &status) == 0) {
+            duck.copy_to_statistics_set_file_size(info, status.size, error);
         }
     }
 }

@@ -3,11 +3,9 @@
  *
  * Module: duckdb.
  */
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "duck_build.h"
 #include "duck_extension.h"
 
 #define STRING_PREFIX_SIZE 4
@@ -330,13 +328,13 @@ static void on_batch_index(duck_info info, duck_context context,
 
 /* Each database of a process loads the extension, while others run queries. */
 static void copy_functions(const char *table) {
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    struct platform_mutex *lock = platform_static_mutex();
 
-    (void)pthread_mutex_lock(&lock);
+    platform_mutex_lock(lock);
     if (duck.context_log == NULL) {
         DUCK_FUNCTIONS(COPY_FUNCTION)
     }
-    (void)pthread_mutex_unlock(&lock);
+    platform_mutex_unlock(lock);
 }
 
 static void add_parameters(duck_function_signature signature,
@@ -402,7 +400,7 @@ static void replace_table(duck_info info, struct duck_call call,
     duck.qname_destroy(&function);
 
     /* As with Parquet, the table 'logs/oven.qres' is called oven. */
-    while (stem.text != path.text && stem.text[-1] != '/') {
+    while (stem.text != path.text && !platform_is_separator(stem.text[-1])) {
         stem.text--;
     }
     while (strchr(".*?[", stem.text[stem.size]) == NULL) {
@@ -429,8 +427,7 @@ static void on_unknown_table(duck_info info, duck_context context,
 }
 
 /* DuckDB derives this name from that of the file, qres.duckdb_extension. */
-__attribute__((visibility("default"))) void
-qres_init_c_api_v2(const struct duck_extension_input *input);
+DUCK_EXPORT void qres_init_c_api_v2(const struct duck_extension_input *input);
 
 void qres_init_c_api_v2(const struct duck_extension_input *input) {
     const void *table = input->get_api(

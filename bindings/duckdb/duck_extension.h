@@ -9,6 +9,8 @@
 
 #include "dataset_aggregate.h"
 #include "duck_api.h"
+#include "duck_build.h"
+#include "platform.h"
 #include "qres-scan.h"
 
 #define DUCK_FUNCTION_NAME    "read_qres"
@@ -139,7 +141,7 @@ struct duck_str duck_str_repair(char *text);
 bool duck_has_failed(struct duck_call call);
 /* These two return false, and keep an earlier error. */
 bool duck_fail(struct duck_call call, uint32_t code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+    PRINTF_LIKE(3, 4);
 bool duck_fail_library(struct duck_call call, const struct qres_error *error);
 /* These three report a lack of memory and return NULL. */
 void *duck_calloc(struct duck_call call, uint64_t count, size_t size);
@@ -158,8 +160,7 @@ bool duck_setting_is(struct duck_call call, const char *name, const char *text);
  * non-zero to make that fail. The Python package calls this.
  */
 typedef int duck_warning_handler(const char *text);
-__attribute__((visibility("default"))) void
-qres_duckdb_set_warning_handler(duck_warning_handler *handler);
+DUCK_EXPORT void qres_duckdb_set_warning_handler(duck_warning_handler *handler);
 
 /* ---- duck_files.c -------------------------------------------------------- */
 

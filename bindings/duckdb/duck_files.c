@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 
 #include "duck_extension.h"
 
@@ -21,7 +20,8 @@ bool duck_path_ends_with(struct duck_str path, const char *extension) {
 bool duck_path_expand(struct duck_call call, char **path) {
     char *expanded;
 
-    if (strstr(*path, "://") != NULL && strncmp(*path, "file:///", 8) != 0) {
+    if (platform_root_size(*path) <= 1 && strstr(*path, "://") != NULL &&
+        strncmp(*path, "file:///", 8) != 0) {
         return duck_fail(
             call, DUCK_ERROR_IO_GENERAL,
             "%s: the extension cannot read URLs or write to them; use a local "
@@ -41,9 +41,10 @@ bool duck_path_expand(struct duck_call call, char **path) {
 static bool check_access(struct duck_call call, const char *path,
                          const char *suffix, bool is_optional) {
     char *joined = duck_concat(call, path, suffix);
-    struct stat status;
+    struct platform_status status;
 
-    if (joined != NULL && (!is_optional || lstat(joined, &status) == 0)) {
+    if (joined != NULL &&
+        (!is_optional || platform_lstat(joined, &status) == 0)) {
         call.api->check_access(call, joined);
     }
     free(joined);
@@ -52,9 +53,10 @@ static bool check_access(struct duck_call call, const char *path,
 
 /* A file or its write-ahead log may be a link to a forbidden file. */
 static bool check_input(struct duck_call call, const char *path) {
-    struct stat status;
+    struct platform_status status;
 
-    if (stat(path, &status) == 0 && S_ISDIR(status.st_mode)) {
+    if (platform_stat(path, &status) == 0 &&
+        status.kind == PLATFORM_DIRECTORY) {
         return check_access(call, path, "/*.qres", false);
     }
     return check_access(call, path, "", false) &&
@@ -75,11 +77,12 @@ static bool may_match_parent(const char *pattern) {
     if (part == NULL) {
         return false;
     }
-    while (part != pattern && part[-1] != '/') {
+    while (part != pattern && !platform_is_separator(part[-1])) {
         part--;
     }
     return *part == '.' || strstr(part, "/.") != NULL ||
-           strchr(pattern, '\\') != NULL;
+           (platform_is_separator('\\') ? strstr(part, "\\.")
+                                        : strchr(pattern, '\\')) != NULL;
 }
 
 static bool check_patterns(const struct duck_table *table,

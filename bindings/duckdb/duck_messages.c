@@ -121,7 +121,8 @@ char *duck_concat(struct duck_call call, const char *head, const char *tail) {
     char *joined = duck_calloc(call, strlen(head) + strlen(tail) + 1, 1);
 
     if (joined != NULL) {
-        (void)stpcpy(stpcpy(joined, head), tail);
+        memcpy(joined, head, strlen(head) + 1);
+        memcpy(joined + strlen(head), tail, strlen(tail) + 1);
     }
     return joined;
 }

@@ -6,7 +6,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "duck_extension.h"
 
@@ -182,10 +181,7 @@ static bool claim_group(struct duck_worker *worker, struct duck_call call,
 }
 
 static int64_t thread_time_ms(void) {
-    struct timespec now = {0};
-
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return (int64_t)(platform_thread_cpu_us() / 1000);
 }
 
 /*

@@ -4,7 +4,6 @@
  * Module: duckdb. V1 is stable, but passes no filters to a scan and no column
  * names to a copy function. Before DUCK_CONTEXT_VERSION, calls have no context.
  */
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -137,7 +136,8 @@ static char *expand_home(struct duck_call call, const char *rest) {
     char *text = stable_value_type(setting) == DUCK_TYPE_VARCHAR
                      ? stable_value_text(call, setting)
                      : NULL;
-    const char *home = text != NULL && *text != '\0' ? text : getenv("HOME");
+    const char *home =
+        text != NULL && *text != '\0' ? text : platform_getenv("HOME");
     char *path = duck_concat(call, home != NULL ? home : "~", rest);
 
     free(text);
@@ -150,6 +150,9 @@ static char *stable_expand_path(struct duck_call call, const char *path) {
 
     if (strncmp(path, scheme, strlen(scheme)) == 0) {
         path += strlen(scheme);
+        if (*path == '/' && platform_root_size(path + 1) > 1) {
+            path++; /* file:///C:/data */
+        }
     }
     return *path == '~' ? expand_home(call, path + 1)
                         : duck_strdup(call, duck_str_of(path));
@@ -459,14 +462,14 @@ static bool import_stable_api(duck_info info,
 /* Each database of a process loads the extension, while others run queries. */
 static bool import_stable_api_once(duck_info info,
                                    const struct duck_access *access) {
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    struct platform_mutex *lock = platform_static_mutex();
     static bool is_imported;
     bool result;
 
-    (void)pthread_mutex_lock(&lock);
+    platform_mutex_lock(lock);
     is_imported = is_imported || import_stable_api(info, access);
     result = is_imported;
-    (void)pthread_mutex_unlock(&lock);
+    platform_mutex_unlock(lock);
     return result;
 }
 
@@ -475,15 +478,14 @@ static bool import_stable_api_once(duck_info info,
  * access settings. It then loads only on a thread that has declared that it
  * checks the statements itself, as the Python package does.
  */
-__attribute__((visibility("default"))) void
-qres_duckdb_set_guarded(int is_guarded);
+DUCK_EXPORT void qres_duckdb_set_guarded(int is_guarded);
 
 void qres_duckdb_set_guarded(int is_guarded) {
     is_load_guarded = is_guarded != 0;
 }
 
 /* Called by loader/duck_loader.c. */
-__attribute__((visibility("default")))
+DUCK_EXPORT
 duck_stable_entry qres_duckdb_init_stable;
 
 bool qres_duckdb_init_stable(duck_info info, const struct duck_access *access) {
