@@ -51,7 +51,15 @@ if(hosted)
     endif()
     include(cmake/programs.cmake)
     add_subdirectory(bindings/duckdb)
-    add_subdirectory(bindings/wasm)
+    if(NOT CMAKE_PROJECT_NAME STREQUAL qres_wheel)
+      add_subdirectory(bindings/wasm)
+    endif()
+    if(top_level) # for QRES_REUSE_BUILD of bindings/python
+      set_target_properties(qres_host_anomalies qres_host_row qres_host_store
+                            PROPERTIES POSITION_INDEPENDENT_CODE ON)
+      export(TARGETS ${host_libraries} libqres qres_flags
+             FILE wheel_libraries.cmake)
+    endif()
     if(QRES_INSTALL AND NOT WIN32)
       include(packaging/packages.cmake)
     endif()

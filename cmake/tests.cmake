@@ -144,7 +144,7 @@ foreach(part checks compat consumer packages daemon docs conformance cli fuzz
     add_subdirectory(tests/${part})
   endif()
 endforeach()
-foreach(part firmware examples bench bindings/python)
+foreach(part firmware examples bench bindings/python/tests)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})
   endif()

@@ -1,64 +1,107 @@
-# CMakeLists.txt: the Python package, installed and tested as its users do.
-if(NOT hosted OR CMAKE_CROSSCOMPILING OR QRES_SANITIZE OR QRES_FUZZ
-   OR CMAKE_C_FLAGS MATCHES --coverage OR NOT TARGET qres)
-  return()
+# CMakeLists.txt: the binaries of the wheel; scikit-build-core runs this file.
+cmake_minimum_required(VERSION 3.20)
+project(qres_wheel LANGUAGES C)
+
+set(QRES_REUSE_BUILD "" CACHE PATH
+    "a finished build of the tree, whose libraries and command are reused")
+
+set(tree ${PROJECT_SOURCE_DIR}/tree) # in a source distribution
+if(NOT EXISTS ${tree})
+  get_filename_component(tree ../.. ABSOLUTE)
 endif()
-find_package(Python3 3.11 COMPONENTS Interpreter)
-if(NOT Python3_FOUND)
-  message(STATUS "Python 3.11 not found: no tests of the Python package")
-  qres_test(python.wheel GROUP python COMMAND sh -c "exit 77")
-  return()
+file(STRINGS ${tree}/include/qres/base.h version REGEX "define QRES_VERSION_TEXT")
+if(SKBUILD AND NOT version MATCHES "\"${SKBUILD_PROJECT_VERSION}\"")
+  message(FATAL_ERROR "pyproject.toml and include/qres/base.h have different "
+                      "versions; change both together")
+endif()
+if(WIN32 AND NOT MINGW)
+  message(FATAL_ERROR "building QRES on Windows requires MinGW-w64; install "
+                      "the win_amd64 wheel of a release instead")
 endif()
 
-set(tests ${CMAKE_CURRENT_SOURCE_DIR}/tests)
-set(compat ${PROJECT_SOURCE_DIR}/tests/compat)
-set(venv ${PROJECT_BINARY_DIR}/python)
-qres_test(python.wheel GROUP python COST 120 COMMAND ${tests}/install_wheel.sh
-  ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${venv})
-set_tests_properties(python.wheel PROPERTIES FIXTURES_SETUP wheel)
+# The wheel has three binaries, each with only the code that it can reach.
+set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_VISIBILITY_PRESET hidden)
+set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+if(APPLE)
+  add_link_options(LINKER:-dead_strip)
+elseif(WIN32)
+  add_link_options(-s -static LINKER:--no-insert-timestamp)
+  add_compile_definitions(__USE_MINGW_ANSI_STDIO=1)
+else() # no exception passes through the library
+  add_compile_options(-ffunction-sections -fdata-sections -fno-unwind-tables
+    -fno-asynchronous-unwind-tables -fno-semantic-interposition)
+  add_link_options(-s LINKER:--gc-sections)
+endif()
 
-set(cost_boundaries 20)
-set(cost_dask 40)
-set(cost_duckdb 30)
-set(cost_package 35)
-set(cost_scan_polars 40)
+find_package(Threads REQUIRED)
+if(QRES_REUSE_BUILD)
+  include(${QRES_REUSE_BUILD}/wheel_libraries.cmake)
+  add_library(libqres ALIAS qres)
+  add_subdirectory(${tree}/bindings/duckdb duckdb)
+  set(command ${PROJECT_BINARY_DIR}/qres${CMAKE_EXECUTABLE_SUFFIX})
+  add_custom_target(command ALL VERBATIM COMMAND ${CMAKE_STRIP} -o ${command}
+    ${QRES_REUSE_BUILD}/qres${CMAKE_EXECUTABLE_SUFFIX})
+else()
+  set(QRES_PROGRAMS ON)
+  set(QRES_CHECKED OFF)
+  set(INIH_LIBRARY "") # omits the simulator
+  add_subdirectory(${tree} tree EXCLUDE_FROM_ALL)
+  # Freestanding, clang would call memcpy even for four bytes.
+  get_directory_property(core DIRECTORY ${tree}/core BUILDSYSTEM_TARGETS)
+  foreach(target ${core})
+    target_compile_options(${target} PRIVATE -fhosted)
+  endforeach()
+  set(command $<TARGET_FILE:qres>)
+  add_custom_target(command ALL DEPENDS qres qres_duckdb)
+endif()
 
-# python_test(name script [arg...]): runs a script with the installed wheel.
-function(python_test name)
-  qres_test(python.${name} GROUP python COST ${cost_${name}}
-    COMMAND ${tests}/run_installed.sh ${venv} ${ARGN})
-  set_tests_properties(python.${name} PROPERTIES FIXTURES_REQUIRED wheel)
-endfunction()
+find_package(Python REQUIRED COMPONENTS Interpreter)
+file(GLOB headers ${tree}/include/qres-*.h ${tree}/include/qres/base.h)
+add_custom_command(OUTPUT native.c DEPENDS build_native.py ${headers} VERBATIM
+  COMMAND ${Python_EXECUTABLE} ${PROJECT_SOURCE_DIR}/build_native.py ${tree}
+          native.c)
+add_library(_native SHARED native.c) # Zig cannot link a MODULE for macOS
+set_target_properties(_native PROPERTIES PREFIX "" SUFFIX .abi3.so)
+target_compile_definitions(_native PRIVATE Py_LIMITED_API=0x03090000
+  _FILE_OFFSET_BITS=64 _TIME_BITS=64)
+target_link_libraries(_native PRIVATE
+  qres_host_anomalies qres_host_merge qres_host_store)
 
-python_test(wheel_size ${tests}/wheel_size.py)
-python_test(inventory ${compat}/inventory.py python)
-file(GLOB scripts CONFIGURE_DEPENDS ${compat}/client_*.py)
-foreach(script ${scripts})
-  get_filename_component(name ${script} NAME_WE)
-  python_test(${name} ${script})
-endforeach()
+# Python's stable ABI has the same headers on all systems, except pyconfig.h.
+execute_process(OUTPUT_VARIABLE python_headers COMMAND ${Python_EXECUTABLE} -c
+  "import sysconfig; print(sysconfig.get_path('include'), end='')")
+if(NOT EXISTS ${python_headers}/Python.h)
+  message(FATAL_ERROR "Python.h not found in ${python_headers}; install "
+                      "python3-dev, or the wheel of a release")
+endif()
+if(CMAKE_CROSSCOMPILING)
+  file(COPY ${python_headers}/ DESTINATION python PATTERN pyconfig.h EXCLUDE)
+  set(python_headers ${PROJECT_BINARY_DIR}/python ${PROJECT_SOURCE_DIR}/cross)
+endif()
+target_include_directories(_native PRIVATE ${python_headers})
 
-file(GLOB scripts CONFIGURE_DEPENDS ${tests}/test_*.py)
-foreach(script ${scripts})
-  get_filename_component(name ${script} NAME_WE)
-  string(REGEX REPLACE "^test_" "" name ${name})
-  if(name STREQUAL "frames")
-    python_test(frames ${script} 100)
-  else()
-    python_test(${name} ${script} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
-  endif()
-endforeach()
+if(APPLE)
+  target_link_options(_native PRIVATE LINKER:-undefined,dynamic_lookup)
+elseif(WIN32)
+  set_target_properties(_native PROPERTIES SUFFIX .pyd)
+  add_custom_command(OUTPUT python3.a DEPENDS cross/python3.def VERBATIM COMMAND
+    ${CMAKE_DLLTOOL} -d ${PROJECT_SOURCE_DIR}/cross/python3.def -l python3.a)
+  target_sources(_native PRIVATE python3.a)
+  target_link_libraries(_native PRIVATE ${PROJECT_BINARY_DIR}/python3.a)
+else()
+  file(CONFIGURE OUTPUT native.map
+       CONTENT "{ global: PyInit__native; local: *; };\n")
+  target_link_options(_native PRIVATE
+    LINKER:--version-script=${PROJECT_BINARY_DIR}/native.map)
+endif()
 
-# 2.0.0 has another V2 interface than 2.0.1, as the next release will.
-foreach(version 1.4.5 1.5.6 2.0.0)
-  qres_test(python.duckdb_${version} GROUP python COMMAND ${tests}/with_duckdb.sh
-    ${venv} ${version} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
-  set_tests_properties(python.duckdb_${version} PROPERTIES FIXTURES_REQUIRED wheel)
-endforeach()
-
-qres_test(long.python LABELS long:python TIMEOUT 14400
-  COMMAND ${tests}/run_long.sh ${venv} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
-set_tests_properties(long.python PROPERTIES FIXTURES_REQUIRED wheel)
-qres_test(long.duckdb_api LABELS long:python
-  COMMAND ${Python3_EXECUTABLE}
-          ${PROJECT_SOURCE_DIR}/bindings/duckdb/tests/check_duck_api.py)
+# Installed as plain files, because stripping would remove DuckDB's trailer.
+install(PROGRAMS $<TARGET_FILE:_native> $<TARGET_FILE:qres_duckdb>
+                 $<TARGET_FILE:qres_duckdb_stable> DESTINATION qres)
+if(SKBUILD)
+  install(PROGRAMS ${command} DESTINATION ${SKBUILD_SCRIPTS_DIR})
+  # QRES_NOTICES has the licences of the toolchain's static libraries.
+  install(FILES ${tree}/LICENSE ${QRES_NOTICES}
+          DESTINATION ${SKBUILD_METADATA_DIR}/licenses)
+endif()

@@ -1,26 +1,18 @@
 """build_native.py: the module qres._native, the C library as cffi sees it.
 
-Declarations are read from the door include/qres-files.h, and the compiler checks
-them. The sources are joined into few files by tools/join_sources.py, which
-compile in a third of the time. setup.py imports this.
+Usage: build_native.py TREE OUTPUT writes its C source. The declarations come from the
+public headers, and the compiler checks them.
 """
 
-import json
-import os
 import re
-import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 from cffi import FFI
 
-HERE = Path(__file__).resolve().parent
-TREE = HERE / "tree" if (HERE / "tree").is_dir() else HERE.parent.parent
+TREE, OUTPUT = map(Path, sys.argv[1:])
 DOORS = ("qres-files.h", "qres-schema.h", "qres-scan.h", "qres-sensors.h",
          "qres-merge.h")
-HOST_MODULES = ("anomalies", "merge", "store")  # and the modules that they use
-CORE_ROOMS = ("anomaly", "file", "watch")  # and what lies below them
 
 # What is not in the door: the Arrow C stream interface, calls into Python, and the
 # rule for listing a stream's files (host/file/wal/recorded_names.h).
@@ -66,6 +58,7 @@ int64_t scan_number_strings(const struct qres_cells *, size_t count, int64_t *co
 int files_arrow(const struct scan_source *, const struct qres_selection *,
                 const struct arrow_request *, const char *note,
                 struct ArrowArrayStream *, struct qres_error *);
+int platform_sync_directory(const char *path);
 size_t recorded_name_size(const char *path);
 _Bool recorded_is_absent(const char *path);
 struct string_array { char **items; size_t count; ...; };
@@ -375,67 +368,7 @@ def declarations() -> str:
     return text
 
 
-def rooms() -> "list[Path]":
-    """The folders with what the door needs."""
-    layers = (TREE / "tools" / "layers.txt").read_text("utf-8")
-    names = set(CORE_ROOMS)
-    for room in CORE_ROOMS:
-        below = re.search(rf"^{room}:(.*)$", layers, re.MULTILINE)
-        names |= set(below[1].split() if below else ())
-    paths, wanted = [], set(HOST_MODULES)
-    table = (TREE / "tools" / "host_layers.txt").read_text("utf-8")
-    for path, uses in reversed(re.findall(r"^([a-z/]+):(.*)$", table, re.MULTILINE)):
-        if Path(path).name in wanted:
-            paths.append(TREE / "host" / path)
-            wanted.update(uses.split())
-    return [*(TREE / "core" / name for name in sorted(names)), *paths]
-
-
-def has_zlib() -> bool:
-    """Whether programs can be linked with zlib, which opens gzip files."""
-    compiler = os.environ.get("CC", "cc").split()
-    with tempfile.TemporaryDirectory() as folder:
-        source = Path(folder, "zlib_is_there.c")
-        source.write_text("#include <zlib.h>\n"
-                          "int main(void) { return zlibVersion() == 0; }\n")
-        try:
-            return subprocess.run(
-                [*compiler, str(source), "-lz", "-o", folder + "/zlib"],
-                stderr=subprocess.DEVNULL, check=False).returncode == 0
-        except OSError:
-            return False
-
-
-def join() -> "list[str]":
-    """The sources in few files, in a folder that outlives this function."""
-    folder = HERE / "build" / "joined"
-    folder.mkdir(parents=True, exist_ok=True)
-    entries = [{"directory": str(TREE), "file": str(path), "command": "cc"}
-               for room in rooms() for path in sorted(room.glob("*.c"))]
-    (folder / "compile_commands.json").write_text(json.dumps(entries))
-    subprocess.run([sys.executable, str(TREE / "tools" / "join_sources.py"),
-                    str(folder), str(TREE), str(folder)], check=True)
-    commands = json.loads((folder / "compile_commands.json").read_text("utf-8"))
-    return [os.path.relpath(entry["file"], HERE) for entry in commands]
-
-
-def make() -> FFI:
-    ffi = FFI()
-    zlib = has_zlib()
-    ffi.cdef(declarations() + DECLARATIONS)
-    ffi.set_source(
-        "qres._native", CODE, sources=join(),
-        include_dirs=[str(path) for path in (TREE / "include", *rooms())],
-        define_macros=[("_POSIX_C_SOURCE", "200809L"),
-                       ("_FILE_OFFSET_BITS", "64"),
-                       ("_TIME_BITS", "64"), ("_DARWIN_C_SOURCE", "1"),
-                       *([("QRES_HAVE_ZLIB", "1")] if zlib else [])],
-        extra_compile_args=["-std=c11", "-O3", "-g0", "-fvisibility=hidden",
-                            *(["-fno-semantic-interposition"] if sys.platform == "linux"
-                              else [])],
-        extra_link_args=["-Wl,-s"] if sys.platform == "linux" else [],
-        libraries=["m", "pthread", *(["z"] if zlib else [])])
-    return ffi
-
-
-native = make()
+ffi = FFI()
+ffi.cdef(declarations() + DECLARATIONS)
+ffi.set_source("qres._native", CODE)
+ffi.emit_c_code(str(OUTPUT))

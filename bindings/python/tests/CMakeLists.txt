@@ -1,0 +1,66 @@
+# CMakeLists.txt: the Python package, installed and tested as its users do.
+if(NOT hosted OR CMAKE_CROSSCOMPILING OR QRES_SANITIZE OR QRES_FUZZ
+   OR CMAKE_C_FLAGS MATCHES --coverage OR NOT TARGET qres)
+  return()
+endif()
+find_package(Python3 3.11 COMPONENTS Interpreter)
+if(NOT Python3_FOUND)
+  message(STATUS "Python 3.11 not found: no tests of the Python package")
+  qres_test(python.wheel GROUP python COMMAND sh -c "exit 77")
+  return()
+endif()
+
+set(tests ${CMAKE_CURRENT_SOURCE_DIR})
+set(compat ${PROJECT_SOURCE_DIR}/tests/compat)
+set(venv ${PROJECT_BINARY_DIR}/python)
+qres_test(python.wheel GROUP python COST 120 COMMAND ${tests}/install_wheel.sh
+  ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${venv})
+set_tests_properties(python.wheel PROPERTIES FIXTURES_SETUP wheel)
+
+set(cost_boundaries 20)
+set(cost_dask 40)
+set(cost_duckdb 30)
+set(cost_package 35)
+set(cost_scan_polars 40)
+set(cost_sdist 100)
+
+# python_test(name script [arg...]): runs a script with the installed wheel.
+function(python_test name)
+  qres_test(python.${name} GROUP python COST ${cost_${name}}
+    COMMAND ${tests}/run_installed.sh ${venv} ${ARGN})
+  set_tests_properties(python.${name} PROPERTIES FIXTURES_REQUIRED wheel)
+endfunction()
+
+python_test(sdist ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
+python_test(wheel_size ${tests}/wheel_size.py)
+python_test(inventory ${compat}/inventory.py python)
+file(GLOB scripts CONFIGURE_DEPENDS ${compat}/client_*.py)
+foreach(script ${scripts})
+  get_filename_component(name ${script} NAME_WE)
+  python_test(${name} ${script})
+endforeach()
+
+file(GLOB scripts CONFIGURE_DEPENDS ${tests}/test_*.py)
+foreach(script ${scripts})
+  get_filename_component(name ${script} NAME_WE)
+  string(REGEX REPLACE "^test_" "" name ${name})
+  if(name STREQUAL "frames")
+    python_test(frames ${script} 100)
+  else()
+    python_test(${name} ${script} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
+  endif()
+endforeach()
+
+# 2.0.0 has another V2 interface than 2.0.1, as the next release will.
+foreach(version 1.4.5 1.5.6 2.0.0)
+  qres_test(python.duckdb_${version} GROUP python COMMAND ${tests}/with_duckdb.sh
+    ${venv} ${version} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
+  set_tests_properties(python.duckdb_${version} PROPERTIES FIXTURES_REQUIRED wheel)
+endforeach()
+
+qres_test(long.python LABELS long:python TIMEOUT 14400
+  COMMAND ${tests}/run_long.sh ${venv} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
+set_tests_properties(long.python PROPERTIES FIXTURES_REQUIRED wheel)
+qres_test(long.duckdb_api LABELS long:python
+  COMMAND ${Python3_EXECUTABLE}
+          ${PROJECT_SOURCE_DIR}/bindings/duckdb/tests/check_duck_api.py)
