@@ -11,10 +11,12 @@ from typing import Any, Optional
 from . import __version__
 from .converting import convert
 from .errors import ColumnError, DataError, Notice, UsageError, as_options, visible
+from .listing import IS_WINDOWS
 from .sources import display_name, is_url
 
 # The exit codes of the qres command; see docs/reference/limits.md.
 EXIT_INCOMPLETE, EXIT_USAGE, EXIT_IO, EXIT_DATA = 1, 2, 3, 4
+STATUS_CONTROL_C_EXIT = 0xC000013A - (1 << 32)
 DESCRIPTION = """\
 Convert Parquet, Arrow, Excel and text tables to and from .qres.
 
@@ -129,12 +131,15 @@ def main(arguments: Optional[list[str]] = None) -> int:
             raise KeyboardInterrupt
 
     options = vars(make_parser().parse_args(arguments))
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+    for name in ("SIGINT", "SIGTERM", "SIGBREAK" if IS_WINDOWS else "SIGHUP"):
+        number = getattr(signal, name)
         if signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, on_signal)
     try:
         return run(**options)
     finally:
+        if received and IS_WINDOWS:  # the signal's exit code would equal EXIT_IO
+            sys.exit(STATUS_CONTROL_C_EXIT)
         if received:
             signal.signal(received[0], signal.SIG_DFL)
             signal.raise_signal(received[0])

@@ -12,6 +12,7 @@ import time
 import warnings
 from collections.abc import Iterator
 from typing import Any, Callable, Optional, Union
+from unicodedata import east_asian_width
 
 from ._native import ffi, lib
 from .errors import Notice, UsageError, make_error, notify, own_words
@@ -30,22 +31,24 @@ class Line:
     def __init__(self, what: str) -> None:
         self.what = what
         self.begin = self.told = time.monotonic()
-        self.is_shown = False
+        self.width = 0  # a Windows console may not support the sequence that erases
 
     def __call__(self, done: int, total: int) -> None:
         now = time.monotonic()
         if now - self.begin < SHOW_AFTER or now - self.told < 0.2:
             return
-        self.told, self.is_shown = now, True
+        self.told = now
         part = f"{100 * done // total} %" if total else f"{done} row groups"
-        sys.stderr.write(f"\r{self.what}: {part} ")
+        text = f"{self.what}: {part} "
+        self.width = sum(1 + (east_asian_width(one) in "FW") for one in text)
+        sys.stderr.write(f"\r{text}")
         sys.stderr.flush()
 
     def end(self) -> None:
-        if self.is_shown:
-            sys.stderr.write("\r\033[K")
+        if self.width:
+            sys.stderr.write(f"\r{' ' * self.width}\r")
             sys.stderr.flush()
-        self.begin, self.is_shown = time.monotonic(), False
+        self.begin, self.width = time.monotonic(), 0
 
 
 def usual_progress(what: str) -> Optional[Line]:
@@ -79,13 +82,13 @@ class Calls:
         self.bytes: list[bytes] = []
         self.source: Any = None  # see sources.py
         self.keep: list[Any] = []
-        self.hidden_prefixes: list[str] = []  # of temporary copies of URLs
+        self.aliases: dict[str, str] = {}  # for the paths of temporary copies of URLs
         self.handle = ffi.new_handle(self)
 
     def message(self, error: Any) -> str:
         text = text_of(error.text)
-        for prefix in self.hidden_prefixes:
-            text = text.replace(prefix, "")
+        for prefix, alias in self.aliases.items():
+            text = text.replace(prefix, alias)
         return text
 
     def text(self, text: Union[str, bytes, "os.PathLike[str]", None],

@@ -11,8 +11,8 @@ import re
 import shlex
 import shutil
 import stat
+import subprocess
 import sys
-import tempfile
 import zipfile
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -24,7 +24,7 @@ from .arrow_files import read_arrow, read_parquet, write_arrow, write_parquet, w
 from .calls import Calls
 from .column_types import ColumnTypes, format_types
 from .errors import DataError, FileError, FileTakenError, MissingFileError, UsageError
-from .listing import PathLike, is_absent
+from .listing import IS_WINDOWS, PathLike, is_absent, scratch_directory
 from .sources import display_name, is_url
 from .streams import (
     MEMORY_MAX,
@@ -128,9 +128,10 @@ def require_libraries(name: str, libraries: set[str]) -> None:
         except ImportError:
             missing.append(library)
     if missing:
+        join = subprocess.list2cmdline if IS_WINDOWS else shlex.join
         raise ImportError(
             f"{name}: this conversion requires {' and '.join(missing)}; run "
-            f"`{shlex.quote(sys.executable)} -m pip install {' '.join(missing)}`")
+            f"`{join([sys.executable])} -m pip install {' '.join(missing)}`")
     if "pyarrow" in libraries:
         require("pyarrow")
 
@@ -309,14 +310,16 @@ def run_job(job: Job, scratch: str) -> Converted:
 
 def regular_file(source: str, scratch: str) -> str:
     """The input itself, or a copy if it is a pipe."""
-    if not os.path.exists(source):
+    is_stdin = IS_WINDOWS and source == "/dev/stdin"
+    if not is_stdin and not os.path.exists(source):
         if is_absent(source):
             raise MissingFileError(f"{source}: cannot open: No such file or directory")
         return source
-    if stat.S_ISREG(os.stat(source).st_mode):
+    if not is_stdin and stat.S_ISREG(os.stat(source).st_mode):
         return source
     path = os.path.join(scratch, "input")
-    with open(source, "rb") as pipe, open(path, "wb") as copy:
+    name = os.dup(0) if is_stdin else source
+    with open(name, "rb") as pipe, open(path, "wb") as copy:
         shutil.copyfileobj(pipe, copy)
     return path
 
@@ -385,7 +388,7 @@ def convert(source: PathLike, target: PathLike, *,
         output_format = check_target(source, target, replace)
         if level is not None and output_format != "qres":
             raise UsageError(f"{target}: level= applies only to .qres output; omit it")
-        scratch = stack.enter_context(tempfile.TemporaryDirectory(prefix="qres-"))
+        scratch = stack.enter_context(scratch_directory())
         return run_job(Job(
             source, regular_file(source, scratch), target, output_format,
             [columns] if isinstance(columns, str) else columns,

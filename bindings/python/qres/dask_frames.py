@@ -82,7 +82,8 @@ def make_frame(reader: PartitionReader, parts: Sequence[Part],
     try:
         dask, frames = map(importlib.import_module, ("dask", "dask.dataframe"))
     except ImportError as error:
-        raise ImportError("read_dask requires Dask; install qres[dask]") from error
+        raise ImportError(
+            'read_dask requires Dask; run `pip install "dask[dataframe]"`') from error
     names = list(reader.types if columns is None
                  else [columns] if isinstance(columns, str) else columns)
     for name in names:

@@ -19,7 +19,7 @@ from urllib.parse import quote
 from .bounds import Bound
 from .errors import ColumnError, FileTakenError, UsageError
 from .lazy_frames import has_row_numbers, is_dask
-from .listing import PathLike
+from .listing import PathLike, with_slashes
 from .sources import display_name, is_url, resolve_url
 from .targets import OBJECT_STORES, StorageOptions, protocols, remote_errors, sync_path
 from .writing import write
@@ -207,7 +207,8 @@ def to_qres(frame: Any, path: PathLike, *,
     frame = frame.to_frame() if frame.ndim == 1 else frame
     keys = [partition_on] if isinstance(partition_on, str) else list(partition_on or ())
     check_keys(keys, list(frame.columns))
-    url = str(path).rstrip("/") if is_url(path) else os.path.abspath(path)
+    url = str(path).rstrip("/") if is_url(path) else with_slashes(
+        os.path.abspath(path))
     writer = DirectoryWriter(
         url, storage_options, keys,
         not has_row_numbers(frame) if write_index is None else write_index,

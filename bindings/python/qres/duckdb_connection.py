@@ -9,10 +9,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Optional, Union
 
+from . import _native
 from .duckdb_guard import GuardedConnection
 from .errors import notify
 
-EXTENSION = Path(__file__).resolve().with_name("qres.duckdb_extension")
+EXTENSION = Path(_native.__file__).resolve().with_name("qres.duckdb_extension")
 STABLE_EXTENSION = EXTENSION.with_name("qres_stable.duckdb_extension")
 OLDEST_RELEASE = (1, 4)
 OLDEST_UNGUARDED_RELEASE = (1, 5, 6)  # see bindings/duckdb/duck_stable.c

@@ -1,12 +1,43 @@
 """listing.py: the library's rules for paths (docs/reference/datasets.md)."""
 
+import atexit
+import contextlib
 import os
+import re
+import shutil
+import tempfile
+from collections.abc import Iterator
 from typing import Union
 
 from ._native import ffi, lib
 from .calls import Calls
 
 PathLike = Union[str, "os.PathLike[str]"]
+IS_WINDOWS = os.name == "nt"
+
+
+def with_slashes(path: str) -> str:
+    return path.replace(os.sep, "/")
+
+
+def local_name(url: str, is_pattern: bool = False) -> str:
+    """Percent-encodes the characters that Windows rejects or drops in a path."""
+    if not IS_WINDOWS:
+        return url
+    reserved = r'[\0-\x1f"<>:|\\]|[. ](?=/|$)' + ("" if is_pattern else "|[*?]")
+    return re.sub(reserved, lambda found: f"%{ord(found[0]):02X}", url)
+
+
+@contextlib.contextmanager
+def scratch_directory() -> Iterator[str]:
+    """Windows may keep it while a file is open, as it is during an exception."""
+    path = tempfile.mkdtemp(prefix="qres-")
+    try:
+        yield with_slashes(path)
+    finally:
+        shutil.rmtree(path, ignore_errors=True)
+        if os.path.exists(path):
+            atexit.register(shutil.rmtree, path, ignore_errors=True)
 
 
 def table_path(path: PathLike) -> str:

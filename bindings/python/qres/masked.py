@@ -6,7 +6,6 @@ The note has the type and the shape of the array.
 
 import json
 import os
-import tempfile
 from pathlib import Path
 from typing import Any, Optional
 
@@ -16,6 +15,7 @@ from ._native import lib
 from .calls import Calls, Progress, text_of
 from .casting import Array
 from .errors import DataError
+from .listing import scratch_directory
 from .table_files import Choice, File
 from .values import from_array
 from .writing import Plan, push
@@ -36,7 +36,7 @@ def pack_masked(array: Array, plain: Array, bound: Optional[float],
     plan.plan.level = calls.text(level, "level")
     plan.plan.max_error = calls.text(None if bound is None else repr(bound))
     plan.plan.note = calls.text(json.dumps({"array": [array.dtype.str, array.shape]}))
-    with tempfile.TemporaryDirectory(prefix="qres-") as directory:
+    with scratch_directory() as directory:
         path = os.path.join(directory, "array.qres")
         push(path, calls, plan, columns, len(cells), calls.options(threads=threads))
         return Path(path).read_bytes()

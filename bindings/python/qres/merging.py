@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass, fields
 from typing import Any, Optional, Union
@@ -10,7 +9,7 @@ from typing import Any, Optional, Union
 from ._native import ffi, lib
 from .calls import Calls, Progress
 from .errors import UsageError
-from .listing import PathLike
+from .listing import PathLike, local_name, scratch_directory
 from .sources import UrlSource, display_name, find_urls, is_url
 from .tables import time_text
 from .targets import RemoteFile, StorageOptions, remote_errors
@@ -67,8 +66,9 @@ class Mirror:
                  storage_options: StorageOptions) -> None:
         self.stack, self.calls, self.storage_options = stack, calls, storage_options
         self.roots: dict[tuple[Any, str], str] = {}
+        self.names: dict[str, str] = {}  # of the URLs, by local path
 
-    def locate(self, remote: RemoteFile, path: str) -> str:
+    def locate(self, remote: RemoteFile, path: str, is_pattern: bool = False) -> str:
         """The local name of a path in the file system of `remote`."""
         url = remote.system.unstrip_protocol(path)
         name = display_name(url)
@@ -76,10 +76,14 @@ class Mirror:
             raise UsageError(f'{name}: cannot merge a URL that contains ".."')
         key = (remote.system, url if url != name else "")  # queries may differ
         if key not in self.roots:
-            self.roots[key] = self.stack.enter_context(
-                tempfile.TemporaryDirectory(prefix="qres-")) + "/"
-            self.calls.hidden_prefixes.append(self.roots[key])
-        return self.roots[key] + name
+            self.roots[key] = self.stack.enter_context(scratch_directory()) + "/"
+            scheme = "".join(name.partition(":")[:2])
+            self.calls.aliases[self.roots[key] + local_name(scheme)] = scheme
+        local = self.roots[key] + local_name(name, is_pattern)
+        if (other := self.names.setdefault(os.path.normcase(local), name)) != name:
+            raise UsageError(f"{name}: Windows cannot distinguish this name from "
+                             f"{other}; rename one of them")
+        return local
 
     def download(self, source: PathLike) -> PathLike:
         if not is_url(source):
@@ -96,7 +100,7 @@ class Mirror:
                 if not os.path.exists(local) and not local.endswith(".qres-tail"):
                     os.makedirs(os.path.dirname(local), exist_ok=True)
                     remote.system.get_file(found.path, local)
-        return self.locate(remote, remote.path)
+        return self.locate(remote, remote.path, is_pattern=True)
 
     @contextlib.contextmanager
     def upload(self, target: PathLike, replace: bool) -> Iterator[PathLike]:

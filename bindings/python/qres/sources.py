@@ -11,7 +11,7 @@ from typing import Any, Optional
 from ._native import ffi
 from .errors import FileError, MissingFileError, UsageError
 
-URL = re.compile(r"(\w+::)*[A-Za-z][\w+.-]*://")
+URL = re.compile(r"(\w+::)*[A-Za-z][\w+.-]+://")  # one letter is a drive
 HEAD_SIZE, TAIL_SIZE = 4096, 8192  # hold the metadata of most files
 CACHE_MAX = 1 << 20  # bytes of metadata per file
 
@@ -141,7 +141,7 @@ def resolve_url(url: str, storage_options: Optional[dict[str, Any]]) -> tuple[An
     try:
         fsspec = importlib.import_module("fsspec.core")
     except ImportError as error:
-        raise ImportError("a URL requires fsspec; install qres[remote]") from error
+        raise ImportError("a URL requires fsspec; run `pip install fsspec`") from error
     try:
         system, path = fsspec.url_to_fs(url, **storage_options or {})
     except ValueError as error:

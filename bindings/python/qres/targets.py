@@ -9,13 +9,13 @@ import errno
 import io
 import os
 import posixpath
-import tempfile
 import uuid
 from collections.abc import Iterator
 from typing import IO, Any, Optional, Union
 
+from ._native import lib
 from .errors import FileError, FileTakenError, MissingFileError, QresError, UsageError
-from .listing import PathLike
+from .listing import IS_WINDOWS, PathLike, local_name, scratch_directory
 from .sources import display_name, is_url, resolve_url
 
 Target = Union[PathLike, IO[bytes]]
@@ -31,7 +31,11 @@ def is_file_object(target: Any) -> bool:
 
 
 def sync_path(path: str) -> None:
-    descriptor = os.open(path, os.O_RDONLY)
+    if IS_WINDOWS and os.path.isdir(path):  # Python cannot open it
+        if lib.platform_sync_directory(os.fsencode(path)) != 0:
+            raise OSError(errno.EIO, "cannot sync the directory", path)
+        return
+    descriptor = os.open(path, os.O_RDWR if IS_WINDOWS else os.O_RDONLY)
     try:
         os.fsync(descriptor)
     except OSError as error:
@@ -64,8 +68,8 @@ def remote_errors(name: str, action: str) -> Iterator[None]:
 @contextlib.contextmanager
 def temporary_path(name: str) -> Iterator[str]:
     """A path with the extension of `name`. Errors report `name` instead of it."""
-    with tempfile.TemporaryDirectory(prefix="qres-") as directory:
-        path = os.path.join(directory, posixpath.basename(name)[-60:] or "table")
+    with scratch_directory() as directory:
+        path = f"{directory}/{local_name(posixpath.basename(name))[-60:] or 'table'}"
         try:
             yield path
         except QresError as error:

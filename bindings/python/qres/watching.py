@@ -1,7 +1,6 @@
 """watching.py: detection of faulty sensors and estimation of missing readings."""
 
 import os
-import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -12,7 +11,7 @@ import numpy as np
 from ._native import ffi, lib
 from .calls import Calls, name_of
 from .errors import ColumnError, UsageError, own_words, visible
-from .listing import PathLike, find_files
+from .listing import PathLike, find_files, scratch_directory
 from .names import listed_names
 from .table_files import File
 from .tables import Table
@@ -146,7 +145,7 @@ def input_files(table: Any, given: dict[str, Any]
     elif isinstance(table, (str, os.PathLike)):
         paths = find_files(table)
     else:
-        with tempfile.TemporaryDirectory(prefix="qres-") as folder:
+        with scratch_directory() as folder:
             path = os.path.join(folder, "frame.qres")
             write(path, table, level="fast")
             yield [path], given

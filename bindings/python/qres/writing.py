@@ -1,7 +1,6 @@
 """writing.py: frames into .qres files."""
 
 import os
-import tempfile
 from typing import Any, Optional
 
 import numpy as np
@@ -16,7 +15,7 @@ from .columns import Column, Lent
 from .errors import DataError, QresError, UsageError, notify
 from .frames import columns_of
 from .lazy_frames import as_stream
-from .listing import PathLike, is_absent
+from .listing import PathLike, is_absent, scratch_directory
 from .names import listed_names
 from .notes import Note
 from .retyping import NewTypes, changed_copy, describe_types
@@ -91,7 +90,7 @@ def put_arrow(path: PathLike, source: Source, mode: int, level: Optional[str],
         return
     if append_directly(path, source, level, max_error, threads, progress):
         return
-    with tempfile.TemporaryDirectory() as directory:
+    with scratch_directory() as directory:
         staged = os.path.join(directory, "rows.qres")
         try:
             source.write(staged, lib.QRES_NEW, "fast", None, threads, None)

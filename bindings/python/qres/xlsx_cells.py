@@ -9,7 +9,6 @@ ECMA-376 part 1, 18.3.1.4 (cells), 18.4 (strings) and 18.17.4 (dates).
 import array
 import contextlib
 import functools
-import os
 import re
 import warnings
 import zipfile
@@ -155,7 +154,8 @@ class Workbook:
         if not 0 <= index < len(self.offsets) - 1:
             raise ValueError(f"shared string {index} does not exist")
         start, end = self.offsets[index:index + 2]
-        return os.pread(self.scratch.fileno(), end - start, start).decode()
+        self.scratch.seek(start)
+        return str(self.scratch.read(end - start), "utf-8")
 
     def from_serial(self, days: float, kind: str) -> Any:
         """A number in a date or time format. Excel's resolution is a millisecond."""

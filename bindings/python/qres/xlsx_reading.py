@@ -27,6 +27,7 @@ import numpy as np
 from ._native import ffi, lib
 from .arrow import require
 from .errors import DataError, QresError, UsageError, notify
+from .listing import scratch_directory
 from .names import make_unique
 from .streams import MEMORY_MAX, Stream, find_columns
 from .table_files import File
@@ -451,7 +452,7 @@ def detect_layout(name: str, text: str, hints: dict[str, Any]
 def read_xlsx(path: str, name: str, columns: Optional[Sequence[str]],
               hints: dict[str, Any]) -> Iterator[Stream]:
     with contextlib.ExitStack() as stack:
-        scratch = stack.enter_context(tempfile.TemporaryDirectory(prefix="qres-"))
+        scratch = stack.enter_context(scratch_directory())
         book = Workbook(stack.enter_context(open(path, "rb")), name,
                         stack.enter_context(tempfile.TemporaryFile()))
         sheet = choose_sheet(book, hints.get("sheet"))

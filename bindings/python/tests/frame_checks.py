@@ -1,6 +1,7 @@
 """frame_checks.py: strict comparisons and a TAP runner for the tests of frames."""
 
 import contextlib
+import os
 import tempfile
 import traceback
 import warnings
@@ -57,11 +58,23 @@ def rejected(directory, words):
     assert before == {path: path.read_bytes() for path in directory.iterdir()}
 
 
+def posix_only(case):
+    """Marks a case that requires links, signals, /proc or the recorder."""
+    return case if os.name == "posix" else None
+
+
+def has_mode(path, mode):
+    return os.name == "nt" or os.stat(path).st_mode & 0o777 == mode
+
+
 def run(cases):
     """Calls each function in a new directory. An unexpected Notice is a failure."""
     warnings.simplefilter("error", qres.Notice)
     failed = 0
     for number, (name, case) in enumerate(cases, 1):
+        if case is None:
+            print(f"ok {number} - {name} # SKIP not applicable on Windows")
+            continue
         with tempfile.TemporaryDirectory() as directory:
             try:
                 case(Path(directory))

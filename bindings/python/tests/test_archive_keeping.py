@@ -16,7 +16,7 @@ import pandas as pd
 import polars as pl
 import pyarrow as pa
 import qres
-from frame_checks import noticed, read, rejected, run_module
+from frame_checks import noticed, posix_only, read, rejected, run_module
 
 INPUTS = (lambda frame: frame, pl.from_pandas,
           lambda frame: pa.Table.from_pandas(frame, preserve_index=False))
@@ -145,6 +145,7 @@ def test_empty_column_takes_the_new_type(directory):
             assert qres.open("t.qres")["note"].tolist() == [None, 2.5]
 
 
+@posix_only
 def test_rewriting_keeps_the_file(directory):
     os.chdir(directory)
     count = 70_000

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import numpy as np
 import qres
-from frame_checks import rejected, run_module
+from frame_checks import posix_only, rejected, run_module
 
 WALKS = np.random.default_rng(61).normal(size=(70001, 7)).cumsum(0).round(2)
 
@@ -96,6 +96,7 @@ def test_progress(folder):
     assert (data == WALKS).all()
 
 
+@posix_only
 def test_ctrl_c(_):
     array = np.tile(WALKS[:, 0], 60)
     signal.signal(signal.SIGVTALRM, signal.default_int_handler)

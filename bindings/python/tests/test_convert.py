@@ -265,5 +265,7 @@ def in_scratch(test):
 
 
 if __name__ == "__main__":
+    if os.name == "nt":  # it cannot send these signals
+        del test_signals_leave_nothing
     sys.exit(run_tap((name, in_scratch, test) for name, test in list(globals().items())
                      if name.startswith("test_")))

@@ -21,7 +21,7 @@ import pandas as pd
 import qres
 from arrow_samples import pick
 from distributed import Client, get_task_stream
-from frame_checks import run_module, same
+from frame_checks import posix_only, run_module, same
 from fsspec.implementations.local import LocalFileSystem
 from scan_samples import SEEDS, command, every_type, weather
 
@@ -141,6 +141,7 @@ def wait_for(directory, stream, text):
     raise AssertionError(f"the recorder has not stored {text}")
 
 
+@posix_only
 def test_day_files_of_a_running_recorder(directory):
     jena = Path(sys.argv[1]) / "samples/jena.csv"
     expected = qres.open(jena).to_pandas()
@@ -151,6 +152,7 @@ def test_day_files_of_a_running_recorder(directory):
     same(computed(frame), expected)  # the logs have become files meanwhile
 
 
+@posix_only
 def test_series_of_a_running_recorder(directory):
     def line(i, fields):
         return f"air,room=r{i % 3} {fields} {1735689600 + i * 3600}000000000\n"
@@ -171,6 +173,7 @@ def test_series_of_a_running_recorder(directory):
     assert part.npartitions == 1 and list(computed(part)["n"]) == [*range(768, 792, 3)]
 
 
+@posix_only
 def test_deleted_rows(directory):
     for stream, text in (("table", "time,n\n1735689600,1\n1735689601,2\n"),
                          ("lines", "air,k=a n=1 1735689600\nair,k=a n=2 1735689601\n")):
@@ -185,6 +188,7 @@ def test_deleted_rows(directory):
         assert list(computed(frame)["n"]) == [2]
 
 
+@posix_only
 def test_central_archive_of_several_sites(directory):
     with subprocess.Popen(
             [Path(sys.argv[2]).with_name("qresd"), "--state", directory, "--http", "0",

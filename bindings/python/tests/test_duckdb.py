@@ -7,7 +7,6 @@ Usage: test_duckdb.py TREE QRES. QRES_SEEDS sets the number of random tables.
 import contextlib
 import ctypes
 import os
-import resource
 import subprocess
 import sys
 import time
@@ -23,7 +22,7 @@ import pyarrow.parquet as pq
 import qres
 from arrow_samples import pick
 from duckdb_samples import GROUP_ROWS, Conditions, text_table, typed_table
-from frame_checks import noticed, run_module
+from frame_checks import noticed, posix_only, run_module
 
 SEEDS = range(int(os.environ.get("QRES_SEEDS", "1")))
 OFFLINE = {"autoinstall_known_extensions": False}
@@ -154,6 +153,7 @@ def test_random_queries_on_differing_schemas(directory):
         compare_randomly(connection, draw, "t*", 80)
 
 
+@posix_only
 def test_projection_and_pruning(directory):
     connection = connect(directory)
     write_sensors()
@@ -348,6 +348,7 @@ def test_prepared_statements_notice_new_types(directory):
         rows(connection, "EXECUTE total")
 
 
+@posix_only
 def test_cancelling_a_search_without_matches(directory):
     connection = connect(directory, threads=1)
     write_sensors()
@@ -391,10 +392,13 @@ def test_damaged_page(directory):
     compare(connection, "SELECT sum(id) FROM @")
 
 
+@posix_only
 def test_many_files_with_few_descriptors(directory):
     connection = connect(directory, threads=2)
     for number in range(300):
         qres.write(f"{number:03}.qres", {"v": np.array([number])}, level="fast")
+    import resource
+
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE,
                        (len(os.listdir("/proc/self/fd")) + 24, limits[1]))
@@ -415,8 +419,11 @@ def test_access_settings(directory, refusal=duckdb.PermissionException):
                          allowed_directories=[f"{directory}/open"])
     for path in "open", "open/a.qres", "open/**/*.qres":
         assert rows(connection, "FROM read_qres(?)", path) == [(1,)]
-    Path("open/link.qres").symlink_to("../b.qres")
-    for arguments in ["'b.qres'", "'no.qres'", "'.'", "'open/../b.qres'", "'open'",
+    escape = r"'open\..\*.qres'"
+    if os.name == "posix":
+        Path("open/link.qres").symlink_to("../b.qres")
+        escape = "'open'"
+    for arguments in ["'b.qres'", "'no.qres'", "'.'", "'open/../b.qres'", escape,
                       "'open/.*/no.qres'", "'open/a.qres', prior='b.qres'"]:
         with raises(refusal, "disabled by configuration|allowed directories"):
             rows(connection, f"FROM read_qres({arguments})")
@@ -456,6 +463,7 @@ def test_choice_of_the_interface(directory):
         duckdb.connect(config=UNSIGNED).load_extension(str(other))
 
 
+@posix_only
 def test_both_builds_load_and_hide_the_library(directory):
     os.chdir(directory)
     qres.write("t.qres", {"v": np.array([1])})

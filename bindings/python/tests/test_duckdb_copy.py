@@ -13,7 +13,7 @@ import duckdb
 import numpy as np
 import qres
 from duckdb_samples import typed_table
-from frame_checks import run_module
+from frame_checks import has_mode, posix_only, run_module
 from qres._native import ffi, lib
 from test_duckdb import compare, connect, raises, rows, unchanged
 
@@ -55,7 +55,7 @@ def test_onto_its_source(directory):
     connection.cursor().execute(f"{copy} ? (USE_TMP_FILE false)", ["K.QRES"])
     connection.execute(f"PREPARE p AS {copy} 'K.QRES'; EXECUTE p; EXECUTE p")
     assert (qres.open("K.QRES")["v"] == np.arange(140000) + 4).all()
-    assert os.listdir() == ["K.QRES"] and os.stat("K.QRES").st_mode & 0o777 == 0o640
+    assert os.listdir() == ["K.QRES"] and has_mode("K.QRES", 0o640)
 
 
 def test_options(directory):
@@ -141,6 +141,7 @@ def test_write_ahead_log(directory):
     assert os.listdir() == ["k.qres"]
 
 
+@posix_only
 def test_links_and_neighbours(directory):
     connection = connect(directory)
     for name in "k.qres", "tmp_k.qres":

@@ -14,7 +14,7 @@ import warnings
 
 import polars as pl
 import qres
-from frame_checks import noticed, run_module
+from frame_checks import noticed, posix_only, run_module
 from test_reading import check_columns, plain_and_compressed
 
 START = datetime.datetime(2025, 6, 1)
@@ -101,6 +101,7 @@ def test_notice_as_error(directory):
         assert table["n"].tolist() == list(range(600))
 
 
+@posix_only
 def test_notice_as_error_closes_the_file(directory):
     path = directory / "a.csv"
     path.write_text("time,a,b,c\n" + readings(12, "%m/%d/%Y %H:%M"))

@@ -36,12 +36,13 @@ def use_package(folder):
 def main():
     with tempfile.TemporaryDirectory() as scratch:
         folder = Path(scratch)
-        subprocess.run(["localedef", "-i", "de_DE", "-f", "ISO-8859-1",
-                        folder / NAME], check=True)
+        if os.name == "posix":
+            subprocess.run(["localedef", "-i", "de_DE", "-f", "ISO-8859-1",
+                            folder / NAME], check=True)
         (folder / "a.csv").write_text("b\n" + "".join(f"{x:.4e}\n" for x in VALUES))
         wanted, _ = use_package(folder)
         os.environ["LOCPATH"] = scratch
-        locale.setlocale(locale.LC_ALL, NAME)
+        locale.setlocale(locale.LC_ALL, NAME if os.name == "posix" else "de-DE")
         found, marks = use_package(folder)
     results = {name: found[name] == wanted[name] for name in wanted}
     results["callbacks see the program's locale"] = marks == {","}

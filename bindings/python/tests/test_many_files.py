@@ -118,7 +118,8 @@ def test_skipped_tables_are_named(directory):
         save(f"logs/{name}", day_text(2))
     Path("logs/empty").mkdir()
     Path("logs/cycle").mkdir()
-    Path("logs/cycle/up").symlink_to("../plots")
+    if os.name == "posix":
+        Path("logs/cycle/up").symlink_to("../plots")
     expect("logs", 24)
     for name in "x.dat", "x.parquet":
         save(f"logs/deep/{name}", day_text(2))

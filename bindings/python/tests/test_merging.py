@@ -17,7 +17,7 @@ import polars as pl
 import pyarrow as pa
 import qres
 from arrow_samples import random_table
-from frame_checks import identical, noticed, read, rejected, run_module, same
+from frame_checks import has_mode, identical, noticed, read, rejected, run_module, same
 from random_frames import make_frame
 
 SEEDS = range(int(sys.argv[3]) if sys.argv[3:] and sys.argv[3].isdigit() else 12)
@@ -157,7 +157,7 @@ def test_an_append_adds_columns(directory):
         found = read("a.qres")
         same(found[["v", "w"]], pd.concat([first[["v"]], second[["v", "w"]]]))
         assert found.note.dropna().tolist() == ["ok"] * 24
-        assert os.stat("a.qres").st_mode & 0o777 == 0o640
+        assert has_mode("a.qres", 0o640)
         assert sorted(os.listdir()) == ["a.qres", "b.csv"]
     with rejected(directory, "add_columns"):
         qres.append("a.qres", day(3, x=1))

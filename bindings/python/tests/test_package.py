@@ -7,6 +7,7 @@ Usage: test_package.py TREE QRES. One TAP row a test.
 import os
 import pickle
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -307,7 +308,7 @@ def test_document(folder):
             continue
         directory = folder / page.stem
         directory.mkdir()
-        (directory / "samples").symlink_to(TREE / "samples")
+        shutil.copytree(TREE / "samples", directory / "samples")
         done = subprocess.run([sys.executable, "-c", "\n".join(blocks)],
                               cwd=directory, check=False, stdout=subprocess.DEVNULL,
                               env={**os.environ, "MPLBACKEND": "svg",

@@ -23,7 +23,7 @@ import fsspec
 import polars as pl
 import pyarrow as pa
 import qres
-from frame_checks import run_module
+from frame_checks import posix_only, run_module
 from scan_samples import Counted, weather
 
 raises = unittest.TestCase().assertRaisesRegex
@@ -149,6 +149,7 @@ def test_a_stream_outlives_its_table(directory):
         assert pl.from_arrow(reader.read_all()).equals(FRAME)
 
 
+@posix_only
 def test_a_forked_child_continues_a_stream(directory):
     script = """if True:
         import os, sys, pyarrow, qres

@@ -8,7 +8,6 @@ import datetime
 import decimal
 import importlib.metadata
 import pickle
-import resource
 import sys
 import warnings
 
@@ -16,7 +15,7 @@ import numpy as np
 import pandas as pd
 import pyarrow as pa
 import qres
-from frame_checks import identical, noticed, read, rejected, run_module
+from frame_checks import identical, noticed, posix_only, read, rejected, run_module
 from qres import writing
 
 DAY, NOON = datetime.date(2025, 6, 1), datetime.time(12, 0, 0, 5)
@@ -177,6 +176,7 @@ def test_masked_arrays(directory):
         qres.decompress((directory / "a.qres").read_bytes())
 
 
+@posix_only
 def test_more_files_than_descriptors(directory):
     qres.write(directory / "0000.qres", {"n": [0]})
     for number in range(1, 1100):
@@ -185,6 +185,8 @@ def test_more_files_than_descriptors(directory):
                 (directory / "0000.qres").read_bytes())
         else:
             (directory / f"{number:04}.csv").write_text("n\n0\n")
+    import resource
+
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (256, limits[1]))
     try:
