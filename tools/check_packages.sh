@@ -4,7 +4,10 @@
 set -eu
 cd "${1:-$(dirname "$0")/..}"
 awk '
-    BEGIN { known["demo"] = known["long"] = known["minimal-root"] = 1 }
+    BEGIN {
+        known["demo"] = known["long"] = known["minimal-root"] = 1
+        known["release"] = known["debian"] = 1
+    }
     function fault(text) { print FILENAME ":" FNR ": " text; faults++ }
     /^#/ { next }
     FILENAME ~ /test_groups/ { known[$1] = 1; next }

@@ -16,11 +16,11 @@ find_package(Python3 COMPONENTS Interpreter)
 if(NOT Python3_FOUND OR QRES_SANITIZE OR CMAKE_C_FLAGS MATCHES --coverage)
   return()
 endif()
-foreach(name macos time64)
-  qres_test(long.${name} LABELS long:portability TIMEOUT 3600
+foreach(name macos release time64)
+  qres_test(long.${name} LABELS long:portability TIMEOUT 7200
     COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh ${Python3_EXECUTABLE}
             ${PROJECT_BINARY_DIR}/cross-packages
-            tests/portability/cross_packages.txt
+            packaging/release_packages.txt
             tests/portability/test_${name}.py)
   set_tests_properties(long.${name} PROPERTIES RESOURCE_LOCK cross_packages)
 endforeach()

@@ -9,7 +9,7 @@ import sys
 import time
 from datetime import datetime, timezone
 
-from cross_builds import ROOT, build_extension, build_tree, run, run_cases
+from cross_builds import ROOT, build_tree, run, run_cases
 
 TARGET = "arm-linux-gnueabihf"
 LATE_S = int(datetime(2044, 3, 1, tzinfo=timezone.utc).timestamp())
@@ -45,7 +45,9 @@ def command(work):
 
 
 def python(work):
-    check_imports(build_extension(work, f"{TARGET}-gcc", "-shared"))
+    build_tree(work, ROOT / "bindings/python", CMAKE_SYSTEM_NAME="Linux",
+               CMAKE_C_COMPILER=f"{TARGET}-gcc", Python_EXECUTABLE=sys.executable)
+    check_imports(work / "_native.abi3.so")
 
 
 def public_headers(_):

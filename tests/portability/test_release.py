@@ -1,0 +1,145 @@
+"""test_release.py: each way to install the Python package, and the release files.
+
+Usage: test_release.py [CASE...]. The cases linux and arm64 require root. Release
+files are built as needed, unless $QRES_RELEASE names a directory that has them.
+"""
+
+import gzip
+import os
+import re
+import shlex
+import shutil
+import sys
+from functools import partial
+from pathlib import Path
+
+from cross_builds import ROOT, run, run_cases
+
+PACKAGE = ROOT / "bindings/python"
+FIRST_USE = PACKAGE / "tests/first_use.py"
+LIBRARIES = re.findall(r"(?m)^(?:cffi|duckdb|numpy|pandas)==.*",
+                       (PACKAGE / "tests/requirements.txt").read_text())
+UNOPTIMISED = dict(os.environ, SKBUILD_CMAKE_BUILD_TYPE="None")
+
+
+def install_and_use(work, *source, **options):
+    python = work / "venv/bin/python"
+    run(sys.executable, "-m", "venv", "--without-pip", work / "venv")
+    run(sys.executable, "-m", "pip", "--python", python, "install", "--no-compile",
+        *LIBRARIES, *source, **options)
+    run(python, FIRST_USE, ROOT, cwd=work)
+    return python
+
+
+def checkout(work):
+    install_and_use(work, "./bindings/python", cwd=ROOT)
+
+
+def sdist(work):
+    run(sys.executable, "-c", "import sys, scikit_build_core.build as backend; "
+        "backend.build_sdist(sys.argv[1])", work, cwd=PACKAGE)
+    install_and_use(work, *work.glob("*.tar.gz"), env=UNOPTIMISED)
+
+
+def git_url(work):
+    install_and_use(work, f"git+{ROOT.as_uri()}#subdirectory=bindings/python",
+                    env=UNOPTIMISED)
+
+
+def editable(work):
+    python = install_and_use(work, "-e", PACKAGE, env=UNOPTIMISED)
+    found = run(python, "-c", "import qres; print(qres.__file__)", cwd=work)
+    assert found == f"{PACKAGE}/qres/__init__.py\n", found
+
+
+def release_file(work, target, pattern):
+    """make_release.sh checks the size of a wheel and runs auditwheel."""
+    directory = Path(os.environ.get("QRES_RELEASE", work / "release")).resolve()
+    if not directory.exists():
+        run(ROOT / "packaging/make_release.sh", directory, target)
+    path, = directory.glob(pattern)
+    assert f"{path.name}: OK" in run("sha256sum", "-c", "SHA256SUMS", cwd=directory)
+    return path
+
+
+def linux(work):
+    wheel = release_file(work, "linux-x86_64", "*manylinux*x86_64.whl")
+    run(sys.executable, "-m", "pip", "download", "-d", work / "wheels", wheel,
+        *LIBRARIES)
+    run(ROOT / "tools/in-minimal-root",
+        "apt-get update -q && apt-get install -qy --no-install-recommends python3-venv "
+        "tzdata && ! command -v cc && ! command -v gcc && python3 -m venv /venv && "
+        "/venv/bin/pip install --no-compile --no-index /srv/files/*.whl && "
+        f"/venv/bin/python {shlex.quote(str(FIRST_USE.relative_to(ROOT)))} .",
+        env=dict(os.environ, ROOT_FILES=work / "wheels"))
+
+
+def arm64(work):
+    wheel = release_file(work, "linux-arm64", "*manylinux*aarch64.whl")
+    root, site = work / "root", work / "site"
+    run("debootstrap", "--download-only", "--variant=minbase", "--arch=arm64",
+        "--include=python3", "bookworm", work / "debian",
+        *os.environ.get("DEBIAN_MIRROR", "").split())
+    for package in work.glob("debian/var/cache/apt/archives/*.deb"):
+        if package.name.startswith(("lib", "python", "zlib")):
+            run("dpkg-deb", "-x", package, root)
+    run(sys.executable, "-m", "pip", "install", "--no-compile", "--only-binary=:all:",
+        "--platform=manylinux_2_28_aarch64", "--platform=manylinux2014_aarch64",
+        "--python-version=3.11", "--target", site, wheel, *LIBRARIES)
+    emulator = ["qemu-aarch64-static", "-cpu", "cortex-a53", "-L", root]
+    run(*emulator, root / "usr/bin/python3", FIRST_USE, ROOT, *emulator,
+        site / "bin/qres", env=dict(os.environ, PYTHONPATH=site))
+
+
+def static(work):
+    """Runs in a root that contains no other file."""
+    shutil.unpack_archive(release_file(work, "static", "*linux-x86_64.tar.gz"), work)
+    root, = work.glob("qres-*")
+    text = (ROOT / "samples/jena.csv").read_bytes()
+    (root / "a.csv.gz").write_bytes(gzip.compress(text))
+    qres = partial(run, "unshare", "--map-root-user", "--root", root, "/qres")
+    qres("compress", "a.csv.gz", "-o", "a.qres", "--threads", 2, "--group", 500)
+    qres("decompress", "a.qres", "-o", "b.csv")
+    assert (root / "b.csv").read_bytes() == text
+
+
+def macos(cpu, work):
+    wheel = release_file(work, f"macos-{cpu}", f"*macosx*{cpu}.whl")
+    shutil.unpack_archive(wheel, work, "zip")
+    module = work / "qres/_native.abi3.so"
+    command, = work.glob("*.data/scripts/qres")
+    assert ") external _PyInit__native" in run("llvm-nm-14", "-m", module)
+    for path in module, work / "qres/qres.duckdb_extension", command:
+        headers = run("llvm-objdump-14", "--macho", "-p", path)
+        assert re.search(rf"MH_MAGIC_64 +{cpu.upper()} ", headers), headers
+        assert "minos 11.0" in headers and (cpu != "arm64" or "SIGNATURE" in headers)
+        libraries = re.findall(r"LC_LOAD_DYLIB\n.*\n +name (\S+)", headers)
+        assert sorted(libraries) == ["/usr/lib/libSystem.B.dylib",
+                                     "/usr/lib/libz.1.dylib"], libraries
+        # Only the interpreter's symbols may be left to the loader.
+        unresolved = {name.lstrip("_")[:2] for name in re.findall(
+            r"\(undefined\) .*external (.*)", run("llvm-nm-14", "-m", path))
+            if "(from lib" not in name}
+        assert unresolved == ({"Py"} if path == module else set()), unresolved
+
+
+def cpu_features(work):
+    """The stand-in for the compiler's runtime agrees with it on every feature used."""
+    features = {name for part in ("core", "host", "include")
+                for path in (ROOT / part).rglob("*.[ch]")
+                for name in re.findall(r'__builtin_cpu_supports\("[^"]+"\)',
+                                       path.read_text())}
+    (work / "a.c").write_text("#include <stdio.h>\nint main(void) {" + "".join(
+        f'printf("%d", !!{call});' for call in sorted(features)) + "}")
+    run("cc", "a.c", "-o", "runtime", cwd=work)
+    run("cc", "a.c", ROOT / "packaging/cpu_model.c", "-o", "own", cwd=work)
+    for cpu in "Nehalem", "SandyBridge", "Haswell":
+        expected, found = (run("qemu-x86_64-static", "-cpu", cpu, work / name)
+                           for name in ("runtime", "own"))
+        assert found == expected and found.endswith("1") == (cpu == "Haswell"), found
+
+
+CASES = {**{case.__name__: case for case in (
+    checkout, sdist, git_url, editable, linux, arm64, static, cpu_features)},
+    **{f"macos-{cpu}": partial(macos, cpu) for cpu in ("arm64", "x86_64")}}
+sys.exit(run_cases(CASES, ()))
