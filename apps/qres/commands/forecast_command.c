@@ -144,6 +144,9 @@ static enum exit_code forecast(const struct options *options, const char *state,
     if (result != QRES_OK) {
         return fault_say(&fault, name);
     }
+    if (strcmp(name, "-") == 0) {
+        report->source = "/dev/stdin"; /* the released value in JSON */
+    }
     if (options->json) {
         forecast_report_write(report, &(struct json){0});
     } else {
