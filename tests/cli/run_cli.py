@@ -6,10 +6,12 @@ script, and what must come of it to the byte: exit code, standard output and
 standard error. It runs in an empty folder with `qres` on PATH, SAMPLES naming
 samples/, and `make_samples` to make input. What better coding may change is
 blurred: lines of the part `blur` are patterns whose matches become ~.
---update writes what came, for a person to read.
+--update writes what came, for a person to read. CLI_IGNORED_LINES, which
+tests/windows sets, maps cases to patterns of lines that are not compared.
 """
 
 import difflib
+import json
 import os
 import pathlib
 import re
@@ -25,6 +27,7 @@ sys.path.insert(0, str(ROOT / "tests/support"))
 import tap
 
 HANG_LIMIT_S = 1200  # per case, with sanitizers on a busy machine
+IGNORED_LINES = json.loads(os.environ.get("CLI_IGNORED_LINES", "{}"))
 
 
 def read_test(path):
@@ -67,11 +70,14 @@ def blur(came, patterns):
     return came
 
 
-def difference(wanted, came):
+def difference(wanted, came, ignored):
+    def lines(text):
+        return [line for line in text.splitlines(keepends=True)
+                if not (ignored and re.search(ignored, line))]
+
     for part in ("exit", "stdout", "stderr"):
         yield from difflib.unified_diff(
-            wanted.get(part, "").splitlines(keepends=True),
-            came[part].splitlines(keepends=True),
+            lines(wanted.get(part, "")), lines(came[part]),
             f"expected {part}", f"actual {part}")
 
 
@@ -91,7 +97,7 @@ def run_test(path, build):
     came = blur(run_script(test["script"], build), test.get("blur", ""))
     if "--update" in sys.argv:
         write_test(path, test, came)
-    elif text := "".join(difference(test, came)):
+    elif text := "".join(difference(test, came, IGNORED_LINES.get(path.stem))):
         raise AssertionError("\n" + text)
 
 

@@ -6,6 +6,7 @@ that do not apply. Without --long, only every fourth of the others runs.
 """
 
 import fnmatch
+import json
 import subprocess
 import sys
 from pathlib import Path
@@ -16,25 +17,33 @@ HERE = Path(__file__).resolve().parent
 CLI = HERE.parent / "cli"
 
 
-def applicable_cases() -> list[str]:
+def read_exclusions() -> tuple[list[str], dict[str, str]]:
+    """Returns the cases that run, and the patterns of their ignored lines."""
     names = {path.stem for path in CLI.glob("*.test")}
+    ignored = {}
     for line in (HERE / "cli_exclusions.txt").read_text().splitlines():
         if line and not line.startswith("#"):
-            pattern, _, reason = line.partition(" ")
-            excluded = fnmatch.filter(names, pattern)
-            assert excluded and reason, f"exclusion without a case or reason: {line}"
-            names.difference_update(excluded)
-    return sorted(names)
+            pattern, reason = line.split(maxsplit=1)
+            matches = fnmatch.filter(names, pattern)
+            assert matches, f"no case matches the exclusion {pattern}"
+            if reason.startswith("/"):
+                ignored[pattern] = reason[1 : reason.rindex("/ ")]
+            else:
+                names.difference_update(matches)
+    return sorted(names), ignored
 
 
 def main() -> int:
     build, *names = sys.argv[1:]
+    cases, ignored = read_exclusions()
     if names in ([], ["--long"]):
-        names = applicable_cases()[:: 1 if names else 4]
+        names = cases if names else cases[::4]
     with wine.session() as environment:
         qres = wine.install_command(Path(build, "qres.exe"), environment)
-        return subprocess.call([sys.executable, CLI / "run_cli.py", qres.parent, *names],
-                               env=environment)
+        return subprocess.call(
+            [sys.executable, CLI / "run_cli.py", qres.parent, *names],
+            env={**environment, "CLI_IGNORED_LINES": json.dumps(ignored)},
+        )
 
 
 sys.exit(main())

@@ -37,8 +37,14 @@ def session() -> Iterator[dict[str, str]]:
         def run(*command: str, check: bool = True) -> None:
             # Wine's services would keep an inherited pipe open.
             null = subprocess.DEVNULL
-            subprocess.run(command, env=environment, check=check, stdin=null,
-                           stdout=null, stderr=null)
+            subprocess.run(
+                command,
+                env=environment,
+                check=check,
+                stdin=null,
+                stdout=null,
+                stderr=null,
+            )
 
         try:
             run("wineserver", f"-p{IDLE_LIMIT_S}")
@@ -56,7 +62,9 @@ def install_command(program: Path, environment: dict[str, str]) -> Path:
     copy = shutil.copy(program, directory)
     script = directory / program.stem
     script.write_text(
-        f"#!/bin/sh\nexport LC_ALL=C.UTF-8 TMPDIR={shlex.quote(environment['TMPDIR'])}\n"
-        f'exec wine {shlex.quote(copy)} "$@"\n')
+        "#!/bin/sh\n"
+        f"export LC_ALL=C.UTF-8 TMPDIR={shlex.quote(environment['TMPDIR'])}\n"
+        f'exec wine {shlex.quote(copy)} "$@"\n'
+    )
     script.chmod(0o755)
     return script
