@@ -16,6 +16,7 @@ import numpy as np
 
 from .arrow import require
 from .errors import DataError, notify
+from .listing import IS_WINDOWS
 from .streams import Stream
 
 ROWS_MAX = 1 << 20
@@ -99,8 +100,15 @@ def timestamp_texts(array: Any) -> list[str]:
     unit, zone = array.type.unit, array.type.tz
     if not zone:
         return list(counts.astype(f"M8[{unit}]").astype(str))
-    from pyarrow.compute import local_timestamp
-    shifts = (ticks_of(local_timestamp(array))[0] - counts) // per_second
+    if IS_WINDOWS:  # Python has a time zone database there, but Arrow may not
+        pa = require("pyarrow")
+        limits = np.array(["0001-01-02", "9999-12-30"], "M8[s]").view("i8")
+        times = pa.array((counts // per_second).clip(*limits), pa.timestamp("s", zone))
+        shifts = np.array([one.utcoffset() for one in times.to_pylist()],
+                          "m8[s]").view("i8")
+    else:
+        from pyarrow.compute import local_timestamp
+        shifts = (ticks_of(local_timestamp(array))[0] - counts) // per_second
     shifts[shifts % 60 != 0] = 0  # local mean time has no ISO 8601 form
     texts = (counts + shifts * per_second).astype(f"M8[{unit}]").astype(str)
     return [f"{text}{'-' if shift < 0 else '+'}{span_text(abs(shift), 1)[:5]}"

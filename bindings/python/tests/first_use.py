@@ -84,7 +84,7 @@ def test_the_loader_for_other_duckdb_releases(directory):
     with duckdb.connect(config={"allow_unsigned_extensions": True}) as connection:
         connection.load_extension(str(qres.duckdb_extension("1.5.6")))
         url = "file:///" + directory.as_posix().lstrip("/") + "/a.qres"
-        assert connection.sql(f"SELECT count(*) FROM '{url}'").fetchone() == (100,)
+        assert connection.sql(f"SELECT count(*) FROM '{url}'").fetchall() == [(100,)]
 
 
 if __name__ == "__main__":
