@@ -20,6 +20,10 @@
 #include "recorded_names.h"
 #include "shared_log_image.h"
 
+#ifdef __APPLE__
+#define st_ctim st_ctimespec
+#endif
+
 #define STRICT_ROUND_COUNT  8
 #define SNAPSHOT_ROUNDS_MAX 10000
 #define REREAD_COUNT        8

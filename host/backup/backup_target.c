@@ -18,6 +18,10 @@
 #include "qres/hash.h"
 #include "platform.h"
 
+#ifdef __APPLE__
+#define st_mtim st_mtimespec
+#endif
+
 #define TRANSFER_SIZE ((size_t)1 << 16)
 
 int backup_fail(struct fault *fault, const char *path, const char *action) {

@@ -373,8 +373,8 @@ static int put_pieces(struct segment_writer *writer,
         RETURN_IF_ERROR(
             put_string(writer, COLUMN_FIELD,
                        name_table_at(&writer->summary.fields, from->field)));
-        RETURN_IF_ERROR(
-            put_cells(writer, COLUMN_FIELD + from->type, from, row, 1));
+        RETURN_IF_ERROR(put_cells(writer, COLUMN_FIELD + (unsigned)from->type,
+                                  from, row, 1));
         has_piece = true;
     }
     return has_piece ? QRES_OK : begin_rows(writer, run, row, &one, fault);
