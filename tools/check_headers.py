@@ -17,6 +17,7 @@ WARNINGS = ["-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion",
             "-fmax-errors=1"]
 C = ["-x", "c", "-std=c11"]
 ARM = "aarch64-linux-gnu-gcc"  # for what only its processors have
+MINGW = "x86_64-w64-mingw32-gcc-posix"
 CXX = ["-x", "c++", "-std=c++11"]
 
 
@@ -43,7 +44,8 @@ def main():
             try_alone(cxx, CXX, root, header, report)
     for header in tree.files(root / "core", ".h") + \
             tree.files(root / "host", ".h"):
-        compiler = ARM if header.name.endswith("_neon.h") else "cc"
+        compiler = (ARM if header.name.endswith("_neon.h")
+                    else MINGW if header.name == "windows_private.h" else "cc")
         if not tree.is_generated(tree.text(header)) and \
                 shutil.which(compiler):
             try_alone(compiler, C, root, header, report)

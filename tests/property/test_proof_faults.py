@@ -187,7 +187,8 @@ class Build:
              "-DQRES_CHECKED", "-D_POSIX_C_SOURCE=200809L", "-Iinclude",
              "-Itests/support", "-Itests/unit", "-Ihost/swarm/crypto", "-Ihost/swarm/proof",
              "-Ihost/swarm/masking", "-Ihost/swarm/privacy", "-Ihost/base/io",
-             "-Ihost/base/collections", "-Ihost/base/platform", "-ffunction-sections",
+             "-Ihost/base/collections", "-Ihost/base/platform",
+             "-ffunction-sections",
              *self.options], check=True)
         return made
 

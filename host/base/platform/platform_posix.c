@@ -27,7 +27,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#if !defined(__wasm__)
+#if defined(__wasm__) /* wasi-libc lacks these; bindings/wasm defines them */
+int mkstemp(char *name);
+int fchown(int fd, uid_t owner, gid_t group);
+int fchmod(int fd, mode_t mode);
+#else
 #include <sys/mman.h>
 #endif
 

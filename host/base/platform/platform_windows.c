@@ -549,8 +549,9 @@ int platform_lock_directory(const char *path, enum platform_lock kind) {
     if (platform_stat(path, &status) != 0) {
         return -1;
     }
-    (void)snprintf(name, sizeof name, "Global\\qres-%llx-%llx", status.device,
-                   status.inode);
+    (void)snprintf(name, sizeof name, "Global\\qres-%llx-%llx",
+                   (unsigned long long)status.device,
+                   (unsigned long long)status.inode);
     for (;;) {
         HANDLE event;
 

@@ -80,6 +80,7 @@ void platform_block_streams(void) {
 #endif
 
 /* A closed stream is opened in the wrong direction, so that using it fails. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): Windows changes *argc */
 void platform_program_start(int *argc, const char ***argv) {
     (void)argc, (void)argv;
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
