@@ -139,7 +139,8 @@ def read_arrow(path: str, name: str, columns: Optional[Sequence[str]],
                     part = batch.slice(first, step)
                     part.validate(full=True)  # the library trusts its offsets
                     yield part
-                    mapped.madvise(mmap.MADV_DONTNEED)
+                    if hasattr(mapped, "madvise"):  # not on Windows
+                        mapped.madvise(mmap.MADV_DONTNEED)
 
     with reading(name, "Arrow"):
         schema, stored = open_ipc(require("pyarrow").py_buffer(mapped), kind)

@@ -5,6 +5,7 @@ temporary.
 """
 
 import contextlib
+import errno
 import importlib
 import os
 import re
@@ -317,6 +318,8 @@ def regular_file(source: str, scratch: str) -> str:
         return source
     if not is_stdin and stat.S_ISREG(os.stat(source).st_mode):
         return source
+    if os.path.isdir(source):  # Windows would report a lack of permission
+        raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), source)
     path = os.path.join(scratch, "input")
     name = os.dup(0) if is_stdin else source
     with open(name, "rb") as pipe, open(path, "wb") as copy:

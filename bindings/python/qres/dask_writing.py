@@ -19,7 +19,7 @@ from urllib.parse import quote
 from .bounds import Bound
 from .errors import ColumnError, FileTakenError, UsageError
 from .lazy_frames import has_row_numbers, is_dask
-from .listing import PathLike, with_slashes
+from .listing import IS_WINDOWS, PathLike, with_slashes
 from .sources import display_name, is_url, resolve_url
 from .targets import OBJECT_STORES, StorageOptions, protocols, remote_errors, sync_path
 from .writing import write
@@ -108,7 +108,12 @@ class DirectoryWriter:
             self.publish(names)
             for name in old:
                 with contextlib.suppress(FileNotFoundError):
-                    system.rm_file(root + name)
+                    path = root + name
+                    if IS_WINDOWS and "file" in protocols(system):
+                        # A deleted file may stay listed until its readers close it.
+                        path = "{}/.{}.tmp".format(*posixpath.split(path))
+                        os.replace(root + name, path)
+                    system.rm_file(path)
         if "file" in protocols(system):
             for directory in filter(None, set(map(posixpath.dirname, old))):
                 with contextlib.suppress(OSError):  # it still has files

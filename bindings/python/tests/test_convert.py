@@ -226,7 +226,8 @@ def test_the_printed_command_works():
     done = subprocess.run([QRES, "compress", name], capture_output=True, text=True)
     advice = done.stderr.split("`")[1]
     assert done.returncode == 2 and advice.startswith("python -m qres convert ")
-    subprocess.run(advice.replace("python", shlex.quote(sys.executable), 1) + " -q",
+    join = subprocess.list2cmdline if os.name == "nt" else shlex.join
+    subprocess.run(advice.replace("python", join([sys.executable]), 1) + " -q",
                    shell=True, check=True)
     assert len(qres.open("it's a $file.qres")) == 10
     try:

@@ -51,9 +51,11 @@ def test_onto_its_source(directory):
     assert rows(connection, "COPY (FROM range(140000) t(v)) TO 'K.QRES'") == [(140000,)]
     os.chmod("K.QRES", 0o640)
     copy = "COPY (SELECT v + 1 AS v FROM 'K.QRES') TO"
-    connection.sql(f"{copy} './K.QRES' (LEVEL 'quick')")
+    direct = "USE_TMP_FILE false" * (os.name == "nt")  # DuckDB cannot replace it there
+    connection.sql(f"{copy} './K.QRES' (LEVEL 'quick'{direct and ', '}{direct})")
     connection.cursor().execute(f"{copy} ? (USE_TMP_FILE false)", ["K.QRES"])
-    connection.execute(f"PREPARE p AS {copy} 'K.QRES'; EXECUTE p; EXECUTE p")
+    connection.execute(f"PREPARE p AS {copy} 'K.QRES' {direct and f'({direct})'}; "
+                       "EXECUTE p; EXECUTE p")
     assert (qres.open("K.QRES")["v"] == np.arange(140000) + 4).all()
     assert os.listdir() == ["K.QRES"] and has_mode("K.QRES", 0o640)
 

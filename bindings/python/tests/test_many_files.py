@@ -70,7 +70,7 @@ def test_text_beside_its_compressed_file(directory):
         save_compressed(f"logs/{name}", day_text(day))
     for source in "logs", "logs/", "logs/*":
         expect(source, 96)
-    expect("logs/*.csv", 24, readers=PYTHON_READERS)
+    expect("logs/*.csv", 48 if os.name == "nt" else 24, readers=PYTHON_READERS)  # B.CSV
     os.utime("logs/a.csv", (0, 0))  # as after a copy: the contents are compared
     save("more.csv", day_text(9))
     command("append", "logs/B.qres", "more.csv")

@@ -129,7 +129,8 @@ def test_dask_does_not_hide_other_tables(directory):
 
 def test_dask_may_repeat_its_last_task(directory):
     frame, commit = dd.from_pandas(SITES, npartitions=1), DirectoryWriter.commit
-    qres.to_qres(frame, path := directory / "a::b", partition_on="year")
+    path = directory / ("a::b" if os.name == "posix" else "a")
+    qres.to_qres(frame, path, partition_on="year")
     with mock.patch.object(DirectoryWriter, "commit",
                            lambda *given: commit(*given) and commit(*given)):
         qres.to_qres(frame, path, overwrite=True)

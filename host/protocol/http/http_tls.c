@@ -18,10 +18,7 @@
 #include "wall_clock.h"
 
 #ifdef __APPLE__
-#define st_ctim st_ctimespec
-#endif
-
-#ifdef __APPLE__
+#define st_ctim     st_ctimespec
 #define TLS_LIBRARY "libssl.3.dylib"
 #else
 #define TLS_LIBRARY "libssl.so.3"
