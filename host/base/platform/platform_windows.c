@@ -13,7 +13,8 @@
 #define SHORT_PATH_MAX    200 /* MAX_PATH, less room for a temporary name */
 #define TRANSFER_SIZE_MAX ((DWORD)16 << 20)
 #define BUSY_DELAY_MAX_MS 512 /* doubled from 1: a second in total */
-#define SHARE_ALL         (FILE_SHARE_READ | FILE_SHARE_WRITE | FILE_SHARE_DELETE)
+
+#define SHARE_ALL (FILE_SHARE_READ | FILE_SHARE_WRITE | FILE_SHARE_DELETE)
 
 /* File times count units of 100 ns since 1601. */
 #define TICKS_PER_SECOND 10000000

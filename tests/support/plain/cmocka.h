@@ -31,11 +31,11 @@ struct CMUnitTest {
 #define assert_false(condition)             assert_true(!(condition))
 #define assert_non_null(pointer)            assert_true((pointer) != NULL)
 #define assert_null(pointer)                assert_true((pointer) == NULL)
-#define assert_ptr_equal(a, b)              assert_true((const void *)(a) == (b))
 #define assert_string_equal(a, b)           assert_true(strcmp(a, b) == 0)
 #define assert_in_range(value, low, high)                                      \
     assert_true((uint64_t)(value) - (uint64_t)(low) <=                         \
                 (uint64_t)(high) - (uint64_t)(low))
+#define assert_ptr_equal(a, b) assert_true((a) == (const void *)(b))
 #define fail_msg(...)                                                          \
     ((void)printf("# " __VA_ARGS__), plain_fail("\n", __FILE__, __LINE__))
 
