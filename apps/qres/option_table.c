@@ -544,6 +544,15 @@ static bool store_repeated(void *target, const struct cli_option *option,
     return true;
 }
 
+static const struct cli_section help_sections[] = {
+    {"Files", "compress decompress cat info verify append merge bench"},
+    {"Recorder", "query node check backup restore"},
+    {"Analysis", "anomalies watch forecast neuron"},
+    {"Devices", "uplink packets stream train"},
+    {"Federated learning", "swarm cert gene privacy proof"},
+    {"Other", NULL},
+};
+
 const struct cli_program qres_program = {
     .name = "qres",
     .commands = command_table,
@@ -553,6 +562,7 @@ const struct cli_program qres_program = {
     .groups = option_groups,
     .group_count = sizeof option_groups / sizeof option_groups[0],
     .store = store_repeated,
+    .sections = help_sections,
     .help_head = "Usage: qres COMMAND [OPTION...] [ARGUMENT...]\n"
                  "\n"
                  "Lossless compression and analysis of sensor time series.\n",

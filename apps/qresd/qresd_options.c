@@ -106,12 +106,42 @@ static const struct cli_option_group own_group = {
     own_options, sizeof own_options / sizeof own_options[0]};
 static const struct cli_option_group *const groups[] = {&own_group};
 
+static const struct cli_section help_sections[] = {
+    {"Sources", "stdin follow udp post topic influx"},
+    {"Configuration", "config preset show test"},
+    {"Tags and timestamps",
+     "key by-name time time-zone date-order arrival-time"},
+    {"Storage and retention",
+     "state sync keep-days keep-hours-days keep-size max-streams max-series "
+     "separate-databases tend trust-clock"},
+    {"Detection and alerts", "rule exec notify late-after anomaly-sensitivity "
+                             "anomaly-shape predictor watch-days"},
+    {"HTTP and dashboard", "http http-hosts dashboard max-body max-rate "
+                           "max-query-seconds max-query-points"},
+    {"HTTP security", "token-file read-token-file token-always http-read-only "
+                      "tls-cert-file tls-key-file"},
+    {"MQTT", "mqtt mqtt-events mqtt-naming mqtt-client-id "
+             "mqtt-credentials-file mqtt-ca-file mqtt-cert-file mqtt-key-file"},
+    {"Battery devices", "uplinks schema uplink-port max-devices link"},
+    {"Forwarding",
+     "forward forward-kind forward-interval forward-credentials-file "
+     "forward-ca-file forward-cert-file forward-key-file forward-secret-file "
+     "site receive receive-secret-file"},
+    {"Federated learning",
+     "join listen speaks first-estimate record-events events-size"},
+    {"Privacy of model updates",
+     "privacy privacy-delta privacy-releases privacy-bound privacy-days masked "
+     "proofs-always"},
+    {"Other", NULL},
+};
+
 static const struct cli_program program_without_settings = {
     .name = "qresd",
     .groups = groups,
     .group_count = 1,
     .store = store_setting,
     .accepts_prefixes = true,
+    .sections = help_sections,
     .help_head = "Usage: qresd SOURCE... [OPTION...]\n"
                  "\n"
                  "Record sensor time series until stopped. Rows are synced to "

@@ -11,6 +11,58 @@
 #define DEFAULT_LABEL  "(default: "
 #define HELP_HEAD_SIZE 80 /* bytes for "-o, --output OUT" */
 
+/* Orders the entries of a section. SIZE_MAX: the entry is in another one. */
+static size_t rank_in_section(const struct cli_program *program, size_t section,
+                              size_t index) {
+    const struct cli_section *sections = program->sections;
+    const char *name = program->command_count != 0
+                           ? program->commands[index].name
+                           : cli_option_at(program, index)->name;
+    size_t i = 0;
+
+    for (; sections != NULL && sections[i].names != NULL; i++) {
+        for (const char *at = sections[i].names; *at != '\0';
+             at = cli_choice_next(at)) {
+            if ((size_t)cli_choice_size(at) == strlen(name) &&
+                strncmp(at, name, strlen(name)) == 0) {
+                return i == section ? (size_t)(at - sections[i].names)
+                                    : SIZE_MAX;
+            }
+        }
+    }
+    return i == section ? index : SIZE_MAX;
+}
+
+bool cli_listing_next(const struct cli_program *program,
+                      struct cli_listing *listing) {
+    const struct cli_section *sections = program->sections;
+    size_t count = program->command_count != 0 ? program->command_count
+                                               : cli_option_count(program);
+
+    for (;; listing->section++, listing->rank = 0) {
+        size_t lowest = SIZE_MAX;
+
+        for (size_t i = 0; i < count; i++) {
+            size_t rank = rank_in_section(program, listing->section, i);
+
+            if (rank >= listing->rank && rank < lowest) {
+                lowest = rank;
+                listing->index = i;
+            }
+        }
+        if (lowest != SIZE_MAX) {
+            listing->title = sections != NULL && listing->rank == 0
+                                 ? sections[listing->section].title
+                                 : NULL;
+            listing->rank = lowest + 1;
+            return true;
+        }
+        if (sections == NULL || sections[listing->section].names == NULL) {
+            return false;
+        }
+    }
+}
+
 /* Wraps one line of text; the cursor is at `indent`, where each line starts. */
 static void print_wrapped(const char *text, size_t indent) {
     size_t column = indent;
@@ -72,8 +124,9 @@ static int write_head(const struct cli_option *option, bool has_letters,
                     option->argument != NULL ? option->argument : "");
 }
 
-static void print_option_list(const struct cli_program *program,
-                              unsigned command) {
+/* Aligns the option with the others that the command accepts. */
+static void print_option(const struct cli_program *program, unsigned command,
+                         const struct cli_option *option) {
     char head[HELP_HEAD_SIZE];
     bool has_letters = false;
     int width = 0;
@@ -89,14 +142,9 @@ static void print_option_list(const struct cli_program *program,
             width = size;
         }
     }
-    (void)printf("\nOptions:\n");
-    for (size_t i = 0; i < cli_option_count(program); i++) {
-        if (cli_accepts(program, command, cli_option_at(program, i))) {
-            (void)write_head(cli_option_at(program, i), has_letters, head);
-            (void)printf("  %-*s  ", width, head);
-            print_wrapped(cli_option_at(program, i)->help, (size_t)width + 4);
-        }
-    }
+    (void)write_head(option, has_letters, head);
+    (void)printf("  %-*s  ", width, head);
+    print_wrapped(option->help, (size_t)width + 4);
 }
 
 static void print_examples(const char *examples) {
@@ -114,7 +162,12 @@ void cli_print_command_help(const struct cli_program *program,
                  own->name, own->operands[0] != '\0' ? " " : "", own->operands,
                  own->purpose[0] - 'a' + 'A', own->purpose + 1);
     print_description(own->text);
-    print_option_list(program, command);
+    (void)printf("\nOptions:\n");
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        if (cli_accepts(program, command, cli_option_at(program, i))) {
+            print_option(program, command, cli_option_at(program, i));
+        }
+    }
     print_examples(own->examples);
 }
 
@@ -122,19 +175,25 @@ void cli_print_help(const struct cli_program *program) {
     int width = 0;
 
     (void)fputs(program->help_head, stdout);
-    if (program->command_count == 0) {
-        print_option_list(program, 0);
-    } else {
-        (void)printf("\nCommands:\n");
+    if (program->sections == NULL) {
+        (void)puts(program->command_count != 0 ? "\nCommands:" : "\nOptions:");
     }
     for (unsigned i = 0; i < program->command_count; i++) {
         int size = (int)strlen(program->commands[i].name);
 
         width = size > width ? size : width;
     }
-    for (unsigned i = 0; i < program->command_count; i++) {
-        (void)printf("  %-*s  %s\n", width, program->commands[i].name,
-                     program->commands[i].purpose);
+    for (struct cli_listing at = {0}; cli_listing_next(program, &at);) {
+        if (at.title != NULL) {
+            (void)printf("\n%s:\n", at.title);
+        }
+        if (program->command_count != 0) {
+            (void)printf("  %-*s  %s\n", width,
+                         program->commands[at.index].name,
+                         program->commands[at.index].purpose);
+        } else {
+            print_option(program, 0, cli_option_at(program, at.index));
+        }
     }
     print_examples(program->examples);
     (void)printf("\n%s", program->help_tail);

@@ -3,6 +3,7 @@
  *
  * Module: base/cli.
  */
+#include <ctype.h>
 #include <stdio.h>
 
 #include "cli_help.h"
@@ -127,20 +128,40 @@ static void print_roff_command(const struct cli_program *program, unsigned id) {
     print_roff_examples(command->examples);
 }
 
+static void print_roff_heading(const char *title) {
+    (void)fputs(".SH COMMANDS: ", stdout);
+    for (const char *at = title; *at != '\0'; at++) {
+        (void)putchar(toupper((unsigned char)*at));
+    }
+    (void)putchar('\n');
+}
+
 void cli_print_manual(const struct cli_program *program) {
+    bool has_commands = program->command_count != 0;
+    const char *separator = "";
+
     (void)fputs(program->manual_head, stdout);
-    for (unsigned i = 0; i < program->command_count; i++) {
-        (void)fputs(i != 0 ? ".br\n\\fB" : "\\fB", stdout);
-        print_roff_usage(program, &program->commands[i]);
+    for (struct cli_listing at = {0};
+         has_commands && cli_listing_next(program, &at);) {
+        (void)printf("%s\\fB", separator);
+        print_roff_usage(program, &program->commands[at.index]);
+        separator = ".br\n";
     }
-    (void)printf(".SH DESCRIPTION\n%s.SH %s\n", program->manual_description,
-                 program->command_count != 0 ? "COMMANDS" : "OPTIONS");
-    for (unsigned i = 0; i < program->command_count; i++) {
-        print_roff_command(program, i);
+    (void)printf(".SH DESCRIPTION\n%s", program->manual_description);
+    if (!has_commands || program->sections == NULL) {
+        (void)puts(has_commands ? ".SH COMMANDS" : ".SH OPTIONS");
     }
-    for (size_t i = 0;
-         program->command_count == 0 && i < cli_option_count(program); i++) {
-        print_roff_option(cli_option_at(program, i));
+    for (struct cli_listing at = {0}; cli_listing_next(program, &at);) {
+        if (at.title != NULL && has_commands) {
+            print_roff_heading(at.title);
+        } else if (at.title != NULL) {
+            (void)printf(".SS %s\n", at.title);
+        }
+        if (has_commands) {
+            print_roff_command(program, (unsigned)at.index);
+        } else {
+            print_roff_option(cli_option_at(program, at.index));
+        }
     }
     (void)fputs(".SH EXAMPLES\n", stdout);
     print_roff_examples(program->examples);

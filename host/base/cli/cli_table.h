@@ -60,6 +60,12 @@ struct cli_command {
     const char *examples; /* shell commands and comments, each ending in \n */
 };
 
+/* A heading in the help: over commands, or over options if there are none. */
+struct cli_section {
+    const char *title;
+    const char *names; /* separated by spaces; NULL: all remaining entries */
+};
+
 struct cli_program {
     const char *name;
     /* Without commands, all options apply and operands are rejected. */
@@ -80,6 +86,8 @@ struct cli_program {
      */
     bool accepts_prefixes;
 
+    /* Ends with the section whose `names` is NULL. NULL: a single list. */
+    const struct cli_section *sections;
     const char *help_head;   /* above the list of commands or options */
     const char *help_tail;   /* below it */
     const char *examples;    /* of the program; the format of a command's */

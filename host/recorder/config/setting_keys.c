@@ -384,12 +384,7 @@ const struct setting_key setting_keys[] = {
     {"exec", "PROGRAM", TOPIC_GENERAL, TEXT("command"), OF(exec),
      .is_command = true,
      .help = "run PROGRAM with the arguments KIND STREAM TEXT for each event; "
-             "KIND is one of incident, resolved, "
-             "anomaly, storm, calm, still, moves, silent, "
-             "back, unwritten, written, new-file, suspect, frozen, missing, "
-             "healthy, replaced, joined, banned, healed, expiring, expired, "
-             "renewed, revoked, converged, forward-failed, forward-resumed, "
-             "forward-rejected, forward-dropped, duplicate-site",
+             "the manual lists the kinds under Metrics and events",
      .details = "The [event](metrics-and-events.md) is appended to the "
                 "command's own arguments. Quotes group words; no shell is "
                 "used."},
