@@ -62,6 +62,7 @@ struct qres_filter {
 
 /* ---- row groups ---------------------------------------------------------- */
 
+/* The location and size of a row group. */
 struct qres_row_group {
     uint64_t file;      /* index in a dataset; otherwise 0 */
     uint64_t first_row; /* in its file */

@@ -129,6 +129,7 @@ struct qres_setting {
     const char *value;
 };
 
+/* The metadata lines at the start of a text table. */
 struct qres_preamble {
     /* The lines above the data except the header row, each ending in LF. */
     const char *text;

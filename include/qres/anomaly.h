@@ -18,10 +18,10 @@ extern "C" {
 
 #define QRES_ANOMALY_WARM_UP     150 /* samples before the first event */
 #define QRES_ANOMALY_ONE         256 /* a score or sensitivity of 1, Q8 */
-#define QRES_ANOMALY_SCORE_MAX   UINT32_C(256000)
+#define QRES_ANOMALY_SCORE_MAX   UINT32_C(256000) /* scores saturate, Q8 */
 #define QRES_ANOMALY_RANGE_COUNT 8
 #define QRES_ANOMALY_HOUR_COUNT  24
-#define QRES_ANOMALY_PACKED_SIZE 912
+#define QRES_ANOMALY_PACKED_SIZE 912 /* bytes of a saved detector */
 
 /* The quantity that an event found unusual. */
 enum qres_anomaly_kind {
@@ -44,7 +44,7 @@ struct qres_anomaly_sample {
     uint8_t is_sequence; /* 1: there is no clock; time_ms is a row number */
 };
 
-/* `observed` and `nearest` are in units of 2^exponent. */
+/* A detected anomaly. `observed` and `nearest` are in units of 2^exponent. */
 struct qres_anomaly_event {
     int64_t observed; /* the quantity that `kind` names */
     int64_t nearest;  /* its nearest earlier value */
@@ -54,7 +54,7 @@ struct qres_anomaly_event {
     uint8_t is_counter; /* 1: the values are the increases of a counter */
 };
 
-/* Empty if low > high. */
+/* An interval of values; empty if low > high. */
 struct qres_anomaly_range {
     int64_t low;
     int64_t high;
@@ -96,7 +96,7 @@ struct qres_anomaly_baseline {
     uint8_t far_run;
 };
 
-/* Zeroed is a new detector. The fields are private. */
+/* A detector. Zero it before the first sample. The fields are private. */
 struct qres_anomaly {
     struct qres_anomaly_baseline baseline;
     int64_t previous;

@@ -32,6 +32,7 @@ extern "C" {
 
 #define QRES_ERROR_UNKNOWN UINT16_MAX /* not reported, or 1 and above */
 
+/* The progress of the weights that were submitted last. */
 enum qres_submission {
     QRES_SUBMISSION_NONE,
     QRES_SUBMISSION_PENDING,   /* waits for a step in which it can be signed */
@@ -39,6 +40,7 @@ enum qres_submission {
     QRES_SUBMISSION_INCLUDED   /* a global model has included it */
 };
 
+/* The flags that qres_averager_update() returns. */
 enum qres_averager_event {
     QRES_AVERAGER_MODEL = 1,    /* there is a new global model */
     QRES_AVERAGER_INCLUDED = 2, /* it is the first to include the submission */
@@ -90,10 +92,13 @@ struct qres_averager {
     /* contributors, weights and scratch memory follow */
 };
 
-/* Bytes of an averager: 8 per weight, and about 30 per member. */
+/* Returns the bytes of an averager: 8 per weight, and about 30 per member. */
 QRES_API size_t qres_averager_size(const struct qres_swarm_policy *policy);
 
-/* `policy` is that of a vector swarm: qres_policy_length() is not 0. */
+/*
+ * Initialises an averager in qres_averager_size() bytes. `policy` is copied,
+ * and must be that of a vector swarm: qres_policy_length() is not 0.
+ */
 QRES_API void qres_averager_init(struct qres_averager *averager,
                                  const struct qres_swarm_policy *policy);
 
@@ -133,11 +138,14 @@ QRES_API unsigned qres_averager_update(struct qres_averager *averager,
                                        const struct qres_node_parts *parts,
                                        uint32_t store_size);
 
-/* The weights of `averager->model`. They change only with a new model. */
+/*
+ * Returns the weights of `averager->model`. The averager owns them, and they
+ * change only with a new model.
+ */
 QRES_API const int32_t *
 qres_averager_weights(const struct qres_averager *averager);
 
-/* Its `model.members` contributors, the most recent first. */
+/* Returns that model's `members` contributors, the most recent first. */
 QRES_API const struct qres_contributor *
 qres_averager_contributors(const struct qres_averager *averager);
 
@@ -155,6 +163,7 @@ QRES_API void qres_averager_view(struct qres_averager *averager,
                                  struct qres_reputation *reputation,
                                  int32_t *view);
 
+/* The buffer size for qres_averager_save(), in bytes. */
 #define QRES_AVERAGER_SAVED_SIZE(length, members)                              \
     (89 + 20 * (size_t)(members) + 4 * (size_t)(length))
 

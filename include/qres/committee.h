@@ -20,6 +20,7 @@ extern "C" {
 
 #define QRES_COMMITTEE_CONTACTS_MAX 4
 
+/* A member, created by qres_committee_init(). */
 struct qres_committee;
 
 /* The host's services. No callback may call the member. */
@@ -39,6 +40,7 @@ struct qres_committee_port {
     void *context;
 };
 
+/* The credentials, callbacks and limits of a member. */
 struct qres_committee_config {
     struct qres_swarm_policy policy;
     struct qres_training training;
@@ -76,11 +78,13 @@ QRES_API struct qres_committee *
 qres_committee_init(void *memory, const struct qres_committee_config *config,
                     uint64_t now_us);
 
+/* Buffer sizes in bytes. */
 struct qres_committee_sizes {
-    uint32_t saved;   /* least for qres_committee_save_within() */
+    uint32_t saved;   /* minimum for qres_committee_save_within() */
     uint32_t scratch; /* bytes of qres_committee_scratch() */
 };
 
+/* Returns the buffer sizes for a configuration. */
 QRES_API struct qres_committee_sizes
 qres_committee_get_sizes(const struct qres_committee_config *config);
 
@@ -142,12 +146,13 @@ QRES_MUST_CHECK QRES_API int
 qres_committee_submit(struct qres_committee *member, const int32_t *change,
                       uint16_t error);
 
+/* A global model that the aggregators have certified. */
 struct qres_committee_model {
     const int32_t *coefficients; /* [K]; valid until the member changes */
     uint8_t digest[QRES_BLAKE3_SIZE];
     uint32_t step;
-    uint32_t contributors; /* their number */
-    uint16_t error;        /* their median, Q0.16; UINT16_MAX if unknown */
+    uint32_t contributors; /* number of contributing members */
+    uint16_t error; /* their median error, Q0.16; UINT16_MAX if unknown */
 };
 
 /*
@@ -161,6 +166,7 @@ QRES_API int qres_committee_get_model(const struct qres_committee *member,
 QRES_API uint32_t
 qres_committee_contributor(const struct qres_committee *member, uint32_t index);
 
+/* A member's connectivity and progress. */
 struct qres_committee_status {
     uint32_t step;          /* by the member's clock */
     uint32_t peer_step;     /* in the latest datagram, exact within 32,767 */
@@ -175,6 +181,7 @@ struct qres_committee_status {
     uint8_t is_current;     /* a peer has responded; no newer model is known */
 };
 
+/* Reads the member's current status. */
 QRES_API void qres_committee_get_status(const struct qres_committee *member,
                                         struct qres_committee_status *status);
 
@@ -200,15 +207,17 @@ QRES_API size_t qres_committee_save(const struct qres_committee *member,
                                     uint8_t *out);
 
 /*
- * The same in at most `size` bytes, without the peers that do not fit. The size
- * from qres_committee_get_sizes() holds any model, and normally all members.
+ * Like qres_committee_save(), but writes at most `size` bytes, omitting peers
+ * that do not fit. The size from qres_committee_get_sizes() holds any model,
+ * and normally all members.
  */
 QRES_API size_t qres_committee_save_within(const struct qres_committee *member,
                                            uint8_t *out, size_t size);
 
 /*
- * Restores them into a new member. Returns 0, or QRES_E_DATA, QRES_E_VERSION or
- * QRES_E_CHECKSUM; the member then obtains the model from its peers.
+ * Restores a saved model and peers into a new member. Returns 0, QRES_E_DATA,
+ * QRES_E_VERSION or QRES_E_CHECKSUM. After an error, the member obtains the
+ * model from its peers.
  */
 QRES_MUST_CHECK QRES_API int
 qres_committee_restore(struct qres_committee *member, const uint8_t *in,

@@ -15,8 +15,8 @@
 extern "C" {
 #endif
 
-#define QRES_JOIN_NAME_SIZE    32 /* of a swarm or a column */
-#define QRES_JOIN_COLUMN_SIZE  48
+#define QRES_JOIN_NAME_SIZE    32 /* bytes of a swarm's or column's name */
+#define QRES_JOIN_COLUMN_SIZE  48 /* bytes of a column's record */
 #define QRES_JOIN_COLUMNS_MAX  8
 #define QRES_JOIN_CONTACTS_MAX 4
 
@@ -29,12 +29,14 @@ enum qres_join_offset {
     QRES_JOIN_AT_CONTACTS = 472
 };
 
+/* The version of a join file, which determines what follows the contacts. */
 enum qres_join_version {
-    QRES_JOIN_VERSION_PLAIN = 1,
-    QRES_JOIN_VERSION_COLUMNS,
-    QRES_JOIN_VERSION_TRAINING
+    QRES_JOIN_VERSION_PLAIN = 1, /* nothing */
+    QRES_JOIN_VERSION_COLUMNS,   /* the columns of a neighbourhood */
+    QRES_JOIN_VERSION_TRAINING   /* a training policy */
 };
 
+/* A parsed join file, without its secret. Contacts are bootstrap addresses. */
 struct qres_join_file {
     struct qres_swarm_policy policy;
     struct qres_certificate certificate;

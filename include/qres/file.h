@@ -40,11 +40,12 @@ extern "C" {
 
 /* ---- chunks -------------------------------------------------------------- */
 
+/* The type of a chunk (spec/format.md 3.2). */
 enum qres_chunk {
     QRES_CHUNK_SCHEMA = 1,
-    QRES_CHUNK_GROUP = 2,
+    QRES_CHUNK_GROUP = 2, /* a row group */
     QRES_CHUNK_INDEX = 3,
-    QRES_CHUNK_GENES = 4,
+    QRES_CHUNK_GENES = 4, /* reserved; readers reject it */
     QRES_CHUNK_END = 5,
     QRES_CHUNK_LINK = 6,   /* only in packet files */
     QRES_CHUNK_PRIOR = 7,  /* optional; must be the first chunk */
@@ -78,6 +79,7 @@ QRES_MUST_CHECK QRES_API int qres_chunk_pack(unsigned type,
                                              size_t payload_size, uint8_t *out,
                                              size_t size, size_t *written);
 
+/* A parsed chunk. */
 struct qres_chunk_view {
     const uint8_t *payload; /* points into the parsed data */
     size_t payload_size;
@@ -131,6 +133,7 @@ QRES_MUST_CHECK QRES_API int qres_prior_find(const struct qres_prior *prior,
 
 /* ---- index --------------------------------------------------------------- */
 
+/* The index entry of a row group. */
 struct qres_index_group {
     uint64_t offset;        /* file offset of the row group's GROUP chunk */
     uint64_t schema_offset; /* file offset of its SCHEMA chunk */
@@ -147,6 +150,7 @@ struct qres_index_column {
     int64_t max;
 };
 
+/* An iterator over the entries of an INDEX chunk. */
 struct qres_index_reader {
     struct qres_reader in;
     uint64_t previous;  /* file offset of the previous INDEX; 0: none */
@@ -176,6 +180,8 @@ qres_index_next_column(struct qres_index_reader *reader,
 /* ---- threads ------------------------------------------------------------- */
 
 #define QRES_WORKERS_MAX 64
+
+/* Runs work item `index` on thread `worker` of a qres_crew. */
 typedef void qres_task(void *context, uint32_t index, uint32_t worker);
 
 /* The caller's thread pool; zeroed: none. `run` must call task(context, i, w)
@@ -223,6 +229,8 @@ struct qres_encoder_config {
     uint16_t needs;     /* minimum version to record; at most `format` */
     uint8_t transforms; /* enum qres_transforms */
 };
+
+/* A streaming encoder. Threads must not call it concurrently. */
 struct qres_encoder;
 
 /* Computes the working memory for `config`, which grows with rows, columns and
@@ -282,7 +290,7 @@ QRES_MUST_CHECK QRES_API int
 qres_encoder_change(struct qres_encoder *encoder, uint32_t column,
                     const struct qres_column *changed);
 
-#define QRES_META_MAX 4000
+#define QRES_META_MAX 4000 /* bytes of application data per META chunk */
 
 /* Adds a META chunk of application data. QRES_E_ARG: above QRES_META_MAX;
  * QRES_E_STATE: no row group yet, finished, or rows or output are pending. */
@@ -315,12 +323,15 @@ struct qres_decoder_config {
     struct qres_prior prior; /* not copied; must outlive the decoder */
 };
 
+/* The result of qres_decoder_next. */
 enum qres_event {
     QRES_EVENT_MORE,   /* push more bytes */
     QRES_EVENT_SCHEMA, /* a schema was read */
     QRES_EVENT_GROUP,  /* a row group was decoded */
     QRES_EVENT_END     /* END was read; appended chunks may follow */
 };
+
+/* A streaming decoder. Threads must not call it concurrently. */
 struct qres_decoder;
 
 /* Computes the working memory for `config`. QRES_E_ARG: a limit is too high. */
@@ -371,6 +382,7 @@ QRES_API int qres_decoder_is_complete(const struct qres_decoder *decoder);
     ((rows) * (row_size) + ((rows) / (group) + 1) * ((columns)*48 + 64) +      \
      (columns)*64 + 704)
 
+/* The caller's memory for qres_compress or qres_decompress. */
 struct qres_memory {
     void *bytes; /* working memory */
     size_t size; /* from qres_encoder_size or qres_decoder_size */

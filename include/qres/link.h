@@ -30,6 +30,7 @@ extern "C" {
 #define QRES_REVOCATION_SIZE        72
 #define QRES_REVOCATIONS_MAX        128
 
+/* The actions and events that a session reports. */
 enum qres_link_effect_kind {
     QRES_LINK_SEND = 1, /* transmit `bytes` to the address */
     QRES_LINK_DATAGRAM, /* a peer sent the payload `bytes` */
@@ -39,6 +40,7 @@ enum qres_link_effect_kind {
     QRES_LINK_REVOKED   /* `bytes` is a new revocation: store it */
 };
 
+/* Why a link was closed or a certificate was rejected. */
 enum qres_link_reason {
     QRES_LINK_SILENT = 1, /* no response */
     QRES_LINK_MOVED,      /* the peer moved, or another has its address */
@@ -49,6 +51,7 @@ enum qres_link_reason {
     QRES_LINK_ITSELF      /* it belongs to this node */
 };
 
+/* The argument of the `effect` callback. Some fields depend on `kind`. */
 struct qres_link_effect {
     enum qres_link_effect_kind kind;
     enum qres_link_reason reason; /* CLOSED, REFUSED */
@@ -79,6 +82,7 @@ struct qres_link_noise {
     uint8_t their_static[QRES_KEY_SIZE];
 };
 
+/* The encryption key for each direction. */
 struct qres_link_ciphers {
     uint8_t send[QRES_KEY_SIZE];
     uint8_t receive[QRES_KEY_SIZE];
@@ -98,6 +102,7 @@ struct qres_link_keys {
 
 #define QRES_LINK_KEYS 3 /* handshakes kept per peer */
 
+/* An authenticated peer. */
 struct qres_link_peer {
     struct qres_address address;
     uint8_t is_used;
@@ -113,6 +118,7 @@ struct qres_link_peer {
     uint8_t knows[QRES_REVOCATIONS_MAX / 8]; /* acknowledged revocations */
 };
 
+/* The peer table. */
 struct qres_link_peers {
     struct qres_link_peer *list;
     uint32_t count;
@@ -156,6 +162,7 @@ struct qres_link_counts {
     uint64_t refused; /* unacceptable certificate */
 };
 
+/* The state of all links of one member. */
 struct qres_link_session {
     const struct qres_link_config *config;
     uint64_t host_us; /* the last `now_us` argument */
@@ -182,13 +189,14 @@ struct qres_link_session {
 
 /* ---- sessions ----------------------------------------------------------- */
 
+/* The credentials, tables and callbacks of a session. */
 struct qres_link_config {
     const struct qres_crypto *crypto;
     const struct qres_swarm_policy *policy;
     const struct qres_certificate *certificate; /* of this node */
     struct qres_link_pair pair; /* link_secret and link_public of qres_keys */
     struct qres_signer signer;  /* only verifies */
-    /* Tables of at least one entry each. Spec 8 says what a full one does. */
+    /* Tables of at least one entry each. For overflow, see spec/link.md 8. */
     struct qres_link_peer *peers;
     struct qres_link_call *calls;        /* outgoing handshakes */
     struct qres_link_handshake *answers; /* incoming handshakes */

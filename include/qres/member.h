@@ -35,17 +35,25 @@ extern "C" {
 #define QRES_MEMBER_MEMORY_MIN   8192 /* suffices to learn the required size */
 #define QRES_MEMBER_DATAGRAM_MAX 1224 /* UDP payload, in either direction */
 
+/* A member, created by qres_member_open(). */
 struct qres_member;
+
+/* A training protocol, from one of the next two functions. */
 struct qres_member_protocol;
 
-/* For `qres swarm init --model` or `--vector N --faults F`. */
+/*
+ * Returns the protocol of swarms created by `qres swarm init` with `--model` or
+ * `--vector N --faults F`.
+ */
 QRES_API const struct qres_member_protocol *qres_member_committee(void);
 /*
- * For `qres swarm init --vector` without --faults. The linker drops an unused
- * protocol, and also the stream learner if core has QRES_NODE_NO_MIND defined.
+ * Returns the protocol of swarms created by `qres swarm init --vector` without
+ * --faults. The linker drops an unused protocol, and also the stream learner if
+ * core has QRES_NODE_NO_MIND defined.
  */
 QRES_API const struct qres_member_protocol *qres_member_gossip(void);
 
+/* The credentials, callbacks, storage and limits of a member. */
 struct qres_member_config {
     const struct qres_member_protocol *protocol;
     const uint8_t *join_file; /* its bytes without padding; they are secret */
@@ -119,6 +127,7 @@ QRES_API void qres_member_receive(struct qres_member *member, uint64_t now_us,
                                   const struct qres_address *from,
                                   const uint8_t *bytes, size_t size);
 
+/* The flags that qres_member_poll() returns. */
 enum qres_member_event {
     QRES_MEMBER_MODEL = 1,   /* there is a newer global model */
     QRES_MEMBER_INCLUDED = 2 /* a global model has included the submission */
@@ -141,6 +150,7 @@ QRES_API int qres_member_close(struct qres_member *member);
 
 /* ---- the model as a vector ----------------------------------------------- */
 
+/* A global model of `count` fixed-point values. */
 struct qres_member_model {
     const int32_t *values; /* valid until the next poll or datagram */
     uint32_t count;
@@ -151,6 +161,7 @@ struct qres_member_model {
     uint8_t fraction_bits;            /* a unit is 2^-fraction_bits */
 };
 
+/* Reads the newest global model. The member owns its values. */
 QRES_API void qres_member_get_model(const struct qres_member *member,
                                     struct qres_member_model *model);
 
@@ -205,12 +216,16 @@ qres_member_submit_arrays(struct qres_member *member,
                           const struct qres_member_array *arrays, size_t count,
                           uint16_t error);
 
-/* For qres/projection.h, with other layouts. Zeroed in a gossip swarm. */
+/*
+ * Returns the training policy, for using qres/projection.h with other array
+ * layouts. It is zeroed in a gossip swarm.
+ */
 QRES_API const struct qres_training *
 qres_member_training(const struct qres_member *member);
 
 /* ---- status -------------------------------------------------------------- */
 
+/* Whether a member can take part in training. */
 enum qres_member_state {
     QRES_MEMBER_JOINING, /* if it lasts, check the contacts and the clock */
     QRES_MEMBER_READY,   /* peers respond, and no newer model is known */
@@ -219,6 +234,7 @@ enum qres_member_state {
     QRES_MEMBER_REVOKED  /* the device requires a new join file */
 };
 
+/* A member's state and diagnostic counters. */
 struct qres_member_status {
     uint64_t step;          /* by the member's clock */
     uint32_t number;        /* of this node */
@@ -233,6 +249,7 @@ struct qres_member_status {
     uint8_t has_submission; /* that no global model includes yet */
 };
 
+/* Reads the member's current status. */
 QRES_API void qres_member_get_status(const struct qres_member *member,
                                      struct qres_member_status *status);
 
