@@ -1,7 +1,10 @@
 /*
- * qres/cells.h: many integers to cells at once.
+ * qres/cells.h: converts between arrays of cells and arrays of integers.
  *
- * Room: front (layer 3). Spec: spec/format.md 4.3.
+ * Module: front (layer 3). Spec: spec/format.md 4.3.
+ *
+ * These are batch forms of the transforms in qres/front.h and qres/nudge.h.
+ * They do not allocate and are thread-safe.
  */
 #ifndef QRES_CELLS_H
 #define QRES_CELLS_H
@@ -13,17 +16,16 @@ extern "C" {
 #endif
 
 /*
- * What qres_front_map_backward gives, for each integer in its place.
+ * Applies qres_front_map_backward to each integer, in place.
  *
- *   map    in
- *   cells  inout  [count]  integers, then their cells
+ *   cells  inout  [count]  integers on entry, cells on return
  */
 QRES_API void qres_cells_map(const struct qres_front_map *map, int64_t *cells,
                              size_t count);
 
 /*
- * The same for binary32, from int32 to the float's bits. Each integer times the
- * step has to fit 32 bits as well.
+ * Like qres_cells_map, from int32 to the bits of a binary32. Each integer
+ * multiplied by the map's step must also fit in 32 bits.
  */
 QRES_API void qres_cells_map32(const struct qres_front_map *map,
                                uint32_t *cells, size_t count);
@@ -43,17 +45,17 @@ QRES_API size_t qres_cells_forward(const struct qres_front_map *map,
                                    size_t count, int64_t *integers,
                                    uint8_t *nearness);
 
-/* Where the numbers of a segment stand, and to how many digits. */
+/* The lattice of a segment, and how its points are rounded. */
 struct qres_lattice {
     const struct qres_front_map *map; /* of QRES_BASE_ORDERED or _DIGITS */
     const struct qres_segment *segment;
-    unsigned digits;
+    unsigned digits; /* as for qres_point_round */
 };
 
 /*
- * What qres_segment_point and qres_point_round give, for many.
+ * Applies qres_segment_point and qres_point_round to each value, in place.
  *
- *   values   inout  [count]  k, then base integers
+ *   values   inout  [count]  lattice indices k on entry, then base integers
  *   octaves  out    [count]  exponents of the points, mod 16; may be NULL
  */
 QRES_API void qres_points_round(const struct qres_lattice *lattice,

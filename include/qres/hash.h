@@ -1,7 +1,10 @@
 /*
- * qres/hash.h: checksums and hashes.
+ * qres/hash.h: CRC checksums and the BLAKE3 hash.
  *
- * Room: hash (layer 1). Spec: spec/arithmetic.md 3.
+ * Module: hash (layer 1). Spec: spec/arithmetic.md 3.
+ *
+ * No function allocates or fails. All are thread-safe, but threads must not
+ * share a qres_blake3 that one of them updates.
  */
 #ifndef QRES_HASH_H
 #define QRES_HASH_H
@@ -13,68 +16,74 @@ extern "C" {
 #endif
 
 /*
- * CRC-32C (Castagnoli, reflected, as in iSCSI), against accidents only.
+ * Computes CRC-32C (Castagnoli, reflected, as in iSCSI), which detects
+ * accidental corruption but not tampering.
  *
- *   crc          in              0 for the first piece, then the last result
- *   data         in   [size]     may be NULL if size is 0
- *   size         in   bytes      any
+ *   crc   in          0 at first, then the previous result
+ *   data  in  [size]  may be NULL if `size` is 0
  *
- * Returns the checksum of all pieces so far: "123456789" gives 0xe3069283.
- *
- * Cost: 8 KB of tables; 64 bytes and about five times the time if core is
- * built with QRES_SMALL. Format: spec/arithmetic.md 3.1.
+ * Returns the checksum of all data so far: "123456789" gives 0xe3069283. Uses 8
+ * KB of tables, or 64 bytes and about five times the time in a build with
+ * QRES_SMALL. See spec/arithmetic.md 3.1.
  */
 QRES_API uint32_t qres_crc32c(uint32_t crc, const void *data, size_t size);
 
 /*
- * CRC-16/IBM-SDLC (also called X-25), used in the same way:
- * "123456789" gives 0x906e. Detects any 3 wrong bits in up to 4,093 bytes.
+ * Like qres_crc32c, for CRC-16/IBM-SDLC (X-25): "123456789" gives 0x906e.
+ * Detects any 3 bit errors in up to 4,093 bytes.
  */
 QRES_API uint16_t qres_crc16(uint16_t crc, const void *data, size_t size);
 
 /*
- * BLAKE3: hash, keyed hash, key derivation, output of any length; for names
- * that must not be forged. Format: spec/arithmetic.md 3.2.
+ * BLAKE3 provides cryptographic hashes, keyed hashes and key derivation, with
+ * output of any length. See spec/arithmetic.md 3.2.
  */
-#define QRES_BLAKE3_SIZE 32 /* bytes of a key and of a usual output */
-/* 2^54 chunks of 1,024 bytes: 2^64. A build that hashes less may lower it. */
+#define QRES_BLAKE3_SIZE 32 /* bytes of a key and of a standard hash */
+/*
+ * The depth of the hash tree. The default allows 2^54 chunks of 1,024 bytes, or
+ * 2^64 bytes. A build with shorter inputs may lower it.
+ */
 #ifndef QRES_BLAKE3_DEPTH_MAX
 #define QRES_BLAKE3_DEPTH_MAX 54
 #endif
 
-/* The state; a byte copy is a snapshot. Fields belong to core/hash. */
+/* An incremental hash. A byte copy is a snapshot. The fields are private. */
 struct qres_blake3 {
     uint64_t chunks;    /* finished chunks */
-    uint32_t key[8];    /* where every chunk starts */
-    uint32_t chain[8];  /* of the blocks of the present chunk */
-    uint8_t block[64];  /* input not yet compressed, zeros behind */
+    uint32_t key[8];    /* initial chaining value of each chunk */
+    uint32_t chain[8];  /* chaining value of the current chunk */
+    uint8_t block[64];  /* pending input, padded with zeros */
     uint8_t block_size; /* bytes of `block` in use */
-    uint8_t blocks;     /* compressed blocks of the present chunk */
+    uint8_t blocks;     /* compressed blocks of the current chunk */
     uint8_t flags;      /* of the mode */
     uint8_t depth;      /* subtrees on the stack */
     uint32_t reserved;
     uint32_t stack[QRES_BLAKE3_DEPTH_MAX][8];
 };
 
-/* Starts a hash, a keyed hash, or the derivation of a key. */
+/* Starts an unkeyed hash. */
 QRES_API void qres_blake3_init(struct qres_blake3 *hash);
+
+/* Starts a keyed hash. The key is copied. */
 QRES_API void qres_blake3_init_keyed(struct qres_blake3 *hash,
                                      const uint8_t key[QRES_BLAKE3_SIZE]);
 
 /*
- * `context` names the purpose of the key: a constant of the program, unique
- * in the world ("qres 2026 envelope"). The key material is pushed then.
+ * Starts a key derivation; push the key material afterwards. The `size` bytes
+ * of `context` state the key's purpose and must be a globally unique constant,
+ * such as "qres 2026 envelope".
  */
 QRES_API void qres_blake3_init_derive(struct qres_blake3 *hash,
                                       const void *context, size_t size);
 
-/* Takes in `size` bytes; any division into calls gives the same hash. */
+/* Adds `size` bytes. The hash does not depend on how the input is split. */
 QRES_API void qres_blake3_push(struct qres_blake3 *hash, const void *data,
                                size_t size);
 
 /*
- * Gives bytes offset..offset + size - 1 of the output; the first 32 are the
- * usual hash. The state is unchanged: push and pull may go on.
+ * Writes `size` bytes of output, starting at `offset`. The first 32 bytes are
+ * the standard hash. The state is unchanged, so more calls of either push or
+ * pull may follow.
  */
 QRES_API void qres_blake3_pull(const struct qres_blake3 *hash, uint64_t offset,
                                void *out, size_t size);
@@ -88,8 +97,8 @@ struct qres_part {
 #define QRES_BLAKE3_SHORT_MAX 1024 /* bytes of a message that is one chunk */
 
 /*
- * The first 32 bytes of the hash of parts joined, at most
- * QRES_BLAKE3_SHORT_MAX bytes: in one call and without the state of 1.9 KB.
+ * Hashes the concatenation of `count` parts, which must total at most
+ * QRES_BLAKE3_SHORT_MAX bytes. Does not require the 1.9 KB of a qres_blake3.
  */
 QRES_API void qres_blake3_short(const struct qres_part *parts, size_t count,
                                 uint8_t out[QRES_BLAKE3_SIZE]);

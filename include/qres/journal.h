@@ -1,12 +1,14 @@
 /*
- * qres/journal.h: the slot that was signed last, in a place of its own.
+ * qres/journal.h: a flash journal that keeps its newest record durable.
  *
- * Room: store (layer 2). Spec: spec/store.md 6.
+ * Module: store (layer 2). Spec: spec/store.md 6.
  *
- * A member of a swarm stores each slot before it says it, hundreds a day. A
- * store (qres/store.h) erases for each save and stops when the day's erases
- * are spent; a journal writes one record behind the other and erases when an
- * area is full: 25 slots of 8 weights in a sector of 4 KB.
+ * A swarm member stores each signed model update before publishing it, hundreds
+ * of times per day. A store (qres/store.h) erases on every save and stops at
+ * its daily erase limit. A journal instead appends records, and erases only
+ * when an area is full: a 4 KB sector holds 25 updates of 8 weights.
+ *
+ * No function allocates. Threads must not share a journal.
  */
 #ifndef QRES_JOURNAL_H
 #define QRES_JOURNAL_H
@@ -17,58 +19,64 @@
 extern "C" {
 #endif
 
-/* All writes are whole units at multiples of this: what any flash takes. */
+/* The offset and size of every write are multiples of the unit, in bytes. */
 #define QRES_JOURNAL_UNIT 32u
-#define QRES_JOURNAL_HEAD 16u
+#define QRES_JOURNAL_HEAD 16u /* bytes of a record's header */
 
-/* Bytes of an area that a record of `size` bytes takes. */
+/* The bytes of flash that a record of `size` bytes occupies. */
 #define QRES_JOURNAL_RECORD(size)                                              \
     ((QRES_JOURNAL_HEAD + (uint32_t)(size) + QRES_JOURNAL_UNIT - 1) /          \
      QRES_JOURNAL_UNIT * QRES_JOURNAL_UNIT)
 
-/* Fields belong to core/store. */
+/* An open journal. It needs no cleanup. The fields are private. */
 struct qres_journal {
     struct qres_storage storage;
     uint64_t sequence; /* of the newest record; 0: there is none */
-    uint32_t offset;   /* where it stands, */
-    uint32_t size;     /* its bytes */
-    uint32_t end;      /* where the next one goes; beyond the area: nowhere */
+    uint32_t offset;   /* of the newest record */
+    uint32_t size;     /* of the newest record, in bytes */
+    uint32_t end;      /* next write offset; the area's size if it is full */
     uint32_t erases;   /* since it was opened */
     uint8_t area;      /* of the newest record */
     uint8_t reserved[3];
-    uint32_t failed; /* records since then, which may be there after all */
+    uint32_t failed; /* failed appends since then, which may have persisted */
 };
 
 /*
  * Opens a journal and finds its newest record.
  *
- *   journal  out
- *   storage  in   two areas that nothing else uses; copied
+ *   storage  in  two areas for the journal's exclusive use; copied
  *
- * Returns 0, also for an empty one, or QRES_E_ARG for areas that are no
- * multiple of a unit, or what `read` returned. Cost: reads both areas once. If
- * something else lay there before, it may take some 1,000 times as long for an
- * area of 128 KB: erase both when a device is set up.
+ * Returns 0, also for an empty journal; QRES_E_ARG if the area size is not a
+ * positive multiple of QRES_JOURNAL_UNIT; or an error of the `read` callback.
+ *
+ * Reads both areas once. Erase them when provisioning a device: unrelated data
+ * in a 128 KB area can make opening about 1,000 times slower.
  */
 QRES_MUST_CHECK QRES_API int
 qres_journal_open(struct qres_journal *journal,
                   const struct qres_storage *storage);
 
 /*
- * Writes a record; it is the newest, and safe, when this returns 0. Else
- *   QRES_E_SPACE     it does not fit an area
- *   QRES_E_CHECKSUM  the medium did not keep it: the next one goes elsewhere
- *   what the port returned
- * and the newest record is the one before. Whenever the power goes, that or
- * the new one is there, whole.
+ * Appends a record of `size` bytes. After a power loss at any point, either
+ * this record or the previous one is intact.
+ *
+ * Returns 0 once the record is durable, an error of the storage, or:
+ *
+ *   QRES_E_SPACE     the record is empty or does not fit in an area
+ *   QRES_E_CHECKSUM  reading it back failed; the next append erases an area
+ *
+ * On error, qres_journal_last still returns the previous record.
  */
 QRES_MUST_CHECK QRES_API int qres_journal_append(struct qres_journal *journal,
                                                  const void *bytes,
                                                  uint32_t size);
 
 /*
- * The newest record. QRES_E_FOUND: there is none; QRES_E_SPACE: `room` is too
- * small; QRES_E_CHECKSUM: it went bad; or what `read` returned.
+ * Copies the newest record to `out`, which has `room` bytes, and sets `*size`.
+ *
+ * Returns 0, QRES_E_FOUND if the journal is empty, QRES_E_SPACE if `room` is
+ * too small, QRES_E_CHECKSUM if the record is corrupt, or an error of the
+ * `read` callback.
  */
 QRES_MUST_CHECK QRES_API int
 qres_journal_last(const struct qres_journal *journal, void *out, uint32_t room,

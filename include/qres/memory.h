@@ -1,7 +1,9 @@
 /*
- * qres/memory.h: a model as bytes, to outlive a loss of power.
+ * qres/memory.h: serialises a predictor for persistent storage.
  *
- * Room: model (layer 2). Spec: spec/store.md 5.
+ * Module: model (layer 2). Spec: spec/store.md 5.
+ *
+ * Neither function allocates, and both are thread-safe for distinct outputs.
  */
 #ifndef QRES_MEMORY_H
 #define QRES_MEMORY_H
@@ -14,12 +16,13 @@ extern "C" {
 
 #define QRES_MODEL_SIZE 128u /* bytes of a packed model */
 
+/* Serialises the state of a model. */
 QRES_API void qres_model_pack(const struct qres_model *model,
                               uint8_t bytes[QRES_MODEL_SIZE]);
 
 /*
- * The model bit for bit. Returns 0, or QRES_E_DATA for what no model can be;
- * `model` is then untouched.
+ * Restores a model bit for bit. Returns 0, or QRES_E_DATA, with `model`
+ * unchanged, if the bytes are not a valid state.
  */
 QRES_MUST_CHECK QRES_API int
 qres_model_unpack(struct qres_model *model,
