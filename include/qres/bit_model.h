@@ -1,7 +1,9 @@
 /*
  * qres/bit_model.h: the adaptive probability of a bit.
  *
- * Room: range (layer 1). Spec: spec/format.md 2.5.
+ * Module: range (layer 1). Spec: spec/format.md 2.5.
+ *
+ * No function allocates or fails. Threads must not share a model.
  */
 #ifndef QRES_BIT_MODEL_H
 #define QRES_BIT_MODEL_H
@@ -13,8 +15,9 @@ extern "C" {
 #endif
 
 /*
- * Calls are inline where that is faster; where flash is dear there is one copy
- * of each, in range.c, and only what is HOT is inline.
+ * Linkage of the range coder's functions. They are normally inline, for speed.
+ * On 32-bit targets, only QRES_RANGE_HOT functions are; the others have one
+ * copy in range.c, to save flash.
  */
 #if defined(__GNUC__) && UINTPTR_MAX <= UINT32_MAX
 #define QRES_RANGE_CALL QRES_API
@@ -26,33 +29,37 @@ extern "C" {
 #endif
 
 /*
- * A probability that the next bit is 1, as the mean of a fast and a slow
- * 16-bit estimate; the coder uses 12 bits of it, clamped to 4..4092. The
- * first 31 bits go into `slow` alone, at a rate of about one over their
- * number, while `fast` counts them: an estimate in use is never below 31.
+ * The probability that the next bit is 1, as the mean of a fast and a slow
+ * 16-bit estimate. The coder uses 12 bits of it, clamped to 4..4092.
+ *
+ * During the warm-up, the first 31 bits, bit n updates only `slow`, at a rate
+ * of about 1/n, and `fast` counts the bits. Afterwards `fast` is never below
+ * 31.
  */
 struct qres_bit_model {
-    uint16_t fast; /* 0..30: bits seen so far */
-    uint16_t slow;
+    uint16_t fast; /* an estimate, or 0..30: bits seen in the warm-up */
+    uint16_t slow; /* in units of 2^-16 */
 };
 
-#define QRES_BIT_WARM_UP    31
-#define QRES_BIT_FAST_SHIFT 5
-#define QRES_BIT_SLOW_SHIFT 7
+#define QRES_BIT_WARM_UP    31 /* bits */
+#define QRES_BIT_FAST_SHIFT 5  /* `fast` adapts at a rate of 1/32 */
+#define QRES_BIT_SLOW_SHIFT 7  /* `slow` adapts at a rate of 1/128 */
 
-/* A probability in units of 2^-12 as the coder can use it. */
+/* Clamps a probability in units of 2^-12 to the coder's range, 4..4092. */
 static inline uint32_t qres_bit_chance(uint32_t p) {
     return p < 4 ? 4 : p > 4092 ? 4092 : p;
 }
 
+/* Initialises a model with probability 1/2. */
 static inline void qres_bit_model_init(struct qres_bit_model *model) {
     model->fast = 0;
     model->slow = 1u << 15;
 }
 
 /*
- * Once in use, estimates that began between 127 and 65408 stay from 31 (fast)
- * and 127 (slow) to their mirrors, so that their mean keeps 4..4091 by itself.
+ * Returns the probability of a 1 in units of 2^-12. No clamp is needed after
+ * the warm-up: estimates that start in 127..65408 stay at least 31 (fast) or
+ * 127 (slow) from either limit, so the result is in 4..4091.
  */
 static inline uint32_t
 qres_bit_model_probability(const struct qres_bit_model *model) {
@@ -62,7 +69,7 @@ qres_bit_model_probability(const struct qres_bit_model *model) {
     return ((uint32_t)model->fast + model->slow) >> 5;
 }
 
-/* Of 0..32. */
+/* Returns the bit length of x, which must be 0 to 32. */
 QRES_RANGE_HOT unsigned qres_bit_length_small(uint32_t x) {
 #ifdef QRES_RANGE_SMALL
     return 32 - qres_clz32(x);
@@ -75,7 +82,10 @@ QRES_RANGE_HOT unsigned qres_bit_length_small(uint32_t x) {
 #endif
 }
 
-/* `estimate` moved by 1 / 2^n of its distance to the end that `bit` says. */
+/*
+ * Returns `estimate` moved by 2^-n of its distance to 65535 if `bit` is 1, or
+ * to 0 if `bit` is 0.
+ */
 QRES_RANGE_HOT uint16_t qres_bit_model_move(uint32_t estimate, unsigned bit,
                                             unsigned n) {
     /* Mirrored for a 1, so that no branch depends on the bit. */
@@ -85,6 +95,7 @@ QRES_RANGE_HOT uint16_t qres_bit_model_move(uint32_t estimate, unsigned bit,
     return (uint16_t)((distance - (distance >> n)) ^ mirror);
 }
 
+/* Adapts the model to an observed bit, 0 or 1. */
 static inline void qres_bit_model_update(struct qres_bit_model *model,
                                          unsigned bit) {
     if (model->fast < QRES_BIT_WARM_UP) {

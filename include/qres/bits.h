@@ -1,11 +1,12 @@
 /*
- * qres/bits.h: bytes, bits and the entropy coders.
+ * qres/bits.h: byte streams, bit streams and simple entropy codes.
  *
- * Room: bits (layer 1). Spec: spec/format.md 2 and 3.
+ * Module: bits (layer 1). Spec: spec/format.md 2 and 3.
  *
- * Writers and readers hold a window on the caller's memory and a sticky
- * error: after the first failure every call does nothing and the error is
- * read once, at the end. Inner loops therefore need no checks.
+ * A writer or reader refers to the caller's buffer, which must outlive it.
+ * Errors are sticky: after a failure, further calls are safe and `error` stays
+ * non-zero, so one check at the end suffices. No function allocates. Threads
+ * must not share a writer or reader.
  */
 #ifndef QRES_BITS_H
 #define QRES_BITS_H
@@ -17,11 +18,12 @@
 extern "C" {
 #endif
 
-/* Signed to unsigned, small magnitudes first: 0, -1, 1, -2, 2 ... */
+/* Zigzag encoding: maps 0, -1, 1, -2, 2 ... to 0, 1, 2, 3, 4 ... */
 static inline uint64_t qres_zigzag(int64_t x) {
     return x < 0 ? ~((uint64_t)x << 1) : (uint64_t)x << 1;
 }
 
+/* The inverse of qres_zigzag. */
 static inline int64_t qres_unzigzag(uint64_t z) {
     return qres_int64((z >> 1) ^ (0u - (z & 1u)));
 }
@@ -30,95 +32,122 @@ static inline int64_t qres_unzigzag(uint64_t z) {
 
 #define QRES_VARINT_MAX 10 /* bytes of the longest varint */
 
+/* Appends bytes to a buffer. After an error, writes have no effect. */
 struct qres_writer {
     uint8_t *data;
-    size_t size;     /* bytes available */
+    size_t size;     /* capacity of `data` in bytes */
     size_t position; /* bytes written */
     int error;       /* 0 or QRES_E_SPACE */
 };
 
+/* Reads bytes from a buffer. After an error, reads return 0 or NULL. */
 struct qres_reader {
     const uint8_t *data;
-    size_t size;
-    size_t position;
-    int error; /* 0, QRES_E_END or QRES_E_DATA */
+    size_t size;     /* bytes in `data` */
+    size_t position; /* bytes consumed */
+    int error;       /* 0, QRES_E_END, QRES_E_DATA or QRES_E_LIMIT */
 };
 
+/* Starts writing to a buffer of `size` bytes. */
 QRES_API void qres_writer_init(struct qres_writer *writer, void *data,
                                size_t size);
+
+/* Starts reading from a buffer of `size` bytes. */
 QRES_API void qres_reader_init(struct qres_reader *reader, const void *data,
                                size_t size);
 
-/* `count` bytes as they are. */
+/* Writes `count` bytes verbatim. */
 QRES_API void qres_writer_bytes(struct qres_writer *writer, const void *bytes,
                                 size_t count);
-/* The next `count` bytes where they stand, or NULL and the error is set. */
+/*
+ * Consumes `count` bytes and returns a pointer to them in the buffer. If fewer
+ * remain, returns NULL and sets the error to QRES_E_END.
+ */
 QRES_API const uint8_t *qres_reader_bytes(struct qres_reader *reader,
                                           size_t count);
 
+/* Writes one byte. */
 QRES_API void qres_writer_u8(struct qres_writer *writer, uint8_t value);
+
+/* Reads one byte. */
 QRES_API uint8_t qres_reader_u8(struct qres_reader *reader);
 
 /*
- * LEB128: seven bits a byte, least significant first, bit 7 = more follow.
- * A reader refuses (QRES_E_DATA) a last byte of 0 after another byte and
- * anything above 64 bits, so each value has one form. Signed values are
- * zigzag first. Example: 300 is AC 02.
+ * Writes a LEB128 varint: seven bits per byte, least significant first, with
+ * bit 7 set if more bytes follow. For example, 300 is AC 02. Apply qres_zigzag
+ * to a signed value first.
  */
 QRES_API void qres_writer_varint(struct qres_writer *writer, uint64_t value);
+
+/*
+ * Reads a varint. Sets the error to QRES_E_DATA if it exceeds 64 bits or ends
+ * in a redundant zero byte, so that each value has only one encoding.
+ */
 QRES_API uint64_t qres_reader_varint(struct qres_reader *reader);
-/* As above and QRES_E_LIMIT when the value is above `limit`. */
+/* Like qres_reader_varint, but sets QRES_E_LIMIT for a value above `limit`. */
 QRES_API size_t qres_reader_size(struct qres_reader *reader, size_t limit);
 
 /* ---- bits, least significant first ----------------------------------- */
 
+/* Appends bits to a buffer. */
 struct qres_bit_writer {
     uint8_t *data;
-    size_t size;
-    size_t position;
-    uint64_t held;  /* bits not yet stored, the oldest lowest */
-    unsigned count; /* bits in `held`, below 32 between calls */
-    int error;
+    size_t size;     /* capacity of `data` in bytes */
+    size_t position; /* bytes stored */
+    uint64_t held;   /* bits not yet stored, the oldest lowest */
+    unsigned count;  /* bits in `held`, below 32 between calls */
+    int error;       /* 0 or QRES_E_SPACE */
 };
 
+/* Reads bits from a buffer. */
 struct qres_bit_reader {
     const uint8_t *data;
-    size_t size;
-    size_t position;
-    uint64_t held;
-    unsigned count;
+    size_t size;      /* bytes in `data` */
+    size_t position;  /* bytes loaded */
+    uint64_t held;    /* bits loaded but not yet consumed */
+    unsigned count;   /* bits in `held` */
     unsigned padding; /* zero bits in `held` from past the end */
-    int error;        /* QRES_E_END once such bits were taken, QRES_E_DATA */
+    int error;        /* 0, QRES_E_END (padding was consumed) or QRES_E_DATA */
 };
 
+/* Starts writing bits to a buffer of `size` bytes. */
 QRES_API void qres_bit_writer_init(struct qres_bit_writer *writer, void *data,
                                    size_t size);
+
+/* Starts reading bits from a buffer of `size` bytes. */
 QRES_API void qres_bit_reader_init(struct qres_bit_reader *reader,
                                    const void *data, size_t size);
 
-/* Stores what is held as whole bytes, zero bits on top; returns the error. */
+/*
+ * Stores the pending bits, padded with zeros to a byte boundary. Returns the
+ * writer's error: 0 or QRES_E_SPACE.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_bit_writer_finish(struct qres_bit_writer *writer);
 
 /*
- * Returns the error if one stands, 0 if all bytes were taken and what is
- * left of the last one is zero, QRES_E_END if bits past the end were taken,
- * QRES_E_DATA otherwise.
+ * Checks that the input was consumed exactly. Returns the reader's error if it
+ * is set, QRES_E_END if bits past the end were consumed, QRES_E_DATA if whole
+ * bytes or non-zero bits remain, and otherwise 0.
  */
 QRES_MUST_CHECK QRES_API int
 qres_bit_reader_finish(const struct qres_bit_reader *reader);
 
 /*
- * Leaves the rest of the byte, which must be zero: `position` is then that of
- * the next one, and what follows may be read as bytes. Returns as finish does.
+ * Skips to the next byte boundary, so that the data from `position` onwards can
+ * be read as bytes. Returns 0, the reader's error, QRES_E_END if bits past the
+ * end were consumed, or QRES_E_DATA if a skipped bit is not zero.
  */
 QRES_MUST_CHECK QRES_API int
 qres_bit_reader_align(struct qres_bit_reader *reader);
 
+/* Stores the complete 32-bit words of `held`, for qres_bit_writer_put. */
 QRES_API void qres_bit_writer_spill(struct qres_bit_writer *writer);
+
+/* Refills `held` to at least 32 bits, for qres_bit_reader_get. */
 QRES_API void qres_bit_reader_fill(struct qres_bit_reader *reader);
 
-/* The low `count` bits of `value`; count 0..32, higher bits zero. */
+/* Writes `count` bits, 0 to 32. The higher bits of `value` must be zero. */
 static inline void qres_bit_writer_put(struct qres_bit_writer *writer,
                                        uint32_t value, unsigned count) {
     writer->held |= (uint64_t)value << writer->count;
@@ -128,7 +157,10 @@ static inline void qres_bit_writer_put(struct qres_bit_writer *writer,
     }
 }
 
-/* `count` bits, 0..32; past the end zeros, and soon the error QRES_E_END. */
+/*
+ * Reads `count` bits, 0 to 32. Bits past the end are zero; a later read or
+ * qres_bit_reader_finish then reports QRES_E_END.
+ */
 static inline uint32_t qres_bit_reader_get(struct qres_bit_reader *reader,
                                            unsigned count) {
     uint32_t value;
@@ -142,75 +174,87 @@ static inline uint32_t qres_bit_reader_get(struct qres_bit_reader *reader,
     return value;
 }
 
-/* The same for 0..64 bits. */
+/* Like qres_bit_writer_put, for 0 to 64 bits. */
 QRES_API void qres_bit_writer_put64(struct qres_bit_writer *writer,
                                     uint64_t value, unsigned count);
+
+/* Like qres_bit_reader_get, for 0 to 64 bits. */
 QRES_API uint64_t qres_bit_reader_get64(struct qres_bit_reader *reader,
                                         unsigned count);
 
 /* ---- Rice ------------------------------------------------------------ */
 
 #define QRES_RICE_QUOTIENT_MAX 24 /* unary ones before the long form */
-#define QRES_RICE_BITS_MAX     (QRES_RICE_QUOTIENT_MAX + 64)
+#define QRES_RICE_BITS_MAX     (QRES_RICE_QUOTIENT_MAX + 64) /* per value */
 
 /*
- * Rice code of an unsigned value with parameter k (0..63): the quotient
- * value >> k in unary (ones, then a zero), then the k low bits. From
- * QRES_RICE_QUOTIENT_MAX ones on no zero follows but all 64 bits; a reader's
- * error becomes QRES_E_DATA if a value did not need that form.
- * Rice, Some Practical Universal Noiseless Coding Techniques, JPL 79-22.
+ * Writes a Rice code with parameter k, 0 to 63: the quotient value >> k in
+ * unary (ones, then a zero), followed by the low k bits. A quotient of
+ * QRES_RICE_QUOTIENT_MAX or more uses the long form: QRES_RICE_QUOTIENT_MAX
+ * ones and all 64 bits of the value.
+ *
+ * See Rice, Some Practical Universal Noiseless Coding Techniques, JPL 79-22.
  */
 QRES_API void qres_rice_put(struct qres_bit_writer *writer, uint64_t value,
                             unsigned k);
+
+/* Reads a Rice code. Sets QRES_E_DATA if it uses the long form needlessly. */
 QRES_API uint64_t qres_rice_get(struct qres_bit_reader *reader, unsigned k);
 
 /*
- * Exponent code of a value below 2^63, for runs and rare wide values: the
- * bit length of value + 1, less one, as Rice code with k = 2; then the bits
- * below its leading one. Example: 0 is 000, 5 is 001 01 (first bit left).
+ * Writes the exponent code of a value below 2^63, which suits run lengths and
+ * rare large values. It consists of n = floor(log2(value + 1)) as a Rice code
+ * with k = 2, and the low n bits of value + 1. In stream order, 0 is 000 and 5
+ * is 001 01.
  */
 QRES_API void qres_exponent_put(struct qres_bit_writer *writer, uint64_t value);
+
+/* Reads an exponent code. Sets QRES_E_DATA if the exponent exceeds 63. */
 QRES_API uint64_t qres_exponent_get(struct qres_bit_reader *reader);
 
 /* ---- bit-packing ------------------------------------------------------ */
 
-#define QRES_PACK_BLOCK       128 /* values a block, the last may be shorter */
-#define QRES_PACK_HEADER_BITS 14
+#define QRES_PACK_BLOCK       128 /* maximum values per block */
+#define QRES_PACK_HEADER_BITS 14  /* per block */
+
+/* The maximum size of `count` packed values, in bits. */
 #define QRES_PACK_BOUND_BITS(count)                                            \
     ((((count) + QRES_PACK_BLOCK - 1) / QRES_PACK_BLOCK) *                     \
          QRES_PACK_HEADER_BITS +                                               \
      (count)*64)
 
 /*
- * One block of 1..QRES_PACK_BLOCK unsigned values, frame of reference
- * removed by the caller: width (7 bits), exception count (7 bits), the low
- * `width` bits of each value, then for each exception its index (7 bits),
- * its extra width less one (6 bits) and its high bits. The width is the one
- * with the fewest bits in all, the smallest of equals.
+ * Writes a block of 1 to QRES_PACK_BLOCK values, from which the caller has
+ * subtracted the frame of reference.
+ *
+ * The block contains the width (7 bits), the number of exceptions (7 bits) and
+ * the low `width` bits of each value. Each exception follows as its index (7
+ * bits), its extra width minus one (6 bits) and its high bits. The width is the
+ * smallest that minimises the size of the block.
  */
 QRES_API void qres_pack_put(struct qres_bit_writer *writer,
                             const uint64_t *values, size_t count);
-/* Sets the reader's error to QRES_E_DATA on an impossible header. */
+/* Reads a block of `count` values. Sets QRES_E_DATA for an invalid header. */
 QRES_API void qres_pack_get(struct qres_bit_reader *reader, uint64_t *values,
                             size_t count);
-/* Exact number of bits that qres_pack_put writes. */
+/* Returns the exact number of bits that qres_pack_put would write. */
 QRES_API size_t qres_pack_cost(const uint64_t *values, size_t count);
 
 /* ---- probabilities ------------------------------------------------------ */
 
 /*
- * ln(p / (1 - p)) of a probability in units of 2^-12, Q8, and its inverse:
- * where the evidence of several models is added up. spec/arithmetic.md 4.4.
+ * Tables of the logit ln(p / (1 - p)) in Q8, with p in units of 2^-12, and of
+ * its inverse. Mixers combine models by adding logits (spec/arithmetic.md 4.4).
  */
 QRES_API extern const int16_t qres_logistic_stretch_table[4096];
 QRES_API extern const int16_t qres_logistic_squash_table[4096];
 
-/* 1 <= p <= 4095; -2129..2129, Q8. */
+/* Returns the logit of p / 4096, for p in 1..4095: -2129..2129, in Q8. */
 static inline int32_t qres_logistic_stretch(uint32_t p) {
     return qres_logistic_stretch_table[p];
 }
 
-/* Any x, Q8; 4..4092. */
+/* Returns the probability for any Q8 logit: 4..4092, in units of 2^-12. */
 static inline uint32_t qres_logistic_squash(int64_t x) {
     uint32_t p = (uint32_t)qres_logistic_squash_table[2048 + (x < -2048  ? -2048
                                                               : x > 2047 ? 2047

@@ -1,11 +1,11 @@
 /*
- * qres/divisor.h: any odd divisor in place of a power of five.
+ * qres/divisor.h: exact float conversion for arbitrary odd divisors.
  *
- * Room: fix (layer 1). Spec: spec/arithmetic.md 2.1.
+ * Module: fix (layer 1). Spec: spec/arithmetic.md 2.1.
  *
- * Firmware makes floats of whole readings by `reading / 131.0f` or
- * `reading * 0.01f`. What rounds and matches decimals does so for any numbers
- * k / (divisor x 2^places).
+ * Firmware often converts integer readings to floats, as in `reading / 131.0f`
+ * or `reading * 0.01f`. This header extends the decimal conversions of
+ * qres/fix.h to all numbers of the form k / (divisor * 2^places).
  */
 #ifndef QRES_DIVISOR_H
 #define QRES_DIVISOR_H
@@ -17,14 +17,13 @@ extern "C" {
 #endif
 
 /*
- * Makes what qres_decimal_round32() and the others take.
+ * Computes the constants for qres_decimal_round32 and related functions.
  *
- *   decimal      out
- *   divisor      in              odd
- *   places       in              may be negative
+ *   divisor  in  must be odd
+ *   places   in  may be negative
  *
- * Returns 0, or QRES_E_DATA for an even divisor or where numbers could leave
- * the range of binary32: *decimal is as before.
+ * Returns 0, or QRES_E_DATA, with `*decimal` unchanged, if the divisor is even
+ * or results could leave the range of binary32. Thread-safe.
  */
 QRES_MUST_CHECK static inline int
 qres_divisor_init(struct qres_decimal *decimal, uint64_t divisor,

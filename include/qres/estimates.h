@@ -1,10 +1,14 @@
 /*
- * qres/estimates.h: the chances of a residual's bits, and how they learn.
+ * qres/estimates.h: adaptive probabilities for the bits of a residual.
  *
- * Room: residual (layer 2). Spec: spec/format.md 5.5.
+ * Module: residual (layer 2). Spec: spec/format.md 5.5.
  *
- * Where flash is dear all is computed; elsewhere tables and a branch on a bit
- * that is known already spare what the inner loop of level 1 does most.
+ * These are the building blocks of qres/residual.h, the inner loop of level 1.
+ * A residual is encoded as a zero flag, a sign, a class (its bit length, in
+ * unary) and a mantissa. Each function has a compact form for QRES_RANGE_SMALL,
+ * and a faster form that uses tables and branches on known bits.
+ *
+ * No function allocates. Threads must not share a coder.
  */
 #ifndef QRES_ESTIMATES_H
 #define QRES_ESTIMATES_H
@@ -15,20 +19,25 @@
 extern "C" {
 #endif
 
+/* Dimensions of the tables of estimates. */
 #define QRES_RESIDUAL_OCTAVES  10
-#define QRES_RESIDUAL_CONTEXTS 12
-#define QRES_RESIDUAL_STEPS    7 /* of a class that have their own estimate */
-#define QRES_RESIDUAL_SIZES    9
-#define QRES_RESIDUAL_CLASSES  6 /* 2..7 and above, with a mantissa */
-#define QRES_RESIDUAL_NODES    3 /* of the two bits under the leading one */
+#define QRES_RESIDUAL_CONTEXTS 12 /* selected by the residual scale */
+#define QRES_RESIDUAL_STEPS    7  /* unary positions of a class */
+#define QRES_RESIDUAL_SIZES    9  /* selected by recent bit lengths */
+#define QRES_RESIDUAL_CLASSES  6  /* with a mantissa: 2 to 6, and higher */
+#define QRES_RESIDUAL_NODES    3  /* for two bits after the leading one */
 
-/* Where the estimates of each kind begin. */
+/*
+ * The offset of each table in the arrays of qres_residual_coder. `lean` is the
+ * predicted direction of change, and `comparison` relates the previous residual
+ * to the residual scale.
+ */
 enum qres_residual_part {
     QRES_RESIDUAL_SLOW_ZERO = 0, /* [context][comparison] */
     QRES_RESIDUAL_SLOW_CLASS =
         QRES_RESIDUAL_SLOW_ZERO +
         3 * QRES_RESIDUAL_CONTEXTS, /* [context][comparison][step] */
-    QRES_RESIDUAL_SLOW_SIGN =       /* [sign before][and the one before] */
+    QRES_RESIDUAL_SLOW_SIGN =       /* [last sign][the sign before it] */
     QRES_RESIDUAL_SLOW_CLASS + 3 * QRES_RESIDUAL_CONTEXTS * QRES_RESIDUAL_STEPS,
     QRES_RESIDUAL_MANTISSA =
         QRES_RESIDUAL_SLOW_SIGN + 9, /* [class - 2][node - 1] */
@@ -39,37 +48,40 @@ enum qres_residual_part {
         QRES_RESIDUAL_QUICK_ZERO + 3 * QRES_RESIDUAL_SIZES, /* [size][step] */
     QRES_RESIDUAL_QUICK_SIGN =
         QRES_RESIDUAL_QUICK_CLASS +
-        QRES_RESIDUAL_SIZES * QRES_RESIDUAL_STEPS, /* [sign before][lean] */
+        QRES_RESIDUAL_SIZES * QRES_RESIDUAL_STEPS, /* [last sign][lean] */
     QRES_RESIDUAL_COUNT = QRES_RESIDUAL_QUICK_SIGN + 9,
     QRES_RESIDUAL_NONE = QRES_RESIDUAL_COUNT
 };
 
-/* Plain memory: a byte copy is a snapshot. */
+/* The state of a residual coder. It has no pointers and may be copied. */
 struct qres_residual_coder {
-    uint16_t chance[QRES_RESIDUAL_COUNT]; /* of a one, in 2^-16 */
-    uint8_t seen[QRES_RESIDUAL_COUNT];    /* bits, as far as it matters */
-    uint8_t sizes[3]; /* bit lengths of the residuals before, newest first */
+    uint16_t chance[QRES_RESIDUAL_COUNT]; /* probability of a 1, Q0.16 */
+    uint8_t seen[QRES_RESIDUAL_COUNT];    /* bits observed, saturating */
+    uint8_t sizes[3]; /* bit lengths of the last residuals, newest first */
     uint8_t signs[2]; /* 0: zero, 1: positive, 2: negative */
 };
 
-#define QRES_RESIDUAL_SLOW  7 /* estimates end up moving by 1/128 */
-#define QRES_RESIDUAL_QUICK 5 /* and by 1/32 */
+#define QRES_RESIDUAL_SLOW  7 /* final rate of slow estimates: 1/128 */
+#define QRES_RESIDUAL_QUICK 5 /* final rate of quick estimates: 1/32 */
 
 /*
- * Below: a bit is visited, written or read by the estimates `slow` and `quick`,
- * of which the latter may be QRES_RESIDUAL_NONE if the bit is `even`, that is,
- * hard to foretell. Then both learn it.
+ * In the following functions, `slow` and `quick` are the indices of the two
+ * estimates for a bit. `even` marks a bit that is hard to predict; only then
+ * may `quick` be QRES_RESIDUAL_NONE.
  */
 #ifdef QRES_RANGE_SMALL
 
-/* The step of a class that waits for `start`; the last one stays. */
+/* Returns octave - start, clamped to 0..QRES_RESIDUAL_STEPS - 1. */
 static inline unsigned qres_residual_step(unsigned octave, unsigned start) {
     unsigned step = octave > start ? octave - start : 0;
 
     return step < QRES_RESIDUAL_STEPS ? step : QRES_RESIDUAL_STEPS - 1;
 }
 
-/* Counts up to the bit from which on the rate stays the same. */
+/*
+ * Adapts one estimate to `bit`. `*seen` counts the bits until the rate has
+ * fallen to 2^-rate_max.
+ */
 QRES_RANGE_HOT void qres_residual_move(uint16_t *chance, uint8_t *seen,
                                        unsigned bit, unsigned rate_max) {
     unsigned rate = 32 - qres_clz32((uint32_t)*seen + 1);
@@ -78,7 +90,7 @@ QRES_RANGE_HOT void qres_residual_move(uint16_t *chance, uint8_t *seen,
     *seen = (uint8_t)(*seen + (rate < rate_max));
 }
 
-/* In 2^-12, of a one. */
+/* Returns the probability of a 1, in units of 2^-12. */
 QRES_RANGE_HOT uint32_t qres_residual_chance(
     const struct qres_residual_coder *coder, unsigned slow, unsigned quick) {
     uint32_t sum = coder->chance[slow];
@@ -87,6 +99,7 @@ QRES_RANGE_HOT uint32_t qres_residual_chance(
     return qres_bit_chance(sum >> 5);
 }
 
+/* Adapts `slow` to `bit`, and also `quick` unless it is QRES_RESIDUAL_NONE. */
 QRES_RANGE_HOT void qres_residual_update(struct qres_residual_coder *coder,
                                          unsigned slow, unsigned quick,
                                          unsigned bit) {
@@ -98,6 +111,7 @@ QRES_RANGE_HOT void qres_residual_update(struct qres_residual_coder *coder,
     }
 }
 
+/* Writes a bit to the range encoder `context`, and adapts the estimates. */
 static inline void qres_residual_put_bit(void *context,
                                          struct qres_residual_coder *coder,
                                          unsigned slow, unsigned quick,
@@ -113,6 +127,7 @@ static inline void qres_residual_put_bit(void *context,
     qres_residual_update(coder, slow, quick, bit);
 }
 
+/* Decodes and returns a bit, and adapts the estimates. */
 static inline unsigned qres_residual_get_bit(struct qres_range_decoder *in,
                                              struct qres_residual_coder *coder,
                                              unsigned slow, unsigned quick,
@@ -127,6 +142,7 @@ static inline unsigned qres_residual_get_bit(struct qres_range_decoder *in,
 
 #else
 
+/* Returns octave - start, clamped to 0..QRES_RESIDUAL_STEPS - 1. */
 static inline unsigned qres_residual_step(unsigned octave, unsigned start) {
     static const uint8_t steps[129] = {
         0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
@@ -139,8 +155,8 @@ static inline unsigned qres_residual_step(unsigned octave, unsigned start) {
     return steps[60 + octave - start];
 }
 /*
- * Behind so many bits: the rate, which is the length of their number and one,
- * and in the upper byte the next number.
+ * Indexed by the number of bits seen, n. The low byte is the rate shift, the
+ * bit length of n + 1; the high byte is the next value of n.
  */
 static const uint16_t qres_residual_rates[1 << (QRES_RESIDUAL_SLOW - 1)] = {
     0x0101, 0x0202, 0x0302, 0x0403, 0x0503, 0x0603, 0x0703, 0x0804,
@@ -152,6 +168,10 @@ static const uint16_t qres_residual_rates[1 << (QRES_RESIDUAL_SLOW - 1)] = {
     0x3106, 0x3206, 0x3306, 0x3406, 0x3506, 0x3606, 0x3706, 0x3806,
     0x3906, 0x3a06, 0x3b06, 0x3c06, 0x3d06, 0x3e06, 0x3f06, 0x3f07};
 
+/*
+ * Adapts one estimate to `bit`. `*seen` counts the bits until the rate has
+ * fallen to 2^-rate_max.
+ */
 static inline void qres_residual_move(uint16_t *chance, uint8_t *seen,
                                       unsigned bit, unsigned rate_max) {
     unsigned rate = qres_residual_rates[*seen];
@@ -162,18 +182,22 @@ static inline void qres_residual_move(uint16_t *chance, uint8_t *seen,
                 : (uint8_t)(*seen + (*seen < (1u << (rate_max - 1)) - 1));
 }
 
-/* In 2^-12, of a one. */
+/*
+ * Returns the probability of a 1, in units of 2^-12. In this form, `quick` must
+ * not be QRES_RESIDUAL_NONE.
+ */
 static inline uint32_t
 qres_residual_chance(const struct qres_residual_coder *coder, unsigned slow,
                      unsigned quick) {
     uint32_t p = ((uint32_t)coder->chance[slow] + coder->chance[quick]) >> 5;
 
-    if (p - 4 > 4088) { /* hardly ever: a branch that nothing waits for */
+    if (p - 4 > 4088) { /* rare, so the branch is well predicted */
         return p < 4 ? 4 : 4092;
     }
     return p;
 }
 
+/* Like qres_residual_update, but requires both estimates. */
 static inline void qres_residual_learn(struct qres_residual_coder *coder,
                                        unsigned slow, unsigned quick,
                                        unsigned bit) {
@@ -183,6 +207,7 @@ static inline void qres_residual_learn(struct qres_residual_coder *coder,
                        QRES_RESIDUAL_QUICK);
 }
 
+/* Adapts `slow` to `bit`, and also `quick` unless it is QRES_RESIDUAL_NONE. */
 static inline void qres_residual_update(struct qres_residual_coder *coder,
                                         unsigned slow, unsigned quick,
                                         unsigned bit) {
@@ -194,6 +219,7 @@ static inline void qres_residual_update(struct qres_residual_coder *coder,
     }
 }
 
+/* Writes a bit to the range encoder `context`, and adapts the estimates. */
 static inline void qres_residual_put_bit(void *context,
                                          struct qres_residual_coder *coder,
                                          unsigned slow, unsigned quick,
@@ -202,7 +228,7 @@ static inline void qres_residual_put_bit(void *context,
     uint32_t chance = qres_residual_chance(
         coder, slow, even && quick == QRES_RESIDUAL_NONE ? slow : quick);
 
-    /* Each way of the branch knows what it learns. */
+    /* Branching on the bit makes it a constant in each update. */
     if (even) {
         qres_range_put_even_at(out, chance, bit);
         qres_residual_update(coder, slow, quick, bit);
@@ -215,6 +241,7 @@ static inline void qres_residual_put_bit(void *context,
     }
 }
 
+/* Decodes and returns a bit, and adapts the estimates. */
 static inline unsigned qres_residual_get_bit(struct qres_range_decoder *in,
                                              struct qres_residual_coder *coder,
                                              unsigned slow, unsigned quick,

@@ -1,13 +1,17 @@
 /*
- * qres/grid.h: one float through the range coder, against a fixed-point number.
+ * qres/grid.h: range-codes a float relative to a fixed-point prediction.
  *
- * Room: grid (layer 3). Spec: spec/format.md 5.7.
+ * Module: grid (layer 3). Spec: spec/format.md 5.7.
  *
- * Floats lie on a grid that is finer the closer they are to zero. A residual
- * counts cells of one width: that of the floats around the prediction, or a
- * quarter to a half of the mean residual if that is more. Cells are split at
- * powers of two, so a float in a cell needs as many bits as its neighbours
- * there; only the two cells at zero go on by octaves.
+ * Floats lie on a grid that becomes finer towards zero. The residual is
+ * therefore counted in bins (`cell` in names) of equal width: the spacing of
+ * floats near the prediction, or a quarter to a half of the mean residual if
+ * that is larger. No bin spans a power of two, so all floats in a bin require
+ * the same number of bits. The exceptions are the two bins at zero, which are
+ * subdivided by octave.
+ *
+ * `base` is the ordered integer of a float (qres/fix.h), and a sample is its
+ * fixed-point value. No function allocates. Threads must not share a coder.
  */
 #ifndef QRES_GRID_H
 #define QRES_GRID_H
@@ -18,12 +22,13 @@
 extern "C" {
 #endif
 
-#define QRES_GRID_SPREAD_BITS 6 /* spread in cells, Q4: below 2^6 */
-#define QRES_GRID_OCTAVES     24
+#define QRES_GRID_SPREAD_BITS 6  /* residual scale in bins, Q4, is below 2^6 */
+#define QRES_GRID_OCTAVES     24 /* bit models for the bins at zero */
 
+/* The float format of a page, and the models for the bins at zero. */
 struct qres_grid {
     int digits; /* significant bits of a float: 24 or 53 */
-    int floor;  /* exponent of the last bit of a denormal */
+    int floor;  /* exponent of a subnormal's lowest bit */
     int bits;   /* samples are below 2^bits */
     struct qres_bit_model zero;
     struct qres_bit_model octaves[QRES_GRID_OCTAVES];
@@ -35,24 +40,30 @@ struct qres_grid_float {
     int exponent;
 };
 
-/* What is expected of a float, in sample units. */
+/* The prediction for a float and its residual scale, in sample units. */
 struct qres_grid_hint {
     int64_t prediction;
     uint64_t spread; /* mean |error|, Q4 */
 };
 
 /*
- * The grid of binary32 or binary64 (`wide`), samples below 2^bits, for floats
- * with exponent fields up to `top`; 0 if no finite float has that.
+ * Initialises a grid.
+ *
+ *   wide  in  1: binary64; 0: binary32
+ *   top   in  the largest biased exponent of the floats
+ *   bits  in  samples are scaled to magnitudes below 2^bits
+ *
+ * Returns 1, or 0 if `top` is not the exponent of a normal float.
  */
 QRES_API int qres_grid_init(struct qres_grid *grid, int wide, uint64_t top,
                             unsigned bits);
 
-/* An ordered integer is its size, or all bits of it inverted if negative. */
+/* Returns the bits of a float without the sign, given its ordered integer. */
 static inline uint64_t qres_grid_size(int64_t base) {
     return (uint64_t)(base < 0 ? ~base : base);
 }
 
+/* Splits the magnitude of a float into its mantissa and exponent. */
 static inline struct qres_grid_float
 qres_grid_split(const struct qres_grid *grid, int64_t base) {
     unsigned fraction = (unsigned)grid->digits - 1;
@@ -68,7 +79,7 @@ qres_grid_split(const struct qres_grid *grid, int64_t base) {
     return result;
 }
 
-/* The float in sample units, cut towards zero. */
+/* Returns a float in sample units, truncated towards zero. */
 static inline int64_t qres_grid_sample(const struct qres_grid *grid,
                                        int64_t base) {
     struct qres_grid_float x = qres_grid_split(grid, base);
@@ -80,7 +91,7 @@ static inline int64_t qres_grid_sample(const struct qres_grid *grid,
     return base < 0 ? -(int64_t)size : (int64_t)size;
 }
 
-/* Half the distance to the next float. */
+/* Returns half the distance to the next float, in sample units. */
 static inline int64_t qres_grid_slack(const struct qres_grid *grid,
                                       int64_t base) {
     struct qres_grid_float x = qres_grid_split(grid, base);
@@ -88,7 +99,7 @@ static inline int64_t qres_grid_slack(const struct qres_grid *grid,
     return x.exponent > 0 ? (int64_t)1 << (x.exponent - 1) : 0;
 }
 
-/* Exponent of the cells around a prediction. */
+/* Returns log2 of the bin width for a prediction. */
 static inline unsigned qres_grid_width(const struct qres_grid *grid,
                                        struct qres_grid_hint hint) {
     uint64_t size = qres_abs64(hint.prediction);
@@ -101,7 +112,10 @@ static inline unsigned qres_grid_width(const struct qres_grid *grid,
     return width > 0 ? (unsigned)width : 0;
 }
 
-/* The cell of a prediction, to nearest; cells below zero are inverted. */
+/*
+ * Returns the bin nearest to a prediction, for bins of width 2^width. For a
+ * negative prediction, it is the bitwise complement of the magnitude's bin.
+ */
 static inline int64_t qres_grid_cell(int64_t prediction, unsigned width) {
     uint64_t size = qres_abs64(prediction);
     int64_t cell = (int64_t)((size + (((uint64_t)1 << width) >> 1)) >> width);
@@ -109,33 +123,35 @@ static inline int64_t qres_grid_cell(int64_t prediction, unsigned width) {
     return prediction < 0 ? ~cell : cell;
 }
 
+/* Encodes the float `base` to `out`, and adapts `grid` and `coder`. */
 QRES_API void qres_grid_put(struct qres_grid *grid,
                             struct qres_residual_coder *coder,
                             struct qres_range_encoder *out, int64_t base,
                             struct qres_grid_hint hint);
-/* Returns 1 and the base integer, or 0 for a float that the page has not. */
+/* Decodes a float to `*base`. Returns 1, or 0 if it is not on the grid. */
 QRES_API int qres_grid_get(struct qres_grid *grid,
                            struct qres_residual_coder *coder,
                            struct qres_range_decoder *in,
                            struct qres_grid_hint hint, int64_t *base);
 
-/* ---- tens ------------------------------------------------------------- */
+/* ---- decimal grids ------------------------------------------------------- */
 
 /*
- * Numbers printed with D significant digits lie on a grid like floats, in
- * tens instead of twos: 0.71051757 beside 1.1833204. The integer of such a
- * number at the column's places has zeros behind its D digits, the more the
- * larger it is. Cells are as above, their widths powers of ten.
+ * The decimal counterpart of qres_grid, for numbers with a fixed number of
+ * significant digits, such as 0.71051757 and 1.1833204. When they are scaled to
+ * integers by the column's decimal places, larger numbers have more trailing
+ * zeros. Bin widths are powers of ten.
  */
 struct qres_tens {
-    unsigned digits; /* significant ones, 1..QRES_FIGURES_MAX */
+    unsigned digits; /* significant digits, 1..QRES_FIGURES_MAX */
     struct qres_bit_model zero;
     struct qres_bit_model decades[QRES_FIGURES_MAX];
 };
 
+/* Initialises a grid for 1 to QRES_FIGURES_MAX significant digits. */
 QRES_API void qres_tens_init(struct qres_tens *tens, unsigned digits);
 
-/* Half a unit of the last significant digit. */
+/* Returns half a unit in the last significant digit of x, rounded down. */
 static inline int64_t qres_tens_slack(const struct qres_tens *tens, int64_t x) {
     unsigned length = qres_figures_length(qres_abs64(x));
 
@@ -144,13 +160,19 @@ static inline int64_t qres_tens_slack(const struct qres_tens *tens, int64_t x) {
                : 0;
 }
 
+/*
+ * Returns 1 if |x| < 10^16 and x has at most tens->digits significant digits,
+ * or else 0.
+ */
 QRES_API int qres_tens_fit(const struct qres_tens *tens, int64_t x);
 
-/* As qres_grid_put and qres_grid_get; x fits. */
+/* Like qres_grid_put, for an x that qres_tens_fit accepts. */
 QRES_API void qres_tens_put(struct qres_tens *tens,
                             struct qres_residual_coder *coder,
                             struct qres_range_encoder *out, int64_t x,
                             struct qres_grid_hint hint);
+
+/* Decodes a number to `*x`. Returns 1, or 0 if it is not on the grid. */
 QRES_API int qres_tens_get(struct qres_tens *tens,
                            struct qres_residual_coder *coder,
                            struct qres_range_decoder *in,

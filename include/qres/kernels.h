@@ -1,13 +1,13 @@
 /*
- * qres/kernels.h: which kernels the processor at hand can run.
+ * qres/kernels.h: detects which SIMD kernels the processor supports.
  *
- * Room: base (layer 0). Spec: spec/arithmetic.md 1.
+ * Module: base (layer 0). Spec: spec/arithmetic.md 1.
  *
- * A kernel is a second form of an inner loop, with the same bits. What every
- * processor of a target has is chosen by the compiler; what only some have is
- * asked for once by the init of a structure, which keeps the answer, so that
- * the choice is a branch that is always guessed right. Clearing a bit there
- * forces the other form.
+ * A kernel is an optimised inner loop with bit-identical results. Features that
+ * all processors of a target have are selected at compile time. Optional
+ * features are detected once, when an object is initialised, and stored in it,
+ * so dispatch is a predictable branch. Clearing a stored flag forces the
+ * fallback.
  */
 #ifndef QRES_KERNELS_H
 #define QRES_KERNELS_H
@@ -20,21 +20,21 @@ extern "C" {
 
 #define QRES_KERNEL_AVX2 1u /* with BMI1 and BMI2 */
 
-/* In front of a function that may use AVX2; not there: no such kernels. */
+/* The attribute of functions that use AVX2; undefined on other targets. */
 #if defined(__x86_64__) && defined(__SSE2__) && defined(__GNUC__)
 #define QRES_AVX2 __attribute__((target("avx2")))
 #endif
 
-/* Every 64-bit ARM has NEON, whose kernels need no asking. */
+/* Defined on little-endian AArch64, where NEON requires no detection. */
 #if defined(__aarch64__) && defined(__ARM_NEON) && defined(__GNUC__) &&        \
     !defined(__AARCH64EB__)
 #define QRES_NEON
 #endif
 
 /*
- * The kernels that are worth calling here, QRES_KERNEL_*. Reads what the
- * compiler's runtime asked the processor and the system at start: cpuid traps
- * under a hypervisor and takes 30 us there, too long for each page.
+ * Returns the QRES_KERNEL_* flags for this processor. Thread-safe. Uses the
+ * features that the compiler's runtime detected at start-up, because cpuid
+ * takes 30 us under a hypervisor, which is too slow for every page.
  */
 static inline uint32_t qres_kernels_here(void) {
 #if defined(QRES_AVX2)
