@@ -1,11 +1,15 @@
 /*
- * qres/cure.h: genes that are asked for and offered.
+ * qres/cure.h: requests and offers for transferring genes between peers.
  *
- * Room: gene (layer 3). Spec: spec/gene.md 8.
+ * Module: gene (layer 3). Spec: spec/gene.md 8.
  *
- * Pure functions: who sends and signs is the swarm's business. What a peer
- * claims orders the tests and decides nothing; an offer that was tried and
- * did not help costs it standing.
+ * A cure is a gene transfer: a node whose predictor performs poorly fetches a
+ * better gene (qres/gene.h) from a peer. The cost that a peer claims determines
+ * only the order in which offers are tested. An offer that fails its test
+ * lowers the peer's standing, the node's rating of its past offers.
+ *
+ * The swarm module signs and sends the messages. These functions keep no state,
+ * do not allocate and are thread-safe.
  */
 #ifndef QRES_CURE_H
 #define QRES_CURE_H
@@ -16,65 +20,73 @@
 extern "C" {
 #endif
 
-#define QRES_STANDING_FULL   65536u /* of a peer, Q16, at first */
-#define QRES_STANDING_LEAST  6554u  /* below it no offer is tried */
-#define QRES_CURE_OFFERS_MAX 64
+#define QRES_STANDING_FULL   65536u /* initial standing of a peer, Q16 */
+#define QRES_STANDING_LEAST  6554u  /* minimum for its offers to be tested */
+#define QRES_CURE_OFFERS_MAX 64     /* per call of qres_cure_order */
 
-/* A node in need: what it runs, what that costs it. */
+/* A request for a better gene. */
 struct qres_cure_request {
-    uint8_t id[QRES_BLAKE3_SIZE]; /* of its gene */
-    uint32_t epoch;
-    uint16_t fitness; /* Q8.8 bits a sample, measured */
-    uint16_t size;    /* bytes of a gene that it can take */
+    uint8_t id[QRES_BLAKE3_SIZE]; /* of the requester's current gene */
+    uint32_t epoch;               /* of that gene */
+    uint16_t fitness; /* its measured cost in bits per sample, Q8.8 */
+    uint16_t size;    /* largest acceptable gene, in bytes */
 };
 
-/* A gene that a neighbour has. */
+/* A peer's offer of a gene. */
 struct qres_cure_offer {
     uint8_t id[QRES_BLAKE3_SIZE];
     uint32_t epoch;
-    uint16_t fitness; /* as claimed */
+    uint16_t fitness; /* claimed cost in bits per sample, Q8.8 */
     uint16_t size;    /* bytes of the gene */
 };
 
 #define QRES_CURE_SIZE 41 /* bytes of a request or an offer on the wire */
 
+/* Serialises a request. */
 QRES_API void qres_cure_request_pack(const struct qres_cure_request *request,
                                      uint8_t out[QRES_CURE_SIZE]);
+
+/* Serialises an offer. */
 QRES_API void qres_cure_offer_pack(const struct qres_cure_offer *offer,
                                    uint8_t out[QRES_CURE_SIZE]);
 
 /*
- * QRES_E_END for fewer bytes, QRES_E_DATA for more or for another message,
- * or an offer of a size that no gene has; the output is untouched.
+ * Parses a request. Returns 0, QRES_E_END if `size` is below QRES_CURE_SIZE, or
+ * QRES_E_DATA if it is larger or the message has another type. On error the
+ * output is unchanged.
  */
 QRES_MUST_CHECK QRES_API int
 qres_cure_request_unpack(struct qres_cure_request *request, const uint8_t *in,
                          size_t size);
+
+/*
+ * Parses an offer. Fails like qres_cure_request_unpack, or with QRES_E_DATA if
+ * the size of the gene is out of range.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_cure_offer_unpack(struct qres_cure_offer *offer, const uint8_t *in,
                        size_t size);
 
 /*
- * Whether a gene of one's own answers a request: it fits, it is another, and
- * it was measured to cost less here than what is claimed there, by as much as
- * a gene must win to be used.
+ * Returns 1 if the local gene `own` satisfies a request, or else 0. It must fit
+ * the size limit, differ from the requester's gene, and cost at least 0.05 bits
+ * per sample less, the margin for installing a gene.
  */
 QRES_API int qres_cure_answers(const struct qres_cure_request *request,
                                const struct qres_cure_offer *own);
 
 /*
- * The order in which offers are tried: by what they claim to save, times the
- * standing of the peer; ties by id. Left out: peers below
- * QRES_STANDING_LEAST, one's own gene, claims that save less than 0.05 bits, a
- * gene that stands in the order already.
+ * Ranks offers by the claimed saving times the peer's standing, breaking ties
+ * by id. Omits peers below QRES_STANDING_LEAST, the node's current gene,
+ * savings below 0.05 bits per sample, and duplicate genes.
  *
- *   request    in              one's own
+ *   request    in            this node's request
  *   offers     in   [count]
- *   standings  in   [count]    of the peer of each offer, Q16
- *   count      in              0..QRES_CURE_OFFERS_MAX
- *   order      out  [count]    indexes
+ *   standings  in   [count]  of each offer's peer, Q16
+ *   count      in            0 to QRES_CURE_OFFERS_MAX
+ *   order      out  [count]  indices into `offers`, best first
  *
- * Returns how many are in the order. Cost: O(count^2).
+ * Returns the number of indices written. Cost: O(count^2).
  */
 QRES_API size_t qres_cure_order(const struct qres_cure_request *request,
                                 const struct qres_cure_offer *offers,
@@ -82,8 +94,9 @@ QRES_API size_t qres_cure_order(const struct qres_cure_request *request,
                                 uint8_t *order);
 
 /*
- * The standing of a peer after its offer was tried: a quarter is lost if it
- * did not help, an eighth of what is missing won if it did.
+ * Returns a peer's standing after its offer was tested. If the gene `helped`,
+ * the standing rises by an eighth of its distance to QRES_STANDING_FULL;
+ * otherwise it falls by a quarter.
  */
 QRES_API uint32_t qres_cure_judge(uint32_t standing, int helped);
 

@@ -1,7 +1,11 @@
 /*
- * qres/dream.h: training on what a model remembers, judged by what is real.
+ * qres/dream.h: generative replay, validated on real samples.
  *
- * Room: gene (layer 3). Spec: spec/gene.md 7.
+ * Module: gene (layer 3). Spec: spec/gene.md 7.
+ *
+ * A dream is one run of generative replay: a predictor is trained on synthetic
+ * samples from an earlier predictor, so that it does not forget earlier
+ * patterns. The terms and conventions of qres/evolve.h apply.
  */
 #ifndef QRES_DREAM_H
 #define QRES_DREAM_H
@@ -12,26 +16,27 @@
 extern "C" {
 #endif
 
-/* Who dreams, and how long. */
+/* Settings for generative replay. */
 struct qres_dream {
-    /* Its own gene, now or earlier; NULL: no dream, real samples alone. */
+    /* The stream's current or earlier gene; NULL: use only real samples. */
     const struct qres_program *generator;
-    uint64_t spread; /* mean |e| of it then, Q4 */
-    int64_t first;   /* a sample of that time, where the dream begins */
-    uint32_t length; /* samples; 0: 512 */
-    uint32_t margin; /* Q8.8 bits to win by; 0: it must not cost more */
+    uint64_t spread; /* mean |error| when the generator was in use, Q4 */
+    int64_t first;   /* starting value: a sample from that period */
+    uint32_t length; /* synthetic samples; 0: 512 */
+    uint32_t margin; /* required saving in bits per sample, Q8.8; may be 0 */
 };
 
 /*
- * Dreams in calm: draws samples from the generator, fits a candidate to them
- * and to the real samples of the trial that are not held, and takes it if
- * the real samples that are held do not cost more, less the margin.
+ * Fits a candidate to synthetic samples and to the trial's training samples.
+ * Accepts it if it lowers the cost of the held-out samples by at least the
+ * margin. Intended for the calm regime.
  *
- *   program  inout  with the weights of the moment (qres_vm_export); takes
- *                   those of the dream if they win, else is untouched
- *   rng      inout
+ *   lab      scratch
+ *   program  inout    with its current weights (qres_vm_export); replaced only
+ *                     if the candidate is accepted
+ *   rng      inout    the source of the synthetic noise
  *
- * Returns 1 if the dream was taken, 0 if it was discarded.
+ * Returns 1 if the candidate was accepted, or else 0.
  */
 QRES_API int qres_dream_try(struct qres_lab *lab, struct qres_program *program,
                             const struct qres_trial *trial,

@@ -1,13 +1,15 @@
 /*
- * qres/monitor.h: updates that do not vanish (VarianceMonitor).
+ * qres/monitor.h: loss scaling, which keeps small updates from underflowing.
  *
- * Room: model (layer 2). Spec: spec/arithmetic.md 7.8.
+ * Module: model (layer 2). Spec: spec/arithmetic.md 7.8.
  *
- * Gradients are Q16.16 like all numbers here, so one of 10^-8 is 0. A loss
- * scale, a power of two, lifts them before they are rounded, travels with
- * them, and every reader takes it out again into weights of 48 fraction bits
- * (mixed precision training; Micikevicius et al., 2018). The monitor picks
- * the scale by what it sees leave.
+ * A gradient of 10^-8 rounds to 0 in Q16.16. Gradients are therefore multiplied
+ * by a power of two, the loss scale, before rounding. The scale is sent with
+ * them, and receivers divide by it and update weights with 48 fraction bits
+ * (Micikevicius et al., Mixed Precision Training, 2018). A monitor
+ * (VarianceMonitor) chooses the scale from the magnitudes of outgoing updates.
+ *
+ * No function allocates. Threads must not share a monitor or master weights.
  */
 #ifndef QRES_MONITOR_H
 #define QRES_MONITOR_H
@@ -18,38 +20,39 @@
 extern "C" {
 #endif
 
-#define QRES_LOSS_SCALE_MAX 40 /* 2^40 */
-#define QRES_UPDATE_SIZE    (1 + QRES_WEIGHTS_SIZE)
-#define QRES_MASTER_BITS    48 /* fraction of weights that are trained */
-#define QRES_MONITOR_WINDOW 32 /* updates that are looked at together */
+#define QRES_LOSS_SCALE_MAX 40 /* log2 of the largest loss scale */
+#define QRES_UPDATE_SIZE    (1 + QRES_WEIGHTS_SIZE) /* bytes of an update */
+#define QRES_MASTER_BITS    48 /* fraction bits of master weights */
+#define QRES_MONITOR_WINDOW 32 /* updates per window of statistics */
 
-/* Zeroed is a start, with a scale of 2^0. */
+/* Chooses the loss scale. A zeroed monitor is valid, with a scale of 2^0. */
 struct qres_monitor {
-    uint16_t lengths[33]; /* updates by the bit length of their largest */
+    uint16_t lengths[33]; /* histogram of each update's largest bit length */
     uint16_t updates;     /* of this window */
-    uint32_t zeros;       /* mantissas that were 0, though the gradient not */
+    uint32_t zeros;       /* non-zero gradients that were rounded to 0 */
     uint8_t scale;        /* log2 of the loss scale, 0..QRES_LOSS_SCALE_MAX */
-    uint8_t is_fixed;     /* 1: the scale stays as it is */
+    uint8_t is_fixed;     /* 1: never adjust the scale */
 };
 
 /*
- * An update as bytes: u8 scale, block of BFP-16.
+ * Serialises an update as a u8 scale and a BFP-16 block.
  *
- *   monitor    inout  notes what was lost, and may change the scale for the
- *                     updates behind this one
- *   gradients  in     [QRES_LAG_COUNT]  units of 2^-fraction
- *   fraction   in     16..62
+ *   monitor    inout  records underflows, and may change the scale for this
+ *                     update or later ones
+ *   gradients  in     [QRES_LAG_COUNT]  in units of 2^-fraction
+ *   fraction   in     16 to 62
  *   out        out    [QRES_UPDATE_SIZE]
  *
- * Cost: 8 shifts and a block; each 32nd time some 30 comparisons.
+ * Cost: normally 8 shifts and one block, plus about 30 comparisons per window.
  */
 QRES_API void qres_update_pack(struct qres_monitor *monitor,
                                const int64_t *gradients, unsigned fraction,
                                uint8_t *out);
 
 /*
- * Back to gradients in units of 2^-QRES_MASTER_BITS, without the scale. On
- * an error (QRES_E_DATA) `gradients` is untouched.
+ * Parses QRES_UPDATE_SIZE bytes into QRES_LAG_COUNT unscaled gradients, in
+ * units of 2^-QRES_MASTER_BITS. Returns 0, or QRES_E_DATA, with `gradients`
+ * unchanged, if the update is malformed.
  */
 QRES_MUST_CHECK QRES_API int qres_update_unpack(int64_t *gradients,
                                                 const uint8_t *in);
@@ -71,23 +74,24 @@ QRES_API void qres_monitor_scale(struct qres_monitor *monitor,
                                  unsigned fraction, unsigned scale_max,
                                  int32_t *out);
 
-/* Share of the window's mantissas that vanished, Q16. */
+/* Returns the fraction of this window's gradients that underflowed, Q16. */
 QRES_API uint32_t qres_monitor_vanished(const struct qres_monitor *monitor);
 
-/* Weights while they are trained: -8 <= w < 8, units of 2^-48. */
+/* High-precision weights for training: -8 <= w < 8, in units of 2^-48. */
 struct qres_master {
     int64_t weights[QRES_LAG_COUNT];
 };
 
 /*
- * Descends: weights -= gradients * 2^rate, saturating at -8 and below 8.
+ * Performs a gradient descent step, weights -= gradients * 2^rate, saturating.
  *
- *   rate  in  -30..30
+ *   gradients  in  [QRES_LAG_COUNT]  in units of 2^-48
+ *   rate       in  -30 to 30
  */
 QRES_API void qres_master_apply(struct qres_master *master,
                                 const int64_t *gradients, int rate);
 
-/* The weights as a neuron has them: Q16.16, half up. */
+/* Writes the QRES_LAG_COUNT weights in Q16.16, rounded half up. */
 QRES_API void qres_master_round(const struct qres_master *master,
                                 int32_t *weights);
 
