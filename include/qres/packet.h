@@ -12,6 +12,8 @@
  *
  * A function that can fail returns 0 on success. Its description ends with its
  * error codes and their causes.
+ *
+ * No function allocates. Threads must not share an encoder or a decoder.
  */
 #ifndef QRES_PACKET_H
 #define QRES_PACKET_H
@@ -69,6 +71,7 @@ QRES_API const struct qres_ears *qres_packet_ears(void);
 /* Like qres_packet_ears, but also supports separately normalised series. */
 QRES_API const struct qres_ears *qres_packet_series(void);
 
+/* The configuration that an encoder and its decoder share. */
 struct qres_link {
     const struct qres_schema *schema;
     /* One start per column, then one more for each column with series. */
@@ -130,8 +133,11 @@ qres_link_unpack(struct qres_link *link, const struct qres_link_space *space,
     (QRES_SEEK_SIZE(columns, rows) +                                           \
      (size_t)(columns) * (2800 + QRES_PACKET_SERIES_SIZE))
 
-/* If the link's `ears` is qres_packet_series(), double `starts` and `odds`, and
- * add QRES_LEARN_SERIES_SIZE to `work`. */
+/*
+ * The caller's storage for qres_link_learn. If the link's `ears` is
+ * qres_packet_series(), double `starts` and `odds`, and add
+ * QRES_LEARN_SERIES_SIZE to `work`.
+ */
 struct qres_learn_space {
     struct qres_start *starts; /* [column_count] */
     uint8_t *odds;             /* [column_count * QRES_ODDS_MAX] at level 1 */
@@ -160,6 +166,7 @@ enum qres_frame_kind {
     QRES_FRAME_COUNT
 };
 
+/* The fields of a frame. It does not own its payload. */
 struct qres_frame {
     uint8_t kind;     /* enum qres_frame_kind */
     uint8_t sequence; /* frame number modulo 256 */
@@ -188,6 +195,7 @@ QRES_MUST_CHECK QRES_API int qres_frame_pack(const struct qres_frame *frame,
                                              const uint16_t *seed,
                                              struct qres_writer *out);
 
+/* The content of a struct qres_install. */
 enum qres_install_form {
     QRES_INSTALL_WEIGHTS, /* predictor weights: 17 bytes of BFP-16 */
     QRES_INSTALL_ID,      /* a gene's identifier: 32 bytes */
@@ -259,7 +267,7 @@ QRES_API uint16_t qres_packet_digest(const struct qres_packet_state *state);
 
 struct qres_packet_seeker;
 
-/* Allocated by the caller; the library maintains the fields. */
+/* An encoder. The caller allocates it; the library maintains the fields. */
 struct qres_packet_encoder {
     struct qres_packet_state state;
     struct qres_packet_seeker *seeker; /* series detection, or NULL */
@@ -327,7 +335,7 @@ qres_packet_encoder_finish(struct qres_packet_encoder *encoder,
 
 /* ---- decoding ------------------------------------------------------------ */
 
-/* Allocated by the caller; the library maintains the fields. */
+/* A decoder. The caller allocates it; the library maintains the fields. */
 struct qres_packet_decoder {
     struct qres_packet_state state;
     uint64_t seen; /* bit i: packet state.next - 1 - i was decoded */
@@ -346,6 +354,7 @@ qres_packet_decoder_init(struct qres_packet_decoder *decoder,
  * of a multiple of 256 packets. */
 QRES_API void qres_packet_decoder_cool(struct qres_packet_decoder *decoder);
 
+/* The description of a decoded packet. */
 struct qres_packet_info {
     uint32_t rows; /* rows decoded */
     uint32_t lost; /* sequence numbers skipped before this packet */

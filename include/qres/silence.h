@@ -1,13 +1,16 @@
 /*
- * qres/silence.h: telemetry that is silent while the model is right.
+ * qres/silence.h: predictive suppression, which omits predictable rows.
  *
- * Room: stream (layer 6). Spec: spec/stream.md.
+ * Module: stream (layer 6). Spec: spec/stream.md.
  *
- * Sender and receiver share a model of every column: two copies that move on
- * what both ends know, and so stay equal to the bit. A row that the shared
- * model expects within a bound is not sent. Both ends are steps: an event is
- * pushed in, effects are pulled out until there are none, nothing is done in
- * between. Time is counted in rows, so there is no clock.
+ * The sender and the receiver run a shared model of every column. Both copies
+ * learn only from data that both ends have, so they stay bit-identical. A row
+ * that the model predicts within the error bounds is suppressed (`silent` in
+ * names). A key frame lets a receiver start without earlier frames.
+ *
+ * Both ends are state machines: push an event, then pull effects until none
+ * remain. Nothing happens between calls, and time is counted in rows. No
+ * function allocates. Threads must not share a sender or a receiver.
  */
 #ifndef QRES_SILENCE_H
 #define QRES_SILENCE_H
@@ -21,70 +24,90 @@
 extern "C" {
 #endif
 
-#define QRES_STREAM_COLUMNS_MAX 24   /* a frame holds any row of them */
+/* Limits of a stream. QRES_STREAM_BOUND_MAX is the largest error bound. */
+#define QRES_STREAM_COLUMNS_MAX 24   /* so that any row fits in a frame */
 #define QRES_STREAM_FRAME_MAX   1200 /* bytes of a frame */
 #define QRES_STREAM_BOUND_MAX   ((uint64_t)1 << 40)
-#define QRES_STREAM_JUMP_MAX    ((uint64_t)1 << 31) /* rows at once */
+#define QRES_STREAM_JUMP_MAX    ((uint64_t)1 << 31) /* rows skipped at once */
 #define QRES_STREAM_WINDOW      64 /* rows over which models are compared */
 
-/* What both ends know beforehand. */
+/*
+ * The configuration that both ends hold in advance. Error bounds apply to model
+ * integers, the results of a column's transform (qres/front.h).
+ */
 struct qres_stream_link {
     const struct qres_link *link; /* of level 0: schema and starts */
-    const uint64_t *bounds; /* [column_count] in model integers; 0: exact */
-    uint32_t heartbeat;     /* rows of the longest silence in calm, 1..2^20 */
-    uint32_t wait;          /* rows that one may wait for others, 0..2^20 */
-    uint32_t genes;         /* 1 << column of each that may run a gene */
-    uint16_t digest;        /* CRC-16 of the packed link */
+    const uint64_t *bounds;       /* [column_count] error bounds; 0: exact */
+    uint32_t heartbeat; /* maximum rows without a frame when calm, 1..2^20 */
+    uint32_t wait;      /* maximum delay for batching, in rows, 0..2^20 */
+    uint32_t genes;     /* bit i: column i may run a gene */
+    uint16_t digest;    /* CRC-16 of the packed link */
 };
 
 /*
- * Rows of the longest silence in a regime: `heartbeat` is that of calm, others
- * are as much shorter as qres_regime_policy says, 1 at least.
+ * Returns the heartbeat interval of a regime in rows, at least 1:
+ * stream->heartbeat, shortened in the ratio given by qres_regime_policy.
  */
 QRES_API uint32_t qres_stream_pace(const struct qres_stream_link *stream,
                                    enum qres_regime regime);
 
 /*
- * Link to bytes and back; both set its digest. Errors as those of
- * qres_link_pack, and QRES_E_DATA for a link that no stream may have.
+ * Serialises a stream link into `*written` bytes of `payload`, which holds
+ * `size` bytes, and sets its digest.
+ *
+ * Returns 0, QRES_E_DATA if the link is invalid for a stream, or an error of
+ * qres_link_pack.
  */
 QRES_MUST_CHECK QRES_API int
 qres_stream_link_pack(struct qres_stream_link *stream, uint8_t *payload,
                       size_t size, size_t *written);
-/* `link` and `bounds` [column_max of space] take what stream points to. */
+/*
+ * Parses a stream link and sets its digest. `stream` then points to `link` and
+ * `bounds`, and `link` points into `space` and `payload`.
+ *
+ *   bounds   out  [space->columns.column_max]
+ *   payload  in   [size]
+ *
+ * Returns 0, QRES_E_DATA if the link is invalid for a stream, or an error of
+ * qres_link_unpack.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_stream_link_unpack(struct qres_stream_link *stream, struct qres_link *link,
                         uint64_t *bounds, const struct qres_link_space *space,
                         const uint8_t *payload, size_t size);
-/* The packed qres_link within a packed stream's link. */
+/*
+ * Points `*inner` at the packed qres_link within a packed stream link, and sets
+ * `*inner_size`. Returns 0, or QRES_E_END if `payload` is truncated.
+ */
 QRES_MUST_CHECK QRES_API int qres_stream_link_inner(const uint8_t *payload,
                                                     size_t size,
                                                     const uint8_t **inner,
                                                     size_t *inner_size);
 
-/* What is known of a sample. */
+/* The status of a sample at the receiver. */
 enum qres_status {
-    QRES_STATUS_UNKNOWN,     /* a loss covers it */
-    QRES_STATUS_PROVISIONAL, /* as expected; a frame may still tell otherwise */
-    QRES_STATUS_CONFIRMED,   /* within the bound */
-    QRES_STATUS_EXACT        /* bit for bit the sender's */
+    QRES_STATUS_UNKNOWN,     /* affected by a loss */
+    QRES_STATUS_PROVISIONAL, /* predicted; a frame may still correct it */
+    QRES_STATUS_CONFIRMED,   /* within the error bound */
+    QRES_STATUS_EXACT        /* bit-identical to the sender's sample */
 };
 
 /* ---- the shared model ("twin" in names) --------------------------------- */
 
-/* A column as both ends have it. */
+/* One column of the shared model. The fields are private. */
 struct qres_stream_channel {
     struct qres_model model;
     struct qres_front_map map;
     uint64_t bound;
     uint8_t begun;
     uint8_t absent;    /* the last cell was missing */
-    uint8_t specials;  /* were the last two cells special, newest lowest */
-    uint8_t runs_gene; /* the machine says what is expected, not the model */
+    uint8_t specials;  /* bits: last two cells were special; newest lowest */
+    uint8_t runs_gene; /* 1: the gene predicts, instead of `model` */
     uint8_t machine;   /* index, or QRES_STREAM_COLUMNS_MAX for none */
     uint8_t reserved[3];
 };
 
+/* The entropy coder of one column. The fields are private. */
 struct qres_stream_coder {
     struct qres_residual_coder residual;
     struct qres_bit_model special[4];
@@ -93,18 +116,19 @@ struct qres_stream_coder {
 };
 
 /*
- * Bit models of the lengths of silence, of whether more rows follow, and of
- * the sender's regime behind the one before.
+ * Bit models for the length of a suppressed run, whether more rows follow, and
+ * the sender's regime given the previous one. The fields are private.
  */
 struct qres_stream_marks {
     struct qres_bit_model length[24];
     struct qres_bit_model more;
     struct qres_bit_model regimes[QRES_REGIME_COUNT][3];
-    uint8_t regime;     /* enum qres_regime, as it was told */
-    uint8_t was_silent; /* the row before the spoken one */
+    uint8_t regime;     /* enum qres_regime, as last transmitted */
+    uint8_t was_silent; /* 1: a suppressed row precedes the transmitted one */
     uint8_t reserved[2];
 };
 
+/* The shared model of all columns. The fields are private. */
 struct qres_stream_twin {
     const struct qres_stream_link *stream;
     struct qres_stream_channel *channels; /* [column_count] */
@@ -116,7 +140,7 @@ struct qres_stream_twin {
 
 /* ---- sender ------------------------------------------------------------- */
 
-/* A cell, and the model integer if that is what stands for it. */
+/* A cell and, if it has one, its model integer `x`. */
 struct qres_stream_cell {
     int64_t cell;
     int64_t x;
@@ -124,80 +148,88 @@ struct qres_stream_cell {
     uint8_t reserved[7];
 };
 
-/* The local model: it learns every sample, and is compared with the shared. */
+/*
+ * The sender's local model (`shadow`) of one column. It learns every sample,
+ * and is compared with the shared model. The fields are private.
+ */
 struct qres_stream_shadow {
     struct qres_model model;
     struct qres_detector detector;
-    struct qres_stream_cell cell; /* of the row in work */
-    uint8_t begun;                /* a sample came */
-    uint8_t misses[3]; /* of the window: shared, local, standing still */
+    struct qres_stream_cell cell; /* of the current row */
+    uint8_t begun;                /* 1 after the first sample */
+    uint8_t misses[3]; /* in the window: shared, local, constant predictor */
     uint8_t reserved[4];
     struct qres_still still;
 };
 
-/* A gene that a column of the sender is to run; its bytes outlive that. */
+/* A gene for one column. Its bytes must stay valid while the sender uses it. */
 struct qres_stream_gene {
     const uint8_t *bytes;         /* [size], NULL: none */
-    uint8_t id[QRES_BLAKE3_SIZE]; /* of qres_gene_id */
-    uint16_t size;
-    uint8_t is_held; /* 1: the receiver has said that it holds it */
-    uint8_t is_due;  /* the rest belongs to core/stream */
-    uint8_t number;  /* of the INSTALL that held its bytes */
+    uint8_t id[QRES_BLAKE3_SIZE]; /* from qres_gene_id */
+    uint16_t size;                /* in bytes */
+    uint8_t is_held; /* 1: the receiver has confirmed that it has the gene */
+    uint8_t is_due;  /* this and the following fields are private */
+    uint8_t number;  /* of the INSTALL frame that carried its bytes */
     uint8_t reserved[7];
 };
 
+/* Settings for a sender. */
 struct qres_stream_sender_config {
-    uint32_t epoch;       /* greater than at any start before, < 2^32 - 1 */
+    uint32_t epoch;       /* greater than at any earlier start, < 2^32 - 1 */
     uint64_t row;         /* index of the first row, < 2^63 */
-    uint32_t buffer_size; /* bytes to send again from, >= _BUFFER_MIN */
-    uint8_t one_way;      /* 1: nobody can ask; each heartbeat is a key */
-    uint8_t no_install;   /* 1: the shared model learns spoken rows only */
+    uint32_t buffer_size; /* bytes for resending, >= QRES_STREAM_BUFFER_MIN */
+    uint8_t one_way;      /* 1: no return channel; heartbeats are key frames */
+    uint8_t no_install;   /* 1: the shared model learns only transmitted rows */
 };
 
-/* Fields belong to core/stream. */
+/* The sending end of a stream. The fields are private. */
 struct qres_stream_sender {
     struct qres_stream_sender_config config;
     struct qres_stream_twin twin;
     struct qres_stream_shadow *shadows; /* [column_count] */
     struct qres_stream_gene *genes;     /* of columns that may run one */
     struct qres_range_encoder range;
-    uint8_t *frame; /* in work */
+    uint8_t *frame; /* the frame being built */
     size_t frame_max;
-    size_t payload;    /* where it begins; 0: no frame is in work */
+    size_t payload;    /* offset of its payload; 0: no frame is being built */
     uint8_t *buffer;   /* frames, oldest first */
-    uint32_t used;     /* bytes of it */
-    uint32_t unsent;   /* where the first frame stands that is to be sent */
-    uint32_t again_at; /* and the next that is to be sent again */
+    uint32_t used;     /* bytes of `buffer` in use */
+    uint32_t unsent;   /* offset of the first unsent frame */
+    uint32_t again_at; /* offset of the next frame to resend */
     uint32_t again_left;
-    uint64_t row;      /* of the next row */
-    uint64_t key_row;  /* where a key was asked for */
-    uint32_t run;      /* silent rows that no frame has told of */
-    uint32_t since;    /* rows since the last digest or key */
+    uint64_t row;      /* index of the next row */
+    uint64_t key_row;  /* row at which a key frame was requested */
+    uint32_t run;      /* suppressed rows not yet reported */
+    uint32_t since;    /* rows since the last digest or key frame */
     uint32_t quiet;    /* rows since the last frame */
-    uint32_t waiting;  /* rows since the frame in work began */
+    uint32_t waiting;  /* rows since the current frame began */
     uint32_t window;   /* rows compared */
-    uint64_t expected; /* statistics: samples that were expected, */
-    uint64_t silent;   /* rows of them alone, frames of their kinds, asks */
-    uint32_t keys;
-    uint32_t installs;
-    uint32_t digests;
-    uint32_t again;
+    uint64_t expected; /* statistics from here on: predicted samples */
+    uint64_t silent;   /* suppressed rows */
+    uint32_t keys;     /* key frames */
+    uint32_t installs; /* INSTALL frames */
+    uint32_t digests;  /* frames with a digest */
+    uint32_t again;    /* resend requests served; the last statistic */
     uint16_t chain;
     uint8_t next;
-    uint8_t kind; /* of the frame in work */
+    uint8_t kind; /* of the current frame */
     uint8_t is_warm;
     uint8_t digest_due;
-    uint8_t is_empty;    /* no row is in the frame in work */
-    uint8_t doubt;       /* the receiver took a frame that was never sent */
-    uint8_t again_from;  /* number of the frame last asked for */
-    uint8_t again_count; /* frames sent again then */
-    uint8_t regime;      /* of the column that is worst off */
+    uint8_t is_empty; /* 1: the current frame has no row */
+    uint8_t doubt;    /* 1: the receiver accepted a frame that was never sent */
+    uint8_t again_from;  /* number of the frame last requested */
+    uint8_t again_count; /* frames resent for that request */
+    uint8_t regime;      /* the most severe regime of any column */
     uint8_t genes_due;   /* a gene is to be installed */
-    uint8_t key_count;   /* rows that are keys since that was asked for */
-    uint8_t keys_left;   /* of them */
+    uint8_t key_count;   /* rows to send as key frames for the last request */
+    uint8_t keys_left;   /* how many of them remain */
     uint8_t reserved[2];
 };
 
+/*
+ * Sizes in bytes: the smallest resend buffer, one shared model, and the working
+ * memory of a sender.
+ */
 #define QRES_STREAM_BUFFER_MIN(columns) (192u + 150u * (size_t)(columns))
 #define QRES_STREAM_TWIN_SIZE(columns)                                         \
     ((size_t)(columns) *                                                       \
@@ -207,65 +239,80 @@ struct qres_stream_sender {
      (size_t)(columns) * sizeof(struct qres_stream_shadow) +                   \
      QRES_STREAM_FRAME_MAX + (buffer_size))
 
-/* More of it, if so many columns may run a gene. */
+/* Additional bytes if `count` columns may run a gene. */
 #define QRES_STREAM_SENDER_GENES(count)                                        \
     ((size_t)(count) *                                                         \
      (sizeof(struct qres_vm_neuron) + sizeof(struct qres_stream_gene)))
 
 /*
- * Begins; the first frame is a key.
+ * Initialises a sender. Its first frame is a key frame. `config` is copied;
+ * `stream` and `memory` must outlive the sender.
  *
- *   stream  in  outlives the sender
- *   memory  -   [QRES_STREAM_SENDER_MEMORY + _GENES] aligned to 8
+ *   memory  out  [size]  QRES_STREAM_SENDER_MEMORY + QRES_STREAM_SENDER_GENES
+ *                bytes, aligned to 8
  *
- * Returns 0, or QRES_E_ARG if they do not fit.
+ * Returns 0, or QRES_E_ARG if `stream` or `config` is invalid or `size` is too
+ * small.
  */
 QRES_MUST_CHECK QRES_API int qres_stream_sender_init(
     struct qres_stream_sender *sender, const struct qres_stream_link *stream,
     const struct qres_stream_sender_config *config, void *memory, size_t size);
 
 /*
- * Event: a row of little-endian samples in column order. Frames that were not
- * pulled before may be lost by it, as on a link.
+ * Adds a row of little-endian samples in column order. Frames that have not
+ * been pulled may be discarded, as if the link had lost them.
  */
 QRES_API void qres_stream_sender_push(struct qres_stream_sender *sender,
                                       const uint8_t *row);
 /*
- * Event: a column is to run a gene, from behind the next row on, at both ends.
- * It does so until another comes, or until weights are installed since the
- * gene did worse than them.
+ * Makes both ends predict a column with a gene, starting after the next row.
+ * The gene runs until another replaces it, or until weights that perform better
+ * are installed.
  *
- *   gene  in  bytes, id, size, is_held; copied, but for the bytes
+ *   gene  in  set bytes, id, size and is_held; the struct is copied, but the
+ *             bytes are not
  *
- * Returns 0, or, with all as it was,
- *   QRES_E_ARG      the column may not run one
- *   QRES_E_VERSION  a gene that does not predict
- *   QRES_E_SPACE    no frame holds it: `buffer_size` / 3 must
- *   what qres_gene_unpack finds wrong with it
+ * Returns 0 or, with the sender unchanged, an error of qres_gene_unpack or:
+ *
+ *   QRES_E_ARG      the column may not run a gene
+ *   QRES_E_VERSION  the gene is not a predictor
+ *   QRES_E_SPACE    the gene does not fit in a frame, which is limited to
+ *                   buffer_size / 3 - 16 bytes
  */
 QRES_MUST_CHECK QRES_API int
 qres_stream_sender_gene(struct qres_stream_sender *sender, uint32_t column,
                         const struct qres_stream_gene *gene);
 /*
- * The gauge of a column, behind a push: `is_still` is the alarm for a sensor
- * that seems dead. It changes nothing of what is sent. What it has learned may
- * be put back behind a new qres_stream_sender_init.
+ * Returns a column's stuck-sensor detector, which the sender owns. Read its
+ * alarm, `is_still`, after a push. It does not affect the frames. Its saved
+ * state may be restored after another qres_stream_sender_init.
  */
 QRES_API struct qres_still *
 qres_stream_sender_still(struct qres_stream_sender *sender, uint32_t column);
-/* Event: a frame of the receiver. Errors leave the sender as it was. */
+/*
+ * Processes a frame of `size` bytes from qres_stream_receiver_ask.
+ *
+ * Returns 0, QRES_E_VERSION if it is not an ASK frame, QRES_E_CHECKSUM if it is
+ * corrupt, or a parsing error such as QRES_E_DATA or QRES_E_END. On error the
+ * sender is unchanged.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_stream_sender_hear(struct qres_stream_sender *sender, const uint8_t *frame,
                         size_t size);
-/* Event: all that was pushed is to be told now, and that this was all. */
+/*
+ * Queues frames for all rows pushed so far, and a digest that marks their end.
+ */
 QRES_API void qres_stream_sender_flush(struct qres_stream_sender *sender);
-/* Effect: a frame to send, [QRES_STREAM_FRAME_MAX]; returns its size or 0. */
+/*
+ * Writes the next frame to send into `frame`, which holds QRES_STREAM_FRAME_MAX
+ * bytes. Returns its size, or 0 if there is none.
+ */
 QRES_API size_t qres_stream_sender_pull(struct qres_stream_sender *sender,
                                         uint8_t *frame);
 
 /* ---- receiver ----------------------------------------------------------- */
 
-/* A gene that came, by its id. */
+/* A received gene and its id. */
 struct qres_stream_held {
     uint8_t id[QRES_BLAKE3_SIZE];
     uint8_t bytes[QRES_GENE_SIZE_MAX];
@@ -273,37 +320,41 @@ struct qres_stream_held {
     uint8_t reserved[6];
 };
 
-/* Fields belong to core/stream. */
+/* The receiving end of a stream. The fields are private. */
 struct qres_stream_receiver {
     struct qres_stream_twin twin;
-    struct qres_stream_twin trial;   /* to look at a frame before it counts */
-    struct qres_stream_twin ahead;   /* what is expected, not yet known */
-    struct qres_stream_held *held;   /* [columns that may run a gene] */
-    struct qres_blake3 *hash;        /* scratch */
-    struct qres_range_decoder range; /* of the frame in work */
+    struct qres_stream_twin trial; /* validates a frame before it is applied */
+    struct qres_stream_twin ahead; /* predicts provisional rows */
+    struct qres_stream_held *held; /* [columns that may run a gene] */
+    struct qres_blake3 *hash;      /* scratch */
+    struct qres_range_decoder range; /* of the current frame */
     uint8_t *frame;
     size_t frame_size;
-    uint64_t row;       /* the next that is not settled */
-    uint64_t shown;     /* rows before it were pulled in some status */
-    uint64_t due;       /* rows before it should have come */
-    uint64_t checked;   /* rows before it were under a digest that matched */
-    uint64_t heard_due; /* `due` when `heard` came */
-    uint64_t lost_from; /* rows that are to be told to be unknown */
+    uint64_t row;       /* the first row that is not final */
+    uint64_t shown;     /* rows before it were pulled, with any status */
+    uint64_t due;       /* rows before it should have arrived */
+    uint64_t checked;   /* rows before it were verified by a digest */
+    uint64_t heard_due; /* `due` when `heard` was set */
+    uint64_t lost_from; /* first row to report as unknown */
     uint64_t lost_count;
     uint32_t epoch;
-    uint32_t run; /* silent rows before the next spoken one */
+    uint32_t run; /* suppressed rows before the next transmitted one */
     uint16_t chain;
     uint8_t next;
-    uint8_t begun;   /* a key came */
-    uint8_t is_lost; /* frames are missing: nothing is expected */
+    uint8_t begun;   /* 1 after the first key frame */
+    uint8_t is_lost; /* 1: frames are missing, so nothing is predicted */
     uint8_t wants_key;
-    uint8_t phase; /* what is to be pulled */
+    uint8_t phase; /* the next kind of effect to pull */
     uint8_t ask;
-    uint8_t heard; /* the number behind the greatest that came */
-    uint8_t holds; /* a gene came: to be said */
+    uint8_t heard; /* 1 + the highest frame number received */
+    uint8_t holds; /* 1: a received gene is to be acknowledged */
     uint8_t reserved[5];
 };
 
+/*
+ * Bytes of working memory for a receiver, and the additional bytes if `count`
+ * columns may run a gene.
+ */
 #define QRES_STREAM_RECEIVER_MEMORY(columns)                                   \
     (2 * QRES_STREAM_TWIN_SIZE(columns) +                                      \
      (size_t)(columns) * sizeof(struct qres_stream_channel) +                  \
@@ -314,54 +365,75 @@ struct qres_stream_receiver {
                         sizeof(struct qres_stream_held)) +                     \
      ((count) != 0 ? sizeof(struct qres_blake3) : 0))
 
+/*
+ * Initialises a receiver. `stream` and `memory` must outlive it.
+ *
+ *   memory  out  [size]  QRES_STREAM_RECEIVER_MEMORY +
+ *                QRES_STREAM_RECEIVER_GENES bytes, aligned to 8
+ *
+ * Returns 0, or QRES_E_ARG if `stream` is invalid or `size` is too small.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_stream_receiver_init(struct qres_stream_receiver *receiver,
                           const struct qres_stream_link *stream, void *memory,
                           size_t size);
 
 /*
- * Event: a frame of the sender. Returns 0, or
- *   QRES_E_GAP        frames before it are missing
- *   QRES_E_DUPLICATE  it came already
- *   QRES_E_LATE       older than what came
- *   QRES_E_CHECKSUM   damaged or of another stream; a DIGEST: the ends differ
- *   QRES_E_LIMIT      a jump of more than QRES_STREAM_JUMP_MAX rows
- *   QRES_E_DATA, QRES_E_END, QRES_E_VERSION  malformed
- *   QRES_E_FOUND      an INSTALL by the id of a gene that is not held here
- *   QRES_E_STATE      rows wait to be pulled
- * Then the shared model is as it was. After GAP, or a DIGEST that differs,
- * nothing is expected until the frames come again or a key.
+ * Processes a frame of `size` bytes from the sender.
+ *
+ * Returns 0; QRES_E_DATA, QRES_E_END or QRES_E_VERSION if it is malformed; or:
+ *
+ *   QRES_E_GAP        earlier frames are missing
+ *   QRES_E_DUPLICATE  already received
+ *   QRES_E_LATE       older than a frame already received
+ *   QRES_E_CHECKSUM   corrupt or from another stream; for a DIGEST frame, the
+ *                     two ends differ
+ *   QRES_E_LIMIT      skips more than QRES_STREAM_JUMP_MAX rows
+ *   QRES_E_FOUND      installs by id a gene that the receiver does not have
+ *   QRES_E_STATE      rows must be pulled first
+ *
+ * On error the shared model is unchanged. After a gap or a digest mismatch,
+ * nothing is predicted until the frames are resent or a key frame arrives.
  */
 QRES_MUST_CHECK QRES_API int
 qres_stream_receiver_push(struct qres_stream_receiver *receiver,
                           const uint8_t *frame, size_t size);
-/* Event: rows before index `row` are due by the clock. */
+/* Reports that all rows before index `row` are due by the caller's clock. */
 QRES_API void qres_stream_receiver_tick(struct qres_stream_receiver *receiver,
                                         uint64_t row);
 
-/* Effect: what is known of a row, or of `count` rows of which nothing is. */
+/* The position of a pulled row, or of a run of unknown rows. */
 struct qres_stream_row {
-    uint64_t index;
-    uint64_t count; /* 1; any if they are unknown */
-    uint32_t epoch;
+    uint64_t index; /* of the first row */
+    uint64_t count; /* 1, or any number of unknown rows */
+    uint32_t epoch; /* the sender's epoch */
 };
 /*
- *   what      out
- *   samples   out  the row, missing cells where nothing is known
- *   statuses  out  [column_count] enum qres_status
+ * Pulls the next row. A row is delivered again when more is known about it.
  *
- * Returns 1, or 0 if there is no effect left. A row comes again when more is
- * known of it.
+ *   what      out  the position of the row
+ *   samples   out  the row, with nulls for unknown samples
+ *   statuses  out  [column_count]  enum qres_status
+ *
+ * Returns 1, or 0 if there is nothing left to pull.
  */
 QRES_API int qres_stream_receiver_pull(struct qres_stream_receiver *receiver,
                                        struct qres_stream_row *what,
                                        uint8_t *samples, uint8_t *statuses);
-/* Effect: a frame to the sender, [QRES_STREAM_ASK_MAX]; its size or 0. */
+/* The maximum size of a frame to the sender, in bytes. */
 #define QRES_STREAM_ASK_MAX 32
+/*
+ * Writes a pending request or acknowledgement for the sender into `frame`,
+ * which holds QRES_STREAM_ASK_MAX bytes. Returns its size, or 0 if there is
+ * none.
+ */
 QRES_API size_t qres_stream_receiver_ask(struct qres_stream_receiver *receiver,
                                          uint8_t *frame);
 
-/* Of the shared model and the rows settled; equal ends have equal digests. */
+/*
+ * Returns the digest of a shared model whose rows before `row` are final. Ends
+ * that are in step have equal digests.
+ */
 QRES_API uint16_t qres_stream_digest(const struct qres_stream_twin *twin,
                                      uint64_t row);
 

@@ -1,12 +1,15 @@
 /*
- * qres/store.h: what is learned outlives a loss of power.
+ * qres/store.h: the model store, which keeps learned state across power loss.
  *
- * Room: store (layer 2). Spec: spec/store.md.
+ * Module: store (layer 2). Spec: spec/store.md.
  *
- * A store is two slots of a flash chip or a disk. A save goes to the slot
- * that is not the newest: erased, body written, synced, read back, and only
- * then its head, which makes it the newest, and synced. Whenever the power
- * goes, one whole slot is left: that of the last save or of the one before.
+ * A store occupies two slots in flash or on disk. A save uses the slot that is
+ * not the newest: it erases the slot, writes and syncs the body, and reads it
+ * back. Only then does it write and sync the header, which makes that slot the
+ * newest. After power loss at any moment, the last save or the one before it is
+ * intact.
+ *
+ * No function allocates. Threads must not share a store.
  */
 #ifndef QRES_STORE_H
 #define QRES_STORE_H
@@ -17,18 +20,18 @@
 extern "C" {
 #endif
 
-#define QRES_STORE_VERSION   1 /* the fifth byte of a slot */
-#define QRES_STORE_SLOTS     2
-#define QRES_STORE_HEAD_SIZE 32u
+#define QRES_STORE_VERSION   1   /* the fifth byte of a slot */
+#define QRES_STORE_SLOTS     2   /* per store */
+#define QRES_STORE_HEAD_SIZE 32u /* bytes of a slot's header */
 
 /*
- * The port: functions of the platform. Each returns 0 or a result code,
- * which the store hands on (QRES_E_IO, ...).
+ * The platform's storage callbacks. Each receives `context` and returns 0 or an
+ * error such as QRES_E_IO, which the store passes to its caller.
  *
- *   read   `size` bytes from `offset` on; QRES_E_END if the slot ends before
- *   write  to bytes that were not written since the slot was erased
- *   sync   returns when all that was written or erased would survive
- *   erase  all bytes of the slot; what it then reads as does not matter
+ *   read   reads `size` bytes at `offset`; QRES_E_END if the slot is shorter
+ *   write  writes bytes that have not been written since the last erase
+ *   sync   returns once all writes and erasures are durable
+ *   erase  erases the whole slot; its contents may then be anything
  */
 struct qres_storage {
     int (*read)(void *context, unsigned slot, uint32_t offset, void *out,
@@ -41,88 +44,85 @@ struct qres_storage {
     uint32_t slot_size; /* bytes, more than QRES_STORE_HEAD_SIZE */
 };
 
-#define QRES_STORE_DAY_US    UINT64_C(86400000000)
-#define QRES_STORE_UNLIMITED UINT32_MAX
+#define QRES_STORE_DAY_US    UINT64_C(86400000000) /* one day */
+#define QRES_STORE_UNLIMITED UINT32_MAX            /* for `erases_per_day` */
 
+/* Limits on flash wear. Zero selects the default. */
 struct qres_store_config {
     uint32_t erases_per_day; /* 0: 96; more wears out the flash */
-    uint32_t interval_us;    /* between two saves; 0: 5 s */
+    uint32_t interval_us;    /* minimum time between saves; 0: 5 s */
 };
 
-/* Fields belong to core/store. A byte copy is no second store. */
+/*
+ * An open store. The library maintains the fields. Do not use a byte copy as a
+ * second store.
+ */
 struct qres_store {
     struct qres_storage storage;
     struct qres_store_config config;
     uint64_t sequence;   /* of the newest save; 0: there is none */
     uint64_t tried_us;   /* when a save was last tried, or the store opened */
-    uint64_t credit_us;  /* for erases: spec/store.md 2 */
-    uint64_t counted_us; /* until when it was earned */
+    uint64_t credit_us;  /* erase budget: spec/store.md 2 */
+    uint64_t counted_us; /* when the budget was last updated */
     uint32_t size;       /* bytes of the newest save */
-    uint32_t checksum;   /* of them */
+    uint32_t checksum;   /* CRC-32C of those bytes */
     uint8_t slot;        /* of the newest save */
-    uint8_t damaged;     /* 1: the other slot, or both, hold no whole save */
+    uint8_t damaged;     /* 1: the other slot, or both, have no intact save */
     uint8_t reserved[6];
 };
 
 /*
- * Opens a store and finds its newest save.
+ * Opens a store and finds its newest save. Reads both slots once, 64 bytes at a
+ * time (spec/store.md 2).
  *
- *   store    out
- *   storage  in   copied; its context outlives the store
- *   config   in   NULL: defaults
- *   now_us   in   any clock that does not go back
+ *   storage  in  copied; its context must outlive the store
+ *   config   in  copied; NULL selects the defaults
+ *   now_us   in  any monotonic clock
  *
- * Returns 0, also for a store without a save, or
- *   QRES_E_ARG      slot_size too small
- *   QRES_E_VERSION  a later version saved here
- *   what `read` returned
- * and `store` is untouched.
- *
- * Cost: reads both slots once, 64 bytes at a time. spec/store.md 2.
+ * Returns 0, even if the store is empty; QRES_E_ARG if slot_size is too small;
+ * QRES_E_VERSION if a newer version wrote it; or the error of `read`. On error
+ * `store` is unchanged.
  */
 QRES_MUST_CHECK QRES_API int
 qres_store_open(struct qres_store *store, const struct qres_storage *storage,
                 const struct qres_store_config *config, uint64_t now_us);
 
 /*
- * The newest save.
+ * Reads the newest save.
  *
- *   out   out  [room]  store->size bytes
- *   size  out
+ *   out   out  [room]  receives store->size bytes
+ *   size  out  that size; unchanged on error
  *
- * Returns 0, or
+ * Returns 0, the error of `read`, or:
+ *
  *   QRES_E_FOUND     nothing was ever saved
- *   QRES_E_CHECKSUM  saves there were, but none is whole; or what was whole
- *                    when the store was opened no longer is: open it again
+ *   QRES_E_CHECKSUM  no save is intact, or the newest was corrupted after the
+ *                    store was opened; in that case, open it again
  *   QRES_E_SPACE     `room` is too small
- *   what `read` returned
- * and `size` is untouched.
  */
 QRES_MUST_CHECK QRES_API int qres_store_load(const struct qres_store *store,
                                              void *out, uint32_t room,
                                              uint32_t *size);
 
+/* The outcome of qres_store_save. */
 enum qres_save {
-    QRES_SAVE_WRITTEN,   /* it is the newest now */
-    QRES_SAVE_UNCHANGED, /* the newest is the same: nothing to do */
-    QRES_SAVE_EARLY,     /* too soon after the one before: try later */
-    QRES_SAVE_SPENT      /* the day's erases are used up: try later */
+    QRES_SAVE_WRITTEN,   /* the data is now the newest save */
+    QRES_SAVE_UNCHANGED, /* the data equals the newest save */
+    QRES_SAVE_EARLY,     /* too soon after the previous save; retry later */
+    QRES_SAVE_SPENT      /* the daily erase budget is spent; retry later */
 };
 
 /*
- * Saves, if there is something new and the flash may be worn for it.
+ * Saves `size` bytes if they differ from the newest save and the wear limits
+ * allow it, and sets `*outcome`. `now_us` is as for qres_store_open.
  *
- *   store    inout
- *   now_us   in
- *   bytes    in   [size]
- *   outcome  out  enum qres_save
+ * Returns 0, the error of a callback, or:
  *
- * Returns 0, or
- *   QRES_E_SPACE     does not fit a slot
- *   QRES_E_LIMIT     2^64 - 2 saves were made
- *   QRES_E_CHECKSUM  the slot did not keep what was written to it
- *   what the port returned
- * and what was the newest save still is.
+ *   QRES_E_SPACE     the data does not fit in a slot
+ *   QRES_E_LIMIT     2^64 - 2 saves have been made
+ *   QRES_E_CHECKSUM  the data read back differs from the data written
+ *
+ * On error the previous save remains the newest.
  */
 QRES_MUST_CHECK QRES_API int qres_store_save(struct qres_store *store,
                                              uint64_t now_us, const void *bytes,
@@ -131,15 +131,15 @@ QRES_MUST_CHECK QRES_API int qres_store_save(struct qres_store *store,
 
 /* ---- named blobs -------------------------------------------------------- */
 
-/*
- * GeneStorage: blobs by id, all of which are saved together, so that after a
- * loss of power they fit each other. An id is 32 bytes: the content address
- * of a gene, or a name with zeros behind it. The blobs lie in the caller's
- * memory, as one image that is sorted by id.
- */
+/* An id is the hash of a gene, or a name padded with zeros. */
 #define QRES_GENE_ID_SIZE     32u
-#define QRES_GENE_ENTRY_EXTRA 36u /* bytes of an image a blob takes more */
+#define QRES_GENE_ENTRY_EXTRA 36u /* bytes of overhead per blob */
 
+/*
+ * A set of blobs with ids (published as GeneStorage). They are committed
+ * together, so they are consistent after power loss. The caller's memory holds
+ * them as one image, sorted by id.
+ */
 struct qres_gene_storage {
     struct qres_store *store;
     uint8_t *image; /* [room] */
@@ -148,36 +148,49 @@ struct qres_gene_storage {
 };
 
 /*
- * Takes the newest save, or begins without blobs. QRES_E_DATA: the save is no
- * image; other errors as those of qres_store_load but QRES_E_FOUND.
+ * Loads the newest save into `image`, a buffer of `room` bytes, or starts empty
+ * if there is none. `store` and `image` must outlive `genes`.
+ *
+ * Returns 0, QRES_E_DATA if the save is not an image, or an error of
+ * qres_store_load other than QRES_E_FOUND.
  */
 QRES_MUST_CHECK QRES_API int
 qres_gene_storage_open(struct qres_gene_storage *genes,
                        struct qres_store *store, void *image, uint32_t room);
 
-/* Puts a blob in, or in the place of another. QRES_E_SPACE: as before. */
+/*
+ * Copies a blob of `size` bytes into the image, replacing any with the same id.
+ * It is not durable until committed. Returns 0, or QRES_E_SPACE, with the image
+ * unchanged, if it does not fit.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_gene_storage_save(struct qres_gene_storage *genes,
                        const uint8_t id[QRES_GENE_ID_SIZE], const void *bytes,
                        uint32_t size);
 
-/* Where a blob lies, until the next save or erase. QRES_E_FOUND: nowhere. */
+/*
+ * Points `*bytes` at a blob and sets `*size`. The pointer is valid until the
+ * next save or erase. Returns 0, or QRES_E_FOUND if the id is unknown.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_gene_storage_load(const struct qres_gene_storage *genes,
                        const uint8_t id[QRES_GENE_ID_SIZE],
                        const uint8_t **bytes, uint32_t *size);
 
-/* The id of blob `index` in order of ids. QRES_E_FOUND: there are fewer. */
+/*
+ * Gets the id and size of blob `index`, in order of id. Returns 0, or
+ * QRES_E_FOUND if `index` is out of range.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_gene_storage_list(const struct qres_gene_storage *genes, uint32_t index,
                        uint8_t id[QRES_GENE_ID_SIZE], uint32_t *size);
 
-/* Takes a blob out. QRES_E_FOUND: it was not there. */
+/* Removes a blob from the image. Returns 0, or QRES_E_FOUND if it is absent. */
 QRES_MUST_CHECK QRES_API int
 qres_gene_storage_erase(struct qres_gene_storage *genes,
                         const uint8_t id[QRES_GENE_ID_SIZE]);
 
-/* All blobs to the store: qres_store_save of the image. */
+/* Saves the image with qres_store_save, and returns its result. */
 QRES_MUST_CHECK QRES_API int
 qres_gene_storage_commit(struct qres_gene_storage *genes, uint64_t now_us,
                          enum qres_save *outcome);

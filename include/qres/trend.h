@@ -17,7 +17,7 @@ extern "C" {
 
 #define QRES_TREND_WARM_UP 256 /* samples before the first warning */
 
-/* Zeroed is a new detector. The slope and the means are Q16. */
+/* A detector. Zero it to initialise it. The slope and the means are Q16. */
 struct qres_trend {
     int64_t last;
     int64_t slope;

@@ -16,6 +16,7 @@
 extern "C" {
 #endif
 
+/* The array lengths of the state, and its packed size in bytes. */
 #define QRES_WAVEFORM_HISTORY_COUNT 128
 #define QRES_WAVEFORM_LAG_COUNT     112
 #define QRES_WAVEFORM_SCALE_COUNT   2
@@ -49,7 +50,7 @@ struct qres_waveform_scale {
     uint8_t echo;      /* points until an anomaly has left the history */
 };
 
-/* Zeroed is a new state. The fields are private. */
+/* The state of one series. Zero it to initialise it. The fields are private. */
 struct qres_waveform {
     struct qres_waveform_scale scales[QRES_WAVEFORM_SCALE_COUNT];
     int64_t last[2];
