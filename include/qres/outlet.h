@@ -1,11 +1,13 @@
 /*
- * qres/outlet.h: a step of a node that gives its datagrams away one by one.
+ * qres/outlet.h: runs a swarm node with a single datagram buffer.
  *
- * Room: swarm (layer 4). Spec: spec/protocol.md 7.1, 7.3.
+ * Module: swarm (layer 4). Spec: spec/protocol.md 7.1, 7.3.
  *
- * struct qres_effects has room for all datagrams of a step, 20 KB. Here they
- * share the memory of one: for members on microcontrollers. Both steps do the
- * same to the bit, and one node may take now the one and now the other.
+ * A struct qres_effects holds all datagrams of a step, 20 KB. For
+ * microcontrollers, an outlet instead passes them to a callback one at a time.
+ * The results are bit-identical, and a node may alternate between the two.
+ *
+ * No function allocates. Threads must not share a node or an outlet.
  */
 #ifndef QRES_OUTLET_H
 #define QRES_OUTLET_H
@@ -16,23 +18,24 @@
 extern "C" {
 #endif
 
+/* The caller's callback and buffers for the effects of a step. */
 struct qres_outlet {
     /*
-     * Sends a datagram. `bytes` are the node's again when it returns. It does
-     * not call the node.
+     * Sends a datagram. `bytes` is valid only during the call. It must not call
+     * the node.
      */
     void (*send)(void *context, const struct qres_address *to,
                  const uint8_t *bytes, size_t size);
     void *context;
     uint8_t *datagram; /* scratch: qres_policy_room() + QRES_PIECE_HEAD bytes;
                           QRES_DATAGRAM_MAX always suffice */
-    uint8_t *store;    /* QRES_STORED_MAX(d) bytes: what is to be stored */
+    uint8_t *store;    /* [QRES_STORED_MAX(d)] receives the bytes to store */
     struct qres_notice *notices; /* [notice_limit] */
     struct qres_drop *drops;     /* [drop_limit] */
-    uint32_t notice_limit;       /* 1 or more: the last one counts */
-    uint32_t drop_limit; /* QRES_DROPS_MAX; 0 if events never name a peer */
+    uint32_t notice_limit; /* at least 1; excess notices overwrite the last */
+    uint32_t drop_limit;   /* QRES_DROPS_MAX; 0 if events never name a peer */
 
-    /* Written anew by each step, as in struct qres_effects. */
+    /* Outputs of each step, as in struct qres_effects. */
     uint32_t notes;
     uint32_t send_count;
     uint64_t timer_us;
@@ -57,7 +60,7 @@ static inline int qres_drops_include(const struct qres_drop *drops,
     return 0;
 }
 
-/* One event, as qres_node_step(). */
+/* Like qres_node_step, but delivers the effects through `outlet`. */
 QRES_API void qres_node_handle(struct qres_node *node,
                                const struct qres_node_parts *parts,
                                const struct qres_node_event *event,

@@ -1,7 +1,10 @@
 /*
- * qres/roster.h: what a member remembers of its swarm: certificates, slots.
+ * qres/roster.h: certificate caches, and saving a node's window.
  *
- * Room: swarm (layer 4). Spec: spec/protocol.md 2.1, 5.4.
+ * Module: swarm (layer 4). Spec: spec/protocol.md 2.1, 5.4.
+ *
+ * A roster here is a node's cache of its peers' certificates. No function
+ * allocates. Threads must not share a roster or a node.
  */
 #ifndef QRES_ROSTER_H
 #define QRES_ROSTER_H
@@ -14,43 +17,50 @@ extern "C" {
 
 /* ---- certificates ------------------------------------------------------- */
 
+/* A cached certificate. */
 struct qres_roster_entry {
     struct qres_certificate certificate;
-    uint64_t used; /* when it was asked for last, in questions */
+    uint64_t used; /* the roster's `uses` at its last lookup */
 };
 
 /*
- * A qres_directory of fixed size, in the caller's memory. When it is full, the
- * certificate goes that was not asked for the longest time, of those whose
- * author has no slot and no evidence in the window, if there are such. Peers
- * give it again when it is needed. Fields belong to core/swarm.
+ * A qres_directory of fixed size in the caller's memory. When full, it evicts
+ * the least recently used certificate, preferring authors with no update or
+ * evidence in the window. Peers resend certificates on demand. The fields are
+ * private.
  */
 struct qres_roster {
     struct qres_roster_entry *entries; /* [capacity] */
     const struct qres_window *window;
-    uint32_t capacity; /* 2 or more; twice policy.authors asks seldom again.
-                          With fewer than members that speak, neighbours send
-                          certificates again and again, up to 10 times more */
+    uint32_t capacity;
     uint32_t count;
     uint64_t uses;
 };
 
-/* Begins with the member's own certificate, which always stays. */
+/*
+ * Initialises a roster with the node's own certificate, which is never evicted.
+ * `entries` and `window` must outlive the roster.
+ *
+ *   entries   out  [capacity]
+ *   capacity  in   at least 2. With twice policy.authors, requests are seldom
+ *                  repeated. With fewer entries than publishing members, peers
+ *                  send certificates up to 10 times more often
+ */
 QRES_API void qres_roster_init(struct qres_roster *roster,
                                struct qres_roster_entry *entries,
                                uint32_t capacity,
                                const struct qres_certificate *own,
                                const struct qres_window *window);
 
-/* For qres_node_parts; `roster` must outlive it. */
+/* Returns a directory for qres_node_parts. `roster` must outlive it. */
 QRES_API struct qres_directory
 qres_roster_directory(struct qres_roster *roster);
 
-/* A certificate without what all of the swarm have in common. */
+/* A certificate without the fields that the whole swarm shares. */
 struct qres_roster_card {
     uint16_t roles;
-    uint16_t age;      /* how many others were asked for since */
-    uint8_t serial[8]; /* little-endian, as the epochs */
+    uint16_t age;      /* other certificates looked up since this one */
+    uint8_t serial[8]; /* little-endian, like the epochs */
     uint8_t first_epoch[8];
     uint8_t last_epoch[8];
     uint8_t key[QRES_KEY_SIZE];
@@ -59,10 +69,7 @@ struct qres_roster_card {
     uint8_t signature[QRES_SIGNATURE_SIZE];
 };
 
-/*
- * A roster that does the same in four fifths of the memory. Fields belong to
- * core/swarm.
- */
+/* Like struct qres_roster, in 4/5 of the memory. The fields are private. */
 struct qres_small_roster {
     struct qres_roster_card *cards; /* [capacity] */
     const struct qres_certificate *own;
@@ -73,10 +80,12 @@ struct qres_small_roster {
 };
 
 /*
- *   capacity  in     of others, the own certificate not counted: 1 or more
- *   own       in     must outlive the roster, as what follows
- *   found     inout  where a certificate lies that is asked for; the node's
- *                    parts.work->certificate will do
+ * Initialises a small roster. All pointer arguments must outlive it.
+ *
+ *   cards  out      [capacity]  at least 1; `own` does not occupy one
+ *   own    in       the node's certificate
+ *   found  scratch  holds the result of a lookup; may be the node's
+ *                   parts.work->certificate
  */
 QRES_API void qres_small_roster_init(struct qres_small_roster *roster,
                                      struct qres_roster_card *cards,
@@ -85,28 +94,29 @@ QRES_API void qres_small_roster_init(struct qres_small_roster *roster,
                                      struct qres_certificate *found,
                                      const struct qres_window *window);
 
-/* For qres_node_parts; `roster` must outlive it. */
+/* Returns a directory for qres_node_parts. `roster` must outlive it. */
 QRES_API struct qres_directory
 qres_small_roster_directory(struct qres_small_roster *roster);
 
-/* ---- saved and come back ------------------------------------------------ */
+/* ---- persistence --------------------------------------------------------- */
 
 /*
- * Writes evidence and slots of a node, the newest first, with the certificates
- * of their authors, as many as there is room for: some 110 bytes a slot of 8
- * weights and 190 an author. Returns the size, 0 if `room` is below 12.
+ * Serialises a node's evidence and updates, newest first, with their authors'
+ * certificates, as far as they fit in the `room` bytes of `out`. An update of 8
+ * weights requires about 110 bytes, and an author about 190.
+ *
+ * Returns the size in bytes, or 0 if `room` is below 12.
  */
 QRES_API size_t qres_node_save(const struct qres_node_parts *parts,
                                uint8_t *out, size_t room);
 
 /*
- * Gives them back, between qres_node_init and START. Each is checked as if a
- * peer had sent it, so this takes a signature a slot and an author.
+ * Restores the output of qres_node_save. Call it between qres_node_init and
+ * QRES_EVENT_START, with that event's `now_us`. Entries are verified as if a
+ * peer had sent them, at one signature check per update and per author.
  *
- *   now_us  in  as in the START that follows
- *
- * Returns 0, QRES_E_DATA or QRES_E_VERSION for what is no such save, or
- * QRES_E_END for one that was cut; what stood before the fault was taken.
+ * Returns 0, QRES_E_DATA or QRES_E_VERSION if the data is invalid, or
+ * QRES_E_END if it is truncated. Entries before the error remain restored.
  */
 QRES_MUST_CHECK QRES_API int
 qres_node_restore(const struct qres_node_parts *parts, uint64_t now_us,

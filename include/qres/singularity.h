@@ -1,11 +1,13 @@
 /*
- * qres/singularity.h: when a swarm of models has nothing left to learn.
+ * qres/singularity.h: detects that a swarm's model has converged.
  *
- * Room: model (layer 2). Spec: spec/arithmetic.md 7.7.
+ * Module: model (layer 2). Spec: spec/arithmetic.md 7.7.
  *
- * An event, computed from what each node measured on samples that it held
- * out, merged by a rule that a quarter of liars at either end cannot move
- * beyond the honest ones.
+ * Convergence (`singularity`) is determined from the errors that nodes measure
+ * on held-out samples. These are aggregated by a trimmed mean, which stays
+ * within the honest values if up to a quarter at either end are Byzantine.
+ *
+ * No function allocates, and all are thread-safe for distinct objects.
  */
 #ifndef QRES_SINGULARITY_H
 #define QRES_SINGULARITY_H
@@ -17,27 +19,31 @@ extern "C" {
 #endif
 
 #define QRES_SINGULARITY_LIMIT  655 /* relative error, Q16.16: 0.01 */
-#define QRES_SINGULARITY_WINDOW 256 /* merged values in a row */
+#define QRES_SINGULARITY_WINDOW 256 /* consecutive values within the limit */
 
-/* mean |error| / calm spread, half up, saturating; of 0 / 0 it is 0. */
+/*
+ * Returns a mean |error| divided by the calm residual scale, rounded half up
+ * and saturated. 0 / 0 gives 0.
+ */
 QRES_API qres_q16 qres_relative_error(uint64_t error, uint64_t spread);
 
 /*
- * The mean without a quarter of the values at either end, half up.
+ * Returns the mean without the lowest and highest quarters, rounded half up, or
+ * the largest Q16.16 value if `count` is 0. Cost: O(count^2).
  *
- *   errors  inout  [count]  sorted when it returns
- *   count   in              up to 65,536
- *
- * Of no values it is the largest Q16.16. Cost: O(count^2).
+ *   errors  inout  [count]  up to 65,536 values; sorted on return
  */
 QRES_API qres_q16 qres_relative_merge(qres_q16 *errors, size_t count);
 
-/* Zeroed is a start. */
+/* A convergence detector. Zero it to initialise it. */
 struct qres_singularity {
-    uint32_t below; /* merged values in a row that were small */
+    uint32_t below; /* consecutive values within the limit */
 };
 
-/* Takes the next merged value; 1 when the window has filled, once. */
+/*
+ * Adds an aggregated error. Returns 1 when it completes a run of exactly
+ * QRES_SINGULARITY_WINDOW values within QRES_SINGULARITY_LIMIT, or else 0.
+ */
 QRES_API int qres_singularity_step(struct qres_singularity *singularity,
                                    qres_q16 merged);
 

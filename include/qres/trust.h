@@ -1,12 +1,15 @@
 /*
- * qres/trust.h: who may speak in a swarm, and what was said.
+ * qres/trust.h: swarm policies, certificates and signed model updates.
  *
- * Room: trust (layer 3). Spec: spec/protocol.md 1 to 4.
+ * Module: trust (layer 3). Spec: spec/protocol.md 1 to 4.
  *
- * A swarm is founded by a policy; members hold certificates of its authority;
- * a member that is drawn in a round says one slot. Whether a slot is valid
- * follows from the slot and its author's certificate alone: not from what the
- * reader holds, believes or has heard, nor from the time.
+ * A policy defines a swarm, and its authority issues the members' certificates.
+ * A member that is selected in a round publishes one model update (`slot` in
+ * names). Under a policy, an update's validity depends only on the update and
+ * its author's certificate, never on the reader's state or the time.
+ *
+ * No function allocates, and all are thread-safe for distinct outputs if the
+ * signer is.
  */
 #ifndef QRES_TRUST_H
 #define QRES_TRUST_H
@@ -17,16 +20,18 @@
 extern "C" {
 #endif
 
+/* Serialised sizes in bytes. */
 #define QRES_KEY_SIZE         32
 #define QRES_SIGNATURE_SIZE   64
 #define QRES_SWARM_ID_SIZE    32
 #define QRES_POLICY_SIZE      176
 #define QRES_CERTIFICATE_SIZE 224
-#define QRES_EPOCH_ROUNDS     64 /* rounds of one epoch of certificates */
+#define QRES_EPOCH_ROUNDS     64 /* rounds per certificate epoch */
 
 /*
- * Signatures: the platform's. `verify` returns 1 for a good Ed25519 signature
- * (strict, RFC 8032), else 0; `sign` signs with the node's own key.
+ * The platform's Ed25519 callbacks, which receive `context`. `verify` returns 1
+ * for a valid signature (strict, RFC 8032), or else 0. `sign` signs with the
+ * node's own key.
  */
 struct qres_signer {
     int (*verify)(void *context, const uint8_t key[QRES_KEY_SIZE],
@@ -40,8 +45,8 @@ struct qres_signer {
 /* ---- policy ------------------------------------------------------------- */
 
 /*
- * A build for the members of one swarm may lower the first two, as its structs
- * get smaller by that. It refuses policies that have more.
+ * Limits of a policy. A build for one swarm may lower the first two to shrink
+ * its structs; it then rejects policies that exceed them.
  */
 #ifndef QRES_DIMENSION_MAX
 #define QRES_DIMENSION_MAX 179 /* coordinates of a model in the swarm */
@@ -73,35 +78,39 @@ enum qres_rule {
     QRES_RULE_MEAN     /* plain mean; one attacker controls it */
 };
 
-/* What all members of a swarm have in common; the authority signs it. */
+/* The rules that all members of a swarm share. The authority signs them. */
 struct qres_swarm_policy {
-    uint8_t swarm[QRES_SWARM_ID_SIZE]; /* names all that follows */
-    uint8_t authority[QRES_KEY_SIZE];
-    uint64_t start_us;  /* t_0: when round 0 began */
-    uint64_t period_us; /* P: length of a round, 1 s or more */
-    uint32_t fleet;     /* N_p: members that the draw counts with, 1.. */
-    uint16_t speakers;  /* K: expected slots a round, 1..QRES_SPEAKERS_MAX */
-    uint16_t history;   /* H: rounds of the window, 8..QRES_HISTORY_MAX */
-    uint16_t authors;   /* M: slots in a state, 5..QRES_AUTHORS_MAX */
-    uint16_t ripening;  /* G: rounds before a slot counts, 1..below H */
+    uint8_t swarm[QRES_SWARM_ID_SIZE]; /* the id: a hash of the other fields */
+    uint8_t authority[QRES_KEY_SIZE];  /* its public key */
+    uint64_t start_us;                 /* t_0: when round 0 began */
+    uint64_t period_us;                /* P: length of a round, 1 s or more */
+    uint32_t fleet;    /* N_p: members assumed by the selection, at least 1 */
+    uint16_t speakers; /* K: expected updates per round, 1..QRES_SPEAKERS_MAX */
+    uint16_t history;  /* H: rounds of the window, 8..QRES_HISTORY_MAX */
+    uint16_t authors;  /* M: updates per global model, 5..QRES_AUTHORS_MAX */
+    uint16_t ripening; /* G: rounds until an update is final, 1..H - 1 */
     uint16_t dimension; /* d: 1..QRES_DIMENSION_MAX */
     uint16_t datagram;  /* largest datagram, bytes, 100..1200 */
     uint32_t norm;      /* C: greatest L2 norm of a model, Q16.16; 0: none */
     uint32_t reserved;  /* options: QRES_POLICY_* */
 };
 
+/* Returns the aggregation rule of a policy. */
 static inline enum qres_rule
 qres_policy_rule(const struct qres_swarm_policy *policy) {
     return (enum qres_rule)(policy->reserved >> 1 & 3);
 }
 
-/* Weights of a vector swarm (spec/vector.md); 0 for any other swarm. */
+/*
+ * Returns the number of weights of a vector swarm (spec/vector.md), or 0 for
+ * any other swarm.
+ */
 static inline uint32_t
 qres_policy_length(const struct qres_swarm_policy *policy) {
     return policy->reserved >> QRES_POLICY_LENGTH_SHIFT;
 }
 
-/* S: the updates, one per round, that carry a member's model. */
+/* Returns S, the number of updates, one per round, that carry a model. */
 static inline uint32_t
 qres_policy_shards(const struct qres_swarm_policy *policy) {
     uint32_t length = qres_policy_length(policy);
@@ -110,7 +119,7 @@ qres_policy_shards(const struct qres_swarm_policy *policy) {
                                        : (length - 1) / policy->dimension + 1;
 }
 
-/* L: the rounds of one training step; 1 unless this is a vector swarm. */
+/* Returns L, the rounds per training step; 1 except in a vector swarm. */
 static inline uint32_t
 qres_policy_step_rounds(const struct qres_swarm_policy *policy) {
     return qres_policy_length(policy) == 0
@@ -118,31 +127,32 @@ qres_policy_step_rounds(const struct qres_swarm_policy *policy) {
                : qres_policy_shards(policy) + policy->ripening;
 }
 
-#define QRES_PIECE_HEAD 5 /* bytes before a piece of a datagram */
+#define QRES_PIECE_HEAD 5 /* header bytes of a datagram fragment */
 /*
- * Bytes that pieces give at most. A build for one swarm may lower it to
- * 4 (policy.datagram - QRES_PIECE_HEAD): that much its peers send.
+ * The maximum size of a reassembled datagram. A build for one swarm may lower
+ * it to 4 * (policy.datagram - QRES_PIECE_HEAD), the most that its peers send.
  */
 #ifndef QRES_ASSEMBLY_SIZE
 #define QRES_ASSEMBLY_SIZE 800
 #endif
 
 /*
- * Bytes that travel together: a datagram or, where those have fewer than 500
- * bytes, four pieces of one. Two slots that are evidence must fit.
+ * Returns the maximum message size in bytes: one datagram or, if datagrams have
+ * fewer than 500 bytes, four fragments, up to QRES_ASSEMBLY_SIZE. The two
+ * updates that prove an equivocation must fit.
  */
 QRES_API size_t qres_policy_room(const struct qres_swarm_policy *policy);
 
 /*
- * Rounds that slots need to ripen (G) where links lose a share of datagrams,
- * Q0.8: 2 without losses, 4 at half, 32 at 90 %. With fewer, members differ.
+ * Returns the `ripening` required at a datagram loss rate in Q0.8: 2 without
+ * loss, 4 at 50% and 32 at 90%. With fewer rounds, members' models differ.
  */
 QRES_API uint16_t qres_policy_ripening(unsigned loss);
 
 /*
- * The usual rules of a new swarm whose members share weights: rounds of 5 min,
- * and no model longer than 2. The caller adds authority, start_us and fleet,
- * and changes what it wants otherwise; for other models also the norm.
+ * Sets the defaults for a swarm that shares NLMS weights, including rounds of 5
+ * minutes and a norm limit of 2. The caller must set `authority`, `start_us`
+ * and `fleet`, and should adjust `norm` for other models.
  */
 QRES_API void qres_policy_init(struct qres_swarm_policy *policy);
 
@@ -158,15 +168,22 @@ QRES_MUST_CHECK QRES_API int
 qres_policy_set_vector(struct qres_swarm_policy *policy, uint32_t length);
 
 /*
- * Founds a swarm: fills `swarm` from the rest, signs as the authority.
- * Returns 0, or QRES_E_RANGE for a field outside its range.
+ * Creates a swarm: computes policy->swarm from the other fields, and writes the
+ * signed policy to `out`. Returns 0, or QRES_E_RANGE if a field is out of
+ * range.
  */
 QRES_MUST_CHECK QRES_API int
 qres_policy_sign(struct qres_swarm_policy *policy,
                  const struct qres_signer *authority,
                  uint8_t out[QRES_POLICY_SIZE]);
 
-/* QRES_E_DATA, QRES_E_VERSION, QRES_E_CHECKSUM. `policy` untouched then. */
+/*
+ * Parses a policy and verifies it with the authority key that it contains.
+ *
+ * Returns 0, QRES_E_DATA if it is malformed, QRES_E_VERSION if its version is
+ * unsupported, or QRES_E_CHECKSUM if its signature is invalid. On error
+ * `policy` is unchanged.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_policy_read(struct qres_swarm_policy *policy,
                  const struct qres_signer *signer,
@@ -174,6 +191,7 @@ qres_policy_read(struct qres_swarm_policy *policy,
 
 /* ---- certificates ------------------------------------------------------- */
 
+/* The roles that a certificate grants, as flags. */
 enum qres_role {
     QRES_ROLE_MEMBER = 1,
     QRES_ROLE_GATEWAY = 2,
@@ -186,65 +204,72 @@ enum qres_role {
  */
 #define QRES_KIND_UNSPECIFIED "qres/1/any-kind"
 
+/* Admits a node to a swarm from `first_epoch` to `last_epoch`. */
 struct qres_certificate {
-    uint16_t roles;
+    uint16_t roles; /* a set of enum qres_role */
     uint8_t swarm[QRES_SWARM_ID_SIZE];
-    uint8_t key[QRES_KEY_SIZE];       /* Ed25519, of its slots */
-    uint8_t transport[QRES_KEY_SIZE]; /* X25519, of its links */
-    uint64_t serial;                  /* unique in the swarm: the author */
+    uint8_t key[QRES_KEY_SIZE];       /* Ed25519, for its updates */
+    uint8_t transport[QRES_KEY_SIZE]; /* X25519, for its links */
+    uint64_t serial;                  /* identifies the author in the swarm */
     uint64_t first_epoch;
     uint64_t last_epoch;
-    uint8_t hardware[32];
+    uint8_t hardware[32];                   /* identifies the kind of sensor */
     uint8_t signature[QRES_SIGNATURE_SIZE]; /* the authority's */
 };
 
+/* Serialises a certificate, including its signature. */
 QRES_API void qres_certificate_pack(const struct qres_certificate *certificate,
                                     uint8_t out[QRES_CERTIFICATE_SIZE]);
 
-/* QRES_E_DATA: not a certificate; QRES_E_VERSION. Output untouched then. */
+/*
+ * Parses a certificate without verifying it. Returns 0, QRES_E_DATA if it is
+ * malformed, or QRES_E_VERSION if its version is unsupported. On error
+ * `certificate` is unchanged.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_certificate_unpack(struct qres_certificate *certificate,
                         const uint8_t in[QRES_CERTIFICATE_SIZE]);
 
-/* 1 if the authority of this swarm signed it, else 0. */
+/* Returns 1 if the authority signed the certificate for this swarm, else 0. */
 QRES_API int qres_certificate_check(const struct qres_certificate *certificate,
                                     const struct qres_swarm_policy *policy,
                                     const struct qres_signer *signer);
 
-/* Signs as the authority: `signer` holds its key. */
+/* Sets the certificate's signature. `authority` holds the authority's key. */
 QRES_API void qres_certificate_sign(struct qres_certificate *certificate,
                                     const struct qres_signer *authority);
 
-/* ---- the draw ----------------------------------------------------------- */
+/* ---- selection of publishers --------------------------------------------- */
 
 /*
- * The ticket of a member in a round: the lower, the earlier in every order.
- * The authority's signature is in it, so the device cannot choose it.
+ * Returns a member's lottery ticket for a round; lower tickets sort first. It
+ * depends on the authority's signature, so the device cannot choose it.
  */
 QRES_API uint64_t qres_ticket(const struct qres_certificate *certificate,
                               uint64_t round);
 
-/* 1 if a ticket wins the right to speak: ticket x N_p < 2^64 K. */
+/* Returns 1 if the holder may publish (ticket * N_p < 2^64 * K), or else 0. */
 QRES_API int qres_ticket_wins(const struct qres_swarm_policy *policy,
                               uint64_t ticket);
 
-/* ---- slots -------------------------------------------------------------- */
+/* ---- model updates ------------------------------------------------------- */
 
-#define QRES_ACCUSED_MAX 4
+#define QRES_ACCUSED_MAX 4  /* accusations per update */
 #define QRES_SLOT_NAME   16 /* bytes of a content id */
 
 /* Bytes of a model of d coordinates: blocks of 32, the last one shorter. */
 #define QRES_VECTOR_SIZE(d) (2 * (size_t)(d) + ((size_t)(d) + 31) / 32)
 
-/* In the flags, its second byte. */
+/* Flags in the second byte of an update. */
 #define QRES_SLOT_HAS_DIGEST 8
 #define QRES_SLOT_IS_SHORT   16 /* the model is in Q8.8, not in BFP-16 */
-#define QRES_SLOT_IS_SCALED  32 /* and 2^8 times as large */
+#define QRES_SLOT_IS_SCALED  32 /* its values are also scaled by 2^8 */
 #define QRES_SLOT_SCALE_MAX  24 /* bits 6 and 7: qres_slot_scale() */
 
 /*
- * Where the parts of a slot begin: the model; age, digest, error, accused. A
- * short one has its tail earlier: qres_slot_tail().
+ * Offsets and sizes in a serialised update. The model precedes the tail: age,
+ * digest, error and accused authors. For a Q8.8 update, whose tail begins
+ * earlier, use qres_slot_tail().
  */
 #define QRES_SLOT_MODEL   14
 #define QRES_SLOT_TAIL(d) (QRES_SLOT_MODEL + QRES_VECTOR_SIZE(d))
@@ -252,42 +277,40 @@ QRES_API int qres_ticket_wins(const struct qres_swarm_policy *policy,
     (QRES_SLOT_TAIL(d) + 11 + 8 * (size_t)(accused) + QRES_SIGNATURE_SIZE)
 #define QRES_SLOT_SIZE_MAX(d) QRES_SLOT_SIZE(d, QRES_ACCUSED_MAX)
 
-/* What an author says in one round. */
+/* The content of a model update. */
 struct qres_statement {
     int32_t values[QRES_DIMENSION_MAX]; /* the absolute model, Q16.16 */
-    uint64_t digest_round;              /* newest state that it computed */
-    uint8_t digest[8];                  /* the first bytes of its digest */
-    uint8_t has_digest;
+    uint64_t digest_round; /* round of the author's newest global model */
+    uint8_t digest[8];     /* the first bytes of its digest */
+    uint8_t has_digest;    /* 1: the two fields above are set */
     uint8_t accused_count;
     uint16_t error; /* relative prediction error, Q0.16, saturated */
-    uint64_t accused[QRES_ACCUSED_MAX]; /* authors it would ban, rising */
-    uint8_t is_short; /* 1: in Q8.8, where the policy has that and it fits */
+    uint64_t accused[QRES_ACCUSED_MAX]; /* authors to ban, ascending */
+    uint8_t is_short; /* 1: Q8.8, if the policy allows it and the values fit */
     uint8_t scale;    /* vector swarms only: values are 2^scale times as large;
                          0, 8, 16 or 24 */
 };
 
-/* A slot whose form was read; `bytes` are the wire's and not copied. */
+/*
+ * A parsed model update. `bytes` points into the input. qres_slot_check sets
+ * `ticket`, `end` and `name`, which are 0 until then.
+ */
 struct qres_slot {
     uint64_t author;
     uint64_t round;
-    uint64_t ticket;              /* 0 until checked */
-    uint64_t end;                 /* last round of its certificate; same */
-    uint8_t name[QRES_SLOT_NAME]; /* content id; same */
+    uint64_t ticket;              /* from qres_ticket */
+    uint64_t end;                 /* last round of the author's certificate */
+    uint8_t name[QRES_SLOT_NAME]; /* content id */
     const uint8_t *bytes;
     uint16_t size;
 };
 
 /*
- * Makes and signs a slot.
+ * Serialises and signs an update for `round`, and returns its size in bytes.
  *
- *   policy       in
- *   certificate  in              the author's own
- *   round        in
- *   statement    inout           values beyond the norm are clipped
- *   signer       in
- *   out          out             QRES_SLOT_SIZE_MAX(d) bytes
- *
- * Returns its size in bytes.
+ *   certificate  in     the author's
+ *   statement    inout  its values are clipped to the norm limit
+ *   out          out    [QRES_SLOT_SIZE_MAX(d)]
  */
 QRES_API size_t qres_slot_write(const struct qres_swarm_policy *policy,
                                 const struct qres_certificate *certificate,
@@ -296,66 +319,68 @@ QRES_API size_t qres_slot_write(const struct qres_swarm_policy *policy,
                                 const struct qres_signer *signer, uint8_t *out);
 
 /*
- * Reads the form of a slot that begins at `in`; more may follow it.
+ * Parses an update without verifying it.
  *
- *   near_round  in  the reader's round: the 32 bits on the wire mean the
- *                   round nearest to it
+ *   near_round  in  the reader's round; the 32-bit round on the wire resolves
+ *                   to the round nearest to it
+ *   in          in  [size]  other data may follow the update
  *
- * Returns 0, QRES_E_END (cut short), QRES_E_DATA (no slot of this policy).
+ * Returns 0, QRES_E_END if it is truncated, or QRES_E_DATA if it is malformed
+ * for this policy. On error `slot` is unchanged.
  */
 QRES_MUST_CHECK QRES_API int
 qres_slot_read(struct qres_slot *slot, const struct qres_swarm_policy *policy,
                uint64_t near_round, const uint8_t *in, size_t size);
 
 /*
- * Whether a slot is valid: certificate of this author and round, ticket below
- * the threshold, model on the grid and within the norm, signature. Fills
- * `ticket`, `end` and `name`. Returns 0, or
- *   QRES_E_FOUND     the certificate is another author's
- *   QRES_E_RANGE     the certificate does not hold in that round
- *   QRES_E_STATE     it was not drawn
- *   QRES_E_DATA      a model off the grid or too long
- *   QRES_E_CHECKSUM  the signature is wrong
+ * Verifies a parsed update, and sets its `ticket`, `end` and `name`. The
+ * certificate must have passed qres_certificate_check(). Cost: two hashes and a
+ * signature check.
  *
- * The certificate is one that qres_certificate_check() let pass. Cost: two
- * hashes and a signature.
+ * Returns 0 or one of these errors:
+ *
+ *   QRES_E_FOUND     the certificate belongs to another author
+ *   QRES_E_RANGE     the certificate is not valid in that round
+ *   QRES_E_STATE     the author was not selected
+ *   QRES_E_DATA      the model is off the Q16.16 grid or exceeds the norm
+ *   QRES_E_CHECKSUM  the signature is invalid
  */
 QRES_MUST_CHECK QRES_API int
 qres_slot_check(struct qres_slot *slot, const struct qres_swarm_policy *policy,
                 const struct qres_certificate *certificate,
                 const struct qres_signer *signer);
 
-/* What a valid slot says. */
+/* Decodes a valid update into `statement`. */
 QRES_API void qres_slot_open(const struct qres_slot *slot,
                              const struct qres_swarm_policy *policy,
                              struct qres_statement *statement);
 
-/* Accused authors in the bytes of a slot. */
+/* Returns the number of authors that a serialised update accuses. */
 static inline unsigned qres_slot_accused(const uint8_t *bytes) {
     return bytes[1] & 7;
 }
 
-/* The values of a slot in a vector swarm are 2^this times their true size. */
+/* Returns s, where the values of a vector swarm's update are scaled by 2^s. */
 static inline unsigned qres_slot_scale(const uint8_t *bytes) {
     return 8u * (bytes[1] >> 6);
 }
 
-/* Where age, digest, error and accused begin in the bytes of a slot. */
+/* Returns the offset of the tail in a serialised update. */
 static inline size_t qres_slot_tail(const uint8_t *bytes, size_t dimension) {
     return (bytes[1] & QRES_SLOT_IS_SHORT) != 0
                ? QRES_SLOT_MODEL + 2 * dimension
                : QRES_SLOT_TAIL(dimension);
 }
 
-/* All bytes of a slot, by its first two. */
+/* Returns the size of a serialised update, from its first two bytes. */
 static inline size_t qres_slot_size(const uint8_t *bytes, size_t dimension) {
     return qres_slot_tail(bytes, dimension) + 11 +
            8 * (size_t)qres_slot_accused(bytes) + QRES_SIGNATURE_SIZE;
 }
 
 /*
- * Coordinate `index` of the model in the bytes of a slot, Q16.16; of one that
- * is not valid, mod 2^32.
+ * Returns coordinate `index` of the model in a serialised update, Q16.16. For
+ * an invalid update, the result wraps modulo 2^32.
  */
 static inline int32_t qres_slot_value(const uint8_t *bytes, size_t index) {
     const uint8_t *at = bytes + QRES_SLOT_MODEL + 2 * index;
@@ -375,14 +400,19 @@ static inline int32_t qres_slot_value(const uint8_t *bytes, size_t index) {
                       : qres_asr32(mantissa, (unsigned)-shift & 31);
 }
 
-/* The norm limit for values that are scaled by 2^scale; 0: there is none. */
+/*
+ * Returns the norm limit for values scaled by 2^scale, or 0 if there is none.
+ */
 static inline uint32_t qres_policy_norm(const struct qres_swarm_policy *policy,
                                         unsigned scale) {
     return policy->norm > UINT32_MAX >> scale ? UINT32_MAX
                                               : policy->norm << scale;
 }
 
-/* Clips a vector to an L2 norm, integers only, towards zero. */
+/*
+ * Scales `count` values down, if necessary, to an L2 norm of at most `norm`.
+ * Uses integers only, and rounds towards zero.
+ */
 QRES_API void qres_clip(int32_t *values, size_t count, uint32_t norm);
 
 #ifdef __cplusplus
