@@ -1,12 +1,14 @@
 /*
- * qres/neuron.h: what a stream asks of its model, whichever kind it is.
+ * qres/neuron.h: the predictor interface, weight exchange and spike detection.
  *
- * Room: model (layer 2). Spec: spec/arithmetic.md 7.
+ * Module: model (layer 2). Spec: spec/arithmetic.md 7.
  *
- * Streams know their models by this table alone. The linear neuron with its
- * bank (qres/model.h) is the default; a gene of byte code is another. The state
- * is plain memory without pointers, so a byte copy is a snapshot, and a model
- * that two ends share is two such copies.
+ * Streams use a predictor (`neuron`) only through a table of functions. The
+ * default is the NLMS predictor with its bank (qres/model.h); qres/vm.h
+ * provides another. The state has no pointers, so a byte copy is a snapshot,
+ * and a shared model is two such copies.
+ *
+ * No function allocates. Threads must not share a predictor or a qres_spike.
  */
 #ifndef QRES_NEURON_H
 #define QRES_NEURON_H
@@ -18,49 +20,52 @@ extern "C" {
 #endif
 
 /*
- * A kind of neuron. `self` is `size` bytes aligned to 8, begun by init. Each
- * instant of the stream is one call of learn or of tick. Both ends of a
- * stream make the same calls and hold the same state.
+ * The functions of one kind of predictor. `self` is the caller's state of
+ * `size` bytes, aligned to 8. After init, each time step is one call of learn
+ * or tick. Both ends of a stream make the same calls and have the same state.
  */
 struct qres_neuron_ops {
     const char *name; /* "linear", "vm" */
     size_t size;      /* bytes of the state */
-    size_t gene_max;  /* bytes that export_gene needs at most */
+    size_t gene_max;  /* the maximum bytes that export_gene writes */
 
-    /* Begins at a sample that both ends know; as qres_model_init. */
+    /* Starts at a sample that both ends know, like qres_model_init. */
     void (*init)(void *self, int64_t first, unsigned scale);
 
-    /* The next sample as it is expected, sample units, mod 2^64. */
+    /* Returns the prediction of the next sample, modulo 2^64. */
     int64_t (*predict)(const void *self);
 
-    /* Decayed mean |e|, Q4, as qres_model_spread. */
+    /* Returns the residual scale, Q4, like qres_model_spread. */
     uint64_t (*spread)(const void *self);
 
-    /* An instant whose sample is known: learns it, predicts the next one. */
+    /* Learns a sample and predicts the next one. */
     void (*learn)(void *self, int64_t sample);
 
     /*
-     * A silent instant: its own prediction is taken as the sample. Time goes
-     * on, but nothing is learned: weights, errors and spread stay.
+     * Advances over a suppressed sample, using the prediction in its place. The
+     * weights, errors and residual scale do not change.
      */
     void (*tick)(void *self);
 
     /*
-     * The body of a gene of this kind: what can be installed elsewhere.
-     * QRES_E_SPACE if gene_size is below what it takes.
+     * Writes a gene body of `*gene_written` bytes for install_gene. Returns 0,
+     * or QRES_E_SPACE if `gene_size` is too small.
      */
     int (*export_gene)(const void *self, uint8_t *gene, size_t gene_size,
                        size_t *gene_written);
 
     /*
-     * Installs a body as it decodes: who exported it must install it too, and
-     * then both predict alike from the next sample on. What was learned of
-     * the samples (last, spread, errors) stays. An error (QRES_E_DATA,
-     * QRES_E_END, QRES_E_RANGE ...) leaves the state as it was.
+     * Installs a gene body. The exporter must install it too; both then predict
+     * identically from the next sample. The last sample, residual scale and
+     * errors are kept. Returns 0 or, with the state unchanged, an error such as
+     * QRES_E_DATA, QRES_E_END or QRES_E_RANGE.
      */
     int (*install_gene)(void *self, const uint8_t *gene, size_t gene_size);
 
-    /* CRC-16 (arithmetic.md 3.1) of the state by value, over `sum`. */
+    /*
+     * Returns the CRC-16 (spec/arithmetic.md 3.1) of the state's values,
+     * continuing from `sum`.
+     */
     uint16_t (*digest)(const void *self, uint16_t sum);
 };
 
@@ -72,16 +77,16 @@ struct qres_neuron_ops {
  */
 #define QRES_NEURON_ABI 1
 
-/* The linear neuron: its state is a struct qres_model. */
+/* The NLMS predictor with its bank. Its state is a struct qres_model. */
 QRES_API extern const struct qres_neuron_ops qres_neuron_linear;
 
-/* ---- weights as they travel ------------------------------------------- */
+/* ---- serialised weights -------------------------------------------------- */
 
 #define QRES_WEIGHTS_SIZE    17 /* bytes: a block of BFP-16, the gene's body */
 #define QRES_WEIGHTS_Q8_SIZE 16 /* bytes: Q8.8 */
 
 /*
- * The 8 self weights as one block of BFP-16 (arithmetic.md 2.4).
+ * Serialises the eight NLMS weights as a BFP-16 block (spec/arithmetic.md 2.4).
  *
  *   weights  in   [QRES_LAG_COUNT]  Q16.16, -2^19 .. 2^19 - 1
  *   out      out  [QRES_WEIGHTS_SIZE]
@@ -89,60 +94,61 @@ QRES_API extern const struct qres_neuron_ops qres_neuron_linear;
 QRES_API void qres_weights_pack(const int32_t *weights, uint8_t *out);
 
 /*
- * Back to Q16.16, ties to even; exactly 8.0 becomes 2^19 - 1.
+ * Restores Q16.16 weights from QRES_WEIGHTS_SIZE bytes, rounding ties to even.
+ * Exactly 8.0 becomes 2^19 - 1.
  *
- * Returns 0, QRES_E_DATA if the bytes are no block, or QRES_E_RANGE if a
- * weight is outside -8..8; `weights` is untouched then.
+ * Returns 0, QRES_E_DATA if the block is invalid, or QRES_E_RANGE if a weight
+ * is outside -8..8. On error `weights` is unchanged.
  */
 QRES_MUST_CHECK QRES_API int qres_weights_unpack(int32_t *weights,
                                                  const uint8_t *in);
 
 /*
- * The short form, of a storm: Q8.8, with what rounding took away carried to
- * the next call, so that the sums of what was sent and of what was meant stay
+ * Serialises weights as Q8.8, the short form for storms. Rounding errors carry
+ * over to the next call, so the sums of the sent and the true values stay
  * within half a unit.
  *
- *   weights  in     [QRES_LAG_COUNT]
- *   errors   inout  [QRES_LAG_COUNT]  zero at first; units of 2^-16
+ *   weights  in     [QRES_LAG_COUNT]  Q16.16
+ *   errors   inout  [QRES_LAG_COUNT]  initially zero; in units of 2^-16
  *   out      out    [QRES_WEIGHTS_Q8_SIZE]
  */
 QRES_API void qres_weights_pack_q8(const int32_t *weights, int32_t *errors,
                                    uint8_t *out);
 
-/* QRES_E_RANGE if a weight is outside -8..8; `weights` is untouched then. */
+/*
+ * Restores Q16.16 weights from QRES_WEIGHTS_Q8_SIZE bytes. Returns 0, or
+ * QRES_E_RANGE, with `weights` unchanged, if one is outside -8..8.
+ */
 QRES_MUST_CHECK QRES_API int qres_weights_unpack_q8(int32_t *weights,
                                                     const uint8_t *in);
 
 /*
- * Puts weights in use: the next prediction is made of them. Any such change
- * of a model that two ends share goes through here, on both of them.
+ * Installs weights, effective from the next prediction. To replace the weights
+ * of a shared model, call this at both ends.
  *
- *   model    inout
- *   weights  in     [QRES_LAG_COUNT]  Q16.16, -2^19 .. 2^19 - 1
+ *   weights  in  [QRES_LAG_COUNT]  Q16.16, -2^19 .. 2^19 - 1
  */
 QRES_API void qres_weights_install(struct qres_model *model,
                                    const int32_t *weights);
 
 /* ---- neighbours ------------------------------------------------------- */
 
-#define QRES_NEIGHBOUR_MAX 64
+#define QRES_NEIGHBOUR_MAX 64 /* per call of qres_neuron_adapt */
 
-/* What a neighbour says of its neuron, and what its word is worth here. */
+/* A neighbour's published weights, and its local reputation. */
 struct qres_neighbour {
-    int32_t weights[QRES_LAG_COUNT]; /* as unpacked */
+    int32_t weights[QRES_LAG_COUNT]; /* Q16.16 */
     uint32_t reputation;             /* Q16: 0..65536 */
 };
 
 /*
- * Moves the weights towards those of neighbours: the mean by reputation, own
- * weights counting 1, each difference cut to 1/2 so that no one neighbour
- * moves a weight by more than 1/4. The order of neighbours does not matter.
+ * Moves the weights towards those of neighbours (spec/arithmetic.md 7.3). The
+ * mean is weighted by reputation, with 1 for the model itself. Differences are
+ * clamped to 1/2, so no single neighbour moves a weight by more than 1/4.
  *
- *   model       inout
- *   neighbours  in     [count]
- *   count       in     0..QRES_NEIGHBOUR_MAX
+ *   neighbours  in  [count]  0..QRES_NEIGHBOUR_MAX, in any order
  *
- * Cost: 8 additions a neighbour, 8 divisions. Formula: arithmetic.md 7.3.
+ * Cost: 8 additions per neighbour, and 8 divisions.
  */
 QRES_API void qres_neuron_adapt(struct qres_model *model,
                                 const struct qres_neighbour *neighbours,
@@ -150,28 +156,26 @@ QRES_API void qres_neuron_adapt(struct qres_model *model,
 
 /* ---- spikes ----------------------------------------------------------- */
 
-#define QRES_SPIKE_RATIO      16 /* |e| above 16 x spread */
-#define QRES_SPIKE_REFRACTORY 10 /* ticks */
+#define QRES_SPIKE_RATIO      16 /* threshold of |error| / residual scale */
+#define QRES_SPIKE_REFRACTORY 10 /* default refractory period, in samples */
 
 /*
- * A spike says that one sample was far off, and is followed by a refractory
- * period in which there is none. Zeroed is a start with the defaults.
+ * Detects spikes: single samples far from their prediction. None is reported in
+ * the refractory period after a spike. Zero it to start with the defaults.
  */
 struct qres_spike {
-    uint32_t count;      /* so far, saturating */
-    uint16_t refractory; /* ticks behind a spike without one; 0: the default */
-    uint16_t wait;       /* ticks that are left of it */
+    uint32_t count;      /* spikes so far, saturating */
+    uint16_t refractory; /* refractory period in samples; 0: the default */
+    uint16_t wait;       /* samples left in that period */
 };
 
 /*
- * One tick of a neuron; `sample` that came (or, if silent, the prediction).
- * To be called before learn.
+ * Tests one sample, before the predictor learns it. Cost: one comparison.
  *
- *   spike       inout
- *   error       in     sample - prediction, int64
- *   spread      in     of the neuron, before it learns the sample
+ *   error   in  sample - prediction; 0 for a suppressed sample
+ *   spread  in  the predictor's residual scale, Q4
  *
- * Returns 1 for a spike, else 0. Cost: a comparison.
+ * Returns 1 for a spike, or else 0.
  */
 QRES_API int qres_spike_step(struct qres_spike *spike, int64_t error,
                              uint64_t spread);

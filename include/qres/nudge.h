@@ -1,11 +1,14 @@
 /*
- * qres/nudge.h: floats that stand next to the decimals that were meant.
+ * qres/nudge.h: encodes floats that are a few ULPs away from a decimal.
  *
- * Room: front (layer 3). Spec: spec/format.md 5.13.
+ * Module: front (layer 3). Spec: spec/format.md 5.13.
  *
- * Arithmetic leaves 0.30000000000000004 where 0.3 was meant: the decimal and
- * a *nudge*, so many floats further up. Equal numbers tend to be off by the
- * same, as the same arithmetic made them; the coder remembers that.
+ * Arithmetic produces 0.30000000000000004 where 0.3 was intended. Such a float
+ * is stored as the decimal and a ULP offset (`nudge`), its distance in units in
+ * the last place. Equal numbers tend to have equal offsets, because the same
+ * arithmetic produced them, so the coder caches offsets.
+ *
+ * No function allocates. Threads must not share a coder.
  */
 #ifndef QRES_NUDGE_H
 #define QRES_NUDGE_H
@@ -16,34 +19,40 @@
 extern "C" {
 #endif
 
-#define QRES_NUDGE_MAX         15 /* |nudge| */
-#define QRES_NUDGE_TRUST_MAX   4
-#define QRES_NUDGE_MEMORY_BITS 14 /* at most */
+#define QRES_NUDGE_MAX         15 /* the largest |offset| */
+#define QRES_NUDGE_TRUST_MAX   4  /* the largest `trust` */
+#define QRES_NUDGE_MEMORY_BITS 14 /* the largest `memory_bits` */
 
+/* An entry of the offset cache. */
 struct qres_nudge_memory {
-    int8_t nudge;  /* the last one of such numbers */
-    uint8_t trust; /* 0: none was seen; else 1 more than it held, up to 4 */
+    int8_t nudge;  /* the last offset of the numbers that map here */
+    uint8_t trust; /* 0: unused; else 1 + its repetitions, up to 4 */
 };
 
+/* The adaptive state of an offset encoder or decoder. */
 struct qres_nudge_coder {
     struct qres_nudge_memory *memory; /* [2^memory_bits], the caller's */
     uint8_t memory_bits;
-    uint8_t is_off; /* the last nudge was not 0 */
+    uint8_t is_off; /* 1: the last offset was not 0 */
     struct qres_bit_model same[QRES_NUDGE_TRUST_MAX + 1][2];
     struct qres_bit_model zero;
     struct qres_bit_model sign;
     struct qres_bit_model more[QRES_NUDGE_MAX];
 };
 
-/* Begins a run; memory_bits is 1..QRES_NUDGE_MEMORY_BITS. */
+/*
+ * Initialises a coder. `memory` has 2^memory_bits entries and must outlive it;
+ * `memory_bits` is 1..QRES_NUDGE_MEMORY_BITS.
+ */
 QRES_API void qres_nudge_init(struct qres_nudge_coder *coder,
                               struct qres_nudge_memory *memory,
                               unsigned memory_bits);
 
-/* One nudge, of the number whose bits are given. Cost: O(1), amortised. */
+/* Encodes the offset of the number `bits`, in amortised constant time. */
 QRES_API void qres_nudge_put(struct qres_nudge_coder *coder,
                              struct qres_range_encoder *out, uint64_t bits,
                              int nudge);
+/* Decodes and returns the offset of the number `bits`. */
 QRES_API int qres_nudge_get(struct qres_nudge_coder *coder,
                             struct qres_range_decoder *in, uint64_t bits);
 
@@ -57,7 +66,7 @@ QRES_API void qres_nudge_restore(struct qres_nudge_coder *coder,
                                  const int64_t *numbers, int64_t *cells,
                                  size_t count);
 
-/* How many floats of the column `to` is after `from`. */
+/* Returns `to` - `from` in ULPs of the column's float type. */
 static inline int64_t qres_nudge_between(const struct qres_front_map *map,
                                          int64_t from, int64_t to) {
     return map->wide ? qres_sub64_wrap(qres_float64_order((uint64_t)to),
@@ -67,27 +76,32 @@ static inline int64_t qres_nudge_between(const struct qres_front_map *map,
 }
 
 /*
- * The decimal that a float was meant to be.
+ * Finds the decimal that a float was intended to be.
  *
- *   map    in     of a column; only decimals that are not narrow have nudges
- *   cell   inout  the float's bits; those of the decimal if there is a nudge
+ *   map   in     only decimal transforms that are not narrow have offsets
+ *   cell  inout  the float's bits; the decimal's if the result is not 0
  *
- * Returns the nudge, 0 if no decimal is so near or the cell is one.
+ * Returns the offset, or 0 if the cell is a decimal or none is within
+ * QRES_NUDGE_MAX.
  */
 QRES_API int qres_nudge_find(const struct qres_front_map *map, int64_t *cell);
 
-/* How an integer stands for a cell. */
+/* How an integer represents a cell. */
 enum qres_nearness {
-    QRES_NEARNESS_NONE,
-    QRES_NEARNESS_EXACT,
-    QRES_NEARNESS_NUDGED /* the cell is next to the integer's */
+    QRES_NEARNESS_NONE,  /* no integer does */
+    QRES_NEARNESS_EXACT, /* exactly */
+    QRES_NEARNESS_NUDGED /* with a ULP offset */
 };
 
-/* The integer of a decimal that a cell without one is next to, or NONE. */
+/*
+ * For a cell without an exact integer, sets `*base` to that of a nearby
+ * decimal. Returns QRES_NEARNESS_NUDGED, or QRES_NEARNESS_NONE if there is
+ * none.
+ */
 QRES_API enum qres_nearness qres_nudge_seek(const struct qres_front_map *map,
                                             int64_t cell, int64_t *base);
 
-/* As qres_front_map_forward, with decimals that were meant. */
+/* Like qres_front_map_forward, but falls back to qres_nudge_seek. */
 static inline enum qres_nearness
 qres_nudge_forward(const struct qres_front_map *map, int64_t cell,
                    int64_t *base) {
@@ -96,7 +110,7 @@ qres_nudge_forward(const struct qres_front_map *map, int64_t cell,
                : qres_nudge_seek(map, cell, base);
 }
 
-/* The way back: the nudge'th float after a number, or before it. */
+/* Returns the float `nudge` ULPs above `cell`, or below it if negative. */
 static inline int64_t qres_nudge_apply(const struct qres_front_map *map,
                                        int64_t cell, int nudge) {
     int64_t order = qres_nudge_between(map, 0, cell) + nudge;

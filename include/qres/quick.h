@@ -5,6 +5,8 @@
  *
  * These functions handle the bytes after a page's method byte. Applications use
  * QRES_LEVEL_QUICK with qres/codec.h or qres/file.h instead.
+ *
+ * No function allocates. Threads must not share working memory.
  */
 #ifndef QRES_QUICK_H
 #define QRES_QUICK_H
@@ -15,8 +17,9 @@
 extern "C" {
 #endif
 
-#define QRES_QUICK_WORK_SIZE 786432
+#define QRES_QUICK_WORK_SIZE 786432 /* bytes of working memory */
 
+/* The description of a page, and the caller's working memory. */
 struct qres_quick {
     void *work;        /* [QRES_QUICK_WORK_SIZE] aligned to 8 */
     size_t count;      /* rows, 1..QRES_ROWS_MAX */

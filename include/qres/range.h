@@ -1,10 +1,13 @@
 /*
- * qres/range.h: adaptive binary range coder.
+ * qres/range.h: the adaptive binary range coder.
  *
- * Room: range (layer 1). Spec: spec/format.md 2.5. After Martin, Range
- * encoding (1979).
+ * Module: range (layer 1). Spec: spec/format.md 2.5. After Martin, Range
  *
- * The inner loop of level 1: all that a bit costs is inline.
+ * Based on Martin, Range encoding (1979). This is the inner loop of level 1, so
+ * the per-bit code is inline, except with QRES_RANGE_SMALL (qres/bit_model.h).
+ *
+ * A coder's buffer belongs to the caller and must outlive it. No function
+ * allocates. Threads must not share a coder.
  */
 #ifndef QRES_RANGE_H
 #define QRES_RANGE_H
@@ -16,84 +19,94 @@ extern "C" {
 #endif
 
 /*
- * Encoder: a 32-bit range at the low end of `low`; above its 32 bits stand up
- * to 24 that left and wait to be stored, and a carry, which is added to the
- * bytes stored before. Renormalises while range < 2^24: at most twice a bit,
- * as the clamped probability leaves at least 2^24 / 4096 * 4 = 2^14.
+ * An encoder. The low 32 bits of `low` are the start of the range. Above them
+ * are up to 24 pending output bits, and a carry into the bytes already stored.
+ * It renormalises while range < 2^24, at most twice per bit, because the
+ * clamped probability leaves at least 2^24 / 4096 * 4 = 2^14.
  *
- * Loops keep a coder in registers if its address goes to the inline functions
- * only: copy it before and behind the loop.
+ * To keep a coder in registers, copy it to a local variable around a loop, and
+ * pass its address only to inline functions.
  */
 struct qres_range_encoder {
     uint8_t *data;
     size_t size;
-    size_t position;
+    size_t position; /* bytes written */
     uint64_t low;
     uint32_t range;
-    unsigned waiting; /* bits: 0 or 8 between calls */
-    int error;
+    unsigned waiting; /* pending bits: 0 or 8 between calls */
+    int error;        /* 0 or QRES_E_SPACE */
 };
 
-/* A 32-bit code in the high half; below it `ahead` bits of what follows. */
+/* A decoder. `code` has 32 code bits, followed by `ahead` bits of lookahead. */
 struct qres_range_decoder {
     const uint8_t *data;
     size_t size;
-    size_t next; /* byte to be looked at; zeros follow the end */
+    size_t next; /* the next byte to read; bytes past the end read as 0 */
     uint64_t code;
     uint32_t range;
     unsigned ahead; /* 16..32 between calls */
 };
 
+/* Initialises an encoder that writes up to `size` bytes to `data`. */
 QRES_API void qres_range_encoder_init(struct qres_range_encoder *encoder,
                                       void *data, size_t size);
 
-/* Writes the fewest bytes that decode right when zeros follow them. */
+/*
+ * Writes the fewest final bytes that decode correctly when followed by zeros.
+ * encoder->position is then the output size. Returns 0, or QRES_E_SPACE if the
+ * buffer was too small.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_range_encoder_finish(struct qres_range_encoder *encoder);
 
-/* Adds one to the number that ends before `position`. */
+/* Propagates a carry into the bytes before `position`. */
 QRES_API void qres_range_encoder_carry(uint8_t *data, size_t position);
 
+/* Initialises a decoder that reads `size` bytes from `data`. */
 QRES_API void qres_range_decoder_init(struct qres_range_decoder *decoder,
                                       const void *data, size_t size);
 
-/* Three bytes from `next` on, big-endian. */
+/* Returns the three bytes at offset `next`, big-endian, padded with zeros. */
 QRES_API uint32_t qres_range_decoder_load(const uint8_t *data, size_t size,
                                           size_t next);
 
-/* Whether all bytes were needed, or more. */
+/* Returns 1 if the decoder has reached or passed the end of its input. */
 static inline int
 qres_range_decoder_is_done(const struct qres_range_decoder *decoder) {
     return decoder->next - decoder->ahead / 8 >= decoder->size;
 }
 
-/* Stores what waits. */
+/* Writes the pending bits to the buffer. */
 QRES_RANGE_CALL void
 qres_range_encoder_store(struct qres_range_encoder *encoder);
 
 /*
- * A bit that is 1 with probability p, 4..4092 in units of 2^-12; a branch on
- * it, for bits that are often the same.
+ * Encodes a bit that is 1 with probability p, 4..4092 in units of 2^-12. It
+ * branches on the bit, which suits predictable bits.
  */
 QRES_RANGE_CALL void qres_range_put_at(struct qres_range_encoder *encoder,
                                        uint32_t p, unsigned bit);
+/* Decodes and returns a bit written by qres_range_put_at with the same p. */
 QRES_RANGE_CALL unsigned qres_range_get_at(struct qres_range_decoder *decoder,
                                            uint32_t p);
 
-/* The same, with what `model` says; it learns the bit. */
+/* Encodes a bit with the probability of `model`, and updates the model. */
 QRES_RANGE_CALL void qres_range_put(struct qres_range_encoder *encoder,
                                     struct qres_bit_model *model, unsigned bit);
+/* Decodes and returns a bit, and updates `model`. */
 QRES_RANGE_CALL unsigned qres_range_get(struct qres_range_decoder *decoder,
                                         struct qres_bit_model *model);
 
-/* `count` equally likely bits, 0..64, the highest first. */
+/* Encodes the low `count` bits, 0..64, as equally likely, highest first. */
 QRES_RANGE_CALL void qres_range_put_bits(struct qres_range_encoder *encoder,
                                          uint64_t value, unsigned count);
+/* Decodes and returns `count` equally likely bits, 0..64. */
 QRES_RANGE_CALL uint64_t qres_range_get_bits(struct qres_range_decoder *decoder,
                                              unsigned count);
 
-/* ---- `_now`: the same, always inline ------------------------------------ */
+/* ---- variants that are always inline ------------------------------------- */
 
+/* The inline form of qres_range_encoder_store. */
 static inline void
 qres_range_encoder_store_now(struct qres_range_encoder *encoder) {
     unsigned waiting = encoder->waiting;
@@ -123,15 +136,16 @@ qres_range_encoder_store_now(struct qres_range_encoder *encoder) {
     encoder->waiting = 0;
 }
 
-/* Whole bytes by which a range below 2^24 is short, in bits: 8 or 16. */
+/* Returns the shift, 8 or 16 bits, that renormalises a range below 2^24. */
 QRES_RANGE_HOT unsigned qres_range_short(uint32_t range) {
 #ifdef QRES_RANGE_SMALL
     return qres_clz32(range) & 24;
 #else
-    return range < (uint32_t)1 << 16 ? 16 : 8; /* 2^12 and more is left */
+    return range < (uint32_t)1 << 16 ? 16 : 8; /* range >= 2^12 */
 #endif
 }
 
+/* Renormalises the encoder if its range is below 2^24. */
 QRES_RANGE_HOT void
 qres_range_encoder_fill(struct qres_range_encoder *encoder) {
     if (encoder->range < (uint32_t)1 << 24) {
@@ -146,6 +160,7 @@ qres_range_encoder_fill(struct qres_range_encoder *encoder) {
     }
 }
 
+/* The inline form of qres_range_put_at. */
 QRES_RANGE_HOT void qres_range_put_now(struct qres_range_encoder *encoder,
                                        uint32_t p, unsigned bit) {
     uint32_t bound = (encoder->range >> 12) * p;
@@ -159,6 +174,7 @@ QRES_RANGE_HOT void qres_range_put_now(struct qres_range_encoder *encoder,
     qres_range_encoder_fill(encoder);
 }
 
+/* The inline form of qres_range_put. */
 static inline void qres_range_put_model_now(struct qres_range_encoder *encoder,
                                             struct qres_bit_model *model,
                                             unsigned bit) {
@@ -166,7 +182,10 @@ static inline void qres_range_put_model_now(struct qres_range_encoder *encoder,
     qres_bit_model_update(model, bit);
 }
 
-/* The same bytes without a branch, for bits that are hard to foretell. */
+/*
+ * Like qres_range_put_at, with the same output, but avoids the branch, which
+ * suits unpredictable bits.
+ */
 static inline void qres_range_put_even_at(struct qres_range_encoder *encoder,
                                           uint32_t p, unsigned bit) {
 #ifdef QRES_RANGE_SMALL
@@ -181,7 +200,7 @@ static inline void qres_range_put_even_at(struct qres_range_encoder *encoder,
 #endif
 }
 
-/* The same inline where they are there. */
+/* Returns the next three input bytes without consuming them. */
 QRES_RANGE_HOT uint32_t
 qres_range_decoder_next(const struct qres_range_decoder *decoder) {
 #ifndef QRES_RANGE_SMALL
@@ -194,6 +213,7 @@ qres_range_decoder_next(const struct qres_range_decoder *decoder) {
     return qres_range_decoder_load(decoder->data, decoder->size, decoder->next);
 }
 
+/* Renormalises the decoder if its range is below 2^24. */
 QRES_RANGE_HOT void
 qres_range_decoder_fill(struct qres_range_decoder *decoder) {
     if (decoder->range < (uint32_t)1 << 24) {
@@ -211,6 +231,7 @@ qres_range_decoder_fill(struct qres_range_decoder *decoder) {
     }
 }
 
+/* The inline form of qres_range_get_at. */
 QRES_RANGE_HOT unsigned qres_range_get_now(struct qres_range_decoder *decoder,
                                            uint32_t p) {
     uint32_t bound = (decoder->range >> 12) * p;
@@ -226,6 +247,7 @@ QRES_RANGE_HOT unsigned qres_range_get_now(struct qres_range_decoder *decoder,
     return bit;
 }
 
+/* The inline form of qres_range_get. */
 static inline unsigned
 qres_range_get_model_now(struct qres_range_decoder *decoder,
                          struct qres_bit_model *model) {
@@ -236,6 +258,7 @@ qres_range_get_model_now(struct qres_range_decoder *decoder,
     return bit;
 }
 
+/* Like qres_range_get_at, but avoids branching on the bit. */
 static inline unsigned
 qres_range_get_even_at(struct qres_range_decoder *decoder, uint32_t p) {
 #ifdef QRES_RANGE_SMALL
@@ -252,6 +275,7 @@ qres_range_get_even_at(struct qres_range_decoder *decoder, uint32_t p) {
 #endif
 }
 
+/* The inline form of qres_range_put_bits. */
 static inline void qres_range_put_bits_now(struct qres_range_encoder *encoder,
                                            uint64_t value, unsigned count) {
     while (count != 0) {
@@ -266,6 +290,7 @@ static inline void qres_range_put_bits_now(struct qres_range_encoder *encoder,
     }
 }
 
+/* The inline form of qres_range_get_bits. */
 static inline uint64_t
 qres_range_get_bits_now(struct qres_range_decoder *decoder, unsigned count) {
     uint64_t value = 0;
@@ -287,7 +312,7 @@ qres_range_get_bits_now(struct qres_range_decoder *decoder, unsigned count) {
     return value;
 }
 
-/* ---- the calls ---------------------------------------------------------- */
+/* ---- inline definitions of the functions declared above ------------------ */
 
 #ifndef QRES_RANGE_SMALL
 static inline void
@@ -326,9 +351,9 @@ static inline uint64_t qres_range_get_bits(struct qres_range_decoder *decoder,
 }
 #endif
 
-/* ---- other laws --------------------------------------------------------- */
+/* ---- other distributions ------------------------------------------------- */
 
-/* A bit that is 1 with probability p, 16..65520 in units of 2^-16. */
+/* Encodes a bit that is 1 with probability p, 16..65520 in units of 2^-16. */
 static inline void qres_range_put_fine(struct qres_range_encoder *encoder,
                                        uint32_t p, unsigned bit) {
     uint32_t bound = (uint32_t)((uint64_t)encoder->range * p >> 16);
@@ -338,6 +363,7 @@ static inline void qres_range_put_fine(struct qres_range_encoder *encoder,
     qres_range_encoder_fill(encoder);
 }
 
+/* Decodes and returns a bit written by qres_range_put_fine with the same p. */
 static inline unsigned qres_range_get_fine(struct qres_range_decoder *decoder,
                                            uint32_t p) {
     uint32_t bound = (uint32_t)((uint64_t)decoder->range * p >> 16);
@@ -349,7 +375,7 @@ static inline unsigned qres_range_get_fine(struct qres_range_decoder *decoder,
     return bit;
 }
 
-/* One of `count` equally likely values, 2..4096; value < count. */
+/* Encodes `value` < `count`, one of 2..4096 equally likely values. */
 static inline void qres_range_put_uniform(struct qres_range_encoder *encoder,
                                           uint32_t value, uint32_t count) {
     QRES_ASSERT(count >= 2 && count <= 4096 && value < count);
@@ -358,6 +384,7 @@ static inline void qres_range_put_uniform(struct qres_range_encoder *encoder,
     qres_range_encoder_fill(encoder);
 }
 
+/* Decodes and returns one of `count` equally likely values, 2..4096. */
 static inline uint32_t
 qres_range_get_uniform(struct qres_range_decoder *decoder, uint32_t count) {
     uint32_t value;

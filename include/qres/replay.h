@@ -1,11 +1,13 @@
 /*
- * qres/replay.h: the last real samples of a stream, packed.
+ * qres/replay.h: a compressed ring buffer of a stream's recent samples.
  *
- * Room: gene (layer 3). Spec: spec/gene.md 5.
+ * Module: gene (layer 3). Spec: spec/gene.md 5.
  *
- * A ring of slots in the caller's memory: each begins with a sample as it
- * is, behind which differences stand as adaptive Rice codes. The oldest slot
- * makes room for the newest samples.
+ * The ring consists of slots in the caller's memory. Each holds one raw sample,
+ * followed by differences in adaptive Rice codes. New samples overwrite the
+ * oldest slot.
+ *
+ * No function allocates. Threads must not share a ring.
  */
 #ifndef QRES_REPLAY_H
 #define QRES_REPLAY_H
@@ -16,44 +18,38 @@
 extern "C" {
 #endif
 
-#define QRES_REPLAY_SLOT    256 /* bytes */
-#define QRES_REPLAY_DEFAULT 4096
+#define QRES_REPLAY_SLOT    256  /* bytes per slot */
+#define QRES_REPLAY_DEFAULT 4096 /* default bytes per ring */
 
-/* Where the ring is written; the memory is passed beside it. */
+/*
+ * The write position of a ring. Pass the same `memory` with it to every call.
+ */
 struct qres_replay {
     int64_t last;   /* the newest sample */
-    uint64_t mean;  /* 16 x decayed mean |difference| of this slot */
-    uint32_t slots; /* of the memory */
-    uint32_t slot;  /* being written */
+    uint64_t mean;  /* 16 * moving average of |difference| in this slot */
+    uint32_t slots; /* slots in the memory */
+    uint32_t slot;  /* the slot being written */
     uint32_t used;  /* slots that hold samples */
-    uint32_t bits;  /* of the slot being written */
+    uint32_t bits;  /* bits used in the slot being written */
 };
 
 /*
- * Begins an empty ring on `size` bytes: a multiple of QRES_REPLAY_SLOT, two
- * slots at least. Nothing of the memory is touched.
+ * Initialises an empty ring for `size` bytes of memory, which it does not
+ * touch. `size` is a multiple of QRES_REPLAY_SLOT, and at least two slots.
  */
 QRES_API void qres_replay_init(struct qres_replay *replay, size_t size);
 
-/*
- * Takes a sample.
- *
- *   replay  inout
- *   memory  inout  [size of init]
- */
+/* Appends a sample. `memory` has the size given to qres_replay_init. */
 QRES_API void qres_replay_push(struct qres_replay *replay, uint8_t *memory,
                                int64_t sample);
 
-/* Samples that the ring holds. */
+/* Returns the number of samples in the ring. */
 QRES_API size_t qres_replay_count(const struct qres_replay *replay,
                                   const uint8_t *memory);
 
 /*
- * The newest samples, oldest of them first.
- *
- *   samples  out  [max]
- *
- * Returns how many: max, or all there are. Cost: O(count of the ring).
+ * Writes up to `max` of the newest samples to `samples`, oldest first, and
+ * returns their number. Cost: linear in the number of samples in the ring.
  */
 QRES_API size_t qres_replay_read(const struct qres_replay *replay,
                                  const uint8_t *memory, int64_t *samples,

@@ -1,23 +1,25 @@
 /*
- * qres/residual.h: one residual through the range coder, scale-free contexts.
+ * qres/residual.h: range-codes residuals with scale-free contexts.
  *
- * Room: residual (layer 2). Spec: spec/format.md 5.5.
+ * Module: residual (layer 2). Spec: spec/format.md 5.5.
  *
- * A residual is a sequence of bits: zero? sign, the class (the bit length of
- * |e| >> s) in unary, the two bits under the leading one, the rest as it
- * is. The chance of each but the last is the mean of two estimates:
+ * A residual e is encoded as a zero flag, a sign, its class (the bit length of
+ * |e| >> s) in unary, the two bits below the leading one, and the remaining
+ * bits verbatim. The flag, sign and class use the mean of two probability
+ * estimates, which are selected mainly by:
  *
- *   a slow one    by the spread and by how the residual before compares
- *                 with it
- *   a quick one   by the largest of the three residuals before
+ *   slow   the residual scale (`spread`), and the previous residual's size
+ *          relative to it
+ *   quick  the largest of the previous three residuals
  *
- * The spread picks a context and the shift s: up to a spread of 64 one
- * context an octave and s = 0, above it the two bits under the leading one
- * and s such that the distribution looks the same at every scale. A prior
- * says where all estimates begin and how fast they move.
+ * The scale selects a context and the shift s. Up to a scale of 64, there is
+ * one context per octave and s = 0. Above it, the two bits below the leading
+ * one select the context, and s makes the distribution the same at every scale.
+ * A prior sets the initial estimates and their adaptation rates.
  *
- * Pages and packets code by it. The functions are inline: they are the inner
- * loop of level 1. Cost: about 5 bits through the range coder.
+ * Pages and packets use this coder as the inner loop of level 1, so it is
+ * inline. A residual requires about 5 binary decisions. No function allocates.
+ * Threads must not share a coder.
  */
 #ifndef QRES_RESIDUAL_H
 #define QRES_RESIDUAL_H
@@ -29,31 +31,38 @@ extern "C" {
 #endif
 
 /*
- * A prior: a byte an estimate, its chance in the upper six bits, in the lower
- * two how much it trusts that (spec/format.md 5.11).
+ * The size of a prior, with one byte per estimate: its probability in the upper
+ * six bits, and its confidence in the lower two (spec/format.md 5.11).
  */
 #define QRES_PRIOR_SIZE 414
 
-/* Of a code of six bits, 0..63: four steps an octave of the smaller side. */
+/*
+ * Returns the probability, Q16, of a prior's code, 0..63. There are four codes
+ * per octave of the less likely outcome.
+ */
 QRES_API uint16_t qres_prior_chance(unsigned code);
 
-/* The shipped prior. */
+/* Returns the built-in prior, a static array of QRES_PRIOR_SIZE bytes. */
 QRES_API const uint8_t *qres_residual_prior(void);
 
-/* Every estimate as `prior` [QRES_PRIOR_SIZE] says, NULL = the shipped one. */
+/*
+ * Initialises a coder from a prior of QRES_PRIOR_SIZE bytes. NULL selects the
+ * built-in prior.
+ */
 QRES_API void qres_residual_init(struct qres_residual_coder *coder,
                                  const uint8_t *prior);
 
-/* What a residual is coded by: known to both ends before it. */
+/* The context of a residual, which both ends know in advance. */
 struct qres_residual_view {
     unsigned shift;
     unsigned base;     /* classes below it share an estimate */
     unsigned row;      /* context and comparison */
-    unsigned size;     /* class of the largest of the three before */
-    unsigned size_row; /* the same, limited */
-    unsigned lean;     /* 0: expects no change, 1: a rise, 2: a fall */
+    unsigned size;     /* class of the largest of the last three residuals */
+    unsigned size_row; /* `size`, clamped to the table */
+    unsigned lean;     /* the prediction: 0 no change, 1 a rise, 2 a fall */
 };
 
+/* Returns the context of the next residual; see qres_residual_encode. */
 static inline struct qres_residual_view
 qres_residual_look(const struct qres_residual_coder *coder, uint64_t spread,
                    int64_t lean) {
@@ -81,6 +90,7 @@ qres_residual_look(const struct qres_residual_coder *coder, uint64_t spread,
     return view;
 }
 
+/* Returns the index of the slow estimate for unary class bit `octave`. */
 static inline unsigned
 qres_residual_slow_step(const struct qres_residual_view *view,
                         unsigned octave) {
@@ -91,6 +101,7 @@ qres_residual_slow_step(const struct qres_residual_view *view,
            qres_residual_step(octave, low);
 }
 
+/* Returns the index of the quick estimate for unary class bit `octave`. */
 static inline unsigned
 qres_residual_quick_step(const struct qres_residual_view *view,
                          unsigned octave) {
@@ -98,12 +109,14 @@ qres_residual_quick_step(const struct qres_residual_view *view,
            qres_residual_step(octave + 4, view->size);
 }
 
+/* Returns the index of the estimate for a bit below the leading one. */
 static inline unsigned qres_residual_mantissa(unsigned octave, unsigned node) {
     unsigned row = octave < 7 ? octave - 2 : QRES_RESIDUAL_CLASSES - 1;
 
     return QRES_RESIDUAL_MANTISSA + QRES_RESIDUAL_NODES * row + node - 1;
 }
 
+/* Adds a residual, whose magnitude is `size`, to the coder's history. */
 static inline void qres_residual_note(struct qres_residual_coder *coder,
                                       int64_t residual, uint64_t size) {
     coder->sizes[2] = coder->sizes[1];
@@ -114,8 +127,8 @@ static inline void qres_residual_note(struct qres_residual_coder *coder,
 }
 
 /*
- * Takes a bit of a residual, and updates the coder with it; `even` says that
- * it is hard to foretell.
+ * Receives one bit of a residual and the indices of its estimates, and must
+ * update the coder. `even` is 1 if the bit is hard to predict.
  */
 typedef void qres_residual_visitor(void *context,
                                    struct qres_residual_coder *coder,
@@ -123,8 +136,8 @@ typedef void qres_residual_visitor(void *context,
                                    unsigned even);
 
 /*
- * All bits of a residual but the lowest, equally likely ones, whose number is
- * returned.
+ * Passes each modelled bit of a residual to `visit`, with `context`. Returns
+ * the number of remaining low bits, which are equally likely.
  */
 static inline unsigned
 qres_residual_visit(struct qres_residual_coder *coder,
@@ -163,6 +176,14 @@ qres_residual_visit(struct qres_residual_coder *coder,
     return rest + view->shift;
 }
 
+/*
+ * Encodes a residual. qres_range_encoder_finish reports errors.
+ *
+ *   coder     inout  from qres_residual_init
+ *   residual  in     sample - prediction, modulo 2^64
+ *   spread    in     qres_model_spread before the sample was learned
+ *   lean      in     prediction - previous sample; only its sign is used
+ */
 static inline void qres_residual_encode(struct qres_residual_coder *coder,
                                         struct qres_range_encoder *out,
                                         int64_t residual, uint64_t spread,
@@ -174,7 +195,7 @@ static inline void qres_residual_encode(struct qres_residual_coder *coder,
     qres_range_put_bits(out, qres_abs64(residual), rest);
 }
 
-/* |residual|, which is not zero. */
+/* Decodes and returns the magnitude of a non-zero residual. */
 static inline uint64_t
 qres_residual_get_size(struct qres_residual_coder *coder,
                        const struct qres_residual_view *view,
@@ -206,6 +227,7 @@ qres_residual_get_size(struct qres_residual_coder *coder,
     return (rest < 64 ? scaled << rest : 0) | qres_range_get_bits(in, rest);
 }
 
+/* Decodes and returns a residual, given the encoder's `spread` and `lean`. */
 static inline int64_t qres_residual_decode(struct qres_residual_coder *coder,
                                            struct qres_range_decoder *in,
                                            uint64_t spread, int64_t lean) {
@@ -231,20 +253,16 @@ static inline int64_t qres_residual_decode(struct qres_residual_coder *coder,
 }
 
 /*
- * Codes a residual, and the way back: inline, but where flash is dear one
- * copy for all.
- *
- *   coder     inout  from qres_residual_init
- *   out       inout
- *   residual  in     sample - prediction, mod 2^64
- *   spread    in     qres_model_spread before the sample was learnt
- *   lean      in     prediction - the sample before; its sign counts
+ * The next two functions are inline, except with QRES_RANGE_SMALL, where all
+ * callers share one copy to save flash.
  */
 #ifdef QRES_RANGE_SMALL
+/* Encodes a residual like qres_residual_encode. */
 QRES_API void qres_residual_put(struct qres_residual_coder *coder,
                                 struct qres_range_encoder *out,
                                 int64_t residual, uint64_t spread,
                                 int64_t lean);
+/* Decodes a residual like qres_residual_decode. */
 QRES_API int64_t qres_residual_get(struct qres_residual_coder *coder,
                                    struct qres_range_decoder *in,
                                    uint64_t spread, int64_t lean);
@@ -264,14 +282,16 @@ static inline int64_t qres_residual_get(struct qres_residual_coder *coder,
 #endif
 
 /*
- * Corrections of numbers that were rounded: a spread for each octave that
- * these may stand in.
+ * Corrections of rounded numbers have one residual scale per binary exponent,
+ * modulo this count.
  */
 #define QRES_CORRECTION_OCTAVES 16
+/* Returns the entry for `exponent` in spreads[QRES_CORRECTION_OCTAVES]. */
 static inline uint64_t *qres_correction_spread(uint64_t *spreads,
                                                int32_t exponent) {
     return &spreads[(uint32_t)exponent % QRES_CORRECTION_OCTAVES];
 }
+/* Updates a residual scale, Q4, with a correction. */
 static inline void qres_correction_learn(uint64_t *spread, int64_t correction) {
     const uint64_t most = (uint64_t)1 << 40;
     uint64_t size = qres_abs64(correction);

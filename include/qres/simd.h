@@ -57,6 +57,7 @@ typedef uint64_t simd_u64 __attribute__((vector_size(SIMD_SIZE)));
 typedef int64_t simd_i64 __attribute__((vector_size(SIMD_SIZE)));
 typedef simd_u32 simd_unaligned __attribute__((aligned(1), may_alias));
 
+/* Returns 1 if the processor supports the vector functions, or else 0. */
 static inline int simd_is_available(void) {
 #if defined(QRES_AVX2)
     return (qres_kernels_here() & QRES_KERNEL_AVX2) != 0;
@@ -79,20 +80,24 @@ static inline int simd_rounds_to_nearest(void) {
 #endif
 }
 
+/* Loads SIMD_SIZE bytes, which need not be aligned. */
 SIMD_INLINE simd_u32 simd_load(const void *from) {
     return *(const simd_unaligned *)from;
 }
 
+/* Stores SIMD_SIZE bytes, which need not be aligned. */
 SIMD_INLINE void simd_store(void *to, simd_u32 x) {
     *(simd_unaligned *)to = x;
 }
 
+/* Copies `value` to every 32-bit lane. */
 SIMD_INLINE simd_u32 simd_splat(uint32_t value) {
     simd_u32 zero = {0};
 
     return zero + value;
 }
 
+/* Copies `value` to every 64-bit lane. */
 SIMD_INLINE simd_u64 simd_splat64(uint64_t value) {
     simd_u64 zero = {0};
 
@@ -104,10 +109,12 @@ SIMD_INLINE simd_u32 simd_select(simd_u32 mask, simd_u32 a, simd_u32 b) {
     return (a & mask) | (b & ~mask);
 }
 
+/* Shifts each lane right arithmetically. */
 SIMD_INLINE simd_u32 simd_asr(simd_u32 x, unsigned bits) {
     return (simd_u32)((simd_i32)x >> (int)bits);
 }
 
+/* The unsigned minimum in each lane. */
 SIMD_INLINE simd_u32 simd_min(simd_u32 a, simd_u32 b) {
 #if defined(QRES_AVX2)
     return (simd_u32)_mm256_min_epu32((__m256i)a, (__m256i)b);
@@ -118,6 +125,7 @@ SIMD_INLINE simd_u32 simd_min(simd_u32 a, simd_u32 b) {
 #endif
 }
 
+/* The signed minimum in each lane. */
 SIMD_INLINE simd_u32 simd_min_signed(simd_u32 a, simd_u32 b) {
 #if defined(QRES_AVX2)
     return (simd_u32)_mm256_min_epi32((__m256i)a, (__m256i)b);
@@ -128,6 +136,7 @@ SIMD_INLINE simd_u32 simd_min_signed(simd_u32 a, simd_u32 b) {
 #endif
 }
 
+/* The signed maximum in each lane. */
 SIMD_INLINE simd_u32 simd_max_signed(simd_u32 a, simd_u32 b) {
 #if defined(QRES_AVX2)
     return (simd_u32)_mm256_max_epi32((__m256i)a, (__m256i)b);

@@ -1,11 +1,13 @@
 /*
- * qres/swift.h: a run of integers in one lane, nearly as small as by the model
- * of level 1 and read more than twice as fast.
+ * qres/swift.h: a single-lane integer coder that decodes quickly.
  *
- * Room: lanes (layer 3). Spec: spec/format.md 5.15.
+ * Module: lanes (layer 3). Spec: spec/format.md 5.15.
  *
- * Prediction is that of qres/lanes.h in a single lane. Errors are coded in one
- * decision of sixteen ways each, whose chances adapt.
+ * Its output is nearly as small as that of the level 1 model, and decodes more
+ * than twice as fast. It predicts like qres/lanes.h with one lane, and encodes
+ * each residual with one adaptive 16-way decision.
+ *
+ * No function allocates. Threads must not share working memory.
  */
 #ifndef QRES_SWIFT_H
 #define QRES_SWIFT_H
@@ -20,27 +22,27 @@ extern "C" {
 #define QRES_SWIFT_SIZE 800768
 
 /*
- * Finds how a run is best predicted, and keeps it in `work`.
+ * Chooses the predictor for a run of integers, and stores it in `work`.
  *
- *   run     in
  *   values  in   [run->count]
  *   work    out  [QRES_SWIFT_SIZE]
- *   errors  out  [count] of the first ones; the very first has none: 0
+ *   errors  out  [count]  the first residuals; errors[0] is 0
  *   count   in   1..run->count
  *
- * Cost: least squares over 2,048 of them, and four trials of these.
+ * Cost: a least-squares fit to 2,048 values, and up to four passes over `count`
+ * values.
  */
 QRES_API void qres_swift_plan(const struct qres_lanes_run *run,
                               const int64_t *values, void *work,
                               int64_t *errors, size_t count);
 
 /*
- * Writes a run behind what `bits` holds already.
+ * Appends run->count values to `bits`.
  *
  *   work  inout  from qres_swift_plan for the same run
- *   bits  inout  ends on a whole byte; its error says what was wrong
+ *   bits  inout  ends on a byte boundary, and records any error
  *
- * Returns 0 or QRES_E_SPACE.
+ * Returns 0, or QRES_E_SPACE if `bits` is too small.
  */
 QRES_MUST_CHECK QRES_API int qres_swift_encode(const struct qres_lanes_run *run,
                                                const int64_t *values,
@@ -48,19 +50,19 @@ QRES_MUST_CHECK QRES_API int qres_swift_encode(const struct qres_lanes_run *run,
                                                struct qres_bit_writer *bits);
 
 /*
- * Behind qres_swift_encode: bytes that the first errors took, about.
- *
- *   count  in  256, 512 .. 4,096, below run->count
+ * After qres_swift_encode, returns the approximate bytes of the first `count`
+ * residuals. `count` is a power of two from 256 to 4,096, below run->count.
  */
 QRES_API size_t qres_swift_size_of(const void *work, size_t count);
 
 /*
- * The way back: takes all that is left of `bits`.
+ * Decodes a run, consuming the rest of `bits`.
  *
- *   work    -    [QRES_SWIFT_SIZE]
- *   values  out  [run->count]
+ *   work    scratch  [QRES_SWIFT_SIZE]
+ *   values  out      [run->count]
  *
- * Returns 0, QRES_E_DATA or QRES_E_END.
+ * Returns 0, or QRES_E_DATA or QRES_E_END if the data is malformed or
+ * truncated.
  */
 QRES_MUST_CHECK QRES_API int qres_swift_decode(const struct qres_lanes_run *run,
                                                void *work,

@@ -20,6 +20,7 @@
 extern "C" {
 #endif
 
+/* The kinds of step in a transformed page. */
 enum qres_transform {
     QRES_TRANSFORM_CONSTANT,   /* leaf: one value */
     QRES_TRANSFORM_PAGE,       /* leaf: a page of another method */
@@ -91,13 +92,16 @@ qres_transform_decode(const struct qres_page_output *output,
 QRES_API uint64_t qres_transform_leaf_cost(const uint8_t *page, size_t rows,
                                            unsigned signals);
 
-/* The same for the transformed page that was just decoded with `context`. */
+/*
+ * Estimates the decoding time of the transformed page just decoded with
+ * `context`, in the unit of qres_transform_leaf_cost.
+ */
 QRES_API uint64_t
 qres_transform_cost(const struct qres_transform_context *context);
 
 /* ---- writing ------------------------------------------------------------- */
 
-#define QRES_CONTEXTS_MAX 3
+#define QRES_CONTEXTS_MAX 3 /* operands that a plan uses as contexts */
 
 /* The uses that a column's references are expected to have; zeroed: none.
  * Operands are numbered from 1, and 0 marks an unused entry. */
@@ -132,6 +136,7 @@ struct qres_transform_table {
 QRES_API void qres_transform_relate(const struct qres_transform_table *table,
                                     void *work);
 
+/* A column to encode, its operands, and the settings of the search. */
 struct qres_transform_input {
     struct qres_page_input page; /* its signal is not written */
     struct qres_transform_context context;
@@ -153,7 +158,10 @@ QRES_MUST_CHECK QRES_API int
 qres_transform_encode(const struct qres_transform_input *input, uint8_t *page,
                       size_t size, size_t *written);
 
-/* The same, but 2^20 units of qres_transform_cost count as `price` bytes. */
+/*
+ * Like qres_transform_encode, but 2^20 units of qres_transform_cost count as
+ * `price` bytes.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_transform_encode_priced(const struct qres_transform_input *input,
                              uint32_t price, uint8_t *page, size_t size,
@@ -161,6 +169,7 @@ qres_transform_encode_priced(const struct qres_transform_input *input,
 
 /* ---- sequences outside a table ------------------------------------------- */
 
+/* Bytes of working memory for a sequence of `count` integers. */
 #define QRES_SEQUENCE_WORK_SIZE(count)                                         \
     (QRES_PAGE_WORK_SIZE(count) + QRES_TRANSFORM_ENCODE_SIZE(count))
 

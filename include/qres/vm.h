@@ -1,11 +1,14 @@
 /*
- * qres/vm.h: byte code of predictors, its verifier and its interpreter.
+ * qres/vm.h: the verifier and interpreter of predictor bytecode.
  *
- * Room: gene (layer 3). Spec: spec/gene.md 3.
+ * Module: gene (layer 3). Spec: spec/gene.md 3.
  *
- * A program is checked once, by qres_program_load, and then runs without
- * checks: every operand is known to be in range, and the number of steps is
- * bounded by its fuel. Both structs are plain memory without pointers.
+ * qres_program_load verifies a serialised program (a body) once. It then runs
+ * without checks: every operand is in range, and its fuel, a static cost limit,
+ * bounds the number of steps.
+ *
+ * Programs and machines contain no pointers, and no function allocates. Threads
+ * may share a loaded program, but not a machine.
  */
 #ifndef QRES_VM_H
 #define QRES_VM_H
@@ -16,6 +19,7 @@
 extern "C" {
 #endif
 
+/* Limits of the machine and of instruction operands. */
 #define QRES_VM_REGISTERS   16
 #define QRES_VM_STATES      16
 #define QRES_VM_WINDOW      256 /* inputs; lags are 1..254 */
@@ -28,6 +32,7 @@ extern "C" {
 #define QRES_VM_LEAK_MAX    19
 #define QRES_VM_TABLE_COUNT 17
 
+/* Limits of a program. */
 #define QRES_PROGRAM_SIZE_MAX     900 /* bytes of a body */
 #define QRES_PROGRAM_HEAD_SIZE    8
 #define QRES_PROGRAM_FUEL_MAX     2000
@@ -39,9 +44,10 @@ extern "C" {
 #define QRES_PROGRAM_WEIGHTS      (QRES_PROGRAM_BLOCKS * QRES_PROGRAM_BLOCK_MAX)
 
 /*
- * X(name, value, text, operands, fuel): the operands a, b, c each as r a
- * register, l a lag, c a constant, s a state, t a table, b a block, k a
- * shift, v a rate (two bytes), m a leak, n a distance, u a count, or - none.
+ * The instruction set, as X(name, opcode, mnemonic, operands, fuel). Each of
+ * the three operands is r (register), l (lag), c (constant), s (state), t
+ * (table), b (block), k (shift), v (rate, two bytes), m (leak), n (distance), u
+ * (count) or - (none).
  */
 #define QRES_OPERATIONS(X)                                                     \
     X(QRES_OP_PREDICT, 0, "predict", "r--", 1)                                 \
@@ -70,6 +76,7 @@ extern "C" {
     X(QRES_OP_SKIP, 23, "skip", "rn-", 1)                                      \
     X(QRES_OP_AGAIN, 24, "again", "nu-", 1)
 
+/* The opcodes of QRES_OPERATIONS. */
 enum qres_operation {
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): an enumerator takes none */
 #define QRES_OPERATION_ENUM(name, value, text, operands, fuel) name = value,
@@ -78,25 +85,29 @@ enum qres_operation {
         QRES_OP_COUNT
 };
 
+/* The mnemonic, operand kinds and base fuel of an instruction. */
 struct qres_operation_form {
     char text[8];
     char operands[4];
     uint8_t fuel;
 };
+/* The form of each instruction, indexed by opcode. */
 QRES_API extern const struct qres_operation_form
     qres_operation_forms[QRES_OP_COUNT];
 
+/* The inputs that a block of weights multiplies. */
 enum qres_block_source { QRES_BLOCK_LAGS, QRES_BLOCK_REGISTERS };
 
+/* A block of `count` weights on consecutive lags or registers. */
 struct qres_program_block {
     uint8_t source; /* enum qres_block_source */
-    uint8_t first;  /* lag, or register */
+    uint8_t first;  /* the first lag or register */
     uint8_t count;
-    uint8_t weights; /* where its weights begin in those of the vm */
-    uint16_t at;     /* where its BFP-16 begins in the body */
+    uint8_t weights; /* index of its first weight in qres_vm.weights */
+    uint16_t at;     /* offset of its BFP-16 data in the body */
 };
 
-/* Where the parts of a body are: offsets from its start, and counts. */
+/* The sections of a body: their byte offsets and element counts. */
 struct qres_program_layout {
     uint16_t size; /* of the body */
     uint16_t fuel;
@@ -118,47 +129,49 @@ struct qres_program {
 };
 
 /*
- * Verifies a body and, if it is sound, copies it.
+ * Verifies a body and copies it into `program`. Cost: quadratic in the number
+ * of instructions, which is at most 223.
  *
- *   program  out
- *   body     in  [size]
- *   where    out        offset of what is at fault; may be NULL
+ *   body   in   [size]
+ *   where  out  the offset of the error; may be NULL
  *
- * Returns 0, or, with the program untouched,
- *   QRES_E_END    fewer bytes than its counts say
- *   QRES_E_DATA   malformed in any way of spec/gene.md 3.4
- *   QRES_E_RANGE  a weight outside -8..8
- *   QRES_E_LIMIT  more fuel than QRES_PROGRAM_FUEL_MAX
+ * Returns 0 or one of these errors, with `program` unchanged:
  *
- * Cost: O(instructions^2), 223^2 at most.
+ *   QRES_E_END    the body is truncated
+ *   QRES_E_DATA   it is malformed (spec/gene.md 3.4)
+ *   QRES_E_RANGE  a weight is outside -8..8
+ *   QRES_E_LIMIT  the fuel exceeds QRES_PROGRAM_FUEL_MAX
  */
 QRES_MUST_CHECK QRES_API int qres_program_load(struct qres_program *program,
                                                const uint8_t *body, size_t size,
                                                size_t *where);
 
 /*
- * The fuel that code takes at most, which its head must say; for assemblers.
- * Returns 0 if the counts or the operands of the body are not sound.
+ * Returns the worst-case fuel of a body, which an assembler must write into its
+ * header, or 0 if its counts or operands are invalid.
  */
 QRES_API uint32_t qres_program_fuel(const uint8_t *body, size_t size);
 
-/* Finds the parts of a body, code unseen. Returns 0, QRES_E_END or _DATA. */
+/*
+ * Locates the sections of a body without verifying its code. Returns 0,
+ * QRES_E_END if it is truncated, or QRES_E_DATA if it is malformed.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_program_layout_read(struct qres_program_layout *layout,
                          const uint8_t *body, size_t size);
 
 /* ---- the machine ------------------------------------------------------ */
 
-/* What a running program knows; fields belong to core/gene. */
+/* The state of a running program. The fields are private. */
 struct qres_vm {
     int64_t last;   /* the newest sample */
-    int64_t anchor; /* what `level` counts from */
-    int64_t ahead;  /* the next difference, as it is expected */
+    int64_t anchor; /* the origin of `level` */
+    int64_t ahead;  /* the predicted next difference */
     int64_t states[QRES_VM_STATES];
     int32_t weights[QRES_PROGRAM_WEIGHTS]; /* Q16.16, -8..8 */
     int16_t now[QRES_PROGRAM_WEIGHTS];     /* register inputs of this run */
-    int16_t held[QRES_PROGRAM_WEIGHTS];    /* of the run before */
-    int16_t window[2 * QRES_VM_WINDOW];    /* a ring, twice */
+    int16_t held[QRES_PROGRAM_WEIGHTS];    /* those of the previous run */
+    int16_t window[2 * QRES_VM_WINDOW];    /* ring of inputs, stored twice */
     uint32_t position;                     /* of the newest input */
     uint32_t shift;                        /* 0..QRES_VM_SHIFT_MAX */
     int32_t level;
@@ -166,54 +179,55 @@ struct qres_vm {
 };
 
 /*
- * Begins at a sample that both ends know.
+ * Initialises a machine at a sample that both ends know.
  *
- *   vm       out
- *   program  in   loaded
- *   first    in   the sample before the first predicted one
- *   anchor   in   of the stream: `level` is the distance from it
- *   shift    in   0..QRES_VM_SHIFT_MAX, as that of the neuron
+ *   program  in  from qres_program_load
+ *   first    in  the sample before the first predicted one
+ *   anchor   in  the value from which `level` is measured
+ *   shift    in  0..QRES_VM_SHIFT_MAX, as for the NLMS predictor
  */
 QRES_API void qres_vm_init(struct qres_vm *vm,
                            const struct qres_program *program, int64_t first,
                            int64_t anchor, unsigned shift);
 
 /*
- * Puts another program in use: its weights, no states; samples and inputs
- * stay, and the next sample is predicted anew.
+ * Switches to another program: loads its weights, clears the state variables
+ * and recomputes the prediction. Samples and inputs are kept.
  */
 QRES_API void qres_vm_install(struct qres_vm *vm,
                               const struct qres_program *program);
 
-/* What the program expects of the next sample, sample units, mod 2^64. */
+/* Returns the prediction of the next sample, modulo 2^64. */
 static inline int64_t qres_vm_predict(const struct qres_vm *vm) {
     return qres_add64_wrap(vm->last, vm->ahead);
 }
 
-/* Learns a sample and predicts the one after it. At most the fuel in steps. */
+/* Learns a sample and predicts the next, within the program's fuel. */
 QRES_API void qres_vm_learn(struct qres_vm *vm,
                             const struct qres_program *program, int64_t sample);
 
-/* The same, but nothing is learned: another model is in use. */
+/*
+ * Like qres_vm_learn, without learning; for when another predictor is active.
+ */
 QRES_API void qres_vm_follow(struct qres_vm *vm,
                              const struct qres_program *program,
                              int64_t sample);
 
-/* The same for a sample that was silent: as predicted, and nothing learned. */
+/* Advances over a suppressed sample, using the prediction, without learning. */
 QRES_API void qres_vm_tick(struct qres_vm *vm,
                            const struct qres_program *program);
 
 /*
- * The body with the weights of the moment: what a gene carries.
+ * Writes the program with its current weights, as the body of a gene.
  *
  *   body  out  [program->layout.size]
  */
 QRES_API void qres_vm_export(const struct qres_vm *vm,
                              const struct qres_program *program, uint8_t *body);
 
-/* ---- as a neuron ------------------------------------------------------ */
+/* ---- the predictor interface --------------------------------------------- */
 
-/* The state behind qres_neuron_vm; begins as the linear neuron. */
+/* The state of qres_neuron_vm. Its initial program is the NLMS predictor. */
 struct qres_vm_neuron {
     struct qres_program program;
     struct qres_vm vm;
@@ -221,9 +235,9 @@ struct qres_vm_neuron {
 };
 
 /*
- * Byte code as a neuron (qres/neuron.h). Its gene is the body of a program;
- * install_gene refuses one as qres_program_load does. `level` counts from
- * the sample that it began at.
+ * The machine as a predictor (qres/neuron.h). Its gene is a program body, and
+ * install_gene fails like qres_program_load. `level` is measured from the
+ * initial sample.
  */
 QRES_API extern const struct qres_neuron_ops qres_neuron_vm;
 
