@@ -4,7 +4,7 @@
 Usage: run_noise_accuracy.py NOISE_ACCURACY [RELEASES BOUND GROUP]
 
 NOISE_ACCURACY is the program built from bench/noise_accuracy.c. Prints the table of
-docs/guides/share-the-noise.md. Datasets in ../shared/data (or $QRES_DATA) are skipped
+results/swarm_recorders.md. Datasets in ../shared/data (or $QRES_DATA) are skipped
 if they are missing. With the default parameters, it fails unless shared noise keeps
 at least half of the gain on the weather sample in the median run.
 """

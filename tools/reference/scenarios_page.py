@@ -16,7 +16,7 @@ INTRODUCTION = """\
 
 Look up the built-in scenarios of `qres-sim`, the keys of a scenario file, the attacks
 and the scripted faults. [Simulate a swarm](../guides/simulate.md) shows how to use
-them, and [Simulation](../concepts/simulation.md) defines the terms.
+them, and [Federated learning](../concepts/federated-learning.md) defines the terms.
 
 ## Built-in scenarios
 
