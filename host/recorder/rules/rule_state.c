@@ -12,7 +12,6 @@
 
 #include "scalar_text.h"
 #include "state_file.h"
-#include "writeback.h"
 
 #define COMPACTION_SIZE 262144
 #define TIME_MAX_MS     (1000 * ALERT_TIME_MAX_S)
@@ -283,7 +282,7 @@ void rule_state_sync(const char *directory) {
     int file = open_state(directory);
 
     if (file >= 0) {
-        (void)writeback_sync_data(file);
+        (void)platform_sync_data(file);
         (void)close(file);
     }
 }
