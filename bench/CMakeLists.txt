@@ -74,9 +74,9 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
   endif()
 endif()
 
-if(TARGET qres_host_samples AND NOT CMAKE_CROSSCOMPILING)
+if(TARGET qres_host_training AND NOT CMAKE_CROSSCOMPILING)
   add_executable(train_prior train_prior.c)
-  target_link_libraries(train_prior PRIVATE qres_host_samples libqres qres_flags)
+  target_link_libraries(train_prior PRIVATE qres_host_training libqres qres_flags)
   if(Python3_FOUND AND TARGET qres)
     qres_test(bench.prior LABELS long:sets TIMEOUT 1800
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_prior.py
@@ -85,10 +85,10 @@ if(TARGET qres_host_samples AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # A prior that a swarm trained, on nodes that it never heard.
-if(TARGET qres_host_samples AND TARGET qres_host_crypto
+if(TARGET qres_host_training AND TARGET qres_host_crypto
    AND NOT CMAKE_CROSSCOMPILING)
   add_executable(swarm_prior swarm_prior.c share.c)
-  target_link_libraries(swarm_prior PRIVATE qres_host_samples qres_host_crypto
+  target_link_libraries(swarm_prior PRIVATE qres_host_training qres_host_crypto
     libqres qres_flags m)
   qres_test(bench.swarm_prior LABELS long:sets TIMEOUT 600
     COMMAND swarm_prior ../shared/data/jena_2016h1.csv)
@@ -164,28 +164,28 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # A loss of power: models come back bit for bit, at once, and cost less.
-if(TARGET qres_host_gene AND NOT CMAKE_CROSSCOMPILING)
+if(TARGET qres_host_training AND NOT CMAKE_CROSSCOMPILING)
   add_executable(reboot reboot.c)
   target_compile_definitions(reboot PRIVATE _DEFAULT_SOURCE)
-  target_link_libraries(reboot PRIVATE qres_host_gene libqres qres_flags m)
+  target_link_libraries(reboot PRIVATE qres_host_training libqres qres_flags m)
   qres_test(bench.reboot GROUP extended
     COMMAND reboot samples/jena.csv ${scratch}/reboot)
 endif()
 
 # Forecast errors on real fleets, alone and with the fleet's weights.
-if(Python3_FOUND AND TARGET qres_host_forecast AND NOT CMAKE_CROSSCOMPILING)
+if(Python3_FOUND AND TARGET qres_host_hourly AND NOT CMAKE_CROSSCOMPILING)
   add_executable(forecast_fleet forecast_fleet.c)
-  target_link_libraries(forecast_fleet PRIVATE qres_host_forecast qres_flags)
+  target_link_libraries(forecast_fleet PRIVATE qres_host_hourly qres_flags)
   qres_test(bench.forecast LABELS long:sets TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_forecast.py
             $<TARGET_FILE:forecast_fleet> --check)
 endif()
 
 # What a member can take of slots and of garbage.
-if(TARGET qres_host_link AND NOT CMAKE_CROSSCOMPILING)
+if(TARGET qres_host_fleet AND NOT CMAKE_CROSSCOMPILING)
   add_executable(link_load link_load.c)
   target_include_directories(link_load PRIVATE ${PROJECT_SOURCE_DIR}/core/link)
-  target_link_libraries(link_load PRIVATE qres_host_link qres_flags)
+  target_link_libraries(link_load PRIVATE qres_host_fleet qres_flags)
   qres_test(bench.link_load GROUP extended COMMAND link_load)
 endif()
 
@@ -221,7 +221,7 @@ if(Python3_FOUND AND TARGET qresd AND CMAKE_SYSTEM_NAME STREQUAL Linux
   qres_test(bench.sensor_check LABELS long:ingest TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/run_sensor_check.py ${PROJECT_BINARY_DIR})
-  if(TARGET qres_host_link)
+  if(TARGET qres_host_fleet)
     qres_test(bench.evolution LABELS long:sets TIMEOUT 1800
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_evolution.py ${PROJECT_BINARY_DIR}
               --check)

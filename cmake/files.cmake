@@ -1,15 +1,15 @@
 # cmake/files.cmake: libqres-files, the hosted library of include/qres-files.h
 # and include/qres-sensors.h.
 #
-# It is made of the objects of host/dataset, host/analysis/watch and the modules
-# that they use. Internal names have no prefix (`printer`,
+# It is made of the objects of host/file/dataset, host/analysis/watch and the
+# modules that they use. Internal names have no prefix (`printer`,
 # `unpack`), so only the public functions may be visible: the shared library
 # hides the others, and the static one is linked into a single object first,
 # where they become local.
 get_filename_component(doors ${CMAKE_CURRENT_LIST_DIR}/../include ABSOLUTE)
 set(files_objects)
 set(files_rooms) # what make waits for: it knows no objects of others
-foreach(room ${host_closure_watch} dataset merge)
+foreach(room ${host_closure_watch} dataset)
   set_target_properties(qres_host_${room} PROPERTIES
     C_VISIBILITY_PRESET hidden POSITION_INDEPENDENT_CODE ON)
   list(APPEND files_objects $<TARGET_OBJECTS:qres_host_${room}>)

@@ -84,12 +84,16 @@ else()
 endif()
 
 # Each line of tools/host_layers.txt is a module: its directory below host/ and
-# the modules that it uses, by the last part of their paths. host/file/scan/*.c
-# becomes the static library qres_host_scan. host_closure_scan lists that module
-# and all that it uses, directly or not.
+# the modules that it uses, by the last part of their paths. host/file/read/*.c
+# becomes the static library qres_host_read. host_closure_read lists that module
+# and all that it uses, directly or not. Only the layer check distinguishes the
+# parts of a module.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
              tools/host_layers.txt)
-file(STRINGS tools/host_layers.txt host_layers REGEX "^[a-z/]+:")
+file(READ tools/host_layers.txt host_layers)
+string(REGEX REPLACE "#[^\n]*|\n +[^:]+:|\\.[a-z]+" "" host_layers
+       "${host_layers}")
+string(REGEX MATCHALL "[^\n]+" host_layers "${host_layers}")
 set(host_libraries)     # without the recorder
 set(recorder_libraries)
 
@@ -97,7 +101,8 @@ set(recorder_libraries)
 set(omitted "^$")
 if(NOT sodium)
   string(APPEND omitted "|^(node_keys|ristretto|public_sum|blurring|fleet_host"
-                        "|known_keys|sodium_crypto|masked_[a-z]+)$")
+                        "|known_keys|sodium_crypto|masked_[a-z]+|link_config"
+                        "|model_file|zip_archive)$")
 endif()
 if(NOT mosquitto)
   string(APPEND omitted "|^mqtt_(library|dial|outbox|packets)$"
@@ -116,8 +121,8 @@ if(NOT http_server)
 endif()
 
 # In the other modules, optimising sanitizer checks takes longer than it saves.
-set(hot_modules collections io number csv shape table batch typed row store
-    query engine influxql frames uplink crypto proof privacy time samples gene)
+set(hot_modules collections io number csv shape codec batch read row series
+    engine influxql uplink telemetry crypto proof privacy time training)
 
 foreach(line ${host_layers})
   string(REGEX MATCH "^([a-z/]+): *(.*)$" line "${line}")
@@ -131,8 +136,7 @@ foreach(line ${host_layers})
   endforeach()
   list(REMOVE_DUPLICATES host_closure_${module})
 
-  if(module MATCHES "^(census|link|masking|member|proof|setup|weights)$"
-     AND NOT sodium)
+  if(module MATCHES "^(fleet|masking|member|proof)$" AND NOT sodium)
     continue()
   endif()
   if(path MATCHES "^recorder" AND
@@ -184,9 +188,9 @@ if(ZLIB_INCLUDE_DIR AND ZLIB_LIBRARY)
   target_compile_definitions(qres_host_io PRIVATE QRES_HAVE_ZLIB=1)
   target_include_directories(qres_host_io SYSTEM PRIVATE ${ZLIB_INCLUDE_DIR})
   target_link_libraries(qres_host_io PUBLIC ${ZLIB_LIBRARY})
-  if(TARGET qres_host_weights)
-    target_compile_definitions(qres_host_weights PRIVATE QRES_HAVE_ZLIB=1)
-    target_include_directories(qres_host_weights SYSTEM PRIVATE
+  if(TARGET qres_host_model)
+    target_compile_definitions(qres_host_model PRIVATE QRES_HAVE_ZLIB=1)
+    target_include_directories(qres_host_model SYSTEM PRIVATE
       ${ZLIB_INCLUDE_DIR})
   endif()
   set(zlib ${ZLIB_LIBRARY})
@@ -211,20 +215,20 @@ endif()
 
 # The script that `qres uplink formatter` prints.
 include(${CMAKE_CURRENT_LIST_DIR}/embed_file.cmake)
-qres_embed_file(qres_host_frames uplink_formatter_script
-                host/protocol/frames/uplink_formatter.js)
+qres_embed_file(qres_host_uplink uplink_formatter_script
+                host/radio/uplink/uplink_formatter.js)
 
 if(sodium)
   target_compile_definitions(qres_host_crypto PUBLIC QRES_HAVE_SODIUM=1)
-  foreach(room crypto link masking setup member weights)
+  foreach(room crypto fleet masking member model)
     target_include_directories(qres_host_${room} SYSTEM
       PRIVATE ${SODIUM_INCLUDE_DIR})
     target_link_libraries(qres_host_${room} PUBLIC ${SODIUM_LIBRARY})
   endforeach()
   if(UV_INCLUDE_DIR AND UV_LIBRARY)
-    target_compile_definitions(qres_host_link PUBLIC QRES_HAVE_UV=1)
-    target_include_directories(qres_host_link SYSTEM PUBLIC ${UV_INCLUDE_DIR})
-    target_link_libraries(qres_host_link PUBLIC ${UV_LIBRARY})
+    target_compile_definitions(qres_host_fleet PUBLIC QRES_HAVE_UV=1)
+    target_include_directories(qres_host_fleet SYSTEM PUBLIC ${UV_INCLUDE_DIR})
+    target_link_libraries(qres_host_fleet PUBLIC ${UV_LIBRARY})
   endif()
 endif()
 
@@ -242,7 +246,7 @@ if(openssl)
 endif()
 
 if(mosquitto)
-  foreach(module mqtt sender)
+  foreach(module mqtt forward)
     target_compile_definitions(qres_host_${module} PRIVATE
       QRES_HAVE_MOSQUITTO=1)
     target_include_directories(qres_host_${module} SYSTEM PRIVATE
@@ -267,8 +271,8 @@ else()
 endif()
 
 if(curl)
-  target_compile_definitions(qres_host_sender PRIVATE QRES_HAVE_CURL=1)
-  target_include_directories(qres_host_sender SYSTEM PRIVATE
+  target_compile_definitions(qres_host_forward PRIVATE QRES_HAVE_CURL=1)
+  target_include_directories(qres_host_forward SYSTEM PRIVATE
     ${CURL_INCLUDE_DIR} ${ZLIB_INCLUDE_DIR})
-  target_link_libraries(qres_host_sender PUBLIC ${CMAKE_DL_LIBS})
+  target_link_libraries(qres_host_forward PUBLIC ${CMAKE_DL_LIBS})
 endif()

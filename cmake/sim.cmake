@@ -44,7 +44,7 @@ target_compile_definitions(qres_simulator PRIVATE
 target_link_libraries(qres_simulator
   PUBLIC qres_host_crypto libqres ${INIH_LIBRARY} PRIVATE qres_flags)
 if(TARGET qres_host_masking)
-  target_link_libraries(qres_simulator PUBLIC qres_host_masking qres_host_link)
+  target_link_libraries(qres_simulator PUBLIC qres_host_masking)
   file(GLOB committee_sources CONFIGURE_DEPENDS sim/committee/*.c)
   target_sources(qres_simulator PRIVATE ${committee_sources})
   target_compile_definitions(qres_simulator PRIVATE SIM_HAVE_COMMITTEE)

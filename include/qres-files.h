@@ -1,7 +1,7 @@
 /*
  * qres-files.h: reads .qres, text and .npy tables and writes .qres files.
  *
- * Module: file (host/library); link libqres-files. Spec: none; see
+ * Module: file (host/file/library); link libqres-files. Spec: none; see
  * docs/guides/c-tables.md, and examples/read_column.c for a short example.
  *
  * Zero-initialise every struct that you pass in: 0 and NULL select the

@@ -1,7 +1,7 @@
 /*
  * qres-merge.h: rewrites tables: merge, repack, sort, delete and add columns.
  *
- * Module: file (host/merge); link libqres-files. Spec: none; see
+ * Module: file (host/file/dataset); link libqres-files. Spec: none; see
  * docs/guides/append-and-join.md. The conventions and general error codes of
  * qres-files.h apply.
  */

@@ -1,7 +1,7 @@
 /*
  * qres-scan.h: filters, row-group statistics, and scans of many files.
  *
- * Module: file (host/dataset); link libqres-files. Spec: spec/table.md 11.
+ * Module: file (host/file/dataset); link libqres-files. Spec: spec/table.md 11.
  * See docs/guides/c-scans.md. The conventions and general error codes of
  * qres-files.h apply.
  */

@@ -1,7 +1,7 @@
 /*
  * qres-schema.h: logical types of columns: Booleans, dates, categories.
  *
- * Module: file (host/library); link libqres-files. Spec: spec/table.md 10.
+ * Module: file (host/file/library); link libqres-files. Spec: spec/table.md 10.
  *
  * The `kind` of a field is the memory layout of its values. A logical type adds
  * what those values mean, so a program that ignores this header still reads

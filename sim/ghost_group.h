@@ -1,7 +1,7 @@
 /*
  * ghost_group.h: one masked round of one group, with those who vanish or lie.
  *
- * Simulator. Needs libsodium. The machines are those of host/masking.
+ * Simulator. Needs libsodium. The machines are those of host/swarm/masking.
  */
 #ifndef SIM_GHOST_GROUP_H
 #define SIM_GHOST_GROUP_H

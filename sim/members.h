@@ -2,8 +2,8 @@
  * members.h: the shipped node on every host of a world.
  *
  * Simulator. Each host has its own keys, certificate, window, mind and list of
- * known certificates. Signatures are modelled or real (host/crypto): nobody in
- * the world can forge them.
+ * known certificates. Signatures are modelled or real (host/swarm/crypto):
+ * nobody in the world can forge them.
  */
 #ifndef SIM_MEMBERS_H
 #define SIM_MEMBERS_H

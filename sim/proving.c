@@ -1,7 +1,8 @@
 /*
  * proving.c: rounds in which every step is proved, or refused.
  *
- * Simulator. Proofs are those of host/proof; all chance comes from the seed.
+ * Simulator. Proofs are those of host/swarm/proof; all chance comes from the
+ * seed.
  */
 #include "proving.h"
 

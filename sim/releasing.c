@@ -9,7 +9,7 @@
 
 #include "qres/privacy.h"
 
-#define SAMPLES_LEAST 1024 /* as in host/member */
+#define SAMPLES_LEAST 1024 /* as in host/swarm/member */
 #define DELTA_ODDS    1000000
 
 /* Losses and the bound are in units of their own: both are thousandths here. */

@@ -99,8 +99,9 @@ def main():
     doors = tree.door_rooms(root)
     host_rooms = tree.host_modules(root)
     host = {p.name for p in (root / "host").rglob("*.h")}
-    behind_library = {p.name for folder in ("file", "format", "library")
-                      for p in (root / "host" / folder).rglob("*.h")}
+    behind_library = {p.name for folder in ("file", "table/format")
+                      for p in (root / "host" / folder).rglob("*.h")
+                      if p.parent.name != "dataset"}
     sim = inner_headers(root / "sim")
     compare = inner_headers(root / "bench" / "compare")
     for path in tree.files(root, ".c", ".h"):

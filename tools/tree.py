@@ -4,9 +4,15 @@ import functools
 import os
 import re
 import sys
+from collections import namedtuple
 from pathlib import Path
 
 SKIPPED = {".git", ".cache", "build", "node_modules", "__pycache__"}
+LAYER = re.compile(r"^(?:([a-z/]+)| +([a-z.]+) \(([^)]+)\)):(.*)$", re.MULTILINE)
+
+# The sources of a host module that match `patterns`, or without patterns all
+# its other sources. `uses` names the parts that they may use, directly or not.
+Part = namedtuple("Part", "module patterns uses")
 
 
 def files(root, *suffixes):
@@ -94,18 +100,38 @@ def layers(path):
 
 
 @functools.lru_cache(maxsize=None)
+def host_parts(root):
+    """Name -> Part, for each entry of tools/host_layers.txt."""
+    table = root / "tools" / "host_layers.txt"
+    parts, module = {}, ""
+    for path, name, patterns, uses in LAYER.findall(text(table)):
+        module = path or module
+        parts[name or Path(path).name] = Part(module, patterns.split(),
+                                              set(uses.split()))
+    order = [part.module for part in parts.values()]
+    for name, part in parts.items():
+        for used in part.uses:
+            if used not in parts or (order.index(parts[used].module)
+                                     > order.index(part.module)):
+                raise SystemExit(f"{table}: {name} may not use {used}: "
+                                 "it is not listed above it")
+    for name, part in parts.items():
+        while more := {far for used in part.uses
+                       for far in parts[used].uses} - part.uses:
+            part.uses.update(more)
+        if name in part.uses:
+            raise SystemExit(f"{table}: {name} depends on itself")
+    return parts
+
+
+@functools.lru_cache(maxsize=None)
 def host_modules(root):
     """Directory below host/ -> the directories that it uses, directly or not."""
-    table = root / "tools" / "host_layers.txt"
-    paths, modules = {}, {}
-    for path, uses in re.findall(r"^([a-z/]+):(.*)$", text(table), re.MULTILINE):
-        modules[path] = set()
-        for name in uses.split():
-            if name not in paths:
-                raise SystemExit(f"{table}: {path} may not use {name}: "
-                                 "it is not listed above it")
-            modules[path] |= {paths[name], *modules[paths[name]]}
-        paths[Path(path).name] = path
+    parts, modules = host_parts(root), {}
+    for part in parts.values():
+        below = modules.setdefault(part.module, set())
+        for used in {parts[name].module for name in part.uses} - {part.module}:
+            below |= {used, *modules[used]}
     return modules
 
 

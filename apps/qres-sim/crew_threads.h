@@ -1,5 +1,5 @@
 /*
- * crew_threads.h: the pool of host/threads as a crew of the simulator.
+ * crew_threads.h: the pool of host/base/io as a crew of the simulator.
  *
  * Program: qres-sim. Apart from others, as qres/file.h is.
  */

@@ -38,7 +38,7 @@ set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -DQRES_SMALL -DMODEL_WORDS=0
   -I${CMAKE_CURRENT_SOURCE_DIR}/port -I${CMAKE_CURRENT_SOURCE_DIR}/c
   -I${root}/include -I${root}/sim -I${root}/tests/sim/bare)
-set(wasm_host ${host_closure_watch} ${host_closure_uplink})
+set(wasm_host ${host_closure_watch} ${host_closure_telemetry})
 list(REMOVE_DUPLICATES wasm_host)
 foreach(module crypto ${wasm_host})
   list(APPEND wasm_flags -I${host_directory_${module}})
@@ -154,7 +154,7 @@ set(libc_sources ${sources})
 list(FILTER sources EXCLUDE REGEX "${libc_pattern}|/decoder_prior\\.c$")
 add_wasm_objects(override decoder decoder/decoder_prior.c)
 add_wasm_objects(decoder_objects decoder ${sources}
-  ${host_directory_shape}/column_cells.c ${host_directory_table}/table_decoder.c)
+  ${host_directory_shape}/column_cells.c ${host_directory_codec}/table_decoder.c)
 # Without LTO: code generation adds calls of these functions.
 set(optimise -Oz -fno-builtin)
 list(FILTER libc_sources INCLUDE REGEX ${libc_pattern})

@@ -91,7 +91,7 @@ ROWS = [
      add("host/base/io/planted.c", '#include "elsewhere.h"\n'),
      "belongs to another room"),
     ("a client of the file library that goes past it", "layers.py",
-     both(add("host/file/scan/planted.h", ""),
+     both(add("host/file/read/planted.h", ""),
           add("apps/qres/planted.c",
               '#include "reading.h"\n#include "planted.h"\n')),
      "is behind qres-files.h"),

@@ -170,7 +170,7 @@ if(sodium AND http_server)
   long_recorder_test(firmware_member firmware test_firmware_member.py long)
   add_executable(udp_member udp_member.c)
   target_compile_definitions(udp_member PRIVATE _POSIX_C_SOURCE=200809L)
-  target_link_libraries(udp_member PRIVATE qres_host_link qres_flags)
+  target_link_libraries(udp_member PRIVATE qres_host_fleet qres_flags)
   set_target_properties(udp_member PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
   recorder_test(udp_member GROUP extended NEEDS udp_member)

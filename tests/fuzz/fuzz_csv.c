@@ -1,7 +1,7 @@
 /*
  * fuzz_csv.c: any bytes as a text table, there and back.
  *
- * Tests: fuzz of host/table. The first bytes choose the rows a group and
+ * Tests: fuzz of host/text. The first bytes choose the rows a group and
  * the pieces in which the text is read.
  */
 #include "data_run.h"

@@ -1,7 +1,8 @@
 /*
  * fuzz_databases.c: any bytes as a catalog, an owner file and a stream name.
  *
- * Tests: fuzz of host/archive. Whatever is accepted survives a round trip.
+ * Tests: fuzz of host/store/archive. Whatever is accepted survives a round
+ * trip.
  */
 #include "database_files.h"
 #include "fuzz.h"

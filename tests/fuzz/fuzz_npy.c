@@ -1,7 +1,7 @@
 /*
  * fuzz_npy.c: headers of NumPy files.
  *
- * Tests: fuzz of host/table. A header that is read comes back byte for byte
+ * Tests: fuzz of host/text. A header that is read comes back byte for byte
  * through the note of a file.
  */
 #include "array.h"

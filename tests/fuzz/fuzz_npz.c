@@ -1,7 +1,7 @@
 /*
  * fuzz_npz.c: models in .npz files.
  *
- * Tests: fuzz of host/swarm/weights. A model that is accepted can be rebuilt,
+ * Tests: fuzz of host/swarm/model. A model that is accepted can be rebuilt,
  * written and read again. The input is also tried as the only member of an
  * archive, because mutations rarely pass a checksum.
  */

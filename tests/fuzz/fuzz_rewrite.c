@@ -1,7 +1,7 @@
 /*
  * fuzz_rewrite.c: texts rewritten as lines with tabs, and hostile notes.
  *
- * Tests: fuzz of host/table. The first byte chooses: any text, there and back,
+ * Tests: fuzz of host/text. The first byte chooses: any text, there and back,
  * or a note and the lines that it is told to turn into a text.
  */
 #include "fuzz.h"

@@ -1,7 +1,7 @@
 /*
  * fuzz_series.c: any bytes as logged rows, a segment's summary and a name.
  *
- * Tests: fuzz of host/series. Whatever is accepted survives a round trip.
+ * Tests: fuzz of host/store. Whatever is accepted survives a round trip.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * fuzz_shape.c: shapes of columns, dialects, notes of arrays.
  *
- * Tests: fuzz of host/table. The first byte chooses. A shape that unpacks
+ * Tests: fuzz of host/text. The first byte chooses. A shape that unpacks
  * packs to the same bytes; a text that it writes it reads as the same text.
  */
 #include "array.h"

@@ -1,7 +1,7 @@
 /*
  * fuzz_table.c: groups of a table whose every part is hostile.
  *
- * Tests: fuzz of host/table. The input gives the dialect, the rows and per
+ * Tests: fuzz of host/text. The input gives the dialect, the rows and per
  * column a shape, a text page, escapes and numbers. Whatever they are, the
  * output of a group is bounded.
  */

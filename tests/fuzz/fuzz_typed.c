@@ -1,7 +1,7 @@
 /*
  * fuzz_typed.c: typed tables through each reader, and their write-ahead log.
  *
- * Tests: fuzz of host/file/typed. If bit 0 of the first byte is set, the rest
+ * Tests: fuzz of host/file/read. If bit 0 of the first byte is set, the rest
  * is a log. Otherwise it is a file, whose checksums are corrected.
  */
 #include "checksum.h"

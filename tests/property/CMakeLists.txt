@@ -271,7 +271,7 @@ qres_test(property.wild_sensors GROUP main COMMAND ${Python3_EXECUTABLE}
 
 # Each write, sync and rename fails in turn.
 add_executable(store_client store_client.c)
-target_link_libraries(store_client PRIVATE qres_host_gene qres_flags)
+target_link_libraries(store_client PRIVATE qres_host_training qres_flags)
 set(failing_writes ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/failing_writes.py $<TARGET_FILE:qres>
     $<TARGET_FILE:library_client> $<TARGET_FILE:store_client>)
@@ -350,7 +350,7 @@ qres_test(long.privacy_audit LABELS long:privacy_audit TIMEOUT 3600
   COMMAND privacy_audit 100000)
 
 add_executable(zone_offsets zone_offsets.c)
-target_link_libraries(zone_offsets PRIVATE qres_host_message qres_flags)
+target_link_libraries(zone_offsets PRIVATE qres_host_ingest qres_flags)
 qres_test(property.time_zones GROUP extended COMMAND ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/time_zones.py $<TARGET_FILE:zone_offsets>)
 qres_test(long.time_zones LABELS long:time_zones COMMAND ${Python3_EXECUTABLE}

@@ -58,9 +58,9 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
     COMMAND ${faults} planted)
 endif()
 
-if(TARGET qres_host_frames AND NOT CMAKE_CROSSCOMPILING)
+if(TARGET qres_host_uplink AND NOT CMAKE_CROSSCOMPILING)
   add_executable(reference_uplink_driver reference_uplink_driver.c)
-  target_link_libraries(reference_uplink_driver PRIVATE qres_host_frames
+  target_link_libraries(reference_uplink_driver PRIVATE qres_host_uplink
     qres_flags)
   set(uplink ${Python3_EXECUTABLE} tests/reference/reference_uplink.py
       $<TARGET_FILE:reference_uplink_driver>)

@@ -1,7 +1,7 @@
 /*
  * test_assembler.c: byte code as text, and back.
  *
- * Tests: room host/assembler. Spec: spec/gene.md 4.
+ * Tests: room host/analysis/training. Spec: spec/gene.md 4.
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * test_autoencoder.c: a trained bottleneck gives near what it was given.
  *
- * Tests: room host/autoencoder. Spec: spec/gene.md 10.
+ * Tests: room host/analysis/training. Spec: spec/gene.md 10.
  */
 #include <string.h>
 

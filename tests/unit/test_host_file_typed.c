@@ -1,7 +1,7 @@
 /*
  * test_host_file_typed.c: typed tables return the batches that were pushed.
  *
- * Tests: host/file/typed and its writer. Spec: spec/table.md 10.
+ * Tests: host/file/read and its writer. Spec: spec/table.md 10.
  */
 #include "made_table.h"
 

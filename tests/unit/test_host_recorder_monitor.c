@@ -1,7 +1,7 @@
 /*
  * test_host_recorder_monitor.c: the live detectors of series and columns.
  *
- * Tests: host/recorder/monitor and host/series/hours. Time is an argument.
+ * Tests: host/recorder/monitor and host/analysis/hourly. Time is an argument.
  */
 #include <math.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * test_host_recorder_review.c: the hourly sensor check of stored series.
  *
- * Tests: host/recorder/monitor and series/hours.
+ * Tests: host/recorder/monitor and analysis/hourly.
  */
 #include <math.h>
 #include <stdio.h>

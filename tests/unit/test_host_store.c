@@ -1,7 +1,7 @@
 /*
  * test_host_store.c: series against a model, through checkpoints and merges.
  *
- * Tests: host/series/store.
+ * Tests: host/store/series.
  */
 #include <stdio.h>
 #include <stdlib.h>

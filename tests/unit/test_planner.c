@@ -1,7 +1,7 @@
 /*
  * test_planner.c: steps, schema texts, airtime, and the simulated sender.
  *
- * Tests: host/analysis/planner.
+ * Tests: host/radio/uplink.
  */
 #include <math.h>
 

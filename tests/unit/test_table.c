@@ -1,7 +1,7 @@
 /*
  * test_table.c: every text shape and every oddity of a table, both ways.
  *
- * Tests of host/table. Spec: spec/table.md.
+ * Tests of host/text. Spec: spec/table.md.
  */
 #include <stdio.h>
 

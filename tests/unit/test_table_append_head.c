@@ -2,7 +2,7 @@
  * test_table_append_head.c: what stands above the rows of a text that goes on a
  * table.
  *
- * Tests of host/table.
+ * Tests of host/text.
  */
 #include <string.h>
 

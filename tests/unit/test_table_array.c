@@ -1,7 +1,7 @@
 /*
  * test_table_array.c: headers of NumPy files, read, refused and written.
  *
- * Tests of host/table. Spec: spec/table.md 5.
+ * Tests of host/text. Spec: spec/table.md 5.
  */
 #include <stdio.h>
 #include <stdlib.h>

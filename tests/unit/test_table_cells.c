@@ -2,7 +2,7 @@
  * test_table_cells.c: the fast printers and parsers, with and without vectors,
  * against qres_shape_write() and qres_shape_read().
  *
- * Tests of host/table. Spec: spec/table.md 3.
+ * Tests of host/text. Spec: spec/table.md 3.
  */
 #include <stdlib.h>
 #include <string.h>

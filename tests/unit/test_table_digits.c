@@ -1,7 +1,7 @@
 /*
  * test_table_digits.c: digits of floats against printf and strtod.
  *
- * Tests of host/table. Spec: spec/table.md 3.2.
+ * Tests of host/text. Spec: spec/table.md 3.2.
  */
 #include <math.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * test_table_golden.c: the bytes that a table leaves beside its numbers, as
  * the page of the format shows them.
  *
- * Tests of host/table. Spec: spec/table.md.
+ * Tests of host/text. Spec: spec/table.md.
  */
 #include <stdio.h>
 #include <stdlib.h>

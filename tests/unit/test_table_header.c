@@ -2,7 +2,7 @@
  * test_table_header.c: the names that a person would read, for tables as
  * loggers, databases and spreadsheets write them.
  *
- * Tests of host/table. Each text is tried with LF, with CRLF, and behind a byte
+ * Tests of host/text. Each text is tried with LF, with CRLF, and behind a byte
  * order mark.
  */
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * test_table_hostile.c: side data that asks for too much.
  *
- * Tests of host/table. Spec: spec/table.md 1, 4. Each row was found by a
+ * Tests of host/text. Spec: spec/table.md 1, 4. Each row was found by a
  * fuzz target, or by asking what one would find.
  */
 #include <stdlib.h>

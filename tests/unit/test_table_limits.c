@@ -1,7 +1,7 @@
 /*
  * test_table_limits.c: shapes at the ends of what their notes can say.
  *
- * Tests of host/table. Spec: spec/table.md 3.
+ * Tests of host/text. Spec: spec/table.md 3.
  *
  * A cell is prefix, whole number, mark, decimals and suffix. A row drives one
  * of them to its end or beyond, where another shape takes over; the text comes

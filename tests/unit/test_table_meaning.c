@@ -1,7 +1,7 @@
 /*
  * test_table_meaning.c: what a person would call a column, and its values.
  *
- * Tests of host/table. A row is a column; its cells are parted by '|', and the
+ * Tests of host/text. A row is a column; its cells are parted by '|', and the
  * last one's number or time is compared.
  */
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * test_table_moment.c: texts as times, by formats given and found.
  *
- * Tests of host/table. Spec: spec/table.md 7.
+ * Tests of host/text. Spec: spec/table.md 7.
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * test_table_quantum.c: values rounded within a bound of the error.
  *
- * Tests: host/table. Spec: spec/format.md 4.5.
+ * Tests: host/text. Spec: spec/format.md 4.5.
  */
 #include <math.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * test_table_random.c: seeded random tables and garbage, there and back,
  * and hostile side data.
  *
- * Tests of host/table. Spec: spec/table.md.
+ * Tests of host/text. Spec: spec/table.md.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /*
  * test_table_rewrite.c: tables in another spelling, line by line.
  *
- * Tests of host/table. Spec: spec/table.md 8.
+ * Tests of host/text. Spec: spec/table.md 8.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /*
  * test_table_runs.c: the short ways of cells and rows against the long ones.
  *
- * Tests of host/table. Spec: spec/table.md 2, 3.
+ * Tests of host/text. Spec: spec/table.md 2, 3.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * test_table_tail.c: a text larger than a group, which takes long.
  *
- * Tests of host/table. Spec: spec/table.md.
+ * Tests of host/text. Spec: spec/table.md.
  */
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /*
  * test_table_union.c: tables with like columns put together as one.
  *
- * Tests of host/table, union.h.
+ * Tests of host/text, union.h.
  */
 #include <stdio.h>
 #include <stdlib.h>

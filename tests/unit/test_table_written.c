@@ -2,7 +2,7 @@
  * test_table_written.c: times by a format, and dressed numbers, at their
  * limits.
  *
- * Tests of host/table. Spec: spec/table.md 3.3, 3.4.
+ * Tests of host/text. Spec: spec/table.md 3.3, 3.4.
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * joining.c: --join: what is said of the files that become one table.
  *
- * Program: qres. The work is done by host/file/joined.h.
+ * Program: qres. The work is done by host/file/write/joined.h.
  */
 #include "joining.h"
 

@@ -1,7 +1,7 @@
 /*
  * joining.h: --join: what is said of the files that become one table.
  *
- * Program: qres. The work is done by host/file/joined.h.
+ * Program: qres. The work is done by host/file/write/joined.h.
  */
 #ifndef QRES_APP_JOINING_H
 #define QRES_APP_JOINING_H

@@ -1,7 +1,7 @@
 /*
  * merge_command.c: qres merge: merges, repacks, sorts and corrects tables.
  *
- * Program: qres. The work is done by host/merge.
+ * Program: qres. The work is done by host/file/dataset.
  */
 #include "merge_command.h"
 

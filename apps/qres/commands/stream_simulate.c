@@ -1,7 +1,7 @@
 /*
  * stream_simulate.c: qres stream simulate: what a stream would take.
  *
- * Program: qres. The work is done by host/telemetry/telemetry_trial.h.
+ * Program: qres. The work is done by host/radio/telemetry/telemetry_trial.h.
  */
 #include <inttypes.h>
 #include <stdio.h>

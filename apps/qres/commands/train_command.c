@@ -1,7 +1,7 @@
 /*
  * train_command.c: qres train: the prior of a fleet, from its files.
  *
- * Program: qres. The work is done by host/prior/fleet.h.
+ * Program: qres. The work is done by host/analysis/training/fleet.h.
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * svg.c: a drawing that is written as text.
  *
- * Host room: drawing.
+ * Module: analysis/drawing.
  */
 #include "svg.h"
 

@@ -1,7 +1,7 @@
 /*
  * svg.h: a drawing that is written as text.
  *
- * Host room: drawing.
+ * Module: analysis/drawing.
  */
 #ifndef QRES_SVG_H
 #define QRES_SVG_H

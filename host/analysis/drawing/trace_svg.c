@@ -1,8 +1,8 @@
 /*
  * trace_svg.c: signal, prediction, surprise, spikes and regimes as a drawing.
  *
- * Host room: drawing. A place of the drawing stands for one row or for many:
- * then it shows the least and the most of them.
+ * Module: analysis/drawing. A place of the drawing stands for one row or for
+ * many: then it shows the least and the most of them.
  */
 #include "trace_svg.h"
 

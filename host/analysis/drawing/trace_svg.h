@@ -1,7 +1,7 @@
 /*
  * trace_svg.h: signal and prediction, surprise, spikes, regimes as a drawing.
  *
- * Host room: drawing.
+ * Module: analysis/drawing.
  */
 #ifndef QRES_TRACE_SVG_H
 #define QRES_TRACE_SVG_H

@@ -1,8 +1,8 @@
 /*
  * watch_svg.c: each column over what its neighbours expect, as a drawing.
  *
- * Host room: drawing. A place of the drawing stands for one hour or for many:
- * then it shows the least and the most of them.
+ * Module: analysis/drawing. A place of the drawing stands for one hour or for
+ * many: then it shows the least and the most of them.
  */
 #include "watch_svg.h"
 

@@ -1,7 +1,7 @@
 /*
  * watch_svg.h: each column over what its neighbours expect, as a drawing.
  *
- * Host room: drawing.
+ * Module: analysis/drawing.
  */
 #ifndef QRES_WATCH_SVG_H
 #define QRES_WATCH_SVG_H

@@ -1,7 +1,7 @@
 /*
  * event_words.c: what is wrong with a sensor, in words.
  *
- * Host room: watch.
+ * Module: analysis/watch.
  */
 #include "event_words.h"
 

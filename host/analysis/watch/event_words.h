@@ -1,7 +1,7 @@
 /*
  * event_words.h: what is wrong with a sensor, in words.
  *
- * Host room: watch.
+ * Module: analysis/watch.
  */
 #ifndef QRES_WATCH_EVENT_WORDS_H
 #define QRES_WATCH_EVENT_WORDS_H

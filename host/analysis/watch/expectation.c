@@ -1,7 +1,7 @@
 /*
  * expectation.c: what a sensor should have read, by what its neighbours did.
  *
- * Host room: watch.
+ * Module: analysis/watch.
  */
 #include <math.h>
 

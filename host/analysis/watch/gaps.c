@@ -1,7 +1,7 @@
 /*
  * gaps.c: where a sensor says nothing.
  *
- * Host room: watch.
+ * Module: analysis/watch.
  */
 #include <stdlib.h>
 

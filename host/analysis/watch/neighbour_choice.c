@@ -1,7 +1,7 @@
 /*
  * neighbour_choice.c: who is near whom, by what they read.
  *
- * Host room: watch. Spec: spec/arithmetic.md 8.
+ * Module: analysis/watch. Spec: spec/arithmetic.md 8.
  */
 #include <stdlib.h>
 #include <string.h>

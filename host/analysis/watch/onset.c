@@ -1,9 +1,9 @@
 /*
  * onset.c: since when something is added to a series of differences.
  *
- * Host room: watch. A suspicion grows for hours or days before it is one. What
- * was added then, at once or as a slope, began where a step or a bend fits the
- * differences best, by least squares.
+ * Module: analysis/watch. A suspicion grows for hours or days before it is one.
+ * What was added then, at once or as a slope, began where a step or a bend fits
+ * the differences best, by least squares.
  */
 #include <math.h>
 

@@ -1,7 +1,7 @@
 /*
  * sensors_door.c: the functions of qres-sensors.h.
  *
- * Host room: sensors.
+ * Module: analysis/watch.
  */
 #include "qres-sensors.h"
 

@@ -1,9 +1,9 @@
 /*
  * standstill.c: where a sensor repeats itself while the world goes on.
  *
- * Host room: watch. A dead sensor repeats one reading. So does a healthy one at
- * night, in fog or in a dry week: those are told apart by the neighbours, who
- * stand still as well, and by what the sensor did before.
+ * Module: analysis/watch. A dead sensor repeats one reading. So does a healthy
+ * one at night, in fog or in a dry week: those are told apart by the
+ * neighbours, who stand still as well, and by what the sensor did before.
  */
 #include <math.h>
 #include <stdlib.h>

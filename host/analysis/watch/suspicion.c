@@ -1,7 +1,7 @@
 /*
  * suspicion.c: hours of suspicion become an event: since when, until when.
  *
- * Host room: watch. Spec: spec/arithmetic.md 8.
+ * Module: analysis/watch. Spec: spec/arithmetic.md 8.
  *
  * The watch notices a fault after hours or days, and while one lasts it slowly
  * takes it for usual. Afterwards both can be corrected: a fault begins where

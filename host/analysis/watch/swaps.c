@@ -1,7 +1,8 @@
 /*
  * swaps.c: two sensors that changed places.
  *
- * Host room: watch. Each then reads what the neighbours expect of the other.
+ * Module: analysis/watch. Each then reads what the neighbours expect of the
+ * other.
  */
 #include <math.h>
 

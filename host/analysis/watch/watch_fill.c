@@ -1,7 +1,7 @@
 /*
  * watch_fill.c: a table whose missing cells are what the neighbours say.
  *
- * Host room: sensors. Cells that are there stay as they are spelled.
+ * Module: analysis/watch. Cells that are there stay as they are spelled.
  */
 #include "watch_fill.h"
 

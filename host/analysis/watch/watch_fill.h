@@ -1,7 +1,7 @@
 /*
  * watch_fill.h: a table whose missing cells are what the neighbours say.
  *
- * Host room: sensors.
+ * Module: analysis/watch.
  */
 #ifndef QRES_SENSORS_WATCH_FILL_H
 #define QRES_SENSORS_WATCH_FILL_H

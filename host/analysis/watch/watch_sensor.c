@@ -1,7 +1,7 @@
 /*
  * watch_sensor.c: the readings of a sensor, hour by hour.
  *
- * Host room: watch.
+ * Module: analysis/watch.
  */
 #include "watch_sensor.h"
 

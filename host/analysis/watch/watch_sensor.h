@@ -1,9 +1,9 @@
 /*
  * watch_sensor.h: the readings of a sensor, hour by hour.
  *
- * Host room: watch. An hour here is a step of the watch's clock: sixty minutes,
- * or more where readings come less often. Of each there are the mean and when
- * its readings changed, so that days of them take little room.
+ * Module: analysis/watch. An hour here is a step of the watch's clock: sixty
+ * minutes, or more where readings come less often. Of each there are the mean
+ * and when its readings changed, so that days of them take little room.
  */
 #ifndef QRES_WATCH_SENSOR_H
 #define QRES_WATCH_SENSOR_H

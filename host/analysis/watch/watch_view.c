@@ -1,7 +1,7 @@
 /*
  * watch_view.c: how a sensor sees the means of others.
  *
- * Host room: watch. Spec: spec/arithmetic.md 8.
+ * Module: analysis/watch. Spec: spec/arithmetic.md 8.
  */
 #include "watch_view.h"
 

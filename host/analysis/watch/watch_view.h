@@ -1,8 +1,8 @@
 /*
  * watch_view.h: how a sensor sees the means of others, as levels.
  *
- * Host room: watch. Levels are the values of qres/watch.h: how far a mean is
- * above the middle of its sensor, in 1/16 of the viewer's step, or coarser
+ * Module: analysis/watch. Levels are the values of qres/watch.h: how far a mean
+ * is above the middle of its sensor, in 1/16 of the viewer's step, or coarser
  * where the range is large. Levels of amounts are logarithms.
  */
 #ifndef QRES_WATCH_VIEW_H

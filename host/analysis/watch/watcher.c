@@ -1,7 +1,7 @@
 /*
  * watcher.c: hour by hour, each sensor beside its neighbours.
  *
- * Host room: watch. Spec: spec/arithmetic.md 8.
+ * Module: analysis/watch. Spec: spec/arithmetic.md 8.
  */
 #include "watcher.h"
 

@@ -1,9 +1,9 @@
 /*
  * watcher.h: which sensor lies, stands still or is dead, and since when.
  *
- * Host room: watch. Spec: spec/arithmetic.md 8. All hours are judged at once: a
- * year of twelve sensors takes some milliseconds, so who records calls it anew
- * whenever an hour is over.
+ * Module: analysis/watch. Spec: spec/arithmetic.md 8. All hours are judged at
+ * once: a year of twelve sensors takes some milliseconds, so who records calls
+ * it anew whenever an hour is over.
  *
  *     fill in sensors and the clock, sensor_read() for each reading
  *     watcher_judge(&watcher)

@@ -1,7 +1,7 @@
 /*
  * watcher_parts.h: what the files behind watcher.h share.
  *
- * Host room: watch.
+ * Module: analysis/watch.
  */
 #ifndef QRES_WATCH_WATCHER_PARTS_H
 #define QRES_WATCH_WATCHER_PARTS_H

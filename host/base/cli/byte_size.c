@@ -1,7 +1,7 @@
 /*
  * byte_size.c: reads sizes such as 500M.
  *
- * Host module: cli.
+ * Module: base/cli.
  */
 #include "byte_size.h"
 

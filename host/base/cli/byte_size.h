@@ -1,7 +1,7 @@
 /*
  * byte_size.h: reads sizes such as 500M.
  *
- * Host module: cli.
+ * Module: base/cli.
  */
 #ifndef BYTE_SIZE_H
 #define BYTE_SIZE_H

@@ -1,7 +1,7 @@
 /*
  * near_word.c: Levenshtein's distance, without regard to capitals.
  *
- * Host room: io.
+ * Module: base/cli.
  */
 #include "near_word.h"
 

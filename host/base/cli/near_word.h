@@ -1,7 +1,7 @@
 /*
  * near_word.h: which word somebody meant who mistyped it.
  *
- * Host room: io.
+ * Module: base/cli.
  */
 #ifndef QRES_NEAR_WORD_H
 #define QRES_NEAR_WORD_H

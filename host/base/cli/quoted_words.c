@@ -1,7 +1,7 @@
 /*
  * quoted_words.c: words separated by blanks and grouped by quotes.
  *
- * Program: qresd.
+ * Module: base/cli.
  */
 #include "quoted_words.h"
 

@@ -1,9 +1,9 @@
 /*
  * quoted_words.h: splits the value of `exec` into arguments.
  *
- * Program: qresd. A quote groups words only if it opens at the start of a word
- * or after `=`, and closes at the end of a word. Any other quote is an ordinary
- * character, as in `it's` or `{"a":1}`.
+ * Module: base/cli. A quote groups words only if it opens at the start of a
+ * word or after `=`, and closes at the end of a word. Any other quote is an
+ * ordinary character, as in `it's` or `{"a":1}`.
  */
 #ifndef QRESD_QUOTED_WORDS_H
 #define QRESD_QUOTED_WORDS_H

@@ -1,7 +1,7 @@
 /*
  * c_locale.c: runs library code in the C locale.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #include "c_locale.h"
 

@@ -1,7 +1,7 @@
 /*
  * c_locale.h: runs library code in the C locale.
  *
- * Host room: io. strtod, printf, strcasecmp and <ctype.h> depend on the
+ * Module: base/io. strtod, printf, strcasecmp and <ctype.h> depend on the
  * thread's locale. Every public function and every thread of the library
  * therefore selects the C locale for its own thread, and restores the
  * application's locale around callbacks. Other threads are not affected.

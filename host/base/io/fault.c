@@ -1,7 +1,7 @@
 /*
  * fault.c: reasons, written down where they are known.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #include "fault.h"
 

@@ -1,7 +1,7 @@
 /*
  * fault.h: what went wrong, and where.
  *
- * Host room: io. The deepest function that knows the reason writes it down;
+ * Module: base/io. The deepest function that knows the reason writes it down;
  * whoever knows the file's name says it.
  */
 #ifndef QRES_FAULT_H

@@ -1,7 +1,7 @@
 /*
  * folder.c: names that last.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #include "folder.h"
 

@@ -1,7 +1,7 @@
 /*
  * folder.h: names that last.
  *
- * Host room: io. A file that was written to the disk is lost with its name
+ * Module: base/io. A file that was written to the disk is lost with its name
  * where only the file was.
  */
 #ifndef QRES_FOLDER_H

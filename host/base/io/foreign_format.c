@@ -1,7 +1,7 @@
 /*
  * foreign_format.c: signatures of other file formats, and advice for each.
  *
- * Module: io.
+ * Module: base/io.
  */
 #include "foreign_format.h"
 

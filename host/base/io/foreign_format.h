@@ -1,9 +1,9 @@
 /*
  * foreign_format.h: recognises file formats that another program must convert.
  *
- * Module: io. A fault's reason is too short for paths, so its commands contain
- * the placeholders IN, IN.xlsx, DIR, OUT.qres and OUT.csv. The code that prints
- * the reason replaces them with foreign_name_files.
+ * Module: base/io. A fault's reason is too short for paths, so its commands
+ * contain the placeholders IN, IN.xlsx, DIR, OUT.qres and OUT.csv. The code
+ * that prints the reason replaces them with foreign_name_files.
  */
 #ifndef QRES_FOREIGN_FORMAT_H
 #define QRES_FOREIGN_FORMAT_H

@@ -1,7 +1,7 @@
 /*
  * inflater.c: a gzip file as the text in it.
  *
- * Host room: io. Format: RFC 1952. Members follow each other, and zeros may
+ * Module: base/io. Format: RFC 1952. Members follow each other, and zeros may
  * follow the last one, as tapes and `tar` leave them; anything else behind it
  * is refused, since whoever deletes the file would lose it.
  */

@@ -1,7 +1,7 @@
 /*
  * inflater.h: a gzip file as the text in it.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #ifndef QRES_INFLATER_H
 #define QRES_INFLATER_H

@@ -1,7 +1,7 @@
 /*
  * input.c: bytes from a file, a pipe or memory.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #include "input.h"
 

@@ -1,7 +1,7 @@
 /*
  * input.h: bytes from a file, a pipe, memory or a function.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #ifndef QRES_INPUT_H
 #define QRES_INPUT_H

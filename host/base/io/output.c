@@ -1,7 +1,7 @@
 /*
  * output.c: bytes to a file, a pipe or memory.
  *
- * Host room: io.
+ * Module: base/io.
  *
  * A regular file is written beside its final place, as .NAME.XXXXXX, and
  * gets its name when it is whole. Whoever is to be ended by a signal takes the

@@ -1,7 +1,7 @@
 /*
  * output.h: bytes to a file, a pipe or memory.
  *
- * Host room: io. A file under its final name is always whole: output goes
+ * Module: base/io. A file under its final name is always whole: output goes
  * to a temporary file beside it, which is renamed when all is written.
  */
 #ifndef QRES_OUTPUT_H

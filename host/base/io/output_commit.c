@@ -1,7 +1,7 @@
 /*
  * output_commit.c: makes an output durable, or restores the previous state.
  *
- * Host room: io.
+ * Module: base/io.
  *
  * The directory can be synced only after the rename, and that sync can fail.
  * The replaced file therefore keeps a second name until the output is closed.

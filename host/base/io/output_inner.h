@@ -1,7 +1,7 @@
 /*
  * output_inner.h: functions that output.c and output_commit.c share.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #ifndef QRES_OUTPUT_INNER_H
 #define QRES_OUTPUT_INNER_H

@@ -1,7 +1,7 @@
 /*
  * packed_input.c: inputs that another program has packed.
  *
- * Host room: io. Format of gzip: RFC 1952.
+ * Module: base/io. Format of gzip: RFC 1952.
  */
 #include "packed_input.h"
 

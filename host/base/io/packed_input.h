@@ -1,8 +1,8 @@
 /*
  * packed_input.h: inputs that another program has packed.
  *
- * Host room: io. gzip is read as what is in it; of other formats the reader is
- * told by which program they are unpacked.
+ * Module: base/io. gzip is read as what is in it; of other formats the reader
+ * is told by which program they are unpacked.
  */
 #ifndef QRES_PACKED_INPUT_H
 #define QRES_PACKED_INPUT_H

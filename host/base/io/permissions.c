@@ -1,7 +1,7 @@
 /*
  * permissions.c: who may read what is written, and how old it says it is.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #include "permissions.h"
 

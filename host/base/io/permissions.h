@@ -1,7 +1,7 @@
 /*
  * permissions.h: who may read what is written, and how old it says it is.
  *
- * Host room: io. A file made from others is open to nobody who could not read
+ * Module: base/io. A file made from others is open to nobody who could not read
  * all of them, nor the file that it replaces.
  */
 #ifndef QRES_PERMISSIONS_H

@@ -1,7 +1,7 @@
 /*
  * progress.c: tells a caller how far a job is.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #include "progress.h"
 

@@ -1,7 +1,7 @@
 /*
  * progress.h: whoever waits for a long job hears of it and can end it.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #ifndef QRES_PROGRESS_H
 #define QRES_PROGRESS_H

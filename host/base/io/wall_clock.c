@@ -1,7 +1,7 @@
 /*
  * wall_clock.c: the time of day, or one that runs faster.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #include "wall_clock.h"
 

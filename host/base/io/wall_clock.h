@@ -1,7 +1,7 @@
 /*
  * wall_clock.h: what time it is, for all programs of one story.
  *
- * Host room: io. It is the time of day, unless $QRES_CLOCK has months pass in
+ * Module: base/io. It is the time of day, unless $QRES_CLOCK has months pass in
  * seconds, for tests and demonstrations.
  */
 #ifndef WALL_CLOCK_H

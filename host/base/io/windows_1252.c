@@ -1,7 +1,7 @@
 /*
  * windows_1252.c: converts text of unknown encoding to UTF-8.
  *
- * Host room: io.
+ * Module: base/io.
  */
 #include "windows_1252.h"
 

@@ -1,7 +1,7 @@
 /*
  * windows_1252.h: converts text of unknown encoding to UTF-8.
  *
- * Host room: io. Excel and many data loggers write Windows-1252.
+ * Module: base/io. Excel and many data loggers write Windows-1252.
  */
 #ifndef QRES_WINDOWS_1252_H
 #define QRES_WINDOWS_1252_H

@@ -1,8 +1,8 @@
 /*
  * json_look.h: finds values in JSON that this project wrote.
  *
- * Host room: io. Nothing is copied: a value is where its first character is,
- * and strtoll or strtod reads a number there. Text that is no JSON has no
+ * Module: base/json. Nothing is copied: a value is where its first character
+ * is, and strtoll or strtod reads a number there. Text that is no JSON has no
  * values, and is not read beyond its end.
  */
 #ifndef QRES_JSON_LOOK_H

@@ -1,7 +1,7 @@
 /*
  * json_text.c: quotes, escapes and numbers of JSON.
  *
- * Host room: io.
+ * Module: base/json.
  */
 #include "json_text.h"
 

@@ -1,7 +1,7 @@
 /*
  * json_text.h: texts as JSON spells them.
  *
- * Host room: io.
+ * Module: base/json.
  */
 #ifndef QRES_JSON_TEXT_H
 #define QRES_JSON_TEXT_H

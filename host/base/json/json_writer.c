@@ -1,7 +1,7 @@
 /*
  * json_writer.c: JSON to a file, always well-formed.
  *
- * Host room: io.
+ * Module: base/json.
  */
 #include "json_writer.h"
 

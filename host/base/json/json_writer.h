@@ -1,7 +1,7 @@
 /*
  * json_writer.h: JSON to a file, always well-formed.
  *
- * Host room: io. Keys come in the order of the calls: the form is stable.
+ * Module: base/json. Keys come in the order of the calls: the form is stable.
  */
 #ifndef QRES_JSON_WRITER_H
 #define QRES_JSON_WRITER_H

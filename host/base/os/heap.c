@@ -1,7 +1,7 @@
 /*
  * heap.c: memory is given back as soon as it is free.
  *
- * Program: qresd.
+ * Module: base/os.
  */
 #include "heap.h"
 

@@ -1,7 +1,7 @@
 /*
  * heap.h: memory is given back as soon as it is free.
  *
- * Program: qresd. With other C libraries than glibc this does nothing.
+ * Module: base/os. With other C libraries than glibc this does nothing.
  */
 #ifndef QRESD_HEAP_H
 #define QRESD_HEAP_H

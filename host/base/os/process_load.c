@@ -1,7 +1,7 @@
 /*
  * process_load.c: what this process takes of its machine.
  *
- * Program: qresd.
+ * Module: base/os.
  */
 #include "process_load.h"
 

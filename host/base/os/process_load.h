@@ -1,7 +1,7 @@
 /*
  * process_load.h: what this process takes of its machine.
  *
- * Program: qresd.
+ * Module: base/os.
  */
 #ifndef QRESD_PROCESS_LOAD_H
 #define QRESD_PROCESS_LOAD_H

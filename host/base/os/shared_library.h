@@ -1,7 +1,7 @@
 /*
  * shared_library.h: finds the functions of a library that is loaded on demand.
  *
- * Module: base/io.
+ * Module: base/os.
  */
 #ifndef QRES_SHARED_LIBRARY_H
 #define QRES_SHARED_LIBRARY_H

@@ -1,7 +1,7 @@
 /*
  * status_socket.c: Unix sockets at paths of any length.
  *
- * Host room: status.
+ * Module: base/os.
  */
 #include "status_socket.h"
 

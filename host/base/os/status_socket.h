@@ -1,7 +1,7 @@
 /*
  * status_socket.h: the Unix socket STATE/run/PID of a recorder.
  *
- * Host room: status. A socket address holds about 100 bytes, so a longer path
+ * Module: base/os. A socket address holds about 100 bytes, so a longer path
  * is reached through a descriptor of its directory. A recorder that cannot
  * create its socket leaves a locked file with the reason in its place.
  */

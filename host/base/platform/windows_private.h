@@ -1,7 +1,7 @@
 /*
  * windows_private.h: shared by the Windows files of the platform module.
  *
- * Module: base/platform, private header.
+ * Module: base/platform.
  */
 #ifndef QRES_WINDOWS_PRIVATE_H
 #define QRES_WINDOWS_PRIVATE_H

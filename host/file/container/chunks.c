@@ -1,7 +1,7 @@
 /*
  * chunks.c: chunks of a file, where their heads say that they are.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #include "chunks.h"
 

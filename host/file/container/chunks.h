@@ -1,7 +1,7 @@
 /*
  * chunks.h: chunks of a file, where their heads say that they are.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #ifndef QRES_FILE_CHUNKS_H
 #define QRES_FILE_CHUNKS_H

@@ -1,7 +1,7 @@
 /*
  * decode_ahead.c: pages that threads decode before they are asked for.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #include "decode_ahead.h"
 

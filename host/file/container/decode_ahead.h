@@ -1,7 +1,7 @@
 /*
  * decode_ahead.h: pages that threads decode before they are asked for.
  *
- * Host room: file. The groups that follow are looked at, and what can be
+ * Module: file/container. The groups that follow are looked at, and what can be
  * decoded of them is kept with its result, good or bad. Whoever walks the
  * file meets the same chunks, faults and cells in the same order as without.
  */

@@ -1,7 +1,7 @@
 /*
  * describe.c: columns and front ends in words.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #include "describe.h"
 

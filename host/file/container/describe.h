@@ -1,7 +1,7 @@
 /*
  * describe.h: columns and front ends in words.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #ifndef QRES_FILE_DESCRIBE_H
 #define QRES_FILE_DESCRIBE_H

@@ -1,7 +1,7 @@
 /*
  * fields_note.c: what a program said of the columns that it wrote.
  *
- * Host room: file. Spec: spec/table.md 7.1.
+ * Module: file/container. Spec: spec/table.md 7.1.
  */
 #include "fields_note.h"
 

@@ -1,9 +1,9 @@
 /*
  * fields_note.h: what a program said of the columns that it wrote.
  *
- * Host room: file. Spec: spec/table.md 7.1. A table is kept as text, where the
- * text 00123 looks like a number. The note tells, and has words of the
- * program's own behind it.
+ * Module: file/container. Spec: spec/table.md 7.1. A table is kept as text,
+ * where the text 00123 looks like a number. The note tells, and has words of
+ * the program's own behind it.
  */
 #ifndef QRES_FILE_FIELDS_NOTE_H
 #define QRES_FILE_FIELDS_NOTE_H

@@ -1,8 +1,8 @@
 /*
  * file_meanings.c: gathers what the groups of a file tell about its columns.
  *
- * Host room: file. Shapes and side data mostly tell enough, so that few pages
- * of numbers are decoded.
+ * Module: file/container. Shapes and side data mostly tell enough, so that few
+ * pages of numbers are decoded.
  */
 #include "file_meanings.h"
 

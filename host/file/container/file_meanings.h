@@ -1,7 +1,8 @@
 /*
  * file_meanings.h: what the columns of a .qres file mean.
  *
- * Host room: file. Asked for by all that tells values: info, cat, decompress.
+ * Module: file/container. Asked for by all that tells values: info, cat,
+ * decompress.
  */
 #ifndef QRES_FILE_MEANINGS_H
 #define QRES_FILE_MEANINGS_H

@@ -1,7 +1,7 @@
 /*
  * file_reader.c: chunks and pages of a .qres file.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #include "prior_file.h"
 #include "file_reader.h"

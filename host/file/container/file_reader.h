@@ -1,8 +1,8 @@
 /*
  * file_reader.h: the chunks of a .qres file one after the other, their pages.
  *
- * Host room: file. Memory grows with what is read, never with what a damaged
- * length promises. Each fault carries the byte where it was found.
+ * Module: file/container. Memory grows with what is read, never with what a
+ * damaged length promises. Each fault carries the byte where it was found.
  */
 #ifndef QRES_FILE_READER_H
 #define QRES_FILE_READER_H

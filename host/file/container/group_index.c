@@ -1,7 +1,7 @@
 /*
  * group_index.c: the groups of a .qres file, from INDEX or from chunk heads.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #include "group_index.h"
 

@@ -1,9 +1,9 @@
 /*
  * group_index.h: where the groups of a .qres file are.
  *
- * Host room: file. From the INDEX chunks, and from the heads of chunks where
- * no INDEX tells: in a file of one group, behind a cut, and for the groups
- * that a killed append left behind.
+ * Module: file/container. From the INDEX chunks, and from the heads of chunks
+ * where no INDEX tells: in a file of one group, behind a cut, and for the
+ * groups that a killed append left behind.
  */
 #ifndef QRES_FILE_GROUP_INDEX_H
 #define QRES_FILE_GROUP_INDEX_H

@@ -1,7 +1,7 @@
 /*
  * prior_file.c: .qprior files: a magic and a chunk PRIOR, nothing else.
  *
- * Host room: file. Spec: spec/format.md 3.3.
+ * Module: file/container. Spec: spec/format.md 3.3.
  */
 #include "prior_file.h"
 

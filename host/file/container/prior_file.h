@@ -1,7 +1,7 @@
 /*
  * prior_file.h: .qprior files: the prior of a fleet, which --prior names.
  *
- * Host room: file. Spec: spec/format.md 3.3.
+ * Module: file/container. Spec: spec/format.md 3.3.
  */
 #ifndef QRES_FILE_PRIOR_FILE_H
 #define QRES_FILE_PRIOR_FILE_H

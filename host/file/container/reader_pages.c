@@ -1,7 +1,7 @@
 /*
  * reader_pages.c: pages of a group, each with those it refers to.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #include "file_reader.h"
 

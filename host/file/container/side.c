@@ -1,7 +1,7 @@
 /*
  * side.c: side data of tables to the bytes of one column, and back.
  *
- * Host room: file. Spec: spec/table.md 6.
+ * Module: file/container. Spec: spec/table.md 6.
  */
 #include "side.h"
 

@@ -1,7 +1,7 @@
 /*
  * side.h: the last column of a table's group: what is text in it.
  *
- * Host room: file. Spec: spec/table.md 6.
+ * Module: file/container. Spec: spec/table.md 6.
  */
 #ifndef QRES_FILE_SIDE_H
 #define QRES_FILE_SIDE_H

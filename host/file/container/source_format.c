@@ -1,7 +1,7 @@
 /*
  * source_format.c: kinds of input, their names and notes.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #include "source_format.h"
 

@@ -1,7 +1,7 @@
 /*
  * table_groups.c: single groups of a table in a .qres file, in any order.
  *
- * Host room: file.
+ * Module: file/container.
  */
 #include "table_groups.h"
 

@@ -1,7 +1,7 @@
 /*
  * table_groups.h: single groups of a table in a .qres file, in any order.
  *
- * Host room: file. For what looks into a table before it is printed.
+ * Module: file/container. For what looks into a table before it is printed.
  */
 #ifndef QRES_FILE_TABLE_GROUPS_H
 #define QRES_FILE_TABLE_GROUPS_H

@@ -1,7 +1,7 @@
 /*
  * table_restorer.c: schema and groups of a .qres file to those of a table.
  *
- * Host room: file. Spec: spec/table.md 6.
+ * Module: file/container. Spec: spec/table.md 6.
  */
 #include "table_restorer.h"
 

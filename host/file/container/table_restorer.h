@@ -1,7 +1,7 @@
 /*
  * table_restorer.h: the groups of a .qres file back to groups of a table.
  *
- * Host room: file. Spec: spec/table.md 6.
+ * Module: file/container. Spec: spec/table.md 6.
  */
 #ifndef QRES_FILE_TABLE_RESTORER_H
 #define QRES_FILE_TABLE_RESTORER_H

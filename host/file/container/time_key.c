@@ -1,7 +1,7 @@
 /*
  * time_key.c: columns and format of times, as said and as remembered.
  *
- * Host room: file. Spec: spec/table.md 7.
+ * Module: file/container. Spec: spec/table.md 7.
  */
 #include "time_key.h"
 

@@ -1,7 +1,7 @@
 /*
  * time_key.h: columns and format of times, as said and as remembered.
  *
- * Host room: file. Spec: spec/table.md 7.
+ * Module: file/container. Spec: spec/table.md 7.
  */
 #ifndef QRES_FILE_TIME_KEY_H
 #define QRES_FILE_TIME_KEY_H

@@ -1,7 +1,7 @@
 /*
  * time_rows.c: the times of a group's rows.
  *
- * Host room: file. Spec: spec/table.md 7.
+ * Module: file/container. Spec: spec/table.md 7.
  */
 #include "time_rows.h"
 

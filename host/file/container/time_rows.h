@@ -1,7 +1,7 @@
 /*
  * time_rows.h: the times of a group's rows.
  *
- * Host room: file. Spec: spec/table.md 7.
+ * Module: file/container. Spec: spec/table.md 7.
  */
 #ifndef QRES_FILE_TIME_ROWS_H
 #define QRES_FILE_TIME_ROWS_H

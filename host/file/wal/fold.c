@@ -1,7 +1,7 @@
 /*
  * fold.c: recorded rows go into their .qres file.
  *
- * Host room: file.
+ * Module: file/wal.
  */
 #include "fold.h"
 #include "folder.h"

@@ -1,7 +1,7 @@
 /*
  * fold.h: recorded rows go into their .qres file.
  *
- * Host room: file. Whatever ends the program or the power meanwhile, the rows
+ * Module: file/wal. Whatever ends the program or the power meanwhile, the rows
  * are afterwards either in the file or still beside it, never both.
  */
 #ifndef QRES_FILE_FOLD_H

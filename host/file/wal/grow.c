@@ -1,7 +1,7 @@
 /*
  * grow.c: the text of some rows as the chunks that make a .qres file longer.
  *
- * Host room: file.
+ * Module: file/wal.
  */
 #include "grow.h"
 

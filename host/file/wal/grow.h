@@ -1,7 +1,7 @@
 /*
  * grow.h: the text of some rows as the chunks that make a .qres file longer.
  *
- * Host room: file. The chunks are made in memory, so that a file grows by all
+ * Module: file/wal. The chunks are made in memory, so that a file grows by all
  * of them or not at all.
  */
 #ifndef QRES_FILE_GROW_H

@@ -1,7 +1,7 @@
 /*
  * recorded.c: a .qres file as a reader wants it, with the rows in its -tail.
  *
- * Host room: file. Spec: spec/table.md 9.
+ * Module: file/wal. Spec: spec/table.md 9.
  */
 #include "recorded.h"
 

@@ -1,7 +1,7 @@
 /*
  * recorded.h: a .qres file as a reader wants it, with the rows in its -tail.
  *
- * Host room: file. Spec: spec/table.md 9. The rows that still wait beside the
+ * Module: file/wal. Spec: spec/table.md 9. The rows that still wait beside the
  * file are coded in memory, as they would be on the disk, and stand behind its
  * last byte: whoever reads .qres files need not know of them.
  */

@@ -1,7 +1,7 @@
 /*
  * recorded_names.c: which directory entries are tables, and in which order.
  *
- * Host room: file. Spec: spec/table.md 9.
+ * Module: file/wal. Spec: spec/table.md 9.
  */
 #include "recorded_names.h"
 

@@ -1,7 +1,7 @@
 /*
  * recorded_names.h: which directory entries are tables, and in which order.
  *
- * Host room: file. Spec: spec/table.md 9. Every reader that lists the files of
+ * Module: file/wal. Spec: spec/table.md 9. Every reader that lists the files of
  * a stream follows this rule, so that all return the same rows.
  */
 #ifndef QRES_FILE_RECORDED_NAMES_H

@@ -1,7 +1,7 @@
 /*
  * row_tail.c: rows that are recorded, but not in their .qres file yet.
  *
- * Host room: file. Spec: spec/table.md 9.
+ * Module: file/wal. Spec: spec/table.md 9.
  *
  * A line of fixed size tells what the rows are; it is written anew when they go
  * into the file, with the place and the checksum of what is written there, so

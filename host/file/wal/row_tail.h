@@ -1,7 +1,7 @@
 /*
  * row_tail.h: rows that are recorded, but not in their .qres file yet.
  *
- * Host room: file. Spec: spec/table.md 9. A recorder's rows stand as plain
+ * Module: file/wal. Spec: spec/table.md 9. A recorder's rows stand as plain
  * text in PATH-tail until there are enough for a group: few rows compress
  * badly. The file is made and locked for as long as someone records.
  */

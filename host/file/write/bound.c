@@ -1,7 +1,7 @@
 /*
  * bound.c: which bounds were asked for, of which columns.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #include "bound.h"
 

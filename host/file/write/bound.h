@@ -1,7 +1,7 @@
 /*
  * bound.h: bounds of the error: what was asked for, and that it is kept.
  *
- * Host room: file. Values are rounded before they are coded (quantum.h), and
+ * Module: file/write. Values are rounded before they are coded (quantum.h), and
  * only to such as are within the bound; the encoder checks that they come back.
  */
 #ifndef QRES_FILE_BOUND_H

@@ -1,11 +1,11 @@
 /*
  * bound_compare.c: a bound of the error never makes a file larger.
  *
- * Host room: file. Whether a column is worth rounding is decided for it alone
- * (quantum.h). But others may be predicted from it, and worse so from rounded
- * values: a sum of two columns costs nothing until one of them is rounded. So
- * all is coded exactly as well, until that is larger: a quarter of it where a
- * bound makes a file four times smaller.
+ * Module: file/write. Whether a column is worth rounding is decided for it
+ * alone (quantum.h). But others may be predicted from it, and worse so from
+ * rounded values: a sum of two columns costs nothing until one of them is
+ * rounded. So all is coded exactly as well, until that is larger: a quarter of
+ * it where a bound makes a file four times smaller.
  */
 #include "bound_compare.h"
 

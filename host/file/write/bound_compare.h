@@ -1,7 +1,7 @@
 /*
  * bound_compare.h: a bound of the error never makes a file larger.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #ifndef QRES_FILE_BOUND_COMPARE_H
 #define QRES_FILE_BOUND_COMPARE_H

@@ -1,7 +1,7 @@
 /*
  * bound_samples.c: samples rounded within their bounds.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #include <stdlib.h>
 #include <string.h>

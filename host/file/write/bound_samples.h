@@ -1,7 +1,7 @@
 /*
  * bound_samples.h: samples rounded within their bounds.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #ifndef QRES_FILE_BOUND_SAMPLES_H
 #define QRES_FILE_BOUND_SAMPLES_H

@@ -1,9 +1,9 @@
 /*
  * bound_table.c: columns of a table rounded within their bounds.
  *
- * Host room: file. Only what means a number is rounded: times, words and names
- * with numbers in them are kept, and so is every cell that its shape could
- * not spell within the bound once it is rounded.
+ * Module: file/write. Only what means a number is rounded: times, words and
+ * names with numbers in them are kept, and so is every cell that its shape
+ * could not spell within the bound once it is rounded.
  */
 #include "bound_table.h"
 

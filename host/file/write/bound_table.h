@@ -1,7 +1,7 @@
 /*
  * bound_table.h: columns of a table rounded within their bounds.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #ifndef QRES_FILE_BOUND_TABLE_H
 #define QRES_FILE_BOUND_TABLE_H

@@ -1,7 +1,7 @@
 /*
  * compress_job.c: a whole input as a new .qres file.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #include "compress_job.h"
 

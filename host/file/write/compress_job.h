@@ -1,7 +1,7 @@
 /*
  * compress_job.h: a whole input as a new .qres file.
  *
- * Host room: file. What append_job.h is for more rows.
+ * Module: file/write. What append_job.h is for more rows.
  */
 #ifndef QRES_FILE_COMPRESS_JOB_H
 #define QRES_FILE_COMPRESS_JOB_H

@@ -1,7 +1,7 @@
 /*
  * packer.c: samples, interleaved by channel, to the bytes of a .qres file.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #include "packer.h"
 

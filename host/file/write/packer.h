@@ -1,7 +1,7 @@
 /*
  * packer.h: any input to the bytes of a .qres file.
  *
- * Host room: file. compress, append and bench all code through pack().
+ * Module: file/write. compress, append and bench all code through pack().
  */
 #ifndef QRES_FILE_PACKER_H
 #define QRES_FILE_PACKER_H

@@ -1,7 +1,7 @@
 /*
  * repeat.c: whether rows that are appended are in the file already.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #include "repeat.h"
 

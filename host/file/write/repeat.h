@@ -1,9 +1,9 @@
 /*
  * repeat.h: whether rows that are appended are in the file already.
  *
- * Host room: file. A log that is appended again, whole or after it has grown,
- * has the file's last row among its own. Only where a row tells its time is
- * that a sign: two rows of a sensor at rest may well be the same.
+ * Module: file/write. A log that is appended again, whole or after it has
+ * grown, has the file's last row among its own. Only where a row tells its time
+ * is that a sign: two rows of a sensor at rest may well be the same.
  */
 #ifndef QRES_FILE_REPEAT_H
 #define QRES_FILE_REPEAT_H

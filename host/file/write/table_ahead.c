@@ -1,7 +1,7 @@
 /*
  * table_ahead.c: groups of a text table, read ahead of the one who codes them.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #include "table_ahead.h"
 

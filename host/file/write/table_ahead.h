@@ -1,8 +1,8 @@
 /*
  * table_ahead.h: groups of a text table, read ahead of the one who codes them.
  *
- * Host room: file. A thread reads the text and makes columns of it, while those
- * before are compared with their text and coded.
+ * Module: file/write. A thread reads the text and makes columns of it, while
+ * those before are compared with their text and coded.
  */
 #ifndef QRES_FILE_TABLE_AHEAD_H
 #define QRES_FILE_TABLE_AHEAD_H

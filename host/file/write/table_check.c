@@ -1,7 +1,7 @@
 /*
  * table_check.c: whether the groups of a table give their text back.
  *
- * Host room: file. Spec: spec/table.md 1, 6.
+ * Module: file/write. Spec: spec/table.md 1, 6.
  */
 #include "table_check.h"
 

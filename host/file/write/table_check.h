@@ -1,7 +1,7 @@
 /*
  * table_check.h: whether the groups of a table give their text back.
  *
- * Host room: file. The pages of cells are checked by the encoder
+ * Module: file/write. The pages of cells are checked by the encoder
  * (qres_encoder_check); this is the rest of the way, from cells to text.
  */
 #ifndef QRES_FILE_TABLE_CHECK_H

@@ -1,7 +1,7 @@
 /*
  * table_head.c: what stands above the rows of a text table.
  *
- * Host room: file.
+ * Module: file/write.
  */
 #include "table_head.h"
 

@@ -1,8 +1,8 @@
 /*
  * table_head.h: what stands above the rows of a text table.
  *
- * Host room: file. compress finds it out, by --header and --skip where they are
- * given; append holds it against the file that the rows go to.
+ * Module: file/write. compress finds it out, by --header and --skip where they
+ * are given; append holds it against the file that the rows go to.
  */
 #ifndef QRES_FILE_TABLE_HEAD_H
 #define QRES_FILE_TABLE_HEAD_H

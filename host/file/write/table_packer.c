@@ -1,7 +1,7 @@
 /*
  * table_packer.c: a text table to the bytes of a .qres file.
  *
- * Host room: file. Spec: spec/table.md 6.
+ * Module: file/write. Spec: spec/table.md 6.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * http_answers.c: answers, as fast as they are taken.
  *
- * Host room: api.
+ * Module: protocol/http.
  */
 #include "http_exchange.h"
 

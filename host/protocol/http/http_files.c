@@ -1,7 +1,7 @@
 /*
  * http_files.c: a file as an answer, in pieces as they are taken.
  *
- * Host room: api.
+ * Module: protocol/http.
  */
 #include "http_exchange.h"
 

@@ -1,7 +1,7 @@
 /*
  * http_guard.c: who may ask.
  *
- * Host room: api.
+ * Module: protocol/http.
  */
 #include "http_guard.h"
 

@@ -1,9 +1,9 @@
 /*
  * http_guard.h: who may ask.
  *
- * Host room: api. A page of another site can make a browser ask servers of its
- * own machine. The browser then says in `Origin` which site that was, and in
- * `Host` the name that the site gave this machine.
+ * Module: protocol/http. A page of another site can make a browser ask servers
+ * of its own machine. The browser then says in `Origin` which site that was,
+ * and in `Host` the name that the site gave this machine.
  */
 #ifndef HTTP_GUARD_H
 #define HTTP_GUARD_H

@@ -1,10 +1,10 @@
 /*
  * http_server.h: requests and their answers, and events by WebSocket.
  *
- * Host room: api. It runs in a loop of libuv, which another program owns, and
- * has no thread. What a request may bring and how many come at a time is
- * limited, and an answer is made only as fast as it is taken. It
- * exists only if QRES_HAVE_HTTP is defined.
+ * Module: protocol/http. It runs in a loop of libuv, which another program
+ * owns, and has no thread. What a request may bring and how many come at a time
+ * is limited, and an answer is made only as fast as it is taken. It exists only
+ * if QRES_HAVE_HTTP is defined.
  */
 #ifndef HTTP_SERVER_H
 #define HTTP_SERVER_H

@@ -1,7 +1,7 @@
 /*
  * metrics_text.c: numbers as Prometheus reads them.
  *
- * Host room: api.
+ * Module: protocol/http.
  */
 #include "metrics_text.h"
 

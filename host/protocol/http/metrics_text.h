@@ -1,8 +1,8 @@
 /*
  * metrics_text.h: numbers as Prometheus reads them.
  *
- * Host room: api. Its text format, version 0.0.4: what a name means and its
- * type stand once above all values of that name.
+ * Module: protocol/http. Its text format, version 0.0.4: what a name means and
+ * its type stand once above all values of that name.
  */
 #ifndef METRICS_TEXT_H
 #define METRICS_TEXT_H

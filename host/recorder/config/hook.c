@@ -1,7 +1,7 @@
 /*
  * hook.c: events on standard error, and as words of a program.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #include "hook.h"
 

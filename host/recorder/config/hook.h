@@ -1,7 +1,7 @@
 /*
  * hook.h: what an operator should know, said and passed on.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #ifndef QRESD_HOOK_H
 #define QRESD_HOOK_H

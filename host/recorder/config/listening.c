@@ -1,7 +1,7 @@
 /*
  * listening.c: sockets where others are heard, also while qresd starts again.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #include "listening.h"
 

@@ -1,8 +1,8 @@
 /*
  * listening.h: sockets where others are heard.
  *
- * Program: qresd. They stay open while a recorder starts again: what comes
- * meanwhile waits in them, and nobody finds a port closed.
+ * Module: recorder/config. They stay open while a recorder starts again: what
+ * comes meanwhile waits in them, and nobody finds a port closed.
  */
 #ifndef QRESD_LISTENING_H
 #define QRESD_LISTENING_H

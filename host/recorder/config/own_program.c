@@ -1,7 +1,7 @@
 /*
  * own_program.c: the program that runs, for its other processes.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #include "own_program.h"
 

@@ -1,7 +1,7 @@
 /*
  * own_program.h: the program that runs, for its other processes.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #ifndef QRESD_OWN_PROGRAM_H
 #define QRESD_OWN_PROGRAM_H

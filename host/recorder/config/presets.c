@@ -1,8 +1,8 @@
 /*
  * presets.c: settings by the name of what a recorder is for.
  *
- * Program: qresd. docs/concepts/security-and-privacy.md says what each of them
- * protects.
+ * Module: recorder/config. docs/concepts/security-and-privacy.md says what each
+ * of them protects.
  */
 #include "presets.h"
 

@@ -1,7 +1,7 @@
 /*
  * presets.h: settings by the name of what a recorder is for.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #ifndef QRESD_PRESETS_H
 #define QRESD_PRESETS_H

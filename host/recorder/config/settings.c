@@ -1,7 +1,7 @@
 /*
  * settings.c: strict keys; a wrong one stops the start.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #include "settings.h"
 

@@ -1,9 +1,9 @@
 /*
  * settings.h: what is recorded, from where, and how long it is kept.
  *
- * Program: qresd. The command line and a file say the same keys: `--keep-days
- * 90` is `keep-days = 90`, and `--udp oven=5140` is `udp = 5140` below
- * [stream oven].
+ * Module: recorder/config. The command line and a file say the same keys:
+ * `--keep-days 90` is `keep-days = 90`, and `--udp oven=5140` is `udp = 5140`
+ * below [stream oven].
  */
 #ifndef QRESD_SETTINGS_H
 #define QRESD_SETTINGS_H

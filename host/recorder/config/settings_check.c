@@ -1,7 +1,7 @@
 /*
  * settings_check.c: whether settings go together.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #include <stdio.h>
 

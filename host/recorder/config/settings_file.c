@@ -1,9 +1,9 @@
 /*
  * settings_file.c: parses a configuration file.
  *
- * Program: qresd. docs/guides/run-the-recorder.md has the syntax. It is that of
- * inih, which release 0.3 used, without inih's limits on lines and section
- * names.
+ * Module: recorder/config. docs/guides/run-the-recorder.md has the syntax. It
+ * is that of inih, which release 0.3 used, without inih's limits on lines and
+ * section names.
  */
 #include <ctype.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /*
  * settings_show.c: the settings as they hold, and who said each.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #include "settings_show.h"
 

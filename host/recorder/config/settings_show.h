@@ -1,7 +1,7 @@
 /*
  * settings_show.h: the settings as they hold, and who said each.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #ifndef QRESD_SETTINGS_SHOW_H
 #define QRESD_SETTINGS_SHOW_H

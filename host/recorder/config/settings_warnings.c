@@ -1,7 +1,7 @@
 /*
  * settings_warnings.c: logs settings that may not mean what the user intends.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #include <stdlib.h>
 #include <string.h>

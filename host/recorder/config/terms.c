@@ -1,7 +1,7 @@
 /*
  * terms.c: the keys of a privacy budget.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #include "terms.h"
 

@@ -1,7 +1,7 @@
 /*
  * terms.h: the keys of a privacy budget.
  *
- * Program: qresd.
+ * Module: recorder/config.
  */
 #ifndef QRESD_TERMS_H
 #define QRESD_TERMS_H

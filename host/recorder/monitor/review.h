@@ -1,8 +1,8 @@
 /*
  * review.h: which column left its neighbours, judged by the last weeks.
  *
- * Program: qresd. It runs in a process of its own, which ends when that is
- * said: what it needs for weeks of hours is no memory of the recorder.
+ * Module: recorder/monitor. It runs in a process of its own, which ends when
+ * that is said: what it needs for weeks of hours is no memory of the recorder.
  */
 #ifndef QRESD_REVIEW_H
 #define QRESD_REVIEW_H

@@ -1,7 +1,7 @@
 /*
  * blurring.c: what a node of the recorder says within its privacy budget.
  *
- * Program: qresd.
+ * Module: recorder/node.
  *
  * A release is drawn on the loop, kept by a worker, and only then given to the
  * node, which says it again and again while it stands.

@@ -1,7 +1,7 @@
 /*
  * blurring.h: what a node of the recorder says within its privacy budget.
  *
- * Program: qresd. Spec: spec/privacy.md 3 and 5. Needs libsodium.
+ * Module: recorder/node. Spec: spec/privacy.md 3 and 5. Needs libsodium.
  */
 #ifndef QRESD_BLURRING_H
 #define QRESD_BLURRING_H

@@ -1,7 +1,7 @@
 /*
  * fleet_host.c: what a node of the recorder knows of all members, and says.
  *
- * Program: qresd.
+ * Module: recorder/node.
  */
 #ifdef QRES_HAVE_SODIUM
 

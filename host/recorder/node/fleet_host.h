@@ -1,7 +1,7 @@
 /*
  * fleet_host.h: what a node of the recorder knows of all members, and says.
  *
- * Program: qresd. Needs libsodium.
+ * Module: recorder/node. Needs libsodium.
  */
 #ifndef QRESD_FLEET_HOST_H
 #define QRESD_FLEET_HOST_H

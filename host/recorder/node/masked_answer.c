@@ -1,7 +1,7 @@
 /*
  * masked_answer.c: how masked rounds go, in the log and as JSON.
  *
- * Program: qresd.
+ * Module: recorder/node.
  */
 #ifdef QRES_HAVE_SODIUM
 

@@ -1,7 +1,7 @@
 /*
  * masked_noise.c: a recorder's part in the noise that its group shares.
  *
- * Program: qresd. Spec: spec/privacy.md 7.
+ * Module: recorder/node. Spec: spec/privacy.md 7.
  *
  * The loop draws a new update for each round. The worker charges the budget
  * before UPLOAD leaves. The update never reaches the disk or the status.

@@ -1,7 +1,7 @@
 /*
  * masked_rounds.c: when masked rounds are, and who is told what in them.
  *
- * Program: qresd. Spec: spec/masking.md 9.
+ * Module: recorder/node. Spec: spec/masking.md 9.
  */
 #ifdef QRES_HAVE_SODIUM
 

@@ -1,7 +1,7 @@
 /*
  * masked_rounds.h: a node of the recorder that tells its model in masked sums.
  *
- * Program: qresd. Spec: spec/masking.md 9. Needs libsodium.
+ * Module: recorder/node. Spec: spec/masking.md 9. Needs libsodium.
  *
  * The loop carries datagrams and knows the time (masked_rounds.c). All that
  * takes long, proofs and the disk, is done by a worker, which has the seat

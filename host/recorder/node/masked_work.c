@@ -1,8 +1,8 @@
 /*
  * masked_work.c: steps of a masked round, off the loop.
  *
- * Program: qresd. Spec: spec/masking.md 4 and 9. A proof takes a tenth of a
- * second, and each update is on the disk before it leaves.
+ * Module: recorder/node. Spec: spec/masking.md 4 and 9. A proof takes a tenth
+ * of a second, and each update is on the disk before it leaves.
  */
 #ifdef QRES_HAVE_SODIUM
 

@@ -1,7 +1,7 @@
 /*
  * membership.c: one or two nodes, and what reaches them.
  *
- * Program: qresd.
+ * Module: recorder/node.
  */
 #include "membership.h"
 

@@ -1,9 +1,9 @@
 /*
  * membership.h: the recorder as a member of a swarm, of neighbours, or of both.
  *
- * Program: qresd. One column speaks for the node: what its model has learned
- * is shared. Neighbours are told what sensors read. Without libsodium there is
- * no membership.
+ * Module: recorder/node. One column speaks for the node: what its model has
+ * learned is shared. Neighbours are told what sensors read. Without libsodium
+ * there is no membership.
  */
 #ifndef QRESD_MEMBERSHIP_H
 #define QRESD_MEMBERSHIP_H

@@ -1,7 +1,7 @@
 /*
  * neighbour_news.c: events in words, and hours as rows.
  *
- * Program: qresd.
+ * Module: recorder/node.
  */
 #include "hook.h"
 

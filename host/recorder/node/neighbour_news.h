@@ -1,9 +1,10 @@
 /*
  * neighbour_news.h: what neighbours find out, for people and for the archive.
  *
- * Program: qresd. Needs libsodium. Events are told as any others. The hours of
- * all places are a stream that has the name of the neighbourhood: a dead
- * sensor's column goes on there, with what the others say that it would read.
+ * Module: recorder/node. Needs libsodium. Events are told as any others. The
+ * hours of all places are a stream that has the name of the neighbourhood: a
+ * dead sensor's column goes on there, with what the others say that it would
+ * read.
  */
 #ifndef QRESD_NEIGHBOUR_NEWS_H
 #define QRESD_NEIGHBOUR_NEWS_H

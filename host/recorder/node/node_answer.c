@@ -1,7 +1,7 @@
 /*
  * node_answer.c: how a node is doing, as JSON.
  *
- * Program: qresd.
+ * Module: recorder/node.
  */
 #include "membership.h"
 

@@ -1,7 +1,7 @@
 /*
- * node_host.c: a node of host/member on the loop of the recorder.
+ * node_host.c: a node of host/swarm/member on the loop of the recorder.
  *
- * Program: qresd.
+ * Module: recorder/node.
  */
 #include "membership.h"
 

@@ -1,8 +1,9 @@
 /*
- * node_host.h: a node of host/member on the loop of the recorder.
+ * node_host.h: a node of host/swarm/member on the loop of the recorder.
  *
- * Program: qresd. Needs libsodium. A recorder may have two: one that shares
- * what its model learns, and one that tells neighbours what its sensors read.
+ * Module: recorder/node. Needs libsodium. A recorder may have two: one that
+ * shares what its model learns, and one that tells neighbours what its sensors
+ * read.
  */
 #ifndef QRESD_NODE_HOST_H
 #define QRESD_NODE_HOST_H

@@ -1,7 +1,7 @@
 /*
  * node_lists.c: what a node knows of rounds, members and genes, as JSON.
  *
- * Program: qresd.
+ * Module: recorder/node.
  */
 #include "membership.h"
 

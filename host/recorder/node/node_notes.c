@@ -1,7 +1,7 @@
 /*
  * node_notes.c: what a node notices, for the log and for programs.
  *
- * Program: qresd.
+ * Module: recorder/node.
  */
 #include "membership.h"
 

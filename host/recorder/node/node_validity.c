@@ -1,7 +1,7 @@
 /*
  * node_validity.c: expiry, renewal, revocation and ban of a running node.
  *
- * Program: qresd. Spec: spec/certificates.md.
+ * Module: recorder/node. Spec: spec/certificates.md.
  */
 #include "membership.h"
 

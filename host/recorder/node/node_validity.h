@@ -1,7 +1,7 @@
 /*
  * node_validity.h: expiry, renewal, revocation and ban of a running node.
  *
- * Program: qresd. Spec: spec/certificates.md. Requires libsodium.
+ * Module: recorder/node. Spec: spec/certificates.md. Requires libsodium.
  */
 #ifndef QRESD_NODE_VALIDITY_H
 #define QRESD_NODE_VALIDITY_H

@@ -1,7 +1,7 @@
 /*
  * status.c: one JSON object for each who connects.
  *
- * Program: qresd.
+ * Module: recorder/serve.
  */
 #include "status.h"
 

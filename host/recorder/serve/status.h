@@ -1,8 +1,8 @@
 /*
  * status.h: says what is recorded to who asks at a local socket.
  *
- * Program: qresd. Several recorders may share a state folder, so each has a
- * socket of its own, STATE/run/PID; `qres node status` asks them all.
+ * Module: recorder/serve. Several recorders may share a state folder, so each
+ * has a socket of its own, STATE/run/PID; `qres node status` asks them all.
  */
 #ifndef QRESD_STATUS_H
 #define QRESD_STATUS_H

@@ -1,7 +1,7 @@
 /*
  * web.c: which page answers which request.
  *
- * Program: qresd.
+ * Module: recorder/serve.
  */
 #include "web.h"
 

@@ -1,8 +1,8 @@
 /*
  * web.h: the recorder seen from outside, by HTTP.
  *
- * Program: qresd. docs/openapi.json describes it. It requires the libraries
- * of the HTTP server.
+ * Module: recorder/serve. docs/openapi.json describes it. It requires the
+ * libraries of the HTTP server.
  */
 #ifndef QRESD_WEB_H
 #define QRESD_WEB_H

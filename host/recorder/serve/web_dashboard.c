@@ -1,8 +1,8 @@
 /*
  * web_dashboard.c: the pages of web/, from a folder.
  *
- * Program: qresd. Every file in the folder is for all who may ask; links and
- * names that begin with a point are not followed.
+ * Module: recorder/serve. Every file in the folder is for all who may ask;
+ * links and names that begin with a point are not followed.
  */
 #include <fcntl.h>
 #include <string.h>

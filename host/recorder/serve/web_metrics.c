@@ -1,7 +1,7 @@
 /*
  * web_metrics.c: GET /metrics.
  *
- * Program: qresd. A value that was not measured yet is left out.
+ * Module: recorder/serve. A value that was not measured yet is left out.
  */
 #include <math.h>
 #include <string.h>

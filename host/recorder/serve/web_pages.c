@@ -1,7 +1,7 @@
 /*
  * web_pages.c: facts as JSON.
  *
- * Program: qresd.
+ * Module: recorder/serve.
  */
 #include <math.h>
 #include <stdlib.h>

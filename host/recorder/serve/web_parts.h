@@ -1,7 +1,7 @@
 /*
  * web_parts.h: what the pages of the recorder share.
  *
- * Program: qresd.
+ * Module: recorder/serve.
  */
 #ifndef QRESD_WEB_PARTS_H
 #define QRESD_WEB_PARTS_H

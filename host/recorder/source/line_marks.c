@@ -1,7 +1,7 @@
 /*
  * line_marks.c: keeps checksums of lines and compares files with them.
  *
- * Module: qresd.
+ * Module: recorder/source.
  */
 #include "line_marks.h"
 

@@ -1,9 +1,10 @@
 /*
  * line_marks.h: checksums of some lines of a followed file.
  *
- * Module: qresd. They show how much of a replaced file has been recorded. A
- * short file has a mark for each line. In a long one the marks are dense near
- * both ends and thin out towards the middle, so their number is bounded.
+ * Module: recorder/source. They show how much of a replaced file has been
+ * recorded. A short file has a mark for each line. In a long one the marks are
+ * dense near both ends and thin out towards the middle, so their number is
+ * bounded.
  */
 #ifndef QRESD_LINE_MARKS_H
 #define QRESD_LINE_MARKS_H

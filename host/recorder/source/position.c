@@ -9,7 +9,7 @@
  *
  * A further "FILE ROWS" follows DONE for each other file that was open.
  *
- * Program: qresd.
+ * Module: recorder/source.
  */
 #include "position.h"
 

@@ -1,10 +1,11 @@
 /*
  * position.h: how far a followed file was recorded, for the next start.
  *
- * Program: qresd. Rows and the place that they came from cannot reach the disk
- * at the same moment. So the place is kept with the number of rows that there
- * were by then: who starts again reads from that place on, and passes over as
- * many rows as have come to the archive since. The place may be an old one.
+ * Module: recorder/source. Rows and the place that they came from cannot reach
+ * the disk at the same moment. So the place is kept with the number of rows
+ * that there were by then: who starts again reads from that place on, and
+ * passes over as many rows as have come to the archive since. The place may be
+ * an old one.
  */
 #ifndef QRESD_POSITION_H
 #define QRESD_POSITION_H

@@ -1,7 +1,7 @@
 /*
  * curve.c: points from keys, their tables, and sums of these.
  *
- * Host room: crypto. Formulas: RFC 8032, 5.1.3 and 5.1.4.
+ * Module: swarm/crypto. Formulas: RFC 8032, 5.1.3 and 5.1.4.
  */
 #include "curve.h"
 

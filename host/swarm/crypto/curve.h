@@ -1,7 +1,7 @@
 /*
  * curve.h: sums of two multiples of points of Ed25519, by tables.
  *
- * Host room: crypto. FOR PUBLIC DATA ONLY: time depends on it.
+ * Module: swarm/crypto. FOR PUBLIC DATA ONLY: time depends on it.
  */
 #ifndef CURVE_H
 #define CURVE_H

@@ -1,7 +1,7 @@
 /*
  * known_keys.c: R = s B - h A, with multiples of A that are kept.
  *
- * Host room: crypto. Spec: RFC 8032, 5.1.7.
+ * Module: swarm/crypto. Spec: RFC 8032, 5.1.7.
  */
 #include "known_keys.h"
 

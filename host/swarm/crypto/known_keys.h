@@ -1,10 +1,11 @@
 /*
  * known_keys.h: signatures of those who signed before, verified sooner.
  *
- * Host room: crypto. Whoever has two good signatures is known, and multiples of
- * its key are kept. They confirm a further good signature in half of the time.
- * All others are judged by libsodium, so that the verdict is always its own: a
- * signature that one member takes and another refuses would split a swarm.
+ * Module: swarm/crypto. Whoever has two good signatures is known, and multiples
+ * of its key are kept. They confirm a further good signature in half of the
+ * time. All others are judged by libsodium, so that the verdict is always its
+ * own: a signature that one member takes and another refuses would split a
+ * swarm.
  */
 #ifndef KNOWN_KEYS_H
 #define KNOWN_KEYS_H

@@ -1,7 +1,7 @@
 /*
  * modelled_signer.c: a keyed hash that stands for a signature.
  *
- * Host room: crypto.
+ * Module: swarm/crypto.
  */
 #include "modelled_signer.h"
 

@@ -1,7 +1,7 @@
 /*
  * modelled_signer.h: signatures for simulated worlds, a hundred times faster.
  *
- * Host room: crypto. Nobody who lacks the world's secret can forge one, and
+ * Module: swarm/crypto. Nobody who lacks the world's secret can forge one, and
  * nothing in a world has it but this signer. Outside of it they mean nothing.
  */
 #ifndef MODELLED_SIGNER_H

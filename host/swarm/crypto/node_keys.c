@@ -1,7 +1,7 @@
 /*
  * node_keys.c: Ed25519 and X25519 of libsodium, and the file of their secret.
  *
- * Host room: crypto. The file: "QRK1", 32 secret bytes, CRC-32C of both.
+ * Module: swarm/crypto. The file: "QRK1", 32 secret bytes, CRC-32C of both.
  */
 #include "node_keys.h"
 

@@ -1,7 +1,7 @@
 /*
  * node_keys.h: a node's secret, kept in a file, and what it signs with.
  *
- * Host room: crypto. Needs libsodium; not there without it.
+ * Module: swarm/crypto. Needs libsodium; not there without it.
  */
 #ifndef NODE_KEYS_H
 #define NODE_KEYS_H

@@ -1,7 +1,7 @@
 /*
  * public_curve.h: numbers modulo 2^255 - 19, and points of Ed25519.
  *
- * Host room: crypto, inner. FOR PUBLIC DATA ONLY: time depends on it. Formulas:
+ * Module: swarm/crypto. FOR PUBLIC DATA ONLY: time depends on it. Formulas:
  * RFC 8032, 5.1.4.
  *
  * Bounds: products are small, with limbs below 2^51 + 2^13. Sums and

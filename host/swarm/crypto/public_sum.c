@@ -1,7 +1,7 @@
 /*
  * public_sum.c: the sum of many multiples of points, by buckets (Pippenger).
  *
- * Host room: crypto. Formulas of ristretto255: RFC 9496, 4.3.
+ * Module: swarm/crypto. Formulas of ristretto255: RFC 9496, 4.3.
  */
 #include "public_curve.h"
 

@@ -1,7 +1,7 @@
 /*
  * public_sum.h: whether a sum of many multiples of points is the identity.
  *
- * Host room: crypto. Spec: spec/proof.md 8. FOR PUBLIC DATA ONLY: time and
+ * Module: swarm/crypto. Spec: spec/proof.md 8. FOR PUBLIC DATA ONLY: time and
  * memory accesses depend on points and scalars.
  */
 #ifndef PUBLIC_SUM_H

@@ -1,7 +1,7 @@
 /*
  * ristretto.c: ristretto255 by libsodium, without what that lets through.
  *
- * Host room: crypto. libsodium 1.0.18 ignores bit 255 of a point and of a
+ * Module: swarm/crypto. libsodium 1.0.18 ignores bit 255 of a point and of a
  * scalar, takes scalars above the order, and returns an error where a product
  * is the identity.
  */

@@ -1,7 +1,7 @@
 /*
  * ristretto.h: the group ristretto255 and the numbers modulo its order.
  *
- * Host room: crypto. Needs libsodium, which has the arithmetic; its group
+ * Module: swarm/crypto. Needs libsodium, which has the arithmetic; its group
  * functions are called in ristretto.c alone. Spec: spec/proof.md.
  *
  * A `struct point` and a `struct scalar` are valid by construction: they come

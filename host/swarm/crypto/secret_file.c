@@ -1,7 +1,7 @@
 /*
  * secret_file.c: files with keys in them.
  *
- * Host room: crypto.
+ * Module: swarm/crypto.
  */
 #include "secret_file.h"
 

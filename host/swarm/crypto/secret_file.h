@@ -1,7 +1,7 @@
 /*
  * secret_file.h: small files that their owner alone can read.
  *
- * Host room: crypto.
+ * Module: swarm/crypto.
  */
 #ifndef SECRET_FILE_H
 #define SECRET_FILE_H

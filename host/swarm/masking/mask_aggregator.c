@@ -1,7 +1,7 @@
 /*
  * mask_aggregator.c: three lists, then the sum.
  *
- * Host room: masking. Spec: spec/masking.md 4 to 6.
+ * Module: swarm/masking. Spec: spec/masking.md 4 to 6.
  */
 #include "mask_aggregator.h"
 

@@ -1,9 +1,9 @@
 /*
  * mask_aggregator.h: the member that collects, adds and publishes.
  *
- * Host room: masking. Spec: spec/masking.md 4 to 6. It is trusted to be there
- * and for nothing else. Its host also runs it as a member, and hands it what it
- * sends itself.
+ * Module: swarm/masking. Spec: spec/masking.md 4 to 6. It is trusted to be
+ * there and for nothing else. Its host also runs it as a member, and hands it
+ * what it sends itself.
  *
  *   BEGIN, KEYS come, CLOSE -> PARTNERS, UPLOAD come, CLOSE -> MANIFEST,
  *   UNMASK come, CLOSE -> RESULT
@@ -20,7 +20,7 @@ enum mask_collecting {
     MASK_COLLECTS_ANSWERS
 };
 
-/* Nothing in it is secret. Fields belong to host/masking; 230 KB. */
+/* Nothing in it is secret. Fields belong to host/swarm/masking; 230 KB. */
 struct mask_aggregator {
     const struct mask_round *round;
     const struct mask_ports *ports;

@@ -1,7 +1,7 @@
 /*
  * mask_audit.c: proofs that are asked for when a sum is known.
  *
- * Host room: masking. Spec: spec/masking.md 8.
+ * Module: swarm/masking. Spec: spec/masking.md 8.
  */
 #include "mask_audit.h"
 

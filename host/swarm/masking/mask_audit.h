@@ -1,9 +1,9 @@
 /*
  * mask_audit.h: proofs that are asked for when a sum is known.
  *
- * Host room: masking. Spec: spec/masking.md 8. Where a roster has no bytes for
- * proofs, updates are taken on trust. Some members then have to prove theirs;
- * whoever cannot is heard no more.
+ * Module: swarm/masking. Spec: spec/masking.md 8. Where a roster has no bytes
+ * for proofs, updates are taken on trust. Some members then have to prove
+ * theirs; whoever cannot is heard no more.
  */
 #ifndef MASK_AUDIT_H
 #define MASK_AUDIT_H

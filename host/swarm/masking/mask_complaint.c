@@ -1,7 +1,7 @@
 /*
  * mask_complaint.c: complaints and their judgement.
  *
- * Host room: masking. Spec: spec/masking.md 6.
+ * Module: swarm/masking. Spec: spec/masking.md 6.
  */
 #include "mask_complaint.h"
 

@@ -2,7 +2,7 @@
  * mask_complaint.h: a holder says that it was dealt wrong shares, and all can
  * see whether that is so.
  *
- * Host room: masking. Spec: spec/masking.md 6.
+ * Module: swarm/masking. Spec: spec/masking.md 6.
  */
 #ifndef MASK_COMPLAINT_H
 #define MASK_COMPLAINT_H

@@ -1,7 +1,7 @@
 /*
  * mask_debts.c: who owes the proof of an update, from round to round.
  *
- * Host room: masking. Spec: spec/masking.md 8 and 9.
+ * Module: swarm/masking. Spec: spec/masking.md 8 and 9.
  */
 #include "mask_debts.h"
 

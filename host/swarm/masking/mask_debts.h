@@ -1,7 +1,7 @@
 /*
  * mask_debts.h: who owes the proof of an update, from round to round.
  *
- * Host room: masking. Spec: spec/masking.md 8 and 9. Positions are those of
+ * Module: swarm/masking. Spec: spec/masking.md 8 and 9. Positions are those of
  * one roster: with another one a host begins with zeros.
  */
 #ifndef MASK_DEBTS_H

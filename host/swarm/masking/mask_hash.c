@@ -1,7 +1,7 @@
 /*
  * mask_hash.c: BLAKE3 that derives keys, in one call.
  *
- * Host room: masking. Spec: spec/masking.md 1.
+ * Module: swarm/masking. Spec: spec/masking.md 1.
  */
 #include "mask_hash.h"
 

@@ -1,7 +1,7 @@
 /*
  * mask_hash.h: the hashes of masked sums, each for one purpose.
  *
- * Host room: masking. Spec: spec/masking.md 1.
+ * Module: swarm/masking. Spec: spec/masking.md 1.
  */
 #ifndef MASK_HASH_H
 #define MASK_HASH_H

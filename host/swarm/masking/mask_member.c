@@ -1,7 +1,7 @@
 /*
  * mask_member.c: keys, an update under pads, an answer, a sum that is checked.
  *
- * Host room: masking. Spec: spec/masking.md 4.
+ * Module: swarm/masking. Spec: spec/masking.md 4.
  */
 #include "mask_member.h"
 

@@ -1,7 +1,7 @@
 /*
  * mask_member.h: a member in one masked round.
  *
- * Host room: masking. Spec: spec/masking.md 4.
+ * Module: swarm/masking. Spec: spec/masking.md 4.
  *
  *   BEGIN -> KEYS -> PARTNERS comes -> UPLOAD -> MANIFEST comes -> UNMASK
  *         -> RESULT comes -> sum, or void

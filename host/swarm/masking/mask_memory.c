@@ -1,7 +1,7 @@
 /*
  * mask_memory.c: bytes of that file.
  *
- * Host room: masking. Spec: spec/masking.md 9.
+ * Module: swarm/masking. Spec: spec/masking.md 9.
  */
 #include "mask_memory.h"
 

@@ -2,7 +2,7 @@
  * mask_memory.h: what a member must know of masked rounds after a loss of
  * power, in a file.
  *
- * Host room: masking. Spec: spec/masking.md 9.
+ * Module: swarm/masking. Spec: spec/masking.md 9.
  */
 #ifndef MASK_MEMORY_H
 #define MASK_MEMORY_H

@@ -1,7 +1,7 @@
 /*
  * mask_message.c: heads, lengths, hashes and signatures of messages.
  *
- * Host room: masking. Spec: spec/masking.md 3.
+ * Module: swarm/masking. Spec: spec/masking.md 3.
  */
 #include "mask_message.h"
 

@@ -1,7 +1,7 @@
 /*
  * mask_message.h: what members of a group say to each other, byte by byte.
  *
- * Host room: masking. Spec: spec/masking.md 3.
+ * Module: swarm/masking. Spec: spec/masking.md 3.
  */
 #ifndef MASK_MESSAGE_H
 #define MASK_MESSAGE_H

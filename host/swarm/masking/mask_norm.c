@@ -1,7 +1,7 @@
 /*
  * mask_norm.c: what a proof of a masked round is bound to.
  *
- * Host room: masking. Spec: spec/masking.md 3, spec/proof.md.
+ * Module: swarm/masking. Spec: spec/masking.md 3, spec/proof.md.
  */
 #include "mask_norm.h"
 

@@ -1,7 +1,7 @@
 /*
- * mask_norm.h: the norm proof of host/proof for updates under masks.
+ * mask_norm.h: the norm proof of host/swarm/proof for updates under masks.
  *
- * Host room: masking. Spec: spec/masking.md 3, spec/proof.md.
+ * Module: swarm/masking. Spec: spec/masking.md 3, spec/proof.md.
  */
 #ifndef MASK_NORM_H
 #define MASK_NORM_H

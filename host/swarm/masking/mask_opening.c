@@ -1,7 +1,7 @@
 /*
  * mask_opening.c: secrets from shares, pads from secrets, the sum without them.
  *
- * Host room: masking. Spec: spec/masking.md 4.
+ * Module: swarm/masking. Spec: spec/masking.md 4.
  */
 #include "mask_opening.h"
 

@@ -1,7 +1,7 @@
 /*
  * mask_opening.h: takes the pads off a sum.
  *
- * Host room: masking. Spec: spec/masking.md 4.
+ * Module: swarm/masking. Spec: spec/masking.md 4.
  */
 #ifndef MASK_OPENING_H
 #define MASK_OPENING_H

@@ -1,7 +1,7 @@
 /*
  * mask_post.c: pieces, and what is sent again.
  *
- * Host room: masking. Spec: spec/masking.md 9. To each member one message is
+ * Module: swarm/masking. Spec: spec/masking.md 9. To each member one message is
  * under way, so that a receiver has one place for each sender.
  */
 #include "mask_post.h"

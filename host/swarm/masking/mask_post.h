@@ -1,8 +1,9 @@
 /*
  * mask_post.h: carries messages of a round that are longer than a datagram.
  *
- * Host room: masking. Spec: spec/masking.md 9. No socket and no clock: a host
- * hands in what came and what time it is. Positions are those of the group.
+ * Module: swarm/masking. Spec: spec/masking.md 9. No socket and no clock: a
+ * host hands in what came and what time it is. Positions are those of the
+ * group.
  */
 #ifndef MASK_POST_H
 #define MASK_POST_H

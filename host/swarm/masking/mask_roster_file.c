@@ -1,7 +1,7 @@
 /*
  * mask_roster_file.c: reads a roster, and says why it does not count.
  *
- * Host room: masking. Spec: spec/masking.md 2.
+ * Module: swarm/masking. Spec: spec/masking.md 2.
  */
 #include "mask_roster_file.h"
 

@@ -1,7 +1,7 @@
 /*
  * mask_roster_file.h: a roster as the members of a swarm are given it.
  *
- * Host room: masking. Spec: spec/masking.md 2.
+ * Module: swarm/masking. Spec: spec/masking.md 2.
  */
 #ifndef MASK_ROSTER_FILE_H
 #define MASK_ROSTER_FILE_H

@@ -1,7 +1,7 @@
 /*
  * mask_round.c: rosters and their groups.
  *
- * Host room: masking. Spec: spec/masking.md 2.
+ * Module: swarm/masking. Spec: spec/masking.md 2.
  */
 #include "mask_round.h"
 

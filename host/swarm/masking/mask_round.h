@@ -1,7 +1,7 @@
 /*
  * mask_round.h: who masks with whom: the roster, its groups, one round of one.
  *
- * Host room: masking. Spec: spec/masking.md 2.
+ * Module: swarm/masking. Spec: spec/masking.md 2.
  */
 #ifndef MASK_ROUND_H
 #define MASK_ROUND_H

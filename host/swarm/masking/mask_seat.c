@@ -1,7 +1,7 @@
 /*
  * mask_seat.c: the two machines of a member, and what they say to each other.
  *
- * Host room: masking. Spec: spec/masking.md 4 and 9.
+ * Module: swarm/masking. Spec: spec/masking.md 4 and 9.
  */
 #include "mask_seat.h"
 

@@ -2,9 +2,9 @@
  * mask_seat.h: a member's whole part in a round: what it says for itself, and
  * as aggregator if it is its turn.
  *
- * Host room: masking. Spec: spec/masking.md 4 and 9. It may be used by another
- * thread than the one that carries messages: its port is called within the
- * functions below alone.
+ * Module: swarm/masking. Spec: spec/masking.md 4 and 9. It may be used by
+ * another thread than the one that carries messages: its port is called within
+ * the functions below alone.
  */
 #ifndef MASK_SEAT_H
 #define MASK_SEAT_H

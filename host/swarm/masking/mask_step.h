@@ -2,7 +2,7 @@
  * mask_step.h: what befalls the two machines of a masked round, and what they
  * want done.
  *
- * Host room: masking. Spec: spec/masking.md 4 to 6. A host hands events to
+ * Module: swarm/masking. Spec: spec/masking.md 4 to 6. A host hands events to
  * mask_member_step() and mask_aggregator_step() and does what they say. They
  * have no socket, no clock, no disk and no randomness of their own.
  */

@@ -1,7 +1,7 @@
 /*
  * mask_traffic.c: adds up the datagrams of a round.
  *
- * Host module: masking. Spec: spec/masking.md 3 and 9.
+ * Module: swarm/masking. Spec: spec/masking.md 3 and 9.
  */
 #include "mask_traffic.h"
 

@@ -1,7 +1,7 @@
 /*
  * mask_traffic.h: the bytes that a round of secure aggregation sends.
  *
- * Host module: masking. Spec: spec/masking.md 3 and 9.
+ * Module: swarm/masking. Spec: spec/masking.md 3 and 9.
  */
 #ifndef MASK_TRAFFIC_H
 #define MASK_TRAFFIC_H

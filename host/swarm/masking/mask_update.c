@@ -1,7 +1,7 @@
 /*
  * mask_update.c: reads uploads, checks sums.
  *
- * Host room: masking. Spec: spec/masking.md 4.
+ * Module: swarm/masking. Spec: spec/masking.md 4.
  */
 #include "mask_update.h"
 

@@ -2,7 +2,7 @@
  * mask_update.h: an update under its pads, and the sum that must be what was
  * committed to.
  *
- * Host room: masking. Spec: spec/masking.md 4.
+ * Module: swarm/masking. Spec: spec/masking.md 4.
  */
 #ifndef MASK_UPDATE_H
 #define MASK_UPDATE_H

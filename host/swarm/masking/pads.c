@@ -1,7 +1,7 @@
 /*
  * pads.c: X25519 by libsodium, all else by BLAKE3.
  *
- * Host room: masking. Spec: spec/masking.md 1, 4.
+ * Module: swarm/masking. Spec: spec/masking.md 1, 4.
  */
 #include "pads.h"
 

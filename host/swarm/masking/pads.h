@@ -1,7 +1,7 @@
 /*
  * pads.h: a member's secrets of one round, and what hides its update.
  *
- * Host room: masking. Spec: spec/masking.md 1, 4. Pads of two partners come
+ * Module: swarm/masking. Spec: spec/masking.md 1, 4. Pads of two partners come
  * from a key that both know. One adds and the other subtracts them, so they
  * vanish from the sum. The pad of one's own is taken off with the help of
  * others.

@@ -1,7 +1,7 @@
 /*
  * sealing.c: shares under a hash of a common point.
  *
- * Host room: masking. Spec: spec/masking.md 4, 6.
+ * Module: swarm/masking. Spec: spec/masking.md 4, 6.
  */
 #include "sealing.h"
 

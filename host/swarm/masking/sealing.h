@@ -2,7 +2,7 @@
  * sealing.h: a pair of shares for the eyes of one holder, and the proof that a
  * dealer sealed wrong ones.
  *
- * Host room: masking. Spec: spec/masking.md 4, 6. Dealer and holder have a
+ * Module: swarm/masking. Spec: spec/masking.md 4, 6. Dealer and holder have a
  * point in common. The holder can show it and prove that it is the right one,
  * so that others open the same row and see who has lied.
  */

@@ -1,7 +1,7 @@
 /*
  * shamir.c: polynomials by Horner's rule, secrets by Lagrange's formula.
  *
- * Host room: masking. Spec: spec/masking.md 4.
+ * Module: swarm/masking. Spec: spec/masking.md 4.
  */
 #include "shamir.h"
 

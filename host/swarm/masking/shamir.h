@@ -2,8 +2,8 @@
  * shamir.h: a secret in shares of which any `threshold` give it back, and fewer
  * say nothing.
  *
- * Host room: masking. Spec: spec/masking.md 4. The secret is the constant of a
- * polynomial with threshold - 1 random terms, modulo the order of the group;
+ * Module: swarm/masking. Spec: spec/masking.md 4. The secret is the constant of
+ * a polynomial with threshold - 1 random terms, modulo the order of the group;
  * the share of position p is its value at p + 1 (Shamir, How to share a
  * secret).
  */

@@ -1,7 +1,7 @@
 /*
  * delivery.c: counts what came since the last look, by the window.
  *
- * Host room: member.
+ * Module: swarm/member.
  */
 #include "delivery.h"
 

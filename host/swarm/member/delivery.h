@@ -1,7 +1,7 @@
 /*
  * delivery.h: how soon what members say in a round is here.
  *
- * Host room: member.
+ * Module: swarm/member.
  */
 #ifndef DELIVERY_H
 #define DELIVERY_H

@@ -1,7 +1,7 @@
 /*
  * event_log.c: records of a node's events, at the end of a file.
  *
- * Host room: member. Spec: spec/event_log.md.
+ * Module: swarm/member. Spec: spec/event_log.md.
  */
 #include "event_log.h"
 

@@ -1,7 +1,7 @@
 /*
  * event_log.h: writes down what happens to a node, so that it can be replayed.
  *
- * Host room: member. Spec: spec/event_log.md.
+ * Module: swarm/member. Spec: spec/event_log.md.
  *
  * An event is in the file before the node handles it: what brings a process
  * down is there as well. Secret keys are not.

@@ -1,7 +1,7 @@
 /*
  * event_memory.c: the parts of a node that outlive a step.
  *
- * Host room: member. Spec: spec/event_log.md 3.
+ * Module: swarm/member. Spec: spec/event_log.md 3.
  */
 #include "event_memory.h"
 

@@ -1,7 +1,7 @@
 /*
  * event_memory.h: a node as it lies in memory, to go on from there.
  *
- * Host room: member. Spec: spec/event_log.md 3.
+ * Module: swarm/member. Spec: spec/event_log.md 3.
  */
 #ifndef EVENT_MEMORY_H
 #define EVENT_MEMORY_H

@@ -1,7 +1,7 @@
 /*
  * event_record.c: the bytes of an event log, written and read.
  *
- * Host room: member. Spec: spec/event_log.md.
+ * Module: swarm/member. Spec: spec/event_log.md.
  */
 #include "event_record.h"
 

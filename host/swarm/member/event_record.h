@@ -1,7 +1,7 @@
 /*
  * event_record.h: the records of an event log, as bytes.
  *
- * Host room: member. Spec: spec/event_log.md.
+ * Module: swarm/member. Spec: spec/event_log.md.
  */
 #ifndef EVENT_RECORD_H
 #define EVENT_RECORD_H

@@ -1,7 +1,7 @@
 /*
  * event_replay.c: a member that lives by a log.
  *
- * Host room: member. Spec: spec/event_log.md.
+ * Module: swarm/member. Spec: spec/event_log.md.
  */
 #include "event_replay.h"
 

@@ -1,7 +1,7 @@
 /*
  * event_replay.h: does again what a node did, from its log of events.
  *
- * Host room: member. Spec: spec/event_log.md.
+ * Module: swarm/member. Spec: spec/event_log.md.
  *
  * Signatures that the node made are taken from the log; those of others are
  * verified, for which public keys are enough.

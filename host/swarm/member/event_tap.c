@@ -1,7 +1,7 @@
 /*
  * event_tap.c: effects of a step as checksums.
  *
- * Host room: member. Spec: spec/event_log.md 4.
+ * Module: swarm/member. Spec: spec/event_log.md 4.
  */
 #include "event_tap.h"
 

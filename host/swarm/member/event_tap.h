@@ -1,7 +1,7 @@
 /*
  * event_tap.h: sums up what a step of a node does.
  *
- * Host room: member. Spec: spec/event_log.md 4.
+ * Module: swarm/member. Spec: spec/event_log.md 4.
  *
  * A daemon that records and a replay listen to a step in the same way.
  */

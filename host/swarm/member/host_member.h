@@ -1,11 +1,11 @@
 /*
  * host_member.h: a node of a swarm with all that belongs to it.
  *
- * Host room: member. Spec: spec/protocol.md 7 to 10.
+ * Module: swarm/member. Spec: spec/protocol.md 7 to 10.
  *
  * No loop, no socket, no clock and no file: a host says what happened and what
  * time it is, and hears by callbacks what the node wants. Its datagrams go by
- * a session of host/link, which takes member_link_config().
+ * a session of host/swarm/fleet, which takes member_link_config().
  */
 #ifndef HOST_MEMBER_H
 #define HOST_MEMBER_H

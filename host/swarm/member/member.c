@@ -1,7 +1,7 @@
 /*
  * member.c: events to the node, and what it wants back to the host.
  *
- * Host room: member. Spec: spec/protocol.md 7 to 10.
+ * Module: swarm/member. Spec: spec/protocol.md 7 to 10.
  */
 #include "host_member.h"
 

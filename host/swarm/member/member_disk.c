@@ -1,7 +1,7 @@
 /*
  * member_disk.c: a journal of what was said, and its stores.
  *
- * Host room: member. Spec: spec/store.md 3 and 6.
+ * Module: swarm/member. Spec: spec/store.md 3 and 6.
  */
 #include "member_disk.h"
 

@@ -1,7 +1,7 @@
 /*
  * member_disk.h: what a node has to know after its next start, in a folder.
  *
- * Host room: member. Spec: spec/store.md 3 and 6.
+ * Module: swarm/member. Spec: spec/store.md 3 and 6.
  */
 #ifndef MEMBER_DISK_H
 #define MEMBER_DISK_H

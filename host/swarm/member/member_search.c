@@ -1,7 +1,7 @@
 /*
  * member_search.c: matches the members in a state directory to an authority.
  *
- * Host room: member. Spec: spec/link.md 10.
+ * Module: swarm/member. Spec: spec/link.md 10.
  */
 #include "member_search.h"
 

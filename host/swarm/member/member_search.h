@@ -1,7 +1,7 @@
 /*
  * member_search.h: finds the members that a revocation applies to.
  *
- * Host room: member. Spec: spec/link.md 10. A member's directory is
+ * Module: swarm/member. Spec: spec/link.md 10. A member's directory is
  * STATE/swarm/ID-SERIAL, where ID is the start of its swarm's identifier. Its
  * file `policy` holds the signed policy, and with it the authority's key.
  */

@@ -1,7 +1,7 @@
 /*
  * member_words.c: why a node has no common model, for people.
  *
- * Host room: member.
+ * Module: swarm/member.
  */
 #include "member_words.h"
 

@@ -1,7 +1,7 @@
 /*
  * member_words.h: why a node has no common model, for people.
  *
- * Host room: member.
+ * Module: swarm/member.
  */
 #ifndef MEMBER_WORDS_H
 #define MEMBER_WORDS_H

@@ -1,7 +1,7 @@
 /*
  * neighbouring.c: readings to words, and words to events and hours.
  *
- * Host room: member. Spec: spec/protocol.md 14.
+ * Module: swarm/member. Spec: spec/protocol.md 14.
  */
 #include <math.h>
 #include <stdlib.h>

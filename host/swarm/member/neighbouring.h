@@ -1,7 +1,7 @@
 /*
  * neighbouring.h: what a member tells its neighbourhood, and what that knows.
  *
- * Host room: member. Spec: spec/protocol.md 14.
+ * Module: swarm/member. Spec: spec/protocol.md 14.
  *
  * Readings become means of an hour by their own times, and the words of the
  * next round. What the words of all places say comes back as events, and as an

@@ -1,7 +1,7 @@
 /*
  * neighbouring_pack.c: what a member knows of its neighbours, as bytes.
  *
- * Host room: member. Spec: spec/store.md 7.
+ * Module: swarm/member. Spec: spec/store.md 7.
  */
 #include <string.h>
 

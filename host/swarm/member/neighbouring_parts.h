@@ -1,7 +1,7 @@
 /*
  * neighbouring_parts.h: what is between neighbouring.c and neighbouring_pack.c.
  *
- * Host room: member.
+ * Module: swarm/member.
  */
 #ifndef NEIGHBOURING_PARTS_H
 #define NEIGHBOURING_PARTS_H

@@ -1,7 +1,7 @@
 /*
  * reputation_pack.c: what a member thinks of others, as bytes.
  *
- * Host room: member. Spec: spec/store.md 7.1.
+ * Module: swarm/member. Spec: spec/store.md 7.1.
  */
 #include "reputation_pack.h"
 

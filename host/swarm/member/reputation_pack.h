@@ -1,7 +1,7 @@
 /*
  * reputation_pack.h: what a member thinks of others, as bytes.
  *
- * Host room: member. Spec: spec/store.md 7.1.
+ * Module: swarm/member. Spec: spec/store.md 7.1.
  */
 #ifndef REPUTATION_PACK_H
 #define REPUTATION_PACK_H

@@ -1,7 +1,7 @@
 /*
  * change_lanes.c: clips a change of a user's model and adds noise to it.
  *
- * Host module: privacy. Spec: spec/privacy.md 8.
+ * Module: swarm/privacy. Spec: spec/privacy.md 8.
  */
 #include "change_lanes.h"
 

@@ -1,7 +1,7 @@
 /*
  * change_lanes.h: clips a change of a user's model and adds noise to it.
  *
- * Host module: privacy. Spec: spec/privacy.md 8.
+ * Module: swarm/privacy. Spec: spec/privacy.md 8.
  *
  * Lanes are the integers that are noised, summed and proved. Their scale is
  * public: a change of norm `clip` becomes a vector of norm `bound`.

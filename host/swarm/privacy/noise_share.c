@@ -1,7 +1,7 @@
 /*
  * noise_share.c: the noise parameters of a roster, and one member's share.
  *
- * Host module: privacy. Spec: spec/privacy.md 7.
+ * Module: swarm/privacy. Spec: spec/privacy.md 7.
  */
 #include "noise_share.h"
 

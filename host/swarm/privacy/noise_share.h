@@ -1,7 +1,7 @@
 /*
  * noise_share.h: noise that the members of a secure-aggregation group share.
  *
- * Host module: privacy. Spec: spec/privacy.md 7.
+ * Module: swarm/privacy. Spec: spec/privacy.md 7.
  *
  * An update with only a share of the noise is not private on its own. It may
  * enter one sum, and must not be stored, logged or published.

@@ -1,7 +1,7 @@
 /*
  * privacy_budget.c: the budget of a member, and its file.
  *
- * Host room: privacy. Spec: spec/privacy.md 4 and 5.
+ * Module: swarm/privacy. Spec: spec/privacy.md 4 and 5.
  */
 #include "privacy_budget.h"
 

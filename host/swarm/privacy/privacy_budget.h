@@ -1,7 +1,7 @@
 /*
  * privacy_budget.h: what a member has told, and may still tell, on the disk.
  *
- * Host room: privacy. Spec: spec/privacy.md 5.
+ * Module: swarm/privacy. Spec: spec/privacy.md 5.
  *
  * A release counts as soon as its file is synced, and is said after that: no
  * loss of power gives one for free. Plain memory but for `path`, so that a

@@ -1,7 +1,7 @@
 /*
  * privacy_plan.c: what noise does to the model of a fleet.
  *
- * Host room: privacy. Spec: spec/privacy.md 6.
+ * Module: swarm/privacy. Spec: spec/privacy.md 6.
  */
 #include "privacy_plan.h"
 

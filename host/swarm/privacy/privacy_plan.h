@@ -1,7 +1,7 @@
 /*
  * privacy_plan.h: what noise does to the model of a fleet.
  *
- * Host room: privacy. Spec: spec/privacy.md 6.
+ * Module: swarm/privacy. Spec: spec/privacy.md 6.
  */
 #ifndef PRIVACY_PLAN_H
 #define PRIVACY_PLAN_H

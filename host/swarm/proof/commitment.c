@@ -1,7 +1,7 @@
 /*
  * commitment.c: generators and vector commitments (Pedersen).
  *
- * Host room: proof. Spec: spec/proof.md.
+ * Module: swarm/proof. Spec: spec/proof.md.
  */
 #include "commitment.h"
 

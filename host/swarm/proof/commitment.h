@@ -1,7 +1,7 @@
 /*
  * commitment.h: 32 bytes that fix a vector of integers and hide it.
  *
- * Host room: proof. Spec: spec/proof.md. Needs libsodium. The commitment to
+ * Module: swarm/proof. Spec: spec/proof.md. Needs libsodium. The commitment to
  * x_0 .. x_(d-1) under the blinding r is the point
  *
  *     V = r H + x_0 G_0 + .. + x_(d-1) G_(d-1)

@@ -1,7 +1,7 @@
 /*
  * learned_step.c: a step that anyone can take again who has the samples.
  *
- * Host room: proof. Spec: spec/proof.md 10.
+ * Module: swarm/proof. Spec: spec/proof.md 10.
  */
 #include "learned_step.h"
 

@@ -1,8 +1,8 @@
 /*
  * learned_step.h: a step that anyone can take again who has the samples.
  *
- * Host room: proof. Spec: spec/proof.md 10. A member can have the blinding of
- * its commitment depend on what it learned from. If it is audited it shows
+ * Module: swarm/proof. Spec: spec/proof.md 10. A member can have the blinding
+ * of its commitment depend on what it learned from. If it is audited it shows
  * samples and nonce, and the auditor learns them anew: to the bit, on any
  * processor.
  */

@@ -1,7 +1,7 @@
 /*
  * norm_equation.c: the last equation of norm proofs.
  *
- * Host room: proof. Spec: spec/proof.md. All here is public.
+ * Module: swarm/proof. Spec: spec/proof.md. All here is public.
  */
 #include "norm_equation.h"
 

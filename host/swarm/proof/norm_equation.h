@@ -1,7 +1,7 @@
 /*
  * norm_equation.h: a norm proof as one sum of points that must be the identity.
  *
- * Host room: proof, inner. Spec: spec/proof.md. The sums of several proofs,
+ * Module: swarm/proof. Spec: spec/proof.md. The sums of several proofs,
  * each times a random weight, are one: they share the generators.
  */
 #ifndef NORM_EQUATION_H

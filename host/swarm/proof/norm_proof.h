@@ -1,7 +1,7 @@
 /*
  * norm_proof.h: proves that a hidden vector is short, and checks such proofs.
  *
- * Host room: proof. Spec: spec/proof.md. Needs libsodium. The statement:
+ * Module: swarm/proof. Spec: spec/proof.md. Needs libsodium. The statement:
  *
  *     I know integers x_0 .. x_(d-1) and r with V = r H + sum x_j G_j
  *     and x_0^2 + .. + x_(d-1)^2 <= B^2, for this context.

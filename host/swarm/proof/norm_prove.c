@@ -1,9 +1,9 @@
 /*
  * norm_prove.c: makes norm proofs.
  *
- * Host room: proof. Spec: spec/proof.md. Values, bits, blindings and all that
- * comes of them are secret until the last three numbers: nothing here branches
- * on them or reads memory by them.
+ * Module: swarm/proof. Spec: spec/proof.md. Values, bits, blindings and all
+ * that comes of them are secret until the last three numbers: nothing here
+ * branches on them or reads memory by them.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * norm_relation.c: the slots, the conversation and the equation of NP1-BITS.
  *
- * Host room: proof, inner. Spec: spec/proof.md.
+ * Module: swarm/proof. Spec: spec/proof.md.
  */
 #include "norm_relation.h"
 

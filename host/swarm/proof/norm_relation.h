@@ -1,7 +1,7 @@
 /*
  * norm_relation.h: what prover and verifier of a norm proof both compute.
  *
- * Host room: proof, inner. Spec: spec/proof.md.
+ * Module: swarm/proof. Spec: spec/proof.md.
  *
  * The d values, their bits and the bits of the slack s = B^2 - sum x_j^2 lie in
  * n slots:

@@ -1,7 +1,7 @@
 /*
  * norm_verify.c: checks norm proofs, and says which of many are false.
  *
- * Host room: proof. Spec: spec/proof.md.
+ * Module: swarm/proof. Spec: spec/proof.md.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * proof_context.c: the hash of what a proof is bound to.
  *
- * Host room: proof. Spec: spec/proof.md.
+ * Module: swarm/proof. Spec: spec/proof.md.
  */
 #include "proof_context.h"
 

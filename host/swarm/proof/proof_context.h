@@ -1,7 +1,7 @@
 /*
  * proof_context.h: what a commitment and its proof are bound to.
  *
- * Host room: proof. Spec: spec/proof.md. A proof holds for one step of one
+ * Module: swarm/proof. Spec: spec/proof.md. A proof holds for one step of one
  * member from one parent state: whoever verifies fills this in from what it
  * knows itself, never from what the sender says.
  */

@@ -1,7 +1,7 @@
 /*
  * proof_file.c: proofs and openings as JSON.
  *
- * Host room: proof.
+ * Module: swarm/proof.
  */
 #include "proof_file.h"
 

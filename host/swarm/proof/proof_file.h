@@ -1,9 +1,9 @@
 /*
  * proof_file.h: the proof of a step in a file, and the secret that opens it.
  *
- * Host room: proof. Spec: spec/proof.md 14. A proof file names the step that it
- * was made for; that is a claim, from which a checker learns why a proof fails,
- * never a rule to check it by.
+ * Module: swarm/proof. Spec: spec/proof.md 14. A proof file names the step that
+ * it was made for; that is a claim, from which a checker learns why a proof
+ * fails, never a rule to check it by.
  */
 #ifndef PROOF_FILE_H
 #define PROOF_FILE_H

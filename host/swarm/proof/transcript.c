@@ -1,7 +1,7 @@
 /*
  * transcript.c: a hash that is absorbed into and squeezed.
  *
- * Host room: proof. Spec: spec/proof.md. A message is the size of its label,
+ * Module: swarm/proof. Spec: spec/proof.md. A message is the size of its label,
  * the label, the size of the data, the data; sizes have 8 bytes.
  */
 #include "transcript.h"

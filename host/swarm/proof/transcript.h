@@ -1,11 +1,11 @@
 /*
  * transcript.h: challenges that depend on all that was said before them.
  *
- * Host room: proof. Spec: spec/proof.md. The prover draws its challenges from
- * the hash of the conversation (Fiat and Shamir); the verifier repeats it. What
- * is not absorbed before a challenge can be chosen after it, and then the proof
- * proves nothing: so the whole statement comes first, and both ends call the
- * same functions in norm_relation.h.
+ * Module: swarm/proof. Spec: spec/proof.md. The prover draws its challenges
+ * from the hash of the conversation (Fiat and Shamir); the verifier repeats it.
+ * What is not absorbed before a challenge can be chosen after it, and then the
+ * proof proves nothing: so the whole statement comes first, and both ends call
+ * the same functions in norm_relation.h.
  */
 #ifndef TRANSCRIPT_H
 #define TRANSCRIPT_H

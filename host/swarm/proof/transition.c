@@ -1,7 +1,7 @@
 /*
  * transition.c: whether a proof belongs to a step, or else to which.
  *
- * Host room: proof. Spec: spec/proof.md.
+ * Module: swarm/proof. Spec: spec/proof.md.
  */
 #include "transition.h"
 

@@ -1,9 +1,9 @@
 /*
  * transition.h: proofs that a model moved by at most B from a known state.
  *
- * Host room: proof. Spec: spec/proof.md. A norm proof over a step x is bound to
- * the parent state, the round, the group and the sender. So it says: "I know x
- * with a norm of at most B, and my new weights are the parent's plus x". It
+ * Module: swarm/proof. Spec: spec/proof.md. A norm proof over a step x is bound
+ * to the parent state, the round, the group and the sender. So it says: "I know
+ * x with a norm of at most B, and my new weights are the parent's plus x". It
  * cannot say that x was learned from real data; no proof can.
  */
 #ifndef TRANSITION_H

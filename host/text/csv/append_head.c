@@ -1,7 +1,7 @@
 /*
  * append_head.c: where the rows begin in a text that goes on a table.
  *
- * Room: host/table. The next day's file has the head of the first, or the same
+ * Module: text/csv. The next day's file has the head of the first, or the same
  * names in other quotes, below another title, or no head. What its first line
  * is can be told from the table's own rows: they are put below it.
  */

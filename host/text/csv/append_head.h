@@ -1,7 +1,7 @@
 /*
  * append_head.h: what a text that goes on a table has on top.
  *
- * Room: host/table.
+ * Module: text/csv.
  */
 #ifndef QRES_APPEND_HEAD_H
 #define QRES_APPEND_HEAD_H

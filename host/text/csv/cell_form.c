@@ -1,7 +1,7 @@
 /*
  * cell_form.c: what a cell looks like to somebody who reads a table.
  *
- * Room: host/table. Lists are in lower case, with a space around each word.
+ * Module: text/csv. Lists are in lower case, with a space around each word.
  */
 #include "cell_form.h"
 

@@ -1,7 +1,7 @@
 /*
  * cell_form.h: what a cell looks like to somebody who reads a table.
  *
- * Room: host/table, inner header. Who looks for header lines asks.
+ * Module: text/csv. Who looks for header lines asks.
  */
 #ifndef QRES_CELL_FORM_H
 #define QRES_CELL_FORM_H

@@ -1,7 +1,7 @@
 /*
  * dialect.c: separator, line ending and header of a table.
  *
- * Room: host/table. Spec: spec/table.md 2.
+ * Module: text/csv. Spec: spec/table.md 2.
  *
  *   u8 crlf | header << 1 | quotes_strings << 2, u8 separator, varint columns,
  *   [header] varint where the header line begins in the head,

@@ -1,7 +1,7 @@
 /*
  * header.h: which of the first lines of a table names its columns.
  *
- * Room: host/table, inner header.
+ * Module: text/csv.
  */
 #ifndef QRES_HEADER_H
 #define QRES_HEADER_H

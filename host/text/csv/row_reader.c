@@ -1,7 +1,7 @@
 /*
  * row_reader.c: cuts a stream of text into rows and cells.
  *
- * Room: host/table. Spec: spec/table.md 2.
+ * Module: text/csv. Spec: spec/table.md 2.
  */
 #include <string.h>
 

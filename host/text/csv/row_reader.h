@@ -1,7 +1,7 @@
 /*
  * row_reader.h: rows and cells of a text, a group at a time.
  *
- * Room: host/table, inner header. Spec: spec/table.md 2.
+ * Module: text/csv. Spec: spec/table.md 2.
  */
 #ifndef QRES_ROW_READER_H
 #define QRES_ROW_READER_H

@@ -1,7 +1,7 @@
 /*
  * text_coder.c: a page of text, raw or through a context model.
  *
- * Room: host/table. Spec: spec/table.md 4.1.
+ * Module: text/csv. Spec: spec/table.md 4.1.
  *
  *   raw:    u8 0, per text: varint size, bytes
  *   model:  u8 1, varint size of the stuffed text, range coder bytes

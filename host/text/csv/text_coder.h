@@ -1,7 +1,7 @@
 /*
  * text_coder.h: pages of text, words, escapes and quotes.
  *
- * Room: host/table, inner header. Spec: spec/table.md 4.
+ * Module: text/csv. Spec: spec/table.md 4.
  */
 #ifndef QRES_TEXT_CODER_H
 #define QRES_TEXT_CODER_H

@@ -1,7 +1,7 @@
 /*
  * system_iconv.h: conversion tables of the C library, where it has them.
  *
- * Module: text/encoding, private header.
+ * Module: text/encoding.
  */
 #ifndef QRES_SYSTEM_ICONV_H
 #define QRES_SYSTEM_ICONV_H

@@ -1,7 +1,7 @@
 /*
  * digits.c: the decimal digits that name a float.
  *
- * Room: host/table. Spec: spec/table.md 3.2.
+ * Module: text/number. Spec: spec/table.md 3.2.
  *
  * A float is m * 2^e. To have n digits it is scaled by 10^s = 5^s * 2^s; for
  * s up to 27 the product m * 5^s is exact in 128 bits, its high part is the

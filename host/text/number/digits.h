@@ -1,7 +1,7 @@
 /*
  * digits.h: the decimal digits that name a float.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.2.
+ * Module: text/number. Spec: spec/table.md 3.2.
  */
 #ifndef QRES_DIGITS_H
 #define QRES_DIGITS_H

@@ -1,7 +1,7 @@
 /*
  * dress.c: what stands round the digits of a number.
  *
- * Room: host/table. Spec: spec/table.md 3.4.
+ * Module: text/number. Spec: spec/table.md 3.4.
  */
 #include "dress.h"
 

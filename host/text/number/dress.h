@@ -1,7 +1,7 @@
 /*
  * dress.h: what stands round the digits of a number.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.4.
+ * Module: text/number. Spec: spec/table.md 3.4.
  *
  *   -1234.5  ->  -1,234.5  ->  "  -1,234.5"  ->  with affixes and quotes
  *    bare         marks          padded

@@ -1,7 +1,7 @@
 /*
  * number.c: takes the text of a number apart.
  *
- * Room: host/table. Spec: spec/table.md 3.
+ * Module: text/number. Spec: spec/table.md 3.
  */
 #include "number.h"
 

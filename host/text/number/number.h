@@ -1,7 +1,7 @@
 /*
  * number.h: the text of numbers, taken apart and put together.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.
+ * Module: text/number. Spec: spec/table.md 3.
  */
 #ifndef QRES_NUMBER_H
 #define QRES_NUMBER_H

@@ -1,7 +1,7 @@
 /*
  * number_text.c: reads numbers as people, loggers and spreadsheets write them.
  *
- * Room: host/table.
+ * Module: text/number.
  */
 #include "number_text.h"
 

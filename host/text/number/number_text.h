@@ -1,7 +1,7 @@
 /*
  * number_text.h: a number as people write it.
  *
- * Room: host/table, inner header.
+ * Module: text/number.
  */
 #ifndef QRES_NUMBER_TEXT_H
 #define QRES_NUMBER_TEXT_H

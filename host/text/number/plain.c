@@ -1,7 +1,7 @@
 /*
  * plain.c: numbers as integers over a power of ten.
  *
- * Room: host/table. Spec: spec/table.md 3.1.
+ * Module: text/number. Spec: spec/table.md 3.1.
  */
 #include <string.h>
 

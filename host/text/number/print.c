@@ -1,7 +1,7 @@
 /*
  * print.c: floats with more digits than name them.
  *
- * Room: host/table. Spec: spec/table.md 3.4.
+ * Module: text/number. Spec: spec/table.md 3.4.
  *
  * Relies on printf and strtod that round correctly, as real.c does.
  */

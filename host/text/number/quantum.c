@@ -1,7 +1,7 @@
 /*
  * quantum.c: values rounded as coarsely as a bound of the error allows.
  *
- * Room: host/table. Spec: spec/format.md 4.5. Which cell is taken is the
+ * Module: text/number. Spec: spec/format.md 4.5. Which cell is taken is the
  * writer's choice, so floating point may find it; that it is within the
  * bound is asked of the cell itself, in float64.
  */

@@ -1,7 +1,7 @@
 /*
  * quantum.h: values rounded as coarsely as a bound of the error allows.
  *
- * Room: host/table. Spec: spec/format.md 4.5.
+ * Module: text/number. Spec: spec/format.md 4.5.
  */
 #ifndef QRES_QUANTUM_H
 #define QRES_QUANTUM_H

@@ -1,7 +1,7 @@
 /*
  * real.c: floating-point numbers and the digits that name them.
  *
- * Room: host/table. Spec: spec/table.md 3.2.
+ * Module: text/number. Spec: spec/table.md 3.2.
  *
  * Relies on correctly rounded strtod, strtof and printf, and on the C
  * locale, which the library selects in each of its threads (c_locale.h).

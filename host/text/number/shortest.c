@@ -1,7 +1,7 @@
 /*
  * shortest.c: the decimal of fewest digits that names a float, as an integer.
  *
- * Room: host/table. Spec: spec/table.md 3.2.
+ * Module: text/number. Spec: spec/table.md 3.2.
  *
  * One product tells the float in units of the last of all digits that it may
  * need. Fewer digits are a rounding of that number, and they name the float if

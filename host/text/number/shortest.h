@@ -1,7 +1,7 @@
 /*
  * shortest.h: the decimal of fewest digits that names a float, as an integer.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.2.
+ * Module: text/number. Spec: spec/table.md 3.2.
  */
 #ifndef QRES_SHORTEST_H
 #define QRES_SHORTEST_H

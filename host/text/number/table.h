@@ -1,7 +1,7 @@
 /*
  * table.h: text tables and arrays as typed columns, and back to the byte.
  *
- * Room: host/table. Spec: spec/table.md.
+ * Module: text/number. Spec: spec/table.md.
  *
  * A text table is read in groups of rows. Each group gives, per column, an
  * array of numbers, missing ones among them, which the codec compresses,

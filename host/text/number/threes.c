@@ -1,7 +1,7 @@
 /*
  * threes.c: the numbers 0 to 999 as text.
  *
- * Host room: table. Spec: spec/table.md 3.
+ * Module: text/number. Spec: spec/table.md 3.
  */
 #include "threes.h"
 

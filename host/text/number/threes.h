@@ -1,7 +1,7 @@
 /*
  * threes.h: the numbers 0 to 999 as text.
  *
- * Host room: table, inner header. Spec: spec/table.md 3.
+ * Module: text/number. Spec: spec/table.md 3.
  */
 #ifndef QRES_THREES_H
 #define QRES_THREES_H

@@ -1,7 +1,7 @@
 /*
  * ulp_text.c: float64 texts that stand a little beside a plainer number.
  *
- * Room: host/table. Spec: spec/table.md 3.2.
+ * Module: text/number. Spec: spec/table.md 3.2.
  */
 #include <math.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * cell_run.c: the usual cells of a column, many at a time.
  *
- * Room: host/table. Spec: spec/table.md 3.
+ * Module: text/shape. Spec: spec/table.md 3.
  *
  * Eight digits are read at once: they stand in one word, the last of them in
  * its highest byte, and zeros fill it in front. A byte of the word is the

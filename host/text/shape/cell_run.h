@@ -1,7 +1,7 @@
 /*
  * cell_run.h: the usual cells of a column, many at a time.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.
+ * Module: text/shape. Spec: spec/table.md 3.
  *
  * A short way round qres_shape_read for what nearly all cells are: a number
  * of a few digits, or a time a little later than the one above it. It reads a

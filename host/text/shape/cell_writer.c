@@ -1,7 +1,7 @@
 /*
  * cell_writer.c: the numbers of one column as text, many after each other.
  *
- * Room: host/table. Spec: spec/table.md 3.
+ * Module: text/shape. Spec: spec/table.md 3.
  *
  * Decimals, shortest float64 and times as they mostly are. Whatever is
  * unusual, in the shape or in a cell, is left to qres_shape_write(), whose text

@@ -1,7 +1,7 @@
 /*
  * cell_writer.h: the numbers of one column as text, many after each other.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.
+ * Module: text/shape. Spec: spec/table.md 3.
  */
 #ifndef QRES_CELL_WRITER_H
 #define QRES_CELL_WRITER_H

@@ -1,7 +1,7 @@
 /*
  * column_cells.c: the cells of a column of a group, each as its text.
  *
- * Room: host/table. Spec: spec/table.md 3, 4.
+ * Module: text/shape. Spec: spec/table.md 3, 4.
  */
 #include "column_cells.h"
 

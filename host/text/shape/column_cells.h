@@ -1,7 +1,7 @@
 /*
  * column_cells.h: the cells of a column of a group, each as its text.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3, 4.
+ * Module: text/shape. Spec: spec/table.md 3, 4.
  */
 #ifndef QRES_COLUMN_CELLS_H
 #define QRES_COLUMN_CELLS_H

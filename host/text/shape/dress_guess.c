@@ -1,7 +1,7 @@
 /*
  * dress_guess.c: how the numbers of a column may be dressed.
  *
- * Room: host/table. Spec: spec/table.md 3.6.
+ * Module: text/shape. Spec: spec/table.md 3.6.
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * escapes.c: texts that stand beside the numbers, by row.
  *
- * Room: host/table. Spec: spec/table.md 4.2.
+ * Module: text/shape. Spec: spec/table.md 4.2.
  *
  *   varint count, per escape: varint row - (row before + 1), text page
  */

@@ -1,7 +1,7 @@
 /*
  * shape.c: one cell by its column's shape.
  *
- * Room: host/table. Spec: spec/table.md 3.
+ * Module: text/shape. Spec: spec/table.md 3.
  */
 #include <stdio.h>
 #include <string.h>

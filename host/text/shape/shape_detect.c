@@ -1,7 +1,7 @@
 /*
  * shape_detect.c: the shape that tells a column by the fewest bits.
  *
- * Room: host/table. Spec: spec/table.md 3.6.
+ * Module: text/shape. Spec: spec/table.md 3.6.
  *
  * Decides on counts and integers only, so that the same file gives the same
  * bytes on every machine.

@@ -1,7 +1,7 @@
 /*
  * shape_detect.h: the parts of finding a shape.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.6.
+ * Module: text/shape. Spec: spec/table.md 3.6.
  */
 #ifndef QRES_SHAPE_DETECT_H
 #define QRES_SHAPE_DETECT_H

@@ -1,7 +1,7 @@
 /*
  * shape_pack.c: a shape as bytes, checked on the way in.
  *
- * Room: host/table. Spec: spec/table.md 3.4.
+ * Module: text/shape. Spec: spec/table.md 3.4.
  *
  *   u8 kind | type << 4
  *   u8 plus | comma << 1 | absent << 2 | affixes << 3 | nudged << 4

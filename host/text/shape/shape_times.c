@@ -1,7 +1,7 @@
 /*
  * shape_times.c: finds the shape of dates and times.
  *
- * Room: host/table. Spec: spec/table.md 3.6.
+ * Module: text/shape. Spec: spec/table.md 3.6.
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * survey.c: counts what the cells of a column look like.
  *
- * Room: host/table. Spec: spec/table.md 3.6.
+ * Module: text/shape. Spec: spec/table.md 3.6.
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * survey.h: what the cells of a column look like.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.6.
+ * Module: text/shape. Spec: spec/table.md 3.6.
  */
 #ifndef QRES_SURVEY_H
 #define QRES_SURVEY_H

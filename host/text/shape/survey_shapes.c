@@ -1,7 +1,7 @@
 /*
  * survey_shapes.c: from the counts of a column to shapes worth a try.
  *
- * Room: host/table. Spec: spec/table.md 3.6.
+ * Module: text/shape. Spec: spec/table.md 3.6.
  */
 #include <string.h>
 

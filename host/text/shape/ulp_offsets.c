@@ -1,7 +1,7 @@
 /*
  * ulp_offsets.c: codes how far texts stand from the number that was meant.
  *
- * Room: host/table. Spec: spec/table.md 4.3.
+ * Module: text/shape. Spec: spec/table.md 4.3.
  */
 #include "ulp_offsets.h"
 

@@ -1,7 +1,7 @@
 /*
  * ulp_offsets.h: the nudges of a column as a coded stream.
  *
- * Room: host/table, inner header. Spec: spec/table.md 4.3.
+ * Module: text/shape. Spec: spec/table.md 4.3.
  */
 #ifndef QRES_ULP_OFFSETS_H
 #define QRES_ULP_OFFSETS_H

@@ -1,7 +1,7 @@
 /*
  * words.c: the dictionary of a column of words.
  *
- * Room: host/table. Spec: spec/table.md 3.5.
+ * Module: text/shape. Spec: spec/table.md 3.5.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * words.h: the dictionary of a column of words.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.5.
+ * Module: text/shape. Spec: spec/table.md 3.5.
  */
 #ifndef QRES_WORDS_H
 #define QRES_WORDS_H

@@ -1,7 +1,7 @@
 /*
  * moment.c: texts as times, by formats like those of strptime.
  *
- * Room: host/table. Spec: spec/table.md 7.
+ * Module: text/time. Spec: spec/table.md 7.
  */
 #include "moment.h"
 

@@ -1,7 +1,7 @@
 /*
  * moment.h: texts as times, by formats like those of strptime.
  *
- * Room: host/table. Spec: spec/table.md 7.
+ * Module: text/time. Spec: spec/table.md 7.
  *
  * A shape (table.h) says how a column is coded; what its texts mean as times
  * is found here, for selection by time and for arrays. Both may differ: the

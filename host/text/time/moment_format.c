@@ -1,7 +1,7 @@
 /*
  * moment_format.c: formats of times: checked, and found from a text.
  *
- * Room: host/table. Spec: spec/table.md 7.
+ * Module: text/time. Spec: spec/table.md 7.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * timestamp.c: dates and times of day as counts since 1970.
  *
- * Room: host/table. Spec: spec/table.md 3.3.
+ * Module: text/time. Spec: spec/table.md 3.3.
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * written.c: times by a format that says how each field is spelled.
  *
- * Room: host/table. Spec: spec/table.md 3.3.
+ * Module: text/time. Spec: spec/table.md 3.3.
  *
  * A time is taken apart into `parts`, and each field of a format writes one of
  * them. Reading fills the parts in, makes a time of them and writes it again:

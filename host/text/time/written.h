@@ -1,7 +1,7 @@
 /*
  * written.h: times by a format that says how each field is spelled.
  *
- * Room: host/table, inner header. Spec: spec/table.md 3.3.
+ * Module: text/time. Spec: spec/table.md 3.3.
  *
  * "%-m/%-d/%y %I:%M %p" is to the byte what it reads: one number, one text.
  * moment.h reads formats as people mean them; here they are spelled exactly.

@@ -1,7 +1,7 @@
 /*
  * written_guess.c: from the text of a time to the format that spells it.
  *
- * Room: host/table. Spec: spec/table.md 3.6.
+ * Module: text/time. Spec: spec/table.md 3.6.
  *
  * moment_format.c knows what a text may mean, "%m/%d/%Y %I:%M %p"; walking
  * through both tells how it is spelled, "%-m/%-d/%Y %-I:%M %~p".

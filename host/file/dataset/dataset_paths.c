@@ -1,0 +1,539 @@
+/*
+ * dataset_paths.c: expands directories and glob patterns.
+ *
+ * Module: file/dataset. Write-ahead logs and the order follow recorded_names.h.
+ * Local paths are stored with '/' as the separator, like URLs.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "dataset.h"
+#include "dataset_select.h"
+#include "dir_list.h"
+#include "recorded_names.h"
+
+#define PATTERN_SIZE  8192
+#define SERIES_REMEDY "read rows with tags with `qres query` or qres.read_dask"
+
+struct path_lister {
+    struct qres_dataset *dataset;
+    const struct qres_dataset_plan *plan;
+    enum dataset_origin origin; /* of the current input, like the next two */
+    bool has_series;            /* a stream's series were skipped */
+    bool has_warned;
+    struct fault *fault;
+};
+
+/* Finds the directories below some roots. Their paths end in '/'. */
+struct directory_walk {
+    struct string_array found;
+    struct string_array links; /* entered last, so that real names are used */
+    struct name_table visited; /* device and inode numbers */
+};
+
+static bool names_directory(const char *path) {
+    struct platform_status status;
+
+    return platform_stat(path, &status) == 0 &&
+           status.kind == PLATFORM_DIRECTORY;
+}
+
+bool dataset_is_single(const char *path) {
+    return !names_directory(path) &&
+           (strpbrk(path + platform_root_size(path), "*?[") == NULL ||
+            !recorded_is_absent(path));
+}
+
+static int authorize_path(const struct path_lister *lister, const char *path) {
+    void *context = lister->dataset->reporter.options.context;
+
+    return lister->plan->authorize != NULL &&
+                   lister->plan->authorize(context, path) != 0
+               ? fault_set(lister->fault, QRES_E_CANCEL,
+                           "access to %.150s was refused", path)
+               : QRES_OK;
+}
+
+static int add_table_path(struct path_lister *lister,
+                          const struct qres_input *input) {
+    struct dataset_file file = {.input = *input,
+                                .is_listed = lister->origin != DATASET_LIST};
+    bool is_local = dataset_is_local(input);
+
+    file.input.path = file.input.listed_in = NULL;
+    file.path = is_local
+                    ? string_copy(input->path, recorded_name_size(input->path))
+                    : strdup(input->path);
+    if (file.path == NULL ||
+        ARRAY_PUSH(&lister->dataset->files, file) != QRES_OK) {
+        free(file.path);
+        return QRES_E_MEMORY;
+    }
+    return is_local ? authorize_path(lister, platform_use_slashes(file.path))
+                    : QRES_OK;
+}
+
+/* ---- local directories and patterns ------------------------------------- */
+
+/* A write-ahead log without rows and without a file is not a table. */
+static bool is_log_of_table(const char *path) {
+    char table[DATASET_PATH_SIZE];
+    size_t size = recorded_name_size(path);
+
+    (void)snprintf(table, sizeof table, "%.*s", (int)size, path);
+    return path[size] != '\0' && !recorded_is_absent(table);
+}
+
+/* A pipe would block. A broken link is listed, so that opening reports it. */
+static bool may_be_table_file(const char *path) {
+    struct platform_status status;
+
+    return path[recorded_name_size(path)] != '\0'
+               ? is_log_of_table(path)
+               : platform_stat(path, &status) != 0 ||
+                     status.kind == PLATFORM_REGULAR;
+}
+
+/* Logs are listed first, because a log becomes a file and never the reverse. */
+static int add_matches(struct path_lister *lister, const char *directory,
+                       const char *rest) {
+    char logs[PATTERN_SIZE];
+    int result =
+        (size_t)snprintf(logs, sizeof logs, "%s-tail", rest) < sizeof logs
+            ? QRES_OK
+            : QRES_E_LIMIT;
+
+    for (unsigned pass = 0; pass < 2 && result == QRES_OK; pass++) {
+        struct string_array found = {0};
+
+        result = path_match(directory, pass == 0 ? logs : rest, &found);
+        for (size_t i = 0; result == QRES_OK && i < found.count; i++) {
+            const struct qres_input input = {.path = found.items[i]};
+
+            if (pass == 0 ? is_log_of_table(input.path)
+                          : may_be_table_file(input.path)) {
+                result = add_table_path(lister, &input);
+            }
+        }
+        string_array_free(&found);
+    }
+    return result;
+}
+
+/* Returns 1 on the first visit, 0 later or if it is gone, or an error. */
+static int visit_directory(struct directory_walk *walk, const char *path) {
+    uint32_t count = walk->visited.count;
+    uint64_t identity[2];
+    const struct qres_cell key = {(const uint8_t *)identity, sizeof identity};
+    struct platform_status status;
+
+    if (platform_stat(path[0] != '\0' ? path : ".", &status) != 0) {
+        return 0;
+    }
+    identity[0] = status.device;
+    identity[1] = status.inode;
+    return name_table_add(&walk->visited, key) == NAME_NONE
+               ? QRES_E_MEMORY
+               : walk->visited.count != count;
+}
+
+static int enter_directory(struct directory_walk *walk, const char *path) {
+    int result = visit_directory(walk, path);
+
+    return result == 1 ? string_array_add(&walk->found, path) : result;
+}
+
+/* A link to a directory above the root would add the root's siblings. */
+static int exclude_ancestors(struct directory_walk *walk, const char *root) {
+    char path[PATTERN_SIZE];
+    size_t size =
+        (size_t)snprintf(path, sizeof path, "%s", root[0] != '\0' ? root : ".");
+    int result = 1;
+
+    for (; result == 1 && size + sizeof "/.." <= sizeof path; size += 3) {
+        memcpy(path + size, "/..", sizeof "/..");
+        result = visit_directory(walk, path);
+    }
+    return result < 0 ? result : QRES_OK;
+}
+
+/* Only a stream that was not asked for by name reports its series. */
+static bool skips_subdirectory(struct path_lister *lister, const char *path,
+                               const char *remote_file, bool is_in_root,
+                               bool is_in_stream) {
+    bool is_series = dataset_holds_series(path, remote_file);
+
+    lister->has_series |= is_series;
+    if (is_series ? is_in_root : !is_in_stream) {
+        return is_series || dataset_skips_directory(path, lister->origin);
+    }
+    if (!lister->has_warned) {
+        dataset_warn(
+            lister->dataset, path,
+            "skipped, like all directories within a recorder's streams; %s",
+            is_series ? SERIES_REMEDY : "name it to read it");
+    }
+    lister->has_warned = true;
+    return true;
+}
+
+static int list_subdirectories(struct path_lister *lister,
+                               struct directory_walk *walk, const char *path) {
+    struct string_array found = {0};
+    int result;
+
+    RETURN_IF_ERROR(authorize_path(lister, path[0] != '\0' ? path : "./"));
+    result = path_match(path, "*/", &found);
+    for (size_t i = 0; result == QRES_OK && i < found.count; i++) {
+        char *below = found.items[i];
+        char *slash = below + strlen(below) - 1;
+        struct platform_status status;
+        bool is_link;
+
+        if (*slash != '/' || skips_subdirectory(lister, below, NULL,
+                                                path == walk->found.items[0],
+                                                dataset_is_in_stream(below))) {
+            continue;
+        }
+        *slash = '\0';
+        is_link =
+            platform_lstat(below, &status) == 0 && status.kind == PLATFORM_LINK;
+        *slash = '/';
+        result = is_link ? string_array_add(&walk->links, below)
+                         : enter_directory(walk, below);
+    }
+    string_array_free(&found);
+    return result == QRES_E_IO
+               ? fault_set(lister->fault, result,
+                           "cannot list the files: directory %.120s is not "
+                           "readable; check its permissions",
+                           path)
+               : result;
+}
+
+/* Replaces `roots` by themselves and all directories below them. */
+static int descend_into(struct path_lister *lister,
+                        struct string_array *roots) {
+    struct directory_walk walk = {0};
+    size_t listed = 0;
+    size_t followed = 0;
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < 2 * roots->count && result == QRES_OK; i++) {
+        result = i < roots->count
+                     ? enter_directory(&walk, roots->items[i])
+                     : exclude_ancestors(&walk, roots->items[i - roots->count]);
+    }
+    while (result == QRES_OK &&
+           (listed < walk.found.count || followed < walk.links.count)) {
+        result =
+            listed < walk.found.count
+                ? list_subdirectories(lister, &walk, walk.found.items[listed++])
+                : enter_directory(&walk, walk.links.items[followed++]);
+    }
+    string_array_free(roots);
+    *roots = walk.found;
+    string_array_free(&walk.links);
+    name_table_free(&walk.visited);
+    return result;
+}
+
+/* Replaces `roots` by the directories that `size` bytes of a pattern match. */
+static int match_directories(struct string_array *roots, const char *pattern,
+                             size_t size) {
+    struct string_array matches = {0};
+    char *part = string_copy(pattern, size);
+    int result = part != NULL ? QRES_OK : QRES_E_MEMORY;
+
+    for (size_t k = 0; k < roots->count && result == QRES_OK; k++) {
+        struct string_array found = {0};
+
+        result = path_match(roots->items[k], part, &found);
+        for (size_t i = 0; result == QRES_OK && i < found.count; i++) {
+            result = string_array_add(&matches, found.items[i]);
+        }
+        string_array_free(&found);
+    }
+    free(part);
+    string_array_free(roots);
+    *roots = matches;
+    return result;
+}
+
+/* The first component that is exactly two stars; or NULL. */
+static const char *find_double_star(const char *pattern) {
+    const char *at = strstr(pattern, "**");
+
+    while (at != NULL && ((at != pattern && at[-1] != '/') ||
+                          (at[2] != '/' && at[2] != '\0'))) {
+        at = strstr(at + 1, "**");
+    }
+    return at;
+}
+
+static int expand_pattern(struct path_lister *lister, const char *directory,
+                          const char *pattern) {
+    struct string_array roots = {0};
+    const char *stars;
+    int result = string_array_add(&roots, directory);
+
+    while (result == QRES_OK && (stars = find_double_star(pattern)) != NULL) {
+        if (stars != pattern) {
+            result =
+                match_directories(&roots, pattern, (size_t)(stars - pattern));
+        }
+        result = result == QRES_OK ? descend_into(lister, &roots) : result;
+        pattern = stars + 2 + strspn(stars + 2, "/");
+    }
+    for (size_t i = 0; i < roots.count && result == QRES_OK; i++) {
+        result = add_matches(lister, roots.items[i],
+                             pattern[0] != '\0' ? pattern : "*");
+    }
+    string_array_free(&roots);
+    return result == QRES_E_IO || result == QRES_E_LIMIT
+               ? fault_set(
+                     lister->fault, result, "cannot list the files: %s",
+                     result == QRES_E_IO
+                         ? "a directory is not readable; check its permissions"
+                         : "the path is too long")
+               : result;
+}
+
+static int expand_place(struct path_lister *lister, const char *place,
+                        bool is_directory) {
+    char *path = platform_use_slashes(strdup(place));
+    int result = path == NULL   ? QRES_E_MEMORY
+                 : is_directory ? expand_pattern(lister, path, "**")
+                                : expand_pattern(lister, "", path);
+
+    free(path);
+    return result;
+}
+
+/* ---- listings of the caller --------------------------------------------- */
+
+static size_t common_prefix_size(const char *a, const char *b) {
+    size_t size = 0;
+
+    while (a[size] != '\0' &&
+           (a[size] == b[size] || (platform_is_separator(a[size]) &&
+                                   platform_is_separator(b[size])))) {
+        size++;
+    }
+    return size;
+}
+
+/* Whether a local listing would have reached the file. */
+static bool is_reachable(struct path_lister *lister,
+                         const struct qres_input *input,
+                         const struct name_table *streams) {
+    const char *path = input->path;
+    size_t at = common_prefix_size(path, input->listed_in);
+    size_t root_size = at + (path[at] == '/');
+    struct qres_cell parent = {(const uint8_t *)path, root_size};
+    char directory[DATASET_PATH_SIZE];
+
+    for (at = root_size; path[at] != '\0'; at++) {
+        if (path[at] == '.' && at != 0 && path[at - 1] == '/') {
+            return false;
+        }
+        if (path[at] == '/') {
+            (void)snprintf(directory, sizeof directory, "%.*s/", (int)at, path);
+            if (skips_subdirectory(
+                    lister, directory, path + at + 1, parent.size == root_size,
+                    name_table_find(streams, parent) != NAME_NONE &&
+                        dataset_is_plain_directory(directory))) {
+                return false;
+            }
+            parent.size = at + 1;
+        }
+    }
+    return path[recorded_name_size(path)] == '\0';
+}
+
+/* Adds the inputs from `*next` on that belong to one listing. */
+static int add_given_listing(struct path_lister *lister, uint64_t *next) {
+    const struct qres_input *inputs = lister->plan->inputs;
+    const char *place = inputs[*next].listed_in;
+    struct name_table streams = {0};
+    uint64_t first = *next;
+    int result = QRES_OK;
+
+    for (;
+         *next < lister->plan->input_count && inputs[*next].listed_in != NULL &&
+         strcmp(inputs[*next].listed_in, place) == 0;
+         ++*next) {
+        const struct qres_cell stream = {
+            (const uint8_t *)inputs[*next].path,
+            dataset_stream_size(inputs[*next].path)};
+
+        if (stream.size != 0 && name_table_add(&streams, stream) == NAME_NONE) {
+            result = QRES_E_MEMORY;
+        }
+    }
+    for (uint64_t i = first; i < *next && result == QRES_OK; i++) {
+        if (is_reachable(lister, &inputs[i], &streams)) {
+            result = add_table_path(lister, &inputs[i]);
+        }
+    }
+    name_table_free(&streams);
+    return result;
+}
+
+/* ---- all inputs --------------------------------------------------------- */
+
+static int compare_table_paths(const void *a, const void *b) {
+    return recorded_name_compare(((const struct dataset_file *)a)->path,
+                                 ((const struct dataset_file *)b)->path);
+}
+
+/* Drops the files from `first` on that are not to be read. */
+static int select_files(struct qres_dataset *dataset, size_t first,
+                        enum dataset_origin origin,
+                        struct dataset_omissions *omissions) {
+    struct dataset_file *files = dataset->files.items + first;
+    size_t count = dataset->files.count - first;
+    const char **paths = calloc(count + 1, sizeof *paths);
+    bool *is_read = calloc(count + 1, sizeof *is_read);
+    const struct dataset_listing listing = {paths, count, origin,
+                                            !dataset_is_local(&files->input),
+                                            dataset->reporter.options.prior};
+    int result = paths != NULL && is_read != NULL ? QRES_OK : QRES_E_MEMORY;
+
+    if (origin != DATASET_LIST) {
+        qsort(files, count, sizeof *files, compare_table_paths);
+    }
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        paths[i] = files[i].path;
+    }
+    if (result == QRES_OK) {
+        result = dataset_select(&listing, is_read, omissions);
+    }
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        files[i].is_dropped =
+            !is_read[i] || (origin != DATASET_LIST && i != 0 &&
+                            strcmp(paths[i - 1], paths[i]) == 0);
+    }
+    (void)dataset_drop_files(dataset);
+    free((void *)paths);
+    free(is_read);
+    return result;
+}
+
+/* A pattern that ends in ** stands for directories. */
+static bool ends_at_stars(const char *pattern) {
+    size_t size = strlen(pattern);
+
+    size -= size != 0 && platform_is_separator(pattern[size - 1]);
+    return size >= 2 && strncmp(pattern + size - 2, "**", 2) == 0 &&
+           (size == 2 || platform_is_separator(pattern[size - 3]));
+}
+
+static int add_listing(struct path_lister *lister, const char *place,
+                       uint64_t *next) {
+    const struct qres_input *input = &lister->plan->inputs[*next];
+    struct qres_dataset *dataset = lister->dataset;
+    bool is_directory = input->listed_in != NULL
+                            ? strncmp(input->path, place, strlen(place)) == 0
+                            : names_directory(place);
+    struct dataset_omissions omissions = {0};
+    size_t first = dataset->files.count;
+
+    lister->origin = !is_directory && !ends_at_stars(place) ? DATASET_PATTERN
+                     : dataset->reporter.options.only_qres != 0
+                         ? DATASET_DIRECTORY
+                         : DATASET_DIRECTORY_TEXT;
+    lister->has_series = lister->has_warned = false;
+    if (input->listed_in != NULL) {
+        RETURN_IF_ERROR(add_given_listing(lister, next));
+    } else {
+        ++*next;
+        RETURN_IF_ERROR(expand_place(lister, place, is_directory));
+    }
+    if (dataset->files.count != first) {
+        RETURN_IF_ERROR(
+            select_files(dataset, first, lister->origin, &omissions));
+    }
+    if (dataset->files.count == first && lister->has_series) {
+        return fault_set(lister->fault, QRES_E_FOUND,
+                         "found only a recorder's series; " SERIES_REMEDY);
+    }
+    if (dataset->files.count == first) {
+        return fault_set(lister->fault, QRES_E_FOUND,
+                         "no matching files found; %s",
+                         omissions.skipped[0] != '\0' ? omissions.skipped
+                                                      : "check the path");
+    }
+    dataset_warn(dataset, place, "%s", omissions.skipped);
+    dataset_warn(dataset, place, "%s", omissions.copies);
+    return QRES_OK;
+}
+
+/* A shell pattern names write-ahead logs along with their files. */
+static bool is_redundant_log(const struct qres_dataset_plan *plan,
+                             const struct qres_input *input) {
+    size_t size = recorded_name_size(input->path);
+
+    if (input->path[size] == '\0' || !dataset_is_local(input) ||
+        plan->input_count == 1) {
+        return false;
+    }
+    for (uint64_t i = 0; i < plan->input_count; i++) {
+        if (strncmp(plan->inputs[i].path, input->path, size) == 0 &&
+            plan->inputs[i].path[size] == '\0') {
+            return true;
+        }
+    }
+    return !is_log_of_table(input->path);
+}
+
+/* Shortens `root` to the directory that it has in common with a path. */
+static void narrow_root(char *root, const char *path) {
+    size_t size = common_prefix_size(root, path);
+
+    size += path[size] == '\0' && root[size] == '/';
+    while (size != 0 && root[size - 1] != '/') {
+        size--;
+    }
+    root[size] = '\0';
+}
+
+const char *dataset_place(const struct qres_input *input) {
+    return input->listed_in != NULL ? input->listed_in : input->path;
+}
+
+int dataset_list(struct qres_dataset *dataset,
+                 const struct qres_dataset_plan *plan, struct fault *fault) {
+    struct path_lister lister = {
+        .dataset = dataset, .plan = plan, .fault = fault};
+    struct dataset_omissions omissions = {0};
+
+    for (uint64_t next = 0; next < plan->input_count;) {
+        const struct qres_input *input = &plan->inputs[next];
+
+        dataset->reporter.blamed = dataset_place(input);
+        lister.origin = DATASET_LIST;
+        if (!dataset->is_reopened &&
+            (input->listed_in != NULL ||
+             (dataset_is_local(input) && !dataset_is_single(input->path)))) {
+            RETURN_IF_ERROR(add_listing(&lister, dataset_place(input), &next));
+        } else if (!is_redundant_log(plan, &plan->inputs[next++])) {
+            RETURN_IF_ERROR(add_table_path(&lister, input));
+        }
+    }
+    dataset->reporter.blamed = NULL;
+    if (dataset->is_reopened || dataset->files.count == 0) {
+        return QRES_OK;
+    }
+    (void)snprintf(dataset->root, sizeof dataset->root, "%s",
+                   dataset->files.items[0].path);
+    for (uint64_t i = 0; i < plan->input_count; i++) {
+        narrow_root(dataset->root, dataset_place(&plan->inputs[i]));
+    }
+    if (plan->input_count > 1) {
+        RETURN_IF_ERROR(select_files(dataset, 0, DATASET_LIST, &omissions));
+    }
+    dataset_warn(dataset, "dataset", "%s", omissions.copies);
+    return QRES_OK;
+}

@@ -1,0 +1,238 @@
+/*
+ * dataset_scan.c: runs a query on a dataset.
+ *
+ * Module: file/dataset; public header: qres-scan.h.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "dataset.h"
+#include "dataset_times.h"
+
+/* `chosen` has room for all fields. */
+static int resolve_query_names(const struct scan_table *table,
+                               const char *const *names, uint32_t *chosen,
+                               uint32_t *count, struct fault *fault) {
+    for (*count = 0; names == NULL && *count < table->field_count; ++*count) {
+        chosen[*count] = *count;
+    }
+    for (; names != NULL && *names != NULL; names++) {
+        uint32_t field = scan_table_find(table, *names, *count);
+
+        if (field == table->field_count) {
+            return fault_set(fault, QRES_E_FOUND, "unknown column \"%.80s\"",
+                             *names);
+        }
+        for (uint32_t i = 0; i < *count; i++) {
+            if (chosen[i] == field) {
+                return fault_set(
+                    fault, QRES_E_ARG,
+                    "column \"%.80s\" is listed twice; list each column once",
+                    *names);
+            }
+        }
+        chosen[(*count)++] = field;
+    }
+    return QRES_OK;
+}
+
+static int plan_query(struct scan_plan *plan, const struct qres_query *query,
+                      struct fault *fault) {
+    const struct qres_selection selection = {.start = query->start,
+                                             .stop = query->stop,
+                                             .as = query->as,
+                                             .filters = query->filters,
+                                             .filter_count =
+                                                 query->filter_count};
+    uint32_t *chosen;
+    uint32_t count;
+
+    if (query->later[0] != 0 || query->as > QRES_AS_TEXT) {
+        return fault_set(fault, QRES_E_ARG,
+                         "query: 'as' must be 0 to 2, and the reserved field "
+                         "'later' must be 0");
+    }
+    chosen = calloc(plan->table.field_count + 1u, sizeof *chosen);
+    if (chosen == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    if (resolve_query_names(&plan->table, query->names, chosen, &count,
+                            fault) == QRES_OK) {
+        (void)scan_plan_make(plan, &selection, chosen, count, fault);
+    }
+    free(chosen);
+    return fault->result;
+}
+
+/* Row groups keep their indices; those outside the range are never read. */
+static int limit_scan_rows(struct qres_scan *scan,
+                           const struct qres_query *query,
+                           struct fault *fault) {
+    struct scan_table *table = &scan->groups.plan.table;
+    uint64_t end = query->end_row != 0 ? query->end_row : UINT64_MAX;
+    uint64_t first = query->first_row;
+    uint64_t row = 0;
+
+    if (end < first) {
+        return fault_set(fault, QRES_E_ARG,
+                         "query: end_row %llu is less than first_row %llu",
+                         (unsigned long long)end, (unsigned long long)first);
+    }
+    if (first == 0 && end >= scan->dataset->info.row_count) {
+        scan->end_group = table->group_count;
+        return QRES_OK;
+    }
+    if (ARRAY_APPEND(&scan->parts, table->groups, (size_t)table->group_count) !=
+        QRES_OK) {
+        return fault_memory(fault);
+    }
+    for (size_t i = 0; i < scan->parts.count; i++) {
+        struct qres_row_group *part = &scan->parts.items[i];
+        uint64_t next = row + part->row_count;
+        uint64_t from = first > row ? first : row;
+        uint64_t to = end < next ? end : next;
+
+        if (from < to) {
+            part->first_row += from - row;
+            part->row_count = to - from;
+            scan->first_group = scan->end_group == 0 ? i : scan->first_group;
+            scan->end_group = i + 1;
+        }
+        row = next;
+    }
+    table->groups = scan->parts.items;
+    return QRES_OK;
+}
+
+/* Once for the dataset, because an engine opens a scan for each thread. */
+static void report_time_zone(struct qres_dataset *dataset,
+                             const struct qres_selection *selection) {
+    char text[DATASET_TIMES_TEXT_SIZE];
+
+    if (dataset_zone_warning(dataset->zoned_column, dataset->zone,
+                             selection->start, selection->stop, text) &&
+        !atomic_exchange(&dataset->has_reported_zone, true)) {
+        files_notice(&dataset->reporter, text);
+    }
+}
+
+int qres_scan_open(const struct qres_dataset *dataset,
+                   const struct qres_query *query, struct qres_scan **scan,
+                   struct qres_error *error) {
+    static const struct qres_query everything;
+    struct qres_scan *made = calloc(1, sizeof *made);
+    struct fault fault = {0};
+
+    if (made == NULL) {
+        return files_fail_early(&dataset->reporter.options, error);
+    }
+    made->dataset = dataset->self;
+    (void)atomic_fetch_add(&made->dataset->users, 1);
+    made->groups.plan.table = dataset_table(dataset);
+    query = query != NULL ? query : &everything;
+    if (limit_scan_rows(made, query, &fault) != QRES_OK ||
+        plan_query(&made->groups.plan, query, &fault) != QRES_OK ||
+        group_scan_open(&made->groups, &fault) != QRES_OK) {
+        (void)dataset_fail(dataset, dataset->reporter.name, &fault, error);
+        qres_scan_close(made);
+        return fault.result;
+    }
+    qres_scan_seek(made, 0, UINT64_MAX);
+    report_time_zone(made->dataset, &made->groups.plan.selection);
+    *scan = made;
+    return QRES_OK;
+}
+
+void qres_scan_seek(struct qres_scan *scan, uint64_t first, uint64_t end) {
+    group_scan_seek(&scan->groups,
+                    first > scan->first_group ? first : scan->first_group,
+                    end < scan->end_group ? end : scan->end_group);
+    memset(&scan->fault, 0, sizeof scan->fault);
+}
+
+static void report_omissions(struct qres_scan *scan) {
+    const struct qres_file *reporter = &scan->dataset->reporter;
+    const char *path = scan->unconverted_path;
+    char fate[128] = "read as null";
+
+    files_say_malformed(reporter, scan->counts.odd_rows);
+    files_say_times(reporter, &scan->counts);
+    if (path != NULL && scan->dataset->files.count > 1) {
+        size_t size = strlen(path);
+
+        (void)snprintf(fate, sizeof fate,
+                       "read as null (first affected file: %s)",
+                       path + (size > 80 ? size - 80 : 0));
+    }
+    files_say_cells(reporter, &scan->unconverted, fate);
+    scan->unconverted_path = NULL;
+    memset(&scan->counts, 0, sizeof scan->counts);
+}
+
+static int advance_scan(struct qres_scan *scan) {
+    const struct qres_dataset *dataset = scan->dataset;
+    const struct qres_options *options = &dataset->reporter.options;
+    const struct progress progress = {options->progress, options->context};
+    struct group_scan *groups = &scan->groups;
+    struct scan_batch *found;
+    int result;
+
+    scan->path = dataset->info.paths[dataset->info.groups[groups->next].file];
+    result = progress_tell(&progress, groups->next, groups->end, &scan->fault);
+    if (result == QRES_OK) {
+        result = group_scan_next(groups, &found, &scan->counts,
+                                 &scan->unconverted, &scan->fault);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    if (found->counts.text_cells != 0 && scan->unconverted_path == NULL) {
+        scan->unconverted_path = scan->path;
+    }
+    files_warn_of_encoding(&dataset->reporter, found->encoding_warning);
+    scan->columns = &found->columns;
+    scan->batch.cells = found->columns.cells;
+    scan->batch.row_count = found->counts.rows;
+    scan->batch.left_out += found->counts.odd_rows;
+    return found->counts.rows != 0
+               ? fault_code(&scan->fault,
+                            batch_columns_lend(&found->columns,
+                                               (size_t)found->counts.rows))
+               : QRES_OK;
+}
+
+int qres_scan_next(struct qres_scan *scan, const struct qres_batch **batch,
+                   struct qres_error *error) {
+    struct files_locale locale;
+
+    if (scan->fault.result == QRES_E_CANCEL) {
+        memset(&scan->fault, 0, sizeof scan->fault);
+    }
+    scan->batch.row_count = 0;
+    files_enter(&locale);
+    while (scan->fault.result == QRES_OK && scan->batch.row_count == 0 &&
+           scan->groups.next < scan->groups.end) {
+        (void)advance_scan(scan);
+    }
+    files_leave(&locale);
+    if (scan->fault.result != QRES_OK) {
+        return dataset_fail(scan->dataset, scan->path, &scan->fault, error);
+    }
+    if (scan->batch.row_count == 0 && !scan->keeps_omissions) {
+        report_omissions(scan);
+    }
+    *batch = &scan->batch;
+    return QRES_OK;
+}
+
+void qres_scan_close(struct qres_scan *scan) {
+    if (scan == NULL) {
+        return;
+    }
+    group_scan_close(&scan->groups);
+    ARRAY_FREE(&scan->parts);
+    unconverted_free(&scan->unconverted);
+    qres_dataset_close(scan->dataset);
+    free(scan);
+}

@@ -1,0 +1,440 @@
+/*
+ * dataset_select.c: which entries of a listing are read, and which get a
+ * warning.
+ *
+ * Module: file/dataset. The rules are in docs/reference/datasets.md.
+ */
+#include "dataset_select.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "dir_list.h"
+#include "packed_input.h"
+#include "qres-files.h"
+
+#define NAMES_SHOWN_MAX 3
+#define NAME_SHOWN_SIZE 64
+#define COMPARED_SIZE   16384
+
+/* The first copy of a table in this order is the one that is read. */
+enum copy_rank { RANK_QRES, RANK_PLAIN, RANK_GZIP, RANK_BACKUP };
+
+struct listed_entry {
+    const char *path;
+    size_t index;
+    size_t stem_size; /* equal stems are copies of one table */
+    enum copy_rank rank;
+    bool is_readable; /* a directory includes files with its extension */
+};
+
+ARRAY_STRUCT(entry_array, struct listed_entry);
+
+/* The names for a warning. */
+struct shown_names {
+    char text[NAMES_SHOWN_MAX * (NAME_SHOWN_SIZE + 2) + 32];
+    size_t count;
+};
+
+/* ---- names -------------------------------------------------------------- */
+
+static bool strip_extension(const char *path, size_t *size,
+                            const char *extension) {
+    size_t own = strlen(extension);
+
+    if (*size <= own || strncasecmp(path + *size - own, extension, own) != 0) {
+        return false;
+    }
+    *size -= own;
+    return true;
+}
+
+/* The last component, with its trailing slash if it has one. */
+static const char *last_component(const char *path) {
+    size_t size = strlen(path);
+
+    size -= size != 0;
+    while (size != 0 && !platform_is_separator(path[size - 1])) {
+        size--;
+    }
+    return path + size;
+}
+
+/* `qres compress` makes a.qres of a.csv.gz, and a.tsv.qres of a.tsv. */
+static struct listed_entry describe_entry(const char *path, size_t index) {
+    static const char *const others[] = {".tsv", ".jsonl", ".ndjson"};
+    struct listed_entry entry = {path, index, strlen(path), RANK_PLAIN, false};
+    size_t *size = &entry.stem_size;
+    bool is_backup = strip_extension(path, size, "~") ||
+                     strip_extension(path, size, ".bak") ||
+                     strip_extension(path, size, ".tmp") ||
+                     strip_extension(path, size, ".part");
+
+    if (strip_extension(path, size, ".qres")) {
+        entry.rank = RANK_QRES;
+    } else if (strip_extension(path, size, ".gz")) {
+        entry.rank = RANK_GZIP;
+    }
+    entry.is_readable = strip_extension(path, size, ".csv") ||
+                        strip_extension(path, size, ".npy") ||
+                        entry.rank == RANK_QRES;
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        size_t kept = *size;
+
+        entry.is_readable |= strip_extension(path, &kept, others[i]);
+    }
+    entry.rank = is_backup ? RANK_BACKUP : entry.rank;
+    return entry;
+}
+
+/* Loggers use any extension, so only those of other content are listed. */
+static bool may_name_table(const char *name) {
+    static const char *const others[] = {
+        "~",    ".bak",  ".tmp", ".temp", ".part",   ".lock",   ".qres-tail",
+        ".md",  ".rst",  ".pdf", ".png",  ".jpg",    ".jpeg",   ".svg",
+        ".py",  ".pyc",  ".sh",  ".sql",  ".ipynb",  ".html",   ".qprior",
+        ".ini", ".conf", ".cfg", ".toml", ".yaml",   ".yml",    ".md5",
+        ".crc", ".swp",  ".r",   ".docx", ".sha256", ".duckdb", ".crdownload"};
+    size_t size = strlen(name);
+
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        if (strip_extension(name, &size, others[i])) {
+            return false;
+        }
+    }
+    return describe_entry(name, 0).is_readable ||
+           (strchr(name, '.') != NULL && strchr("~#_", name[0]) == NULL &&
+            strncasecmp(name, "README", 6) != 0 &&
+            strncasecmp(name, "LICENSE", 7) != 0);
+}
+
+static void show_name(struct shown_names *names, const char *path) {
+    size_t used = strlen(names->text);
+
+    if (names->count++ < NAMES_SHOWN_MAX) {
+        (void)snprintf(names->text + used, sizeof names->text - used, "%s%.*s",
+                       used != 0 ? ", " : "", NAME_SHOWN_SIZE - 1,
+                       last_component(path));
+    }
+}
+
+static const char *finish_names(struct shown_names *names) {
+    size_t used = strlen(names->text);
+
+    if (names->count > NAMES_SHOWN_MAX) {
+        (void)snprintf(names->text + used, sizeof names->text - used,
+                       " and %zu more", names->count - NAMES_SHOWN_MAX);
+    }
+    return names->text;
+}
+
+/* ---- subdirectories ----------------------------------------------------- */
+
+/* See spec/series.md 3.1. */
+static bool names_segment(const char *name) {
+    size_t stem = strspn(name, "0123456789-_");
+    const char *dash = stem > 18 ? strchr(name + 18, '-') : NULL;
+
+    return dash != NULL && name[8] == '-' && name[17] == '_' &&
+           strchr(dash, '_') != NULL && name[stem] == '.' &&
+           strcmp(name + strlen(name) - strlen(".qres"), ".qres") == 0;
+}
+
+static bool names_daily_file(const char *name) {
+    return strspn(name, "0123456789-") == 10 && name[4] == '-' &&
+           strstr(name, ".qres") != NULL && name[10] == '.';
+}
+
+static bool contains_name(const char *path, bool (*matches)(const char *)) {
+    struct dir_list list;
+    const char *name;
+    bool is_found = false;
+
+    (void)dir_list_open(&list, path);
+    while (!is_found && (name = dir_list_next(&list)) != NULL) {
+        is_found = matches(name);
+    }
+    dir_list_close(&list);
+    return is_found;
+}
+
+static bool is_two_below_archive(const char *path) {
+    struct platform_status archive;
+    struct platform_status above;
+    char *paths[2];
+    bool is_found;
+
+    paths[0] = path_join(path, "../..");
+    paths[1] = path_join(path, "../../../archive");
+    is_found = paths[0] != NULL && paths[1] != NULL &&
+               platform_stat(paths[0], &above) == 0 &&
+               platform_stat(paths[1], &archive) == 0 &&
+               above.device == archive.device && above.inode == archive.inode;
+    free(paths[0]);
+    free(paths[1]);
+    return is_found;
+}
+
+/* The start of a path up to archive/STREAM/, if only one component follows. */
+static size_t stream_prefix_size(const char *path) {
+    const char *name = last_component(path);
+
+    for (const char *at = path; (at = strstr(at, "/archive/")) != NULL; at++) {
+        const char *slash = strchr(at + strlen("/archive/"), '/');
+
+        if (slash != NULL && slash + 1 == name) {
+            return (size_t)(name - path);
+        }
+    }
+    return 0;
+}
+
+size_t dataset_stream_size(const char *remote_file) {
+    return names_daily_file(last_component(remote_file))
+               ? stream_prefix_size(remote_file)
+               : 0;
+}
+
+/*
+ * A recorder keeps these beside the daily files in STATE/archive/STREAM. In a
+ * stream that was copied elsewhere, the names of its segments tell.
+ */
+bool dataset_holds_series(const char *path, const char *remote_file) {
+    if (strcmp(last_component(path), "series/") != 0) {
+        return false;
+    }
+    if (remote_file != NULL) {
+        return names_segment(remote_file) || stream_prefix_size(path) != 0;
+    }
+    return is_two_below_archive(path) || contains_name(path, names_segment);
+}
+
+bool dataset_is_plain_directory(const char *path) {
+    return strchr(last_component(path), '=') == NULL &&
+           !dataset_skips_directory(path, DATASET_PATTERN);
+}
+
+bool dataset_is_in_stream(const char *path) {
+    char *stream;
+    bool is_found;
+
+    if (dataset_holds_series(path, NULL)) {
+        return true;
+    }
+    if (!dataset_is_plain_directory(path) || !is_two_below_archive(path)) {
+        return false;
+    }
+    stream = path_join(path, "..");
+    is_found = stream != NULL && contains_name(stream, names_daily_file);
+    free(stream);
+    return is_found;
+}
+
+bool dataset_skips_directory(const char *path, enum dataset_origin origin) {
+    const char *name = last_component(path);
+
+    /* Spark and Hive keep unfinished output in names such as _temporary. */
+    return name[0] == '.' || strcmp(name, "lost+found/") == 0 ||
+           (origin != DATASET_PATTERN && name[0] == '_' &&
+            strchr(name, '=') == NULL) ||
+           strcmp(name, "hours-cache/") == 0;
+}
+
+/* Of a deletion in a day file (spec/deletion.md 3.2): DAY.qres.cuts or .N~ */
+static bool belongs_to_deletion(const char *name) {
+    const char *rest = strstr(name, ".qres.");
+
+    if (rest == NULL) {
+        return false;
+    }
+    rest += strlen(".qres.");
+    return strcmp(rest, "cuts") == 0 ||
+           strcmp(rest + strspn(rest, "0123456789"), "~") == 0;
+}
+
+/* ---- copies ------------------------------------------------------------- */
+
+struct text_comparison {
+    struct input text;
+    struct fault fault;
+    bool differs;
+};
+
+/* Stops at the first difference, and at the end of the text. */
+static int compare_restored(void *context, const void *bytes, size_t size) {
+    struct text_comparison *comparison = context;
+    uint8_t own[COMPARED_SIZE];
+
+    for (size_t at = 0; at < size; at += sizeof own) {
+        size_t wanted = size - at < sizeof own ? size - at : sizeof own;
+        size_t got = 0;
+
+        comparison->differs =
+            input_read(&comparison->text, own, wanted, &got,
+                       &comparison->fault) != QRES_OK ||
+            memcmp(own, (const uint8_t *)bytes + at, got) != 0;
+        if (comparison->differs || got < wanted) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
+/* Rows may have been appended to the .qres file since it was compressed. */
+static bool starts_with_file(const char *compressed, const char *source,
+                             const char *prior) {
+    const struct qres_options options = {.prior = prior, .only_qres = 1};
+    struct text_comparison comparison = {.text = {.fd = -1}};
+    struct qres_file *file = NULL;
+    bool is_contained = false;
+
+    if (input_open(&comparison.text, source, &comparison.fault) == QRES_OK &&
+        input_unpack(&comparison.text, &comparison.fault) == QRES_OK &&
+        qres_open(&file, compressed, &options, NULL) == QRES_OK) {
+        uint8_t next;
+        size_t got = 1;
+
+        (void)qres_file_export(file, NULL, QRES_ORIGINAL, compare_restored,
+                               &comparison, NULL);
+        is_contained = !comparison.differs &&
+                       input_read(&comparison.text, &next, 1, &got,
+                                  &comparison.fault) == QRES_OK &&
+                       got == 0;
+    }
+    qres_file_close(file);
+    input_close(&comparison.text);
+    return is_contained;
+}
+
+/*
+ * `qres compress` gives its output the modification time of its input. If that
+ * has not been touched since, the contents need not be compared.
+ */
+static bool contains_source(const struct dataset_listing *listing,
+                            const struct listed_entry *kept,
+                            const struct listed_entry *copy) {
+    struct platform_status compressed;
+    struct platform_status source;
+
+    if (listing->is_remote || kept->rank != RANK_QRES ||
+        platform_stat(kept->path, &compressed) != 0 ||
+        platform_stat(copy->path, &source) != 0 ||
+        compressed.kind != PLATFORM_REGULAR ||
+        source.kind != PLATFORM_REGULAR) {
+        return false;
+    }
+    return (source.modified.seconds == compressed.modified.seconds &&
+            source.changed.seconds < compressed.changed.seconds) ||
+           starts_with_file(kept->path, copy->path, listing->prior);
+}
+
+static int compare_stems(const struct listed_entry *a,
+                         const struct listed_entry *b) {
+    return a->stem_size != b->stem_size
+               ? (a->stem_size > b->stem_size ? 1 : -1)
+               : memcmp(a->path, b->path, a->stem_size);
+}
+
+static int compare_listed_entries(const void *left, const void *right) {
+    const struct listed_entry *a = left;
+    const struct listed_entry *b = right;
+    int order = compare_stems(a, b);
+
+    order = order != 0 ? order : (int)a->rank - (int)b->rank;
+    order = order != 0 ? order : strcmp(a->path, b->path);
+    return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
+}
+
+static void describe_copies(const struct dataset_listing *listing,
+                            struct shown_names *copies, const char *kept,
+                            char out[DATASET_WARNING_SIZE]) {
+    const char *like = copies->count > 1 ? "files such as " : "";
+
+    if (listing->origin == DATASET_LIST) {
+        (void)snprintf(out, DATASET_WARNING_SIZE,
+                       "the list has %s as well as %s%.60s, so rows may be "
+                       "read twice; list one copy of each table",
+                       finish_names(copies), like, last_component(kept));
+    } else {
+        (void)snprintf(out, DATASET_WARNING_SIZE,
+                       "skipped %s in favour of %s%.60s, which may lack some "
+                       "of the rows; compress again, or rename or remove one "
+                       "copy",
+                       finish_names(copies), like, last_component(kept));
+    }
+}
+
+/* ---- the selection ------------------------------------------------------ */
+
+/* Leaves in `entries` the files that may be tables. */
+static int collect_entries(const struct dataset_listing *listing,
+                           struct entry_array *entries) {
+    for (size_t i = 0; i < listing->count; i++) {
+        const char *name = last_component(listing->paths[i]);
+
+        if (listing->origin == DATASET_LIST ||
+            (!belongs_to_deletion(name) &&
+             (listing->origin == DATASET_PATTERN ||
+              (name[0] != '.' && may_name_table(name))))) {
+            RETURN_IF_ERROR(
+                ARRAY_PUSH(entries, describe_entry(listing->paths[i], i)));
+        }
+    }
+    return QRES_OK;
+}
+
+static bool accepts_entry(enum dataset_origin origin,
+                          const struct listed_entry *entry) {
+    return origin == DATASET_DIRECTORY        ? entry->rank == RANK_QRES
+           : origin == DATASET_DIRECTORY_TEXT ? entry->is_readable
+                                              : true;
+}
+
+int dataset_select(const struct dataset_listing *listing, bool *is_read,
+                   struct dataset_omissions *omissions) {
+    struct entry_array entries = {0};
+    struct shown_names skipped = {0};
+    struct shown_names copies = {0};
+    const struct listed_entry *first = NULL;
+    const char *kept = NULL;
+    bool is_list = listing->origin == DATASET_LIST;
+    int result = collect_entries(listing, &entries);
+
+    memset(is_read, 0, listing->count * sizeof *is_read);
+    memset(omissions, 0, sizeof *omissions);
+    ARRAY_SORT(&entries, compare_listed_entries);
+    for (size_t i = 0; i < entries.count; i++) {
+        const struct listed_entry *entry = &entries.items[i];
+
+        if (first == NULL || compare_stems(first, entry) != 0) {
+            first = entry;
+        }
+        if (entry->rank == first->rank || !is_read[first->index]) {
+            is_read[entry->index] = accepts_entry(listing->origin, entry);
+            if (!is_read[entry->index]) {
+                show_name(&skipped, entry->path);
+            }
+        } else if (is_list || !contains_source(listing, first, entry)) {
+            is_read[entry->index] = is_list;
+            kept = kept != NULL ? kept : first->path;
+            show_name(&copies, entry->path);
+        }
+    }
+    if (kept != NULL) {
+        describe_copies(listing, &copies, kept, omissions->copies);
+    }
+    if (skipped.count != 0) {
+        (void)snprintf(
+            omissions->skipped, DATASET_WARNING_SIZE,
+            "skipped %s, because only the %s files of a directory are read; "
+            "compress other tables, or select them with a pattern",
+            finish_names(&skipped),
+            listing->origin == DATASET_DIRECTORY
+                ? ".qres"
+                : ".qres, .csv, .tsv, .jsonl, .ndjson and .npy");
+    }
+    ARRAY_FREE(&entries);
+    return result;
+}

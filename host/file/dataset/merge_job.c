@@ -1,0 +1,525 @@
+/*
+ * merge_job.c: the settings, inputs, locks and commit of a merge.
+ *
+ * Module: file/dataset; public header: qres-merge.h.
+ */
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "append_job.h"
+#include "chunks.h"
+#include "compress_job.h"
+#include "dataset_times.h"
+#include "fold.h"
+#include "merge_state.h"
+#include "recorded_names.h"
+#include "typed_append.h"
+
+#define MERGE_SORT_SIZE     ((size_t)32 << 20)
+#define MERGE_SORT_SIZE_MIN ((size_t)1 << 16)
+
+/* ---- settings ----------------------------------------------------------- */
+
+static const char *find_request_problem(const struct merge_request *request) {
+    const struct qres_merge_plan *plan = &request->plan;
+    const struct qres_options *options = &request->options;
+    bool has_range = plan->start != NULL || plan->stop != NULL;
+
+    for (size_t i = 0; i < sizeof plan->later / sizeof *plan->later; i++) {
+        if (plan->later[i] != 0) {
+            return "plan: the reserved field 'later' must be 0";
+        }
+    }
+    if ((plan->replaces | plan->sorts | plan->removes_duplicates) > 1 ||
+        plan->range_action > QRES_RANGE_REPLACE) {
+        return "plan: flags must be 0 or 1, and range_action a value of enum "
+               "qres_range_action";
+    }
+    if (plan->partitioning > QRES_PARTITIONS_ALL) {
+        return "plan: partitioning must be a value of enum qres_partitioning";
+    }
+    if (options->bytes != NULL || options->read != NULL) {
+        return "options: bytes and read must be NULL when merging";
+    }
+    if (plan->range_action == QRES_RANGE_NONE && has_range) {
+        return "--from and --to do not select rows here; specify whether to "
+               "delete or to replace that time range";
+    }
+    if (plan->range_action == QRES_RANGE_DELETE && !has_range) {
+        return "deleting requires a time range; specify --from, --to or both";
+    }
+    if (plan->range_action == QRES_RANGE_REPLACE && request->path_count < 2) {
+        return "replacing requires new rows; add the file that contains them";
+    }
+    return NULL;
+}
+
+static int match_requested_fields(const struct merge_job *merge,
+                                  uint32_t *places) {
+    struct column_union names = {0};
+    int result = typed_append_index(&names, merge->first->fields,
+                                    (uint32_t)merge->first->info.field_count);
+
+    if (result == QRES_OK) {
+        result = typed_append_match(&names, merge->fields.fields,
+                                    merge->fields.count, places);
+    }
+    column_union_free(&names);
+    return result;
+}
+
+static int keep_new_fields(struct merge_job *merge) {
+    const struct merge_request *request = &merge->request;
+    struct batch_schema *added = &merge->fields;
+    uint32_t places[QRES_COLUMNS_MAX] = {0};
+    uint32_t count = 0;
+
+    if (request->field_count == 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(batch_schema_copy(added, request->fields, request->types,
+                                      request->field_count, NULL,
+                                      &merge->fault));
+    RETURN_IF_ERROR(match_requested_fields(merge, places));
+    for (uint32_t i = 0; i < added->count; i++) {
+        struct qres_field field = added->fields[i];
+
+        if (request->types == NULL && batch_is_time(field.kind) &&
+            field.zone == NULL) {
+            field.zone = "UTC"; /* as in an appender */
+        }
+        if (places[i] == COLUMN_NONE || i < request->retyped_count) {
+            added->fields[count] = field;
+            added->types[count++] = added->types[i];
+        }
+    }
+    added->count = count;
+    return QRES_OK;
+}
+
+/* Nobody asked for this rewrite, so it must not require a newer reader. */
+static int keep_append_level(struct merge_job *merge) {
+    struct input in = merge->first->qres;
+    struct append_job job = {0};
+    int result;
+
+    input_seek(&in, 0);
+    result = append_job_open(&job, &in, &merge->first->prior.prior, 0,
+                             &merge->fault);
+    merge->pack.level = job.level;
+    append_job_close(&job);
+    return result;
+}
+
+static int configure_writer(struct merge_job *merge) {
+    const struct merge_request *request = &merge->request;
+    uint64_t budget = request->options.memory_max / 4;
+    uint16_t format = 0;
+
+    merge->rows.budget =
+        request->options.memory_max == 0 || budget > MERGE_SORT_SIZE
+            ? MERGE_SORT_SIZE
+        : budget < MERGE_SORT_SIZE_MIN ? MERGE_SORT_SIZE_MIN
+                                       : (size_t)budget;
+    RETURN_IF_ERROR(magic_read(&merge->first->qres, 0, &format, &merge->fault));
+    merge->threads = files_threads(merge->first);
+    merge->pack = (struct pack_job){
+        .out = &merge->out,
+        .progress = {request->options.progress, request->options.context},
+        .level = format == QRES_FORMAT_QUICK && !merge->first->is_converted
+                     ? QRES_LEVEL_QUICK
+                     : QRES_LEVEL_ARCHIVE,
+        .group = request->group_rows,
+        .crew = qres_threads_crew(merge->threads),
+        .format = QRES_FORMAT_NEWEST};
+    if (request->retyped_count != 0) {
+        RETURN_IF_ERROR(keep_append_level(merge));
+    }
+    return request->plan.level == NULL
+               ? QRES_OK
+               : level_choose(request->plan.level, &merge->pack.level,
+                              &merge->fault);
+}
+
+/* ---- inputs ------------------------------------------------------------- */
+
+bool merge_is_stored(const char *path) {
+    uint8_t magic[INPUT_PEEK_MAX];
+    struct fault ignored = {0};
+    struct platform_status status;
+    struct input in;
+    size_t got = 0;
+
+    if (platform_stat(path, &status) != 0) {
+        return !recorded_is_absent(path);
+    }
+    if (strcmp(path, "-") == 0 || status.kind != PLATFORM_REGULAR ||
+        input_open(&in, path, &ignored) != QRES_OK) {
+        return false;
+    }
+    (void)input_peek(&in, magic, &got, &ignored);
+    input_close(&in);
+    return got >= QRES_MAGIC_SIZE && qres_magic_check(magic) != QRES_E_DATA;
+}
+
+/* Inputs are read several times, and only the target is locked. */
+static bool has_input_changed(struct merge_input *input) {
+    struct platform_status now = {0};
+
+    (void)platform_stat(input->path, &now);
+    if (!input->was_opened) {
+        input->status = now;
+    }
+    input->was_opened = true;
+    return now.inode != input->status.inode || now.size != input->status.size ||
+           now.modified.seconds != input->status.modified.seconds;
+}
+
+int merge_open_input(struct merge_job *merge, size_t index,
+                     struct qres_file **file) {
+    struct merge_input *input = &merge->inputs[index];
+    struct qres_options options = merge->request.options;
+    struct fault *fault = &merge->fault;
+    const struct printer *printer;
+
+    merge->blamed = input->path;
+    if (index == 0 && merge->first != NULL) {
+        *file = files_share(merge->first);
+        return QRES_OK;
+    }
+    options.hints = input->is_stored ? NULL : options.hints;
+    options.notice = input->is_muted ? NULL : options.notice;
+    input->is_muted = true;
+    options.failure = NULL;
+    options.memory_max = 0; /* it limits the sort, not a row group */
+    *file = files_open(input->path, &options, fault);
+    RETURN_IF_ERROR(fault->result);
+    RETURN_IF_ERROR(files_know(*file, fault));
+    printer = &(*file)->printer;
+    if (has_input_changed(input)) {
+        return fault_set(fault, QRES_E_IO,
+                         "the file changed during the merge; retry when it is "
+                         "no longer being written");
+    }
+    if (printer->source.kind < SOURCE_CSV) {
+        return fault_set(fault, QRES_E_DATA,
+                         "contains an array, not a table; use `qres append`, "
+                         "or decompress and recompress it");
+    }
+    /* Like any append, this one discards the rest of an interrupted one. */
+    return printer->index.is_complete || (merge->request.adds_columns_only &&
+                                          !printer->index.is_damaged)
+               ? QRES_OK
+               : fault_at(fault, QRES_E_END, printer->index.end,
+                          "truncated file: no further complete chunk");
+}
+
+/* Each SCHEMA chunk has the bounds of its own row groups. */
+static int read_schema_bounds(const struct qres_file *file,
+                              const struct qres_schema *schema,
+                              const uint32_t *places, double *bounds) {
+    for (uint32_t i = 0; i < file->info.field_count && i < schema->column_count;
+         i++) {
+        const struct qres_column *column = &schema->columns[i];
+        struct typed_storage storage = {0};
+        struct qres_shape shape = {0};
+
+        if (places[i] == COLUMN_NONE || column->note_size == 0) {
+            continue;
+        }
+        RETURN_IF_ERROR(
+            file->printer.source.kind == SOURCE_TYPED
+                ? typed_field_unpack(column, &storage, NULL, 0)
+                : qres_shape_unpack(&shape, column->note, column->note_size));
+        bounds[places[i]] =
+            fmax(bounds[places[i]], fmax(storage.bound, shape.bound));
+    }
+    return QRES_OK;
+}
+
+int merge_raise_bounds(struct merge_job *merge, const struct qres_file *file,
+                       const uint32_t *places, double *bounds) {
+    const struct group_index *index = &file->printer.index;
+    struct input in = file->qres;
+    struct file_reader reader;
+    struct file_chunk chunk;
+    int result;
+
+    input_seek(&in, 0);
+    result = file_reader_open(&reader, &in, &file->prior.prior, &merge->fault);
+    for (size_t i = 0; result == QRES_OK && i < index->places.count; i++) {
+        file_reader_seek(&reader, index->places.items[i].group.schema_offset);
+        result = file_reader_next(&reader, &chunk, &merge->fault);
+        if (result == QRES_OK) {
+            result = read_schema_bounds(file, &reader.schema, places, bounds);
+        }
+    }
+    file_reader_close(&reader);
+    return result;
+}
+
+/* ---- the target --------------------------------------------------------- */
+
+static int lock_merge_target(struct merge_job *merge) {
+    const char *path = merge->target;
+    struct fault *fault = &merge->fault;
+
+    if (merge->is_in_place) {
+        return fold_lock(path, &merge->tail, &merge->lock, fault);
+    }
+    RETURN_IF_ERROR(row_tail_claim(&merge->tail, path,
+                                   merge->request.plan.replaces != 0, fault));
+    /* fold_replace takes this lock itself if the log has rows. */
+    return merge->tail.rows.size == 0 && platform_is_writable(path)
+               ? append_lock(&merge->lock, path, fault)
+               : QRES_OK;
+}
+
+static int open_merge_target(struct merge_job *merge) {
+    const struct merge_request *request = &merge->request;
+    struct platform_status status = {0};
+
+    merge->blamed = merge->target;
+    (void)platform_stat(merge->target, &status);
+    if (strcmp(merge->target, "-") == 0 ||
+        (status.kind != PLATFORM_ABSENT && status.kind != PLATFORM_REGULAR)) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "the output must be a regular file; specify its name");
+    }
+    for (size_t i = 0; i < merge->input_count; i++) {
+        if (!merge->inputs[i].is_target) {
+            continue;
+        }
+        if (!merge->inputs[i].is_stored) {
+            return fault_set(&merge->fault, QRES_E_ARG,
+                             "only a .qres file can be rewritten in place; "
+                             "specify another output file");
+        }
+        merge->is_in_place = true;
+    }
+    RETURN_IF_ERROR(lock_merge_target(merge));
+    RETURN_IF_ERROR(
+        (request->open_output != NULL ? request->open_output : output_open)(
+            &merge->out, merge->target,
+            request->plan.output == NULL || request->plan.replaces != 0,
+            &merge->fault));
+    for (size_t i = 0; i < merge->input_count; i++) {
+        const struct platform_status *input = &merge->inputs[i].status;
+
+        merge->result.input_size += input->size;
+        if (!merge->is_in_place && input->kind != PLATFORM_ABSENT) {
+            permissions_limit(&merge->out.permissions, input);
+        }
+    }
+    return QRES_OK;
+}
+
+/* ---- the steps ---------------------------------------------------------- */
+
+static int write_merge_result(struct merge_job *merge) {
+    const char *problem = find_request_problem(&merge->request);
+    struct input flushed;
+
+    if (problem != NULL) {
+        return fault_set(&merge->fault, QRES_E_ARG, "%s", problem);
+    }
+    RETURN_IF_ERROR(merge_list_inputs(merge));
+    RETURN_IF_ERROR(open_merge_target(merge));
+    RETURN_IF_ERROR(merge_open_input(merge, 0, &merge->first));
+    RETURN_IF_ERROR(keep_new_fields(merge));
+    if (merge->request.adds_columns_only && merge->input_count == 1 &&
+        merge->fields.count == 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(configure_writer(merge));
+    RETURN_IF_ERROR(merge->first->printer.source.kind == SOURCE_TYPED
+                        ? merge_typed_tables(merge)
+                        : merge_text_tables(merge));
+    merge->result.size = merge->out.size;
+    return output_reread(&merge->out, &flushed, &merge->fault);
+}
+
+static int report_merge_fault(const struct merge_job *merge,
+                              struct qres_error *error) {
+    const struct qres_file reporter = {
+        .options = merge->request.options,
+        .blamed = merge->fault.is_output ? merge->target : merge->blamed};
+
+    return files_fail_at(&reporter, &merge->fault, error);
+}
+
+int merge_notice(struct merge_job *merge, const char *format, ...) {
+    char text[400];
+    va_list arguments;
+
+    va_start(arguments, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    return string_array_add(&merge->notices, text);
+}
+
+int merge_open(struct merge_job **merge, const struct merge_request *request,
+               struct qres_error *error) {
+    struct merge_job *made = calloc(1, sizeof *made);
+    struct files_locale locale;
+    int result;
+
+    QRES_ASSERT(request->path_count != 0);
+    if (made == NULL) {
+        (void)files_fail_early(&request->options, error);
+        return QRES_E_MEMORY;
+    }
+    made->request = *request;
+    made->target =
+        request->plan.output != NULL ? request->plan.output : request->paths[0];
+    made->blamed = made->target;
+    made->tail.fd = -1;
+    made->lock = -1;
+    made->out.fd = -1;
+    files_enter(&locale);
+    (void)fault_code(&made->fault, write_merge_result(made));
+    files_leave(&locale);
+    result = report_merge_fault(made, error);
+    if (result != QRES_OK) {
+        merge_close(made);
+        return result;
+    }
+    *merge = made;
+    return QRES_OK;
+}
+
+const char *merge_copy_path(const struct merge_job *merge) {
+    return merge_has_result(merge) ? merge->out.temporary : NULL;
+}
+
+const struct qres_merged *merge_result(const struct merge_job *merge) {
+    return &merge->result;
+}
+
+/* The result is committed, so a lack of memory only loses a warning. */
+static void note_repeated_rows(struct merge_job *merge) {
+    const char *listing = merge_find_target_listing(merge);
+    struct append_warnings warnings;
+
+    if (listing != NULL) {
+        (void)merge_notice(
+            merge,
+            "is now among the files of %.200s, whose rows may therefore be "
+            "read twice; move it, or delete the merged files",
+            listing);
+    }
+    if (merge->input_count == 1 || !merge->inputs[0].is_target ||
+        merge_edits_rows(merge) || merge->request.adds_columns_only ||
+        merge->keys.count != 0) {
+        return;
+    }
+    dataset_check_append(merge->target, NULL, merge->inputs[0].row_count,
+                         &warnings);
+    if (warnings.overlap[0] != '\0') {
+        (void)merge_notice(merge, "%s", warnings.overlap);
+    }
+}
+
+int merge_commit(struct merge_job *merge, struct qres_error *error) {
+    const struct qres_file reporter = {.options = merge->request.options,
+                                       .name = strdup(merge->target)};
+    struct files_locale locale;
+    int result = reporter.name != NULL ? QRES_OK : fault_memory(&merge->fault);
+
+    merge->blamed = merge->target;
+    files_enter(&locale);
+    if (result == QRES_OK && merge_has_result(merge)) {
+        result = merge->is_in_place
+                     ? output_commit(&merge->out, &merge->fault)
+                     : fold_replace(&merge->out, &merge->tail, &merge->fault);
+        if (result == QRES_OK && reporter.options.notice != NULL) {
+            note_repeated_rows(merge);
+        }
+        for (size_t i = 0; result == QRES_OK && i < merge->notices.count; i++) {
+            files_notice(&reporter, merge->notices.items[i]);
+        }
+    }
+    files_leave(&locale);
+    free(reporter.name);
+    return report_merge_fault(merge, error);
+}
+
+void merge_close(struct merge_job *merge) {
+    if (merge == NULL) {
+        return;
+    }
+    row_queue_free(&merge->rows);
+    qres_threads_close(merge->threads);
+    qres_file_close(merge->first);
+    output_close(&merge->out);
+    if (merge->lock >= 0) {
+        (void)platform_close(merge->lock);
+    }
+    row_tail_close(&merge->tail);
+    string_array_free(&merge->notices);
+    batch_schema_free(&merge->fields);
+    batch_schema_free(&merge->keys);
+    for (size_t i = 0; i < merge->input_count; i++) {
+        free((void *)merge->inputs[i].keys);
+    }
+    free(merge->inputs);
+    free(merge);
+}
+
+/* ---- public functions --------------------------------------------------- */
+
+static int merge_and_commit(struct merge_request *request,
+                            const struct qres_options *options,
+                            struct qres_merged *merged,
+                            struct qres_error *error) {
+    struct merge_job *merge = NULL;
+    struct fault fault = {0};
+    int result;
+
+    if (request->path_count == 0) {
+        (void)fault_set(&fault, QRES_E_ARG, "no input; specify a path");
+        return files_fail("merge", &fault, error);
+    }
+    if (options != NULL) {
+        request->options = *options;
+    }
+    RETURN_IF_ERROR(merge_open(&merge, request, error));
+    result = merge_commit(merge, error);
+    if (result == QRES_OK && merged != NULL) {
+        *merged = merge->result;
+    }
+    merge_close(merge);
+    return result;
+}
+
+int qres_merge(const char *const *paths, const struct qres_merge_plan *plan,
+               const struct qres_options *options, struct qres_merged *merged,
+               struct qres_error *error) {
+    struct merge_request request = {.paths = paths};
+
+    while (paths != NULL && paths[request.path_count] != NULL) {
+        request.path_count++;
+    }
+    if (plan != NULL) {
+        request.plan = *plan;
+    }
+    return merge_and_commit(&request, options, merged, error);
+}
+
+int qres_add_columns(const char *path, const struct qres_field *fields,
+                     const struct qres_logical *types, uint64_t count,
+                     const struct qres_options *options,
+                     struct qres_error *error) {
+    struct merge_request request = {.paths = &path,
+                                    .path_count = path != NULL,
+                                    .adds_columns_only = true,
+                                    .fields = fields,
+                                    .types = types,
+                                    .field_count = count};
+
+    return merge_and_commit(&request, options, NULL, error);
+}

@@ -1,0 +1,293 @@
+/*
+ * merge_lines.c: the rows of a .qres file as lines of text.
+ *
+ * Module: file/dataset. Spec: spec/table.md 1 and 8.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "json_rows.h"
+#include "layout_tracker.h"
+#include "merge_state.h"
+#include "text_line.h"
+
+/* ---- stored lines ------------------------------------------------------- */
+
+struct line_assembler {
+    const struct qres_dialect *dialect;
+    merge_take_line *take;
+    void *context;
+    struct qres_buffer line;
+    struct qres_buffer object; /* scratch, as the next */
+    struct qres_span *members;
+};
+
+static int assemble_line(void *context, uint32_t row, uint32_t column,
+                         struct qres_cell cell) {
+    struct line_assembler *assembler = context;
+    const struct qres_dialect *dialect = assembler->dialect;
+    struct qres_buffer *line = &assembler->line;
+    bool is_malformed = column == QRES_TABLE_ODD;
+    bool is_piece = is_malformed && cell.size == QRES_TABLE_LINE_MAX;
+
+    line->size = column == 0 || is_malformed ? 0 : line->size;
+    RETURN_IF_ERROR(qres_buffer_put(line, cell.text, cell.size));
+    if (!is_malformed && column + 1 < dialect->columns) {
+        return qres_buffer_put(line, &dialect->separator, 1);
+    }
+    if (!is_piece && (line->size == 0 || line->data[line->size - 1] != '\n')) {
+        RETURN_IF_ERROR(qres_buffer_put(line, dialect->crlf ? "\r\n" : "\n",
+                                        1u + dialect->crlf));
+    }
+    if (is_malformed) {
+        int result = qres_json_row_cut(dialect, cell, &assembler->object,
+                                       assembler->members);
+
+        is_malformed = result == QRES_E_RANGE;
+        RETURN_IF_ERROR(is_malformed ? QRES_OK : result);
+    }
+    return assembler->take(assembler->context, row,
+                           (struct qres_cell){line->data, line->size},
+                           is_malformed);
+}
+
+int merge_read_lines(const struct table_groups *groups, merge_take_line *take,
+                     void *context) {
+    struct qres_dialect verbatim = groups->table.dialect;
+    size_t count = (size_t)verbatim.columns + 1;
+    struct line_assembler assembler = {
+        .dialect = &groups->table.dialect,
+        .take = take,
+        .context = context,
+        .members = calloc(count, sizeof *assembler.members)};
+    struct qres_table_decoder *decoder = NULL;
+    bool *wanted = malloc(count * sizeof *wanted);
+    int result = QRES_E_MEMORY;
+
+    /* Split into cells, an object would lose the keys that have no column. */
+    verbatim.json_depth = 0;
+    if (wanted != NULL && assembler.members != NULL) {
+        result = qres_table_decoder_open(&decoder, &verbatim, NULL, &assembler);
+    }
+    if (result == QRES_OK) {
+        memset(wanted, true, count * sizeof *wanted);
+        qres_table_decoder_tell(decoder, wanted, assemble_line);
+        result = qres_table_decoder_group(decoder, &groups->table.group);
+    }
+    qres_table_decoder_close(decoder);
+    qres_buffer_free(&assembler.line);
+    qres_buffer_free(&assembler.object);
+    free(assembler.members);
+    free(wanted);
+    return result;
+}
+
+/* ---- the original text -------------------------------------------------- */
+
+struct text_spool {
+    struct output *scratch;
+    struct fault *fault;
+    /* Of a text table that is joined: */
+    struct table_groups groups;
+    struct rewritten syntax;
+    struct qres_buffer utf8;
+    struct merge_bypass *bypass;
+    bool seeks_wrapper;
+};
+
+static int spool_exported(void *context, const void *bytes, size_t size) {
+    struct text_spool *spool = context;
+
+    return output_write(spool->scratch, bytes, size, spool->fault);
+}
+
+int merge_restore_text(const struct qres_file *file, struct output *scratch,
+                       struct fault *fault) {
+    struct text_spool spool = {.scratch = scratch, .fault = fault};
+    int result;
+
+    RETURN_IF_ERROR(row_queue_scratch(scratch, fault));
+    result = qres_file_export(
+        file, NULL,
+        file->printer.source.kind == SOURCE_CSV ? QRES_ORIGINAL : QRES_CSV,
+        spool_exported, &spool, NULL);
+    return result == QRES_OK ? QRES_OK
+                             : fault_set(fault, result, "cannot read rows: %s",
+                                         qres_result_text(result));
+}
+
+struct qres_head_choice merge_head_of(const struct qres_file *file) {
+    const struct qres_dialect *dialect = &file->printer.table.dialect;
+    struct qres_head_choice choice = {0};
+
+    if (file->printer.source.kind == SOURCE_TYPED) {
+        choice.header = choice.skip = 1;
+        for (uint64_t i = 0; i < file->info.field_count; i++) {
+            choice.skip = file->fields[i].unit != NULL ? 2 : choice.skip;
+        }
+    } else if (!source_is_json(&file->printer.source)) {
+        choice.skip = qres_dialect_lines(dialect);
+        choice.header =
+            dialect->header ? qres_dialect_header(dialect) : QRES_HEADER_NONE;
+    }
+    return choice;
+}
+
+/* Leaves stored text in spool->utf8, in its original syntax. */
+static int restore_syntax(struct text_spool *spool, struct qres_cell text,
+                          bool is_end) {
+    struct rewritten *syntax = &spool->syntax;
+
+    spool->utf8.size = 0;
+    if (syntax->is_open) {
+        syntax->text.size = 0;
+        RETURN_IF_ERROR(
+            is_end ? qres_rewriter_end(&syntax->rewriter, &syntax->text)
+                   : qres_rewriter_put(&syntax->rewriter, text.text, text.size,
+                                       &syntax->text));
+        text = (struct qres_cell){syntax->text.data, syntax->text.size};
+    }
+    return text.size == 0 ? QRES_OK
+                          : table_encoding_put(&spool->groups.encoding, text,
+                                               &spool->utf8);
+}
+
+static int spool_restored(struct text_spool *spool, struct qres_cell text,
+                          bool is_end) {
+    RETURN_IF_ERROR(restore_syntax(spool, text, is_end));
+    if (spool->seeks_wrapper && spool->utf8.size != 0) {
+        struct qres_cell start = qres_cell_trim(
+            qres_line_unmarked(qres_buffer_view(&spool->utf8)), " \t\r\n", "");
+
+        spool->seeks_wrapper = start.size == 0;
+        spool->bypass->has_wrapper = start.size != 0 && start.text[0] == '{';
+    }
+    return spool->utf8.size == 0
+               ? QRES_OK
+               : spool_exported(spool, spool->utf8.data, spool->utf8.size);
+}
+
+static int spool_line(void *context, uint32_t row, struct qres_cell line,
+                      bool is_malformed) {
+    struct text_spool *spool = context;
+    struct merge_bypass *bypass = spool->bypass;
+
+    (void)row;
+    if (bypass == NULL) {
+        return spool_restored(spool, line, false);
+    }
+    if (!is_malformed ||
+        qres_layout_is_filler(&spool->groups.table.dialect, line)) {
+        bypass->next_row += !is_malformed;
+        return spool_restored(spool, line, false);
+    }
+    RETURN_IF_ERROR(restore_syntax(spool, line, false));
+    return spool->utf8.size == 0
+               ? QRES_OK
+               : row_queue_add(
+                     &bypass->rows,
+                     (struct queued_row){.time_ns = (int64_t)bypass->next_row,
+                                         .origin = bypass->input,
+                                         .size = (uint32_t)spool->utf8.size},
+                     spool->utf8.data, spool->fault);
+}
+
+static int spool_text_table(struct text_spool *spool,
+                            const struct qres_file *file) {
+    struct table_groups *groups = &spool->groups;
+    const struct qres_buffer *head = &groups->table.dialect.head;
+    const struct progress progress = {file->options.progress,
+                                      file->options.context};
+    struct fault *fault = spool->fault;
+
+    RETURN_IF_ERROR(row_queue_scratch(spool->scratch, fault));
+    RETURN_IF_ERROR(
+        table_groups_open(groups, &file->qres, &file->prior.prior, fault));
+    RETURN_IF_ERROR(
+        rewritten_open(&spool->syntax, &file->printer.source, fault));
+    spool->syntax.how.swaps = false;
+    spool->seeks_wrapper =
+        spool->bypass != NULL && source_is_json_array(&file->printer.source);
+    groups->encoding.converter.keeps_invalid = true;
+    if (head->size != 0) {
+        RETURN_IF_ERROR(spool_restored(
+            spool, (struct qres_cell){head->data, head->size}, false));
+    }
+    if (groups->table.dialect.header && head->size != 0 &&
+        head->data[head->size - 1] != '\n') {
+        RETURN_IF_ERROR(spool_restored(spool, qres_cell_of("\n"), false));
+    }
+    for (size_t i = 0; i < groups->index.places.count; i++) {
+        RETURN_IF_ERROR(
+            progress_tell(&progress, i, groups->index.places.count, fault));
+        RETURN_IF_ERROR(table_groups_read(groups, i, NULL, fault));
+        RETURN_IF_ERROR(merge_read_lines(groups, spool_line, spool));
+    }
+    /* A merge, which has a bypass, has checked that when opening the file. */
+    return groups->index.is_complete || spool->bypass != NULL
+               ? spool_restored(spool, qres_cell_of(""), true)
+               : fault_at(fault, QRES_E_END, groups->index.end,
+                          "truncated file: no further complete chunk");
+}
+
+int merge_join_file(struct joined *joined, const char *path,
+                    const struct qres_file *file, struct merge_bypass *bypass,
+                    struct fault *fault) {
+    const struct qres_head_choice choice = merge_head_of(file);
+    struct output scratch = {.fd = -1};
+    struct text_spool spool = {
+        .scratch = &scratch, .fault = fault, .bypass = bypass};
+    struct input text = {.fd = -1};
+    int result = file->printer.source.kind == SOURCE_CSV
+                     ? spool_text_table(&spool, file)
+                     : merge_restore_text(file, &scratch, fault);
+
+    if (fault_code(fault, result) == QRES_OK) {
+        (void)output_reread(&scratch, &text, fault);
+    }
+    result = joined_add_text(joined, path, &text, &choice, fault);
+    table_groups_close(&spool.groups);
+    rewritten_close(&spool.syntax);
+    qres_buffer_free(&spool.utf8);
+    output_close(&scratch);
+    return result;
+}
+
+/* Whether the file records more about its columns than its text shows. */
+static bool has_column_settings(const struct qres_file *file) {
+    const struct printer *printer = &file->printer;
+
+    if (printer->source.kind != SOURCE_CSV || printer->types != NULL ||
+        printer->times.is_given || file->info.note != NULL) {
+        return true;
+    }
+    for (uint32_t i = 0; i < printer->table.group.columns; i++) {
+        if (printer->table.group.column[i].shape.bound > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int merge_join_stored(struct joined *joined, const char *path,
+                      const struct qres_options *options, struct fault *fault) {
+    struct qres_file *file = files_open(path, options, fault);
+    int result =
+        fault->result == QRES_OK ? files_know(file, fault) : fault->result;
+
+    if (result == QRES_OK && file->printer.source.kind < SOURCE_CSV) {
+        result = fault_set(fault, QRES_E_DATA,
+                           "contains an array, but --join accepts only tables; "
+                           "convert it to CSV");
+    }
+    result = result == QRES_OK
+                 ? merge_join_file(joined, path, file, NULL, fault)
+                 : joined_add_text(joined, path, NULL, NULL, fault);
+    if (result == QRES_OK && has_column_settings(file)) {
+        files_notice(file, "joined as text, without its stored types, "
+                           "timestamp settings and error bounds; `qres merge` "
+                           "keeps them");
+    }
+    qres_file_close(file);
+    return result;
+}

@@ -1,0 +1,380 @@
+/*
+ * merge_stage.c: collects the inputs of a merge in a temporary text table.
+ *
+ * Module: file/dataset. Inputs with the columns of the first one are appended
+ * to a copy of it, which keeps its syntax and encoding. Others have to be
+ * joined.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "append_job.h"
+#include "cell_text.h"
+#include "csv_format.h"
+#include "merge_state.h"
+#include "packed_input.h"
+
+/* Applies --header, --skip and --encoding, which describe text inputs. */
+static int choose_text_hints(struct merge_job *merge, struct table_head *head,
+                             struct text_encoding *encoding) {
+    const struct qres_text_hints *hints = merge->request.options.hints;
+
+    if (hints == NULL) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(table_head_choose(head, hints->header,
+                                      (uint32_t)hints->skip, &merge->fault));
+    return text_encoding_choose(encoding, hints->encoding, &merge->fault);
+}
+
+/* ---- appending ---------------------------------------------------------- */
+
+struct staged_append {
+    struct append_job job;
+    struct qres_file *file;
+    struct output restored; /* its text */
+    struct input text;
+};
+
+/* An append would take the lines of any other table for rows. */
+static bool has_same_syntax(const struct printer *first,
+                            const struct printer *next) {
+    const struct qres_dialect *own = &first->table.dialect;
+    const struct qres_dialect *other = &next->table.dialect;
+
+    if (source_is_json(&first->source) || source_is_json(&next->source)) {
+        return source_is_json(&first->source) == source_is_json(&next->source);
+    }
+    return next->source.kind == SOURCE_CSV &&
+           !source_has_layouts(&first->source) &&
+           !source_has_layouts(&next->source) &&
+           source_is_delimited(&first->source) ==
+               source_is_delimited(&next->source) &&
+           own->columns == other->columns &&
+           own->separator == other->separator &&
+           (own->header || !other->header);
+}
+
+static int open_appended_text(struct staged_append *step,
+                              struct merge_job *merge, size_t index) {
+    struct fault *fault = &merge->fault;
+
+    RETURN_IF_ERROR(merge_open_input(merge, index, &step->file));
+    if (!has_same_syntax(&merge->first->printer, &step->file->printer)) {
+        return QRES_E_DATA;
+    }
+    if (!merge->inputs[index].is_stored) {
+        RETURN_IF_ERROR(
+            choose_text_hints(merge, &step->job.head, &step->job.input.text));
+        RETURN_IF_ERROR(
+            input_open(&step->text, merge->inputs[index].path, fault));
+        return input_unpack(&step->text, fault);
+    }
+    step->job.head.choice = merge_head_of(step->file);
+    step->job.input.text =
+        table_encoding_stored(&step->file->printer.reader.schema);
+    step->job.input.text.layer = 0;
+    RETURN_IF_ERROR(merge_restore_text(step->file, &step->restored, fault));
+    return output_reread(&step->restored, &step->text, fault);
+}
+
+/* QRES_E_DATA or QRES_E_ARG if the input has other columns. */
+static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
+                           struct staged_append *step, size_t index) {
+    struct pack_job next = {.in = &step->text,
+                            .out = &stage->scratch,
+                            .progress = merge->pack.progress,
+                            .level = QRES_LEVEL_FAST,
+                            .checks_numbers = true,
+                            .record_min = PACK_NO_RECORD};
+    struct fault *fault = &merge->fault;
+    struct pack_counts counts;
+
+    merge->blamed = merge->inputs[index].path;
+    RETURN_IF_ERROR(open_appended_text(step, merge, index));
+    RETURN_IF_ERROR(append_job_open(&step->job, &stage->table,
+                                    &merge->first->prior.prior, 0, fault));
+    RETURN_IF_ERROR(append_job_pack(&step->job, &next, 0, 0, &counts, fault));
+    if (step->job.head.json.notice[0] != '\0') {
+        return QRES_E_DATA; /* new keys */
+    }
+    if (counts.rows > step->file->info.row_count) {
+        return QRES_E_DATA; /* its header row was not recognised */
+    }
+    merge->inputs[index].row_count = counts.rows;
+    if (!merge->inputs[index].is_stored &&
+        (counts.ragged | counts.unsplit.first) != 0) {
+        RETURN_IF_ERROR(merge_notice(
+            merge,
+            "some lines of %.200s do not have the table's columns, and are "
+            "kept as malformed rows",
+            merge->blamed));
+    }
+    return output_reread(&stage->scratch, &stage->table, fault);
+}
+
+static int append_all_inputs(struct merge_stage *stage,
+                             struct merge_job *merge) {
+    struct input first = stage->table;
+    int result =
+        output_keep(&stage->scratch, &first, &stage->table, &merge->fault);
+
+    for (size_t i = 1; result == QRES_OK && i < merge->input_count; i++) {
+        struct staged_append step = {.restored = {.fd = -1},
+                                     .text = {.fd = -1}};
+
+        result = append_to_stage(stage, merge, &step, i);
+        append_job_close(&step.job);
+        if (!merge->inputs[i].is_stored) {
+            input_close(&step.text);
+        }
+        output_close(&step.restored);
+        qres_file_close(step.file);
+    }
+    return result;
+}
+
+/* ---- joining ------------------------------------------------------------ */
+
+/* Such text, perhaps a calibration, must not vanish from its only copy. */
+static int report_dropped_text(struct merge_job *merge,
+                               const struct merge_input *input,
+                               bool has_wrapper) {
+    const char *what = has_wrapper ? "JSON object around the array"
+                                   : "notes next to repeated header rows";
+
+    return input->is_target
+               ? fault_set(&merge->fault, QRES_E_DATA,
+                           "rewriting in place would lose the %s; merge into "
+                           "another output file",
+                           what)
+               : merge_notice(merge, "dropped the %s of %.200s", what,
+                              input->path);
+}
+
+static int join_input(struct merge_stage *stage, struct merge_job *merge,
+                      struct joined *joined, size_t index) {
+    struct merge_input *input = &merge->inputs[index];
+    const struct joined_part *part = &joined->parts[index];
+    uint64_t first_row = stage->bypass.next_row;
+    struct qres_file *file = NULL;
+    uint64_t expected;
+    int result;
+
+    merge->blamed = input->path;
+    stage->bypass.input = (uint32_t)index;
+    stage->bypass.has_wrapper = false;
+    if (index != 0 && !input->is_stored) {
+        result = joined_add(joined, input->path, NULL, &merge->fault);
+    } else if ((result = merge_open_input(merge, index, &file)) == QRES_OK) {
+        result = merge_join_file(joined, input->path, file, &stage->bypass,
+                                 &merge->fault);
+    }
+    qres_file_close(file);
+    RETURN_IF_ERROR(result);
+    expected = stage->bypass.next_row - first_row;
+    input->row_count = part->table.rows;
+    stage->bypass.next_row = first_row + input->row_count;
+    if (part->table.is_truncated &&
+        (index == 0 || !merge->request.adds_columns_only)) {
+        return fault_set(&merge->fault, QRES_E_DATA,
+                         "the last line ends in mid-row; complete or remove "
+                         "it, or compress the file before merging it");
+    }
+    if (part->table.drops_notes || stage->bypass.has_wrapper) {
+        RETURN_IF_ERROR(
+            report_dropped_text(merge, input, stage->bypass.has_wrapper));
+    }
+    return expected <= input->row_count
+               ? QRES_OK
+               : merge_notice(merge,
+                              "dropped %" PRIu64
+                              " blank or repeated header lines of %.200s",
+                              expected - input->row_count, input->path);
+}
+
+/* Continues a line with the names or the units of the new fields. */
+static int put_field_cells(const struct batch_schema *added, bool is_units,
+                           struct qres_buffer *out) {
+    for (uint32_t i = 0; i < added->count; i++) {
+        const char *cell =
+            is_units ? added->fields[i].unit : added->fields[i].name;
+
+        RETURN_IF_ERROR(qres_buffer_put(out, ",", 1));
+        if (cell != NULL) {
+            RETURN_IF_ERROR(
+                csv_put_string(out, (const uint8_t *)cell, strlen(cell)));
+        }
+    }
+    return qres_buffer_put(out, "\n", 1);
+}
+
+/* A header row, which begins with a known name because a join requires one. */
+static int join_requested_fields(struct merge_job *merge,
+                                 struct joined *joined) {
+    const struct qres_head_choice choice = {1, 2, ','};
+    struct qres_buffer text = {0};
+    struct qres_cell known;
+    struct input in;
+    int result;
+
+    known.text = qres_dialect_name(&joined->table.layouts.items[0].dialect, 0,
+                                   &known.size);
+    result = qres_cell_put_quoted(&text, known);
+    for (unsigned line = 0; result == QRES_OK && line < 2; line++) {
+        result = put_field_cells(&merge->fields, line == 1, &text);
+    }
+    if (result == QRES_OK) {
+        input_memory(&in, text.data, text.size);
+        result = joined_add_text(joined, "", &in, &choice, &merge->fault);
+    }
+    qres_buffer_free(&text);
+    return result;
+}
+
+/* Gives the rows of an input the value of one of its partition keys. */
+static int join_key_value(struct merge_job *merge, struct joined *joined,
+                          size_t input, uint32_t key) {
+    const struct qres_field *field = &merge->keys.fields[key];
+    const struct qres_cell value = qres_cell_of(merge->inputs[input].keys[key]);
+    struct cell_array *cells = &joined->parts[input].table.constants;
+    uint32_t column = column_union_find(
+        &joined->table.names, qres_cell_of(field->name), NAMES_IGNORE_BLANKS);
+    struct qres_buffer text = {0};
+    const char *kept = NULL;
+
+    if (column == COLUMN_NONE) {
+        return fault_set(
+            &merge->fault, QRES_E_DATA,
+            "cannot store the partition key \"%.80s\" in this table; rename "
+            "its directories, or turn partition keys off",
+            field->name);
+    }
+    RETURN_IF_ERROR(ARRAY_PAD(cells, joined->table.columns.count));
+    if (csv_put_string(&text, value.text, value.size) == QRES_OK) {
+        kept = batch_schema_keep(&merge->keys, text.data, text.size);
+    }
+    cells->items[column] = (struct qres_cell){(const uint8_t *)kept, text.size};
+    qres_buffer_free(&text);
+    return kept != NULL ? QRES_OK : QRES_E_MEMORY;
+}
+
+static int pack_joined(struct merge_stage *stage, struct merge_job *merge,
+                       struct joined *joined) {
+    const struct printer *first = &merge->first->printer;
+    struct fault *fault = &merge->fault;
+    struct pack_counts counts;
+    struct input text;
+    struct pack_job job = {.in = &text,
+                           .out = &stage->scratch,
+                           .progress = merge->pack.progress,
+                           .kind = SOURCE_CSV,
+                           .level = QRES_LEVEL_QUICK,
+                           .format = QRES_FORMAT_NEWEST,
+                           .record_min = PACK_NO_RECORD};
+
+    /* Stored columns keep their positions, and new ones follow. */
+    for (uint32_t i = 0; i < joined->table.columns.count; i++) {
+        joined->table.order.items[i] = i;
+    }
+    RETURN_IF_ERROR(joined_settle(joined, NULL, fault));
+    joined->dialect.quotes_strings =
+        source_is_json(&first->source) || first->table.dialect.quotes_strings;
+    job.start = joined_start(joined);
+    RETURN_IF_ERROR(joined_input(joined, &text));
+    RETURN_IF_ERROR(row_queue_scratch(&stage->scratch, fault));
+    RETURN_IF_ERROR(pack(&job, &counts, fault));
+    RETURN_IF_ERROR(
+        merge_check_row_count(merge, counts.rows, stage->bypass.next_row));
+    return output_reread(&stage->scratch, &stage->table, fault);
+}
+
+static int join_all_inputs(struct merge_stage *stage, struct merge_job *merge,
+                           struct joined *joined) {
+    struct table_head head = {0};
+    size_t first_count = 0;
+
+    RETURN_IF_ERROR(choose_text_hints(merge, &head, &joined->encoding));
+    joined->table.choice = head.choice;
+    for (size_t i = 0; i < merge->input_count; i++) {
+        RETURN_IF_ERROR(join_input(stage, merge, joined, i));
+        first_count = i == 0 ? joined->table.columns.count : first_count;
+    }
+    merge->blamed = merge->inputs[0].path;
+    if (merge->fields.count != 0 && joined->table.names.count == 0) {
+        return fault_set(&merge->fault, QRES_E_DATA,
+                         "cannot add a column to a table without a header row; "
+                         "%s",
+                         merge->keys.count != 0
+                             ? "turn partition keys off"
+                             : "write the new rows to another file");
+    }
+    if (merge->fields.count != 0) {
+        RETURN_IF_ERROR(join_requested_fields(merge, joined));
+    }
+    for (size_t i = 0; i < merge->input_count; i++) {
+        for (uint32_t key = 0; key < merge->keys.count; key++) {
+            RETURN_IF_ERROR(merge->inputs[i].keys[key] != NULL
+                                ? join_key_value(merge, joined, i, key)
+                                : QRES_OK);
+        }
+    }
+    merge->result.added_columns = joined->table.columns.count - first_count;
+    return merge_has_result(merge) ? pack_joined(stage, merge, joined)
+                                   : QRES_OK;
+}
+
+/* ---- the stage ---------------------------------------------------------- */
+
+/* In these formats the text of a row depends on the rows before it. */
+static bool has_movable_rows(const struct source_format *source) {
+    return !source_has_layouts(source) && !source_is_json_array(source);
+}
+
+int merge_stage_open(struct merge_stage *stage, struct merge_job *merge) {
+    const struct qres_file *first = merge->first;
+    size_t notice_count = merge->notices.count;
+    struct joined *joined;
+    int result;
+
+    *stage = (struct merge_stage){.scratch = {.fd = -1}, .table = first->qres};
+    input_seek(&stage->table, 0);
+    merge->inputs[0].row_count = first->info.row_count;
+    if (!merge->request.adds_columns_only && merge->keys.count == 0 &&
+        (!merge_edits_rows(merge) ||
+         has_movable_rows(&first->printer.source))) {
+        result =
+            merge->input_count == 1 ? QRES_OK : append_all_inputs(stage, merge);
+        if (result != QRES_E_DATA && result != QRES_E_ARG) {
+            return result;
+        }
+        /* The join accepts more, and explains what it does not. */
+        merge->fault = (struct fault){0};
+        while (merge->notices.count > notice_count) {
+            free(merge->notices.items[--merge->notices.count]);
+        }
+        output_close(&stage->scratch);
+    }
+    stage->is_joined = true;
+    joined = joined_make(merge->input_count + 1, NULL);
+    result =
+        joined != NULL ? join_all_inputs(stage, merge, joined) : QRES_E_MEMORY;
+    joined_close(joined);
+    return result;
+}
+
+void merge_stage_close(struct merge_stage *stage) {
+    row_queue_free(&stage->bypass.rows);
+    output_close(&stage->scratch);
+}
+
+int merge_check_row_count(struct merge_job *merge, uint64_t written,
+                          uint64_t expected) {
+    return written == expected
+               ? QRES_OK
+               : fault_set(&merge->fault, QRES_E_DATA,
+                           "unmatched quotes or overlong lines would turn "
+                           "%" PRIu64 " rows into %" PRIu64 "; decompress the "
+                           "file and correct its malformed rows",
+                           expected, written);
+}

@@ -1,0 +1,528 @@
+/*
+ * merge_text.c: writes the result of a merge as a text table.
+ *
+ * Module: file/dataset. Spec: spec/table.md 6 to 8. Rows pass as stored text,
+ * under the dialect and the rewrite record of the stage. Nothing is detected
+ * again.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "cell_text.h"
+#include "column_types.h"
+#include "column_union.h"
+#include "date_order.h"
+#include "fields_note.h"
+#include "merge_state.h"
+
+struct text_merge {
+    struct merge_job *merge;
+    struct merge_stage stage;
+    struct table_groups groups; /* of the stage */
+    struct rewritten syntax;
+    struct text_encoding encoding;
+    struct column_union names;
+    /* What the inputs record about the columns: */
+    struct pack_kept kept;
+    double *bounds;
+    char *types;
+    struct qres_buffer fields_note;
+    uint8_t date_order;
+    /* A walk over the rows: */
+    struct time_columns times;
+    struct time_rows row_times;
+    merge_visit *visit;
+    void *visitor;
+    size_t first_input;
+    size_t input;
+    uint64_t input_end; /* the row after its last one */
+    uint64_t group_row;
+    struct row_queue visited; /* of the bypass */
+    /* The text for the writer: */
+    struct qres_table_decoder *decoder; /* NULL: from merge->rows */
+    size_t next_group;
+    struct qres_buffer text;
+    size_t text_used;
+};
+
+/* ---- settings of the inputs --------------------------------------------- */
+
+static int check_similar_name(struct text_merge *text, const char *name) {
+    uint32_t other =
+        column_union_find(&text->names, qres_cell_of(name), NAMES_IGNORE_FORM);
+
+    return other == COLUMN_NONE
+               ? QRES_OK
+               : merge_notice(
+                     text->merge,
+                     "the new column \"%.80s\" resembles \"%.80s\", but they "
+                     "stay two columns",
+                     name,
+                     (const char *)column_union_name(&text->names, other).text);
+}
+
+static int index_stage_names(struct text_merge *text) {
+    uint32_t count = text->groups.column_count;
+    char name[COLUMN_NAME_SIZE];
+
+    text->bounds = calloc((size_t)count + 1, sizeof *text->bounds);
+    text->types = calloc((size_t)count + 1, 1);
+    if (text->bounds == NULL || text->types == NULL) {
+        return QRES_E_MEMORY;
+    }
+    memset(text->types, COLUMN_TYPE_INFERRED, count);
+    text->kept.bounds = text->bounds;
+    for (uint32_t i = 0; i < count; i++) {
+        const char *own = column_name(&text->groups.reader.schema, i, name);
+
+        if (i + text->merge->result.added_columns >= count) {
+            RETURN_IF_ERROR(check_similar_name(text, own));
+        }
+        RETURN_IF_ERROR(column_union_add(&text->names, qres_cell_of(own)));
+    }
+    return QRES_OK;
+}
+
+/* Fills `places` [field_count] with columns of the stage, or COLUMN_NONE. */
+static void locate_in_stage(struct text_merge *text,
+                            const struct qres_file *file, uint32_t *places) {
+    const struct printer *printer = &file->printer;
+    bool is_positional =
+        (file == text->merge->first && !source_is_json(&printer->source)) ||
+        (printer->source.kind == SOURCE_CSV && !printer->table.dialect.header);
+    char name[COLUMN_NAME_SIZE];
+
+    column_union_next_table(&text->names);
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        places[i] =
+            is_positional && i < text->names.count
+                ? i
+                : column_union_take(&text->names,
+                                    qres_cell_of(column_name(
+                                        &printer->reader.schema, i, name)),
+                                    NAMES_IGNORE_BLANKS);
+    }
+}
+
+/* A table that release 0.3 wrote from a frame declares every column. */
+static int keep_fields_note(struct text_merge *text, const char *kinds,
+                            const char *note) {
+    const struct merge_job *merge = text->merge;
+    struct qres_buffer *out = &text->fields_note;
+
+    if (merge->result.added_columns != 0) {
+        return fault_set(&text->merge->fault, QRES_E_VERSION,
+                         "cannot add columns to a frame that release 0.3 "
+                         "wrote; read it and write it again first");
+    }
+    RETURN_IF_ERROR(qres_buffer_put(out, "fields\n", strlen("fields\n")));
+    RETURN_IF_ERROR(qres_buffer_put(out, kinds, strlen(kinds)));
+    RETURN_IF_ERROR(qres_buffer_put(out, "\n", 1));
+    RETURN_IF_ERROR(qres_buffer_put(out, note, strlen(note)));
+    text->kept.fields_note = (struct qres_cell){out->data, out->size};
+    return QRES_OK;
+}
+
+static int keep_first_notes(struct text_merge *text, const uint32_t *places) {
+    const struct qres_file *file = text->merge->first;
+    struct fault *fault = &text->merge->fault;
+    struct time_key *key = &text->kept.time;
+    struct fields_note note = {0};
+    struct group_index index = {0};
+    int result =
+        group_index_read(&index, &file->qres, GROUP_INDEX_NO_COLUMN, fault);
+
+    if (result == QRES_OK) {
+        result =
+            fields_note_read(&note, &file->qres, index.fields_offset, fault);
+    }
+    if (result == QRES_OK && note.text != NULL) {
+        result = keep_fields_note(text, note.kinds, note.own);
+    }
+    if (result == QRES_OK) {
+        result = time_note_read(key, &file->qres, index.note_offset, fault);
+    }
+    for (uint32_t i = 0; i < key->count; i++) {
+        uint32_t column = key->columns[i];
+
+        key->columns[i] =
+            column < file->info.field_count ? places[column] : COLUMN_NONE;
+        key->count = key->columns[i] != COLUMN_NONE ? key->count : 0;
+    }
+    free(note.text);
+    group_index_free(&index);
+    return result;
+}
+
+/* One column cannot hold both 02/01 and 01/02 for the same day. */
+static int check_date_order(struct text_merge *text,
+                            const struct time_columns *times) {
+    uint8_t order = times->key.count != 0 && times->other.count == 0
+                        ? qres_date_order(times->key.format)
+                        : (uint8_t)QRES_ORDER_NONE;
+
+    if (order == QRES_ORDER_NONE || order == text->date_order) {
+        return QRES_OK;
+    }
+    if (text->date_order != QRES_ORDER_NONE) {
+        return fault_set(&text->merge->fault, QRES_E_DATA,
+                         "its dates have the order %s, but earlier input has "
+                         "%s; convert them, or specify --time-format if they "
+                         "were misread",
+                         qres_date_order_name(order),
+                         qres_date_order_name(text->date_order));
+    }
+    text->date_order = order;
+    return QRES_OK;
+}
+
+static int keep_file_settings(struct text_merge *text,
+                              const struct qres_file *file) {
+    const struct printer *printer = &file->printer;
+    uint32_t places[QRES_COLUMNS_MAX] = {0};
+
+    locate_in_stage(text, file, places);
+    merge_note_columns(text->merge, file, places);
+    for (uint32_t i = 0; printer->types != NULL && i < file->info.field_count;
+         i++) {
+        if (places[i] != COLUMN_NONE &&
+            text->types[places[i]] == COLUMN_TYPE_INFERRED) {
+            text->types[places[i]] = printer->types[i];
+            text->kept.types = text->types;
+        }
+    }
+    if (file == text->merge->first) {
+        RETURN_IF_ERROR(keep_first_notes(text, places));
+    }
+    if (printer->source.kind == SOURCE_TYPED) {
+        RETURN_IF_ERROR(merge_notice(
+            text->merge,
+            "the columns of %.200s are stored as text, like those of the first "
+            "input; to keep their types, list that file first",
+            file->name));
+    }
+    RETURN_IF_ERROR(check_date_order(text, &printer->times));
+    return merge_raise_bounds(text->merge, file, places, text->bounds);
+}
+
+/* A key such as month=01 or region=NA is text for readers of the directory. */
+static void declare_text_keys(struct text_merge *text) {
+    const struct batch_schema *keys = &text->merge->keys;
+
+    for (uint32_t i = 0; i < keys->count; i++) {
+        uint32_t column =
+            column_union_find(&text->names, qres_cell_of(keys->fields[i].name),
+                              NAMES_IGNORE_BLANKS);
+
+        if (column != COLUMN_NONE && keys->fields[i].kind == QRES_TEXT) {
+            text->types[column] = COLUMN_TYPE_TEXT;
+            text->kept.types = text->types;
+        }
+    }
+}
+
+static int keep_input_settings(struct text_merge *text) {
+    struct merge_job *merge = text->merge;
+    int result = index_stage_names(text);
+
+    for (size_t i = 0; result == QRES_OK && i < merge->input_count; i++) {
+        struct qres_file *file = NULL;
+
+        if (i == 0 || !merge->request.adds_columns_only) {
+            result = merge_open_input(merge, i, &file);
+            result =
+                result == QRES_OK ? keep_file_settings(text, file) : result;
+        }
+        qres_file_close(file);
+    }
+    RETURN_IF_ERROR(result);
+    declare_text_keys(text);
+    merge->blamed = merge->inputs[0].path;
+    return time_key_parse(&text->kept.time, &merge->first->time,
+                          &text->groups.reader.schema,
+                          text->groups.column_count, &merge->fault);
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+/* A malformed row must not become a valid one because a column was added. */
+static int isolate_malformed(struct text_merge *text, struct qres_cell line) {
+    const struct qres_dialect *dialect = &text->groups.table.dialect;
+    const struct qres_cut cut = {dialect->separator, false, true};
+    struct qres_buffer *out = &text->text;
+    struct qres_row row = {0};
+
+    out->size = 0;
+    if (line.size == QRES_TABLE_LINE_MAX) { /* continues in the next row */
+        return qres_buffer_put(out, line.text, line.size);
+    }
+    (void)qres_row_cut(&row, &cut, line.text, line.size, NULL, 0);
+    line = qres_cell_trim(line, "", "\r\n");
+    RETURN_IF_ERROR(row.irregular || row.cells == dialect->columns
+                        ? qres_cell_put_quoted(out, line)
+                        : qres_buffer_put(out, line.text, line.size));
+    return qres_buffer_put(out, dialect->crlf ? "\r\n" : "\n",
+                           1u + dialect->crlf);
+}
+
+/* Visits those that precede a row, and queues them again for the next walk. */
+static int visit_bypassed(struct text_merge *text, int64_t next_row) {
+    struct row_queue *queue = &text->stage.bypass.rows;
+    struct fault *fault = &text->merge->fault;
+    const struct queued_row *queued;
+    const uint8_t *bytes = NULL;
+
+    while ((queued = row_queue_peek(queue, &bytes)) != NULL &&
+           queued->time_ns <= next_row) {
+        struct merge_row row = {.input = queued->origin, .is_malformed = true};
+
+        RETURN_IF_ERROR(
+            isolate_malformed(text, (struct qres_cell){bytes, queued->size}));
+        row.bytes = (struct qres_cell){text->text.data, text->text.size};
+        if (row.input >= text->first_input) {
+            RETURN_IF_ERROR(text->visit(text->visitor, &row));
+        }
+        RETURN_IF_ERROR(row_queue_add(&text->visited, *queued, bytes, fault));
+        RETURN_IF_ERROR(row_queue_pop(queue, fault));
+    }
+    return QRES_OK;
+}
+
+static int visit_stage_line(void *context, uint32_t index,
+                            struct qres_cell line, bool is_malformed) {
+    struct text_merge *text = context;
+    const struct merge_job *merge = text->merge;
+    uint64_t number = text->group_row + index;
+    struct merge_row row = {.bytes = line, .is_malformed = is_malformed};
+
+    RETURN_IF_ERROR(visit_bypassed(text, (int64_t)number));
+    while (number >= text->input_end && text->input + 1 < merge->input_count) {
+        text->input_end += merge->inputs[++text->input].row_count;
+    }
+    row.input = text->input;
+    if (row.input < text->first_input ||
+        (row.input != 0 && merge->request.adds_columns_only)) {
+        return QRES_OK;
+    }
+    row.has_time = text->times.key.count != 0 &&
+                   text->row_times.states[index] == TIME_KNOWN;
+    if (row.has_time) {
+        row.moment = text->row_times.moments[index];
+        row.key = qres_moment_utc(&row.moment);
+    }
+    return text->visit(text->visitor, &row);
+}
+
+static int walk_stage(void *context, size_t first_input, merge_visit *visit,
+                      void *visitor) {
+    struct text_merge *text = context;
+    struct merge_job *merge = text->merge;
+    struct table_groups *groups = &text->groups;
+
+    text->visit = visit;
+    text->visitor = visitor;
+    text->first_input = first_input;
+    text->input = 0;
+    text->input_end = merge->inputs[0].row_count;
+    for (size_t i = 0; i < groups->index.places.count; i++) {
+        const struct group_place *place = &groups->index.places.items[i];
+
+        text->group_row = place->first_row;
+        if (first_input != 0 && place->first_row + place->group.row_count <=
+                                    merge->inputs[0].row_count) {
+            continue;
+        }
+        RETURN_IF_ERROR(progress_tell(&merge->pack.progress, place->first_row,
+                                      groups->index.rows, &merge->fault));
+        RETURN_IF_ERROR(table_groups_read(groups, i, NULL, &merge->fault));
+        if (text->times.key.count != 0) {
+            RETURN_IF_ERROR(
+                time_rows_read(&text->row_times, &groups->table.group));
+        }
+        RETURN_IF_ERROR(merge_read_lines(groups, visit_stage_line, text));
+    }
+    RETURN_IF_ERROR(visit_bypassed(text, INT64_MAX));
+    row_queue_free(&text->stage.bypass.rows);
+    text->stage.bypass.rows = text->visited;
+    text->visited = (struct row_queue){0};
+    return QRES_OK;
+}
+
+static int select_stage_rows(struct text_merge *text) {
+    const struct merge_source source = {walk_stage, text, &text->times};
+    struct fault *fault = &text->merge->fault;
+
+    if (merge_needs_times(text->merge) && text->groups.index.rows != 0) {
+        RETURN_IF_ERROR(time_columns_guess(&text->times, &text->groups,
+                                           &text->kept.time, fault));
+        RETURN_IF_ERROR(
+            time_columns_settle(&text->times, &text->groups, fault));
+    }
+    if (text->times.key.count != 0) {
+        RETURN_IF_ERROR(time_rows_open(
+            &text->row_times, &text->groups.table.dialect, &text->times.key));
+    }
+    return merge_select_rows(text->merge, &source);
+}
+
+/* ---- writing ------------------------------------------------------------ */
+
+static int collect_stage_text(void *context, const uint8_t *bytes,
+                              size_t size) {
+    return qres_buffer_put(context, bytes, size);
+}
+
+/* Leaves text->text empty at the end. */
+static int refill_merged_text(struct text_merge *text, struct fault *fault) {
+    struct table_groups *groups = &text->groups;
+    const struct queued_row *row;
+    const uint8_t *bytes = NULL;
+
+    text->text.size = 0;
+    text->text_used = 0;
+    while (text->decoder != NULL && text->text.size == 0 &&
+           text->next_group < groups->index.places.count) {
+        RETURN_IF_ERROR(
+            table_groups_read(groups, text->next_group++, NULL, fault));
+        RETURN_IF_ERROR(
+            qres_table_decoder_group(text->decoder, &groups->table.group));
+        RETURN_IF_ERROR(qres_table_decoder_finish(text->decoder));
+    }
+    while (text->text.size < QRES_TABLE_LINE_MAX &&
+           (row = row_queue_peek(&text->merge->rows, &bytes)) != NULL) {
+        RETURN_IF_ERROR(qres_buffer_put(&text->text, bytes, row->size));
+        RETURN_IF_ERROR(row_queue_pop(&text->merge->rows, fault));
+    }
+    return QRES_OK;
+}
+
+static int read_merged_text(void *context, struct pack_counts *counts,
+                            void *out, size_t size, size_t *got,
+                            struct fault *fault) {
+    struct text_merge *text = context;
+    size_t left;
+
+    if (text->text_used == text->text.size) {
+        RETURN_IF_ERROR(refill_merged_text(text, fault));
+    }
+    left = text->text.size - text->text_used;
+    *got = left < size ? left : size;
+    if (*got != 0) {
+        memcpy(out, text->text.data + text->text_used, *got);
+    }
+    text->text_used += *got;
+    counts->bytes += *got;
+    return QRES_OK;
+}
+
+/* A header row without an ending shares it with the first appended row. */
+static bool has_open_head(const struct qres_dialect *dialect) {
+    return dialect->header && dialect->head.size != 0 &&
+           dialect->head.data[dialect->head.size - 1] != '\n';
+}
+
+static int write_text_result(struct text_merge *text, bool is_verbatim) {
+    struct merge_job *merge = text->merge;
+    const struct qres_dialect *dialect = &text->groups.table.dialect;
+    const struct qres_table_start start = {.dialect = dialect,
+                                           .joins = has_open_head(dialect)};
+    struct input unknown = {.fd = -1};
+    struct pack_job job = merge->pack;
+    struct pack_counts counts = {0};
+
+    if (is_verbatim) {
+        row_queue_free(&merge->rows);
+        RETURN_IF_ERROR(qres_table_decoder_open(
+            &text->decoder, dialect, collect_stage_text, &text->text));
+        qres_table_decoder_skip_head(text->decoder);
+    }
+    text->text.size = 0;
+    job.in = &unknown;
+    job.kind = SOURCE_CSV;
+    job.start = &start;
+    job.rewrite = text->syntax.is_open ? &text->syntax.how : NULL;
+    job.encoding = text->encoding;
+    job.kept = &text->kept;
+    job.record_min = text->fields_note.size != 0 ? PACK_NO_RECORD : 0;
+    job.convert = read_merged_text;
+    job.converter = text;
+    RETURN_IF_ERROR(pack_table(&job, &counts, &merge->fault));
+    if (is_verbatim) {
+        merge->result.row_count = text->groups.index.rows;
+    }
+    return merge_check_row_count(merge, counts.rows, merge->result.row_count);
+}
+
+static int report_text_change(struct text_merge *text, bool is_changed) {
+    struct merge_job *merge = text->merge;
+
+    if (text->stage.is_joined) {
+        return merge_notice(
+            merge,
+            "no longer restores the original text, but a table of %s in UTF-8 "
+            "with one header row",
+            source_is_delimited(&merge->first->printer.source)
+                ? "delimited text"
+                : "tab-separated values");
+    }
+    if (is_changed) {
+        return merge_notice(merge, "no longer restores the original text, "
+                                   "because rows were removed or reordered");
+    }
+    merge->result.keeps_text = merge->input_count == 1;
+    return merge->result.keeps_text != 0
+               ? QRES_OK
+               : merge_notice(merge, "restores one table below the first "
+                                     "header, not the individual files");
+}
+
+static int rewrite_stage(struct text_merge *text) {
+    struct merge_job *merge = text->merge;
+    const struct qres_schema *schema = &text->groups.reader.schema;
+    struct fault *fault = &merge->fault;
+    struct source_format source;
+    bool is_changed;
+    bool is_verbatim;
+
+    merge->blamed = merge->inputs[0].path;
+    RETURN_IF_ERROR(table_groups_open(&text->groups, &text->stage.table,
+                                      &merge->first->prior.prior, fault));
+    RETURN_IF_ERROR(source_format_read(schema, &source, fault));
+    RETURN_IF_ERROR(rewritten_open(&text->syntax, &source, fault));
+    text->encoding = table_encoding_stored(schema);
+    merge->result.column_count = text->stage.is_joined
+                                     ? text->groups.column_count
+                                     : merge->first->info.field_count;
+    RETURN_IF_ERROR(keep_input_settings(text));
+    is_verbatim = text->stage.bypass.rows.arrivals == 0 &&
+                  !merge->request.adds_columns_only &&
+                  !has_open_head(&text->groups.table.dialect);
+    if (!is_verbatim || merge_edits_rows(merge)) {
+        RETURN_IF_ERROR(select_stage_rows(text));
+    }
+    is_changed = merge->is_reordered || merge->result.deleted_rows != 0 ||
+                 merge->result.duplicate_rows != 0;
+    RETURN_IF_ERROR(write_text_result(text, is_verbatim && !is_changed));
+    return report_text_change(text, is_changed);
+}
+
+int merge_text_tables(struct merge_job *merge) {
+    struct text_merge text = {.merge = merge};
+    int result = merge_stage_open(&text.stage, merge);
+
+    if (result == QRES_OK && merge_has_result(merge)) {
+        result = rewrite_stage(&text);
+    }
+    qres_table_decoder_close(text.decoder);
+    time_rows_close(&text.row_times);
+    table_groups_close(&text.groups);
+    rewritten_close(&text.syntax);
+    column_union_free(&text.names);
+    row_queue_free(&text.visited);
+    qres_buffer_free(&text.fields_note);
+    qres_buffer_free(&text.text);
+    free(text.bounds);
+    free(text.types);
+    merge_stage_close(&text.stage);
+    return result;
+}

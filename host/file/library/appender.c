@@ -1,0 +1,542 @@
+/*
+ * appender.c: tables that are written: the plan, and what waits.
+ *
+ * Module: file/library; door: qres-files.h.
+ */
+#include "appender.h"
+#include "append_job.h"
+#include "chunks.h"
+#include "compress_job.h"
+#include "fold.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* So much text is coded at a time; the groups in it are as large as any. */
+#define TEXT_MOST ((size_t)1 << 24)
+
+/* Rows of a text that surely tell its head. */
+#define TELLING_ROWS 20
+
+const char appender_default_zone[] = "UTC";
+
+/* ---- in and out --------------------------------------------------------- */
+
+/* Numbers are spelled as in the C locale, whatever the program's. */
+void appender_enter(struct qres_appender *appender, struct fault *fault) {
+    c_locale_enter(&appender->locale);
+    if (appender->is_finished) {
+        (void)fault_set(fault, QRES_E_STATE,
+                        "the appender is already finished; open a new one");
+    } else if (appender->broken.result != QRES_OK) {
+        *fault = appender->broken;
+    }
+}
+
+static int explain(const char *path, const struct fault *fault,
+                   struct qres_error *error) {
+    const char *reason = fault->reason[0] != '\0'
+                             ? fault->reason
+                             : qres_result_text(fault->result);
+    size_t size = strlen(path);
+    char place[40] = "";
+
+    if (fault->result == QRES_OK || error == NULL) {
+        return fault->result;
+    }
+    if (fault->result == QRES_E_EXISTS) {
+        reason = "file already exists";
+    }
+    if (fault->has_offset) {
+        (void)snprintf(place, sizeof place, " (at byte %llu)",
+                       (unsigned long long)fault->offset);
+    }
+    error->code = fault->result;
+    (void)snprintf(
+        error->text, sizeof error->text, "%s%s: %s%s%s",
+        size > 180 ? "..." : "", size > 180 ? path + size - 180 : path, reason,
+        fault_remedy(fault, FAULT_SEE_MANUAL, FAULT_SEE_MANUAL), place);
+    return fault->result;
+}
+
+int appender_leave(struct qres_appender *appender, const struct fault *fault,
+                   struct qres_error *error) {
+    c_locale_leave(&appender->locale);
+    return explain(appender->path, fault, error);
+}
+
+/* ---- into the file ------------------------------------------------------ */
+
+static void forget(struct qres_appender *appender, size_t size) {
+    struct qres_buffer *text = &appender->text;
+
+    text->size -= size;
+    if (text->size != 0) {
+        memmove(text->data, text->data + size, text->size);
+    }
+    appender->rows = 0;
+    if (appender->kind == ROWS_WITH_HEAD) {
+        appender->kind = ROWS_ONLY;
+        appender->head_lines = 0;
+    }
+}
+
+static bool has_file(const struct qres_appender *appender) {
+    return platform_exists(appender->target);
+}
+
+/* The first bytes of what waits; cells that were pushed have commas. */
+static struct row_text waiting(const struct qres_appender *appender,
+                               size_t size) {
+    const struct qres_buffer *text = &appender->text;
+    bool has_commas = appender->is_pushed && appender->kind == ROWS_BY_NAME;
+
+    return (struct row_text){text->data, size, appender->kind,
+                             appender->head_lines, has_commas ? ',' : 0};
+}
+
+/*
+ * Units and decimal marks are compared for the first rows of each text. Later
+ * rows may be in the write-ahead log already, where refusing them is too late.
+ */
+static const struct pack_job *checked_wish(struct qres_appender *appender) {
+    appender->wish.checks_numbers = !appender->fits && !appender->is_pushed;
+    return &appender->wish;
+}
+
+int appender_fold(struct qres_appender *appender, bool all,
+                  struct fault *fault) {
+    struct row_text rows = waiting(appender, appender->text.size);
+    bool appends = appender->mode == QRES_APPEND;
+    int result;
+
+    if (!all) {
+        rows.size = rows_end(rows.bytes, rows.size);
+    }
+    if (rows.size == 0) {
+        return QRES_OK;
+    }
+    result = fold_rows(appender->target, appends ? &appender->tail : NULL,
+                       &rows, checked_wish(appender), fault);
+    if (result == QRES_OK) {
+        appender->fits = true;
+        forget(appender, rows.size);
+    }
+    return result;
+}
+
+int appender_begin(struct qres_appender *appender, uint8_t kind,
+                   uint8_t head_lines, struct fault *fault) {
+    int result = appender_fold(appender, true, fault);
+
+    if (result == QRES_OK) {
+        appender->kind = kind;
+        appender->head_lines = head_lines;
+        appender->fits = false;
+        appender->is_pushed = false;
+    }
+    return result;
+}
+
+int appender_head(struct qres_appender *appender, struct qres_cell head,
+                  uint32_t lines, size_t *before, struct fault *fault) {
+    struct qres_buffer *text = &appender->text;
+    bool is_same =
+        appender->kind == ROWS_BY_NAME && appender->head_lines == lines &&
+        (text->size == 0 || (text->size >= head.size &&
+                             memcmp(text->data, head.text, head.size) == 0));
+    int result =
+        is_same ? QRES_OK
+                : appender_begin(appender, ROWS_BY_NAME, (uint8_t)lines, fault);
+
+    *before = text->size;
+    appender->is_pushed = appender->is_pushed && text->size != 0;
+    if (result == QRES_OK && text->size == 0 &&
+        qres_buffer_put(text, head.text, head.size) != QRES_OK) {
+        result = fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    return result;
+}
+
+/* Whether the file takes such rows, before anybody relies on it. */
+static int check_fit(struct qres_appender *appender, struct fault *fault) {
+    const struct qres_buffer *text = &appender->text;
+    /* Any row of a text may fail to fit the types of a typed table. */
+    bool is_typed = appender->found == TARGET_TYPED;
+    size_t most = text->size < PACK_DETECT_SIZE || is_typed ? text->size
+                                                            : PACK_DETECT_SIZE;
+    struct row_text rows = waiting(appender, rows_end(text->data, most));
+    struct input file;
+    struct output made = {0};
+    uint64_t offset;
+    int result;
+
+    if ((appender->fits && !is_typed) || appender->kind == ROWS_TYPED ||
+        !has_file(appender) || rows.size == 0) {
+        return QRES_OK;
+    }
+    result = input_open(&file, appender->target, fault);
+    if (result == QRES_OK) {
+        result = grow_pack(&rows, &file, checked_wish(appender), &made, &offset,
+                           fault);
+    }
+    appender->fits = result == QRES_OK;
+    output_close(&made);
+    input_close(&file);
+    return result;
+}
+
+/* ---- the plan ----------------------------------------------------------- */
+
+static int check_later(const uint64_t *later, size_t count,
+                       struct fault *fault) {
+    for (size_t i = 0; i < count; i++) {
+        if (later[i] != 0) {
+            return fault_set(fault, QRES_E_ARG,
+                             "the reserved field 'later' must be 0");
+        }
+    }
+    return QRES_OK;
+}
+
+static int copy_text(char **copy, const char *text, struct fault *fault) {
+    *copy = text != NULL ? strdup(text) : NULL;
+    return text == NULL || *copy != NULL
+               ? QRES_OK
+               : fault_set(fault, QRES_E_MEMORY, "out of memory");
+}
+
+static int take_options(struct qres_appender *appender,
+                        const struct qres_options *options,
+                        struct fault *fault) {
+    struct pack_job *wish = &appender->wish;
+    uint32_t threads;
+    int result = check_later(
+        options->later, sizeof options->later / sizeof *options->later, fault);
+
+    if (result == QRES_OK && (options->bytes != NULL || options->read != NULL ||
+                              options->arrow != NULL)) {
+        result = fault_set(
+            fault, QRES_E_ARG,
+            "options: bytes, read and arrow must be NULL when writing");
+    }
+    if (result == QRES_OK) {
+        result = copy_text(&appender->time, options->time, fault);
+    }
+    if (result == QRES_OK) {
+        result = copy_text(&appender->time_format, options->time_format, fault);
+    }
+    if (result == QRES_OK && options->prior != NULL) {
+        result = fault_set(fault, QRES_E_ARG,
+                           "options: prior applies only to reading");
+    }
+    wish->time.columns = appender->time;
+    wish->time.format = appender->time_format;
+    wish->progress.call = options->progress;
+    wish->progress.context = options->context;
+    threads = options->threads < QRES_WORKERS_MAX
+                  ? (uint32_t)options->threads + 1
+                  : QRES_WORKERS_MAX;
+    if (result == QRES_OK && threads > 1 &&
+        qres_threads_open(&appender->threads, threads) != QRES_OK) {
+        result = fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    wish->crew = qres_threads_crew(appender->threads);
+    return result;
+}
+
+static int take_plan(struct qres_appender *appender,
+                     const struct qres_plan *plan, struct fault *fault) {
+    struct pack_job *wish = &appender->wish;
+    int result = check_later(plan->later,
+                             sizeof plan->later / sizeof *plan->later, fault);
+
+    if (result == QRES_OK && plan->mode > QRES_APPEND) {
+        result = fault_set(fault, QRES_E_ARG, "plan: invalid mode %llu",
+                           (unsigned long long)plan->mode);
+    }
+    if (result == QRES_OK) {
+        result = level_choose(plan->level, &wish->level, fault);
+    }
+    if (result == QRES_OK) {
+        result = copy_text(&appender->max_error, plan->max_error, fault);
+    }
+    if (result == QRES_OK && plan->note != NULL &&
+        (plan->fields == NULL || plan->mode == QRES_APPEND)) {
+        result = fault_set(
+            fault, QRES_E_ARG,
+            "plan: note requires fields and cannot be set when appending");
+    }
+    if (result == QRES_OK && plan->note != NULL &&
+        strlen(plan->note) > TYPED_EXTRAS_MAX) {
+        result = fault_set(
+            fault, QRES_E_LIMIT,
+            "plan: note has %zu bytes, which exceeds the limit of %zu",
+            strlen(plan->note), TYPED_EXTRAS_MAX);
+    }
+    if (result == QRES_OK && plan->source != NULL) {
+        result =
+            fault_set(fault, QRES_E_ARG,
+                      "plan: source is not supported yet and must be NULL");
+    }
+    if (result == QRES_OK && (plan->fields != NULL || plan->field_count != 0)) {
+        result = batch_schema_copy(&appender->plan, plan->fields, NULL,
+                                   plan->field_count, plan->note, fault);
+    }
+    if (result == QRES_OK) {
+        result = typed_schema_check(&appender->plan, fault);
+    }
+    for (uint32_t i = 0; i < appender->plan.count; i++) {
+        struct qres_field *field = &appender->plan.fields[i];
+
+        if (batch_is_time(field->kind) && field->zone == NULL) {
+            field->zone = appender_default_zone;
+        }
+    }
+    appender->has_level = plan->level != NULL;
+    wish->choice.absolute = appender->max_error;
+    wish->choice.fields = appender->plan.fields;
+    wish->choice.field_count = appender->plan.count;
+    appender->mode = plan->mode;
+    appender->kind = ROWS_WITH_HEAD;
+    return result;
+}
+
+/* ---- opening ------------------------------------------------------------ */
+
+/* Refuses a level before rows reach the log. Other errors are reported
+ * later. */
+static int check_target_level(const struct qres_appender *appender,
+                              struct fault *fault) {
+    struct fault ignored = {0};
+    struct input in;
+    uint16_t format = 0;
+    bool is_known;
+
+    if (level_format(appender->wish.level) == QRES_FORMAT_FIRST ||
+        input_open(&in, appender->path, &ignored) != QRES_OK) {
+        return QRES_OK;
+    }
+    is_known = in.can_seek && magic_read(&in, 0, &format, &ignored) == QRES_OK;
+    input_close(&in);
+    return is_known ? append_check_level(format, appender->wish.level, fault)
+                    : QRES_OK;
+}
+
+static int open_target(struct qres_appender *appender, struct fault *fault) {
+    const char *path = appender->path;
+    int result;
+
+    if (strcmp(path, "-") == 0) {
+        return fault_set(
+            fault, QRES_E_ARG,
+            "standard output is not supported here; specify a file name");
+    }
+    if (appender->mode == QRES_APPEND) {
+        RETURN_IF_ERROR(check_target_level(appender, fault));
+        result = copy_text(&appender->target, path, fault);
+        if (result == QRES_OK) {
+            result = row_tail_open(&appender->tail, path, fault);
+        }
+        return result == QRES_OK
+                   ? fold_recover(path, &appender->tail, &appender->wish, fault)
+                   : result;
+    }
+    result = row_tail_claim(&appender->tail, path,
+                            appender->mode == QRES_REPLACE, fault);
+    if (result == QRES_OK) {
+        result = output_open(&appender->out, path,
+                             appender->mode == QRES_REPLACE, fault);
+    }
+    if (result == QRES_OK && appender->out.temporary == NULL) {
+        result = fault_set(
+            fault, QRES_E_ARG,
+            "not a regular file; pipes and devices are not supported here");
+    }
+    return result == QRES_OK
+               ? copy_text(&appender->target, appender->out.temporary, fault)
+               : result;
+}
+
+int qres_appender_open(struct qres_appender **appender, const char *path,
+                       const struct qres_plan *plan,
+                       const struct qres_options *options,
+                       struct qres_error *error) {
+    static const struct qres_plan no_plan;
+    static const struct qres_options no_options;
+    struct qres_appender *made = calloc(1, sizeof *made);
+    struct fault fault = {0};
+    int result;
+
+    if (made == NULL) {
+        (void)fault_set(&fault, QRES_E_MEMORY, "out of memory");
+        return explain(path, &fault, error);
+    }
+    made->out.fd = -1;
+    made->tail.fd = -1;
+    result = copy_text(&made->path, path, &fault);
+    appender_enter(made, &fault);
+    if (result == QRES_OK) {
+        result = take_plan(made, plan != NULL ? plan : &no_plan, &fault);
+    }
+    if (result == QRES_OK) {
+        result =
+            take_options(made, options != NULL ? options : &no_options, &fault);
+    }
+    if (result == QRES_OK) {
+        result = open_target(made, &fault);
+    }
+    c_locale_leave(&made->locale);
+    if (result == QRES_OK) {
+        *appender = made;
+    } else {
+        qres_appender_close(made);
+    }
+    return explain(path, &fault, error);
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+int appender_settle(struct qres_appender *appender, uint64_t row_count,
+                    struct fault *fault) {
+    int result =
+        appender->kind == ROWS_BY_NAME ? check_fit(appender, fault) : QRES_OK;
+
+    appender->rows += row_count;
+    if (result == QRES_OK && appender->text.size >= TEXT_MOST) {
+        result = appender_fold(appender, false, fault);
+    }
+    if (result != QRES_OK) {
+        appender->rows -= row_count;
+    }
+    return result;
+}
+
+int qres_appender_text(struct qres_appender *appender, const char *text,
+                       size_t size, struct qres_error *error) {
+    struct fault fault = {0};
+    size_t before = appender->text.size;
+    int result;
+
+    appender_enter(appender, &fault);
+    result = fault.result;
+    if (result == QRES_OK && appender->plan.count != 0) {
+        result = fault_set(&fault, QRES_E_STATE,
+                           "cannot append text to an appender whose plan has "
+                           "fields; append batches of rows instead");
+    }
+    if (result == QRES_OK && size != 0 && memchr(text, '\0', size) != NULL) {
+        result = fault_set(&fault, QRES_E_DATA,
+                           "the text contains a NUL byte; remove or escape it");
+    }
+    if (result == QRES_OK &&
+        (appender->kind == ROWS_BY_NAME || appender->kind == ROWS_TYPED)) {
+        result = appender_begin(appender, ROWS_WITH_HEAD, 0, &fault);
+        before = appender->text.size;
+    }
+    if (result == QRES_OK && before == 0) {
+        result = appender_find_target(appender, &fault);
+    }
+    if (result == QRES_OK && size != 0 &&
+        qres_buffer_put(&appender->text, text, size) != QRES_OK) {
+        result = fault_set(&fault, QRES_E_MEMORY, "out of memory");
+    }
+    if (result == QRES_OK && size != 0) {
+        result = appender_settle(
+            appender, rows_count((const uint8_t *)text, size), &fault);
+    }
+    if (result != QRES_OK) {
+        appender->text.size = before;
+    }
+    return appender_leave(appender, &fault, error);
+}
+
+/* ---- the end ------------------------------------------------------------ */
+
+int qres_appender_sync(struct qres_appender *appender,
+                       struct qres_error *error) {
+    const struct qres_buffer *text = &appender->text;
+    uint64_t enough = QRES_ROWS_DEFAULT_AT(appender->wish.level);
+    struct fault fault = {0};
+    int result;
+
+    appender_enter(appender, &fault);
+    result = fault.result;
+    if (result == QRES_OK && appender->mode != QRES_APPEND) {
+        result = fault_set(&fault, QRES_E_STATE,
+                           "sync requires append mode; in other modes the file "
+                           "is created when the appender is finished");
+    }
+    /* The sooner there is a file, the sooner others find it. */
+    if (!has_file(appender)) {
+        enough = appender->kind == ROWS_BY_NAME || appender->kind == ROWS_TYPED
+                     ? 1
+                     : TELLING_ROWS;
+    }
+    if (result == QRES_OK) {
+        result = appender->rows >= enough
+                     ? appender_fold(appender, false, &fault)
+                     : check_fit(appender, &fault);
+    }
+    if (result == QRES_OK) {
+        struct row_text rows = waiting(appender, text->size);
+
+        (void)row_tail_save(&appender->tail, &rows, &fault);
+    }
+    return appender_leave(appender, &fault, error);
+}
+
+/* A new table without rows is one as well. */
+static int put_head(struct qres_appender *appender, struct fault *fault) {
+    const struct row_text rows = {.kind = ROWS_BY_NAME};
+
+    return appender->mode == QRES_APPEND || appender->fits
+               ? QRES_OK
+               : fold_rows(appender->target, NULL, &rows, &appender->wish,
+                           fault);
+}
+
+int qres_appender_finish(struct qres_appender *appender,
+                         struct qres_error *error) {
+    struct fault fault = {0};
+    int result;
+
+    appender_enter(appender, &fault);
+    result = fault.result;
+    if (result == QRES_OK) {
+        result = appender_fold(appender, true, &fault);
+    }
+    if (result == QRES_OK) {
+        result = appender_is_direct(appender)
+                     ? appender_finish_direct(appender, &fault)
+                     : put_head(appender, &fault);
+    }
+    if (result == QRES_OK && appender->mode != QRES_APPEND) {
+        result = fold_replace(&appender->out, &appender->tail, &fault);
+    }
+    appender->is_finished = result == QRES_OK;
+    return appender_leave(appender, &fault, error);
+}
+
+void qres_appender_close(struct qres_appender *appender) {
+    if (appender == NULL) {
+        return;
+    }
+    typed_packer_close(&appender->packer);
+    output_close(&appender->out);
+    row_tail_close(&appender->tail);
+    qres_threads_close(appender->threads);
+    appender_layout_free(&appender->layout);
+    batch_columns_free(&appender->converted);
+    batch_schema_free(&appender->table);
+    batch_schema_free(&appender->plan);
+    qres_buffer_free(&appender->text);
+    free(appender->target);
+    free(appender->time);
+    free(appender->time_format);
+    free(appender->max_error);
+    qres_buffer_free(&appender->bounds);
+    free(appender->path);
+    free(appender);
+}

@@ -1,0 +1,296 @@
+/*
+ * appender_batches.c: adds column batches to a table.
+ *
+ * Module: file/library.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "appender.h"
+#include "chunks.h"
+#include "typed_append.h"
+#include "wal_batches.h"
+
+/* ---- the target --------------------------------------------------------- */
+
+static int read_target(struct qres_appender *appender, struct input *in,
+                       struct fault *fault) {
+    struct append_job job = {0};
+    struct fault ignored = {0}; /* encoding the rows reports it */
+    uint16_t format = 0;
+    int result;
+
+    appender->found = in->size == 0 ? TARGET_NONE : TARGET_OTHER;
+    if (!in->can_seek || magic_read(in, 0, &format, &ignored) != QRES_OK ||
+        format < TYPED_FORMAT) {
+        return QRES_OK;
+    }
+    result = append_job_open(&job, in, NULL, 0, fault);
+    if (result == QRES_OK && job.tail.source.kind == SOURCE_TYPED) {
+        appender->found = TARGET_TYPED;
+        if (!appender->has_level) {
+            appender->wish.level = job.level;
+        }
+        result = typed_append_schema(&job, &appender->table, fault);
+    }
+    append_job_close(&job);
+    return result;
+}
+
+int appender_find_target(struct qres_appender *appender, struct fault *fault) {
+    struct input in;
+    int result;
+
+    QRES_ASSERT(appender->text.size == 0);
+    batch_schema_free(&appender->table);
+    appender->found = TARGET_NONE;
+    if (appender_is_direct(appender) || !platform_exists(appender->target)) {
+        return QRES_OK;
+    }
+    result = input_open(&in, appender->target, fault);
+    if (result == QRES_OK) {
+        result = read_target(appender, &in, fault);
+        input_close(&in);
+    }
+    return result;
+}
+
+/* ---- conversion --------------------------------------------------------- */
+
+/* Leaves the rows in appender->converted; see typed_append_conform. */
+static int convert_batch(struct qres_appender *appender,
+                         const struct append_job *job,
+                         const struct batch_schema *given,
+                         const struct qres_batch *batch, struct fault *fault) {
+    struct batch_view *views = calloc(given->count, sizeof *views);
+    const struct typed_rows rows = {given->fields, views, given->count,
+                                    appender->pushed};
+    int result;
+
+    if (views == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    for (uint32_t i = 0; i < given->count; i++) {
+        views[i] =
+            (struct batch_view){batch_schema_type(given, i), &batch->cells[i],
+                                (size_t)batch->row_count};
+    }
+    result = typed_append_conform(
+        job, appender_is_direct(appender) ? &appender->plan : &appender->table,
+        &rows, &appender->converted, fault);
+    free(views);
+    return result;
+}
+
+/* Rows that wait have the old types, so they go into the file first. */
+static int convert_widening(struct qres_appender *appender,
+                            const struct batch_schema *given,
+                            const struct qres_batch *batch,
+                            struct fault *fault) {
+    struct append_job job = {0};
+    struct input in = {.fd = -1};
+    int result = appender_fold(appender, true, fault);
+
+    if (result == QRES_OK) {
+        result = appender_find_target(appender, fault);
+    }
+    if (result == QRES_OK && appender->found != TARGET_TYPED) {
+        return fault_set(
+            fault, QRES_E_IO,
+            "the file was replaced while it was being written; open it again");
+    }
+    if (result == QRES_OK) {
+        result = input_open(&in, appender->target, fault);
+    }
+    if (result == QRES_OK) {
+        result = append_job_open(&job, &in, NULL, 0, fault);
+    }
+    if (result == QRES_OK) {
+        result = convert_batch(appender, &job, given, batch, fault);
+    }
+    append_job_close(&job);
+    input_close(&in);
+    return result;
+}
+
+/* ---- a file that grows -------------------------------------------------- */
+
+static int begin_table(struct qres_appender *appender,
+                       const struct batch_schema *given, struct fault *fault) {
+    int result;
+
+    batch_schema_free(&appender->table);
+    result = batch_schema_copy(&appender->table, given->fields, given->types,
+                               given->count, given->note, fault);
+    return result == QRES_OK ? typed_schema_check(&appender->table, fault)
+                             : result;
+}
+
+static int log_batch(struct qres_appender *appender,
+                     const struct batch_schema *given,
+                     const struct qres_batch *batch, struct fault *fault) {
+    struct qres_buffer *lines = &appender->text;
+    struct qres_batch converted = *batch;
+    struct fault misfit = {0};
+    size_t before;
+    int result = appender->found == TARGET_NONE && lines->size == 0
+                     ? begin_table(appender, given, fault)
+                     : QRES_OK;
+
+    if (result == QRES_OK) {
+        result = convert_batch(appender, NULL, given, batch, &misfit);
+    }
+    if (misfit.result == QRES_E_RANGE) {
+        result = convert_widening(appender, given, batch, fault);
+    } else if (misfit.result != QRES_OK) {
+        *fault = misfit;
+    }
+    before = lines->size;
+    if (result == QRES_OK && before == 0) {
+        appender->kind = ROWS_TYPED;
+        appender->head_lines = 0;
+        appender->is_pushed = false;
+        result = wal_batches_put_schema(&appender->table,
+                                        appender->found == TARGET_NONE, lines);
+    }
+    if (result == QRES_OK) {
+        converted.cells = appender->converted.cells;
+        result = wal_batches_put_rows(&appender->table, &converted, lines);
+    }
+    if (result == QRES_OK) {
+        result = appender_settle(appender, batch->row_count, fault);
+    }
+    if (result != QRES_OK) {
+        lines->size = before;
+    }
+    return fault_code(fault, result);
+}
+
+/* ---- a new file --------------------------------------------------------- */
+
+/* Part of a batch may be in the output, so an error ends the appender. */
+static int pack_directly(struct qres_appender *appender,
+                         const struct qres_batch *batch, struct fault *fault) {
+    struct pack_job job = appender->wish;
+    struct pack_counts counts;
+    int result = QRES_OK;
+
+    if (appender->packer.schema == NULL) {
+        job.out = &appender->out;
+        job.level = appender->has_level ? job.level : QRES_LEVEL_ARCHIVE;
+        result =
+            typed_packer_open(&appender->packer, &job, &appender->plan, fault);
+    }
+    if (result == QRES_OK) {
+        result = batch != NULL
+                     ? typed_packer_push(&appender->packer, batch, fault)
+                     : typed_packer_finish(&appender->packer, &counts, fault);
+    }
+    appender->broken = *fault;
+    return result;
+}
+
+int appender_finish_direct(struct qres_appender *appender,
+                           struct fault *fault) {
+    int result = pack_directly(appender, NULL, fault);
+
+    /* The file is complete: if its commit fails, nothing more can be added. */
+    (void)fault_set(
+        &appender->broken, QRES_E_STATE,
+        "an earlier attempt to finish the file failed; write it again");
+    return result;
+}
+
+int appender_put_batch(struct qres_appender *appender,
+                       const struct batch_schema *given,
+                       const struct qres_batch *batch, bool is_check,
+                       struct fault *fault) {
+    struct qres_batch converted = *batch;
+    int result = batch_check_cells(given, batch, appender->pushed,
+                                   TYPED_STRINGS_MAX, fault);
+
+    QRES_ASSERT(appender->found != TARGET_OTHER);
+    if (result != QRES_OK || !appender_is_direct(appender)) {
+        return result == QRES_OK ? log_batch(appender, given, batch, fault)
+                                 : result;
+    }
+    if (given != &appender->plan) {
+        result = convert_batch(appender, NULL, given, batch, fault);
+        converted.cells = appender->converted.cells;
+    }
+    return result == QRES_OK && !is_check
+               ? pack_directly(appender, &converted, fault)
+               : result;
+}
+
+/* ---- public functions --------------------------------------------------- */
+
+int qres_appender_logical(struct qres_appender *appender,
+                          const struct qres_logical *types,
+                          struct qres_error *error) {
+    struct batch_schema *plan = &appender->plan;
+    struct batch_schema typed = {0};
+    struct fault fault = {0};
+    int result;
+
+    appender_enter(appender, &fault);
+    result = fault.result;
+    if (result == QRES_OK &&
+        (plan->count == 0 || appender->pushed != 0 ||
+         appender->packer.schema != NULL || appender->layout.printed != NULL)) {
+        result = fault_set(&fault, QRES_E_STATE,
+                           "logical types require a plan with fields and must "
+                           "be declared before the first row");
+    }
+    if (result == QRES_OK) {
+        result = batch_schema_copy(&typed, plan->fields, types, plan->count,
+                                   plan->note, &fault);
+    }
+    if (result == QRES_OK && typed_schema_check(&typed, &fault) == QRES_OK) {
+        struct batch_schema untyped = *plan;
+
+        for (uint32_t i = 0; i < plan->count; i++) {
+            if (plan->fields[i].zone == appender_default_zone) {
+                typed.fields[i].zone = NULL;
+            }
+        }
+        *plan = typed;
+        typed = untyped;
+        appender->wish.choice.fields = plan->fields;
+    }
+    batch_schema_free(&typed);
+    return appender_leave(appender, &fault, error);
+}
+
+int qres_appender_push(struct qres_appender *appender,
+                       const struct qres_cells *cells, uint64_t row_count,
+                       struct qres_error *error) {
+    const struct qres_batch batch = {cells, row_count, 0};
+    struct fault fault = {0};
+    int result;
+
+    appender_enter(appender, &fault);
+    result = fault.result;
+    if (result == QRES_OK && appender->plan.count == 0) {
+        result = fault_set(&fault, QRES_E_STATE,
+                           "cannot append rows: the plan has no fields; set "
+                           "plan.fields, or append text instead");
+    }
+    if (result != QRES_OK || row_count == 0) {
+        return appender_leave(appender, &fault, error);
+    }
+    if (!appender->is_pushed && appender->kind != ROWS_TYPED) {
+        result = appender_fold(appender, true, &fault);
+    }
+    if (result == QRES_OK && appender->text.size == 0) {
+        result = appender_find_target(appender, &fault);
+    }
+    if (result == QRES_OK) {
+        result = appender->found == TARGET_OTHER
+                     ? appender_put_text(appender, &batch, &fault)
+                     : appender_put_batch(appender, &appender->plan, &batch,
+                                          false, &fault);
+    }
+    appender->pushed += result == QRES_OK ? row_count : 0;
+    return appender_leave(appender, &fault, error);
+}

@@ -1,0 +1,246 @@
+/*
+ * files_compress.c: a whole file of any kind as a .qres file.
+ *
+ * Module: file/library; door: qres-files.h.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "compress_job.h"
+#include "files_door.h"
+#include "files_types.h"
+#include "preamble_look.h"
+#include "fold.h"
+#include "table_head.h"
+
+struct making {
+    struct qres_file *from;
+    struct compress_job job;
+    struct output out;
+    struct row_tail tail; /* that an old file of that name may have */
+    struct pack_counts counts;
+};
+
+/* ---- how ---------------------------------------------------------------- */
+
+static int choose_format(const char *name, uint16_t *format,
+                         struct fault *fault) {
+    uint8_t magic[QRES_MAGIC_SIZE];
+    char known[16];
+
+    *format = QRES_FORMAT_NEWEST;
+    for (unsigned i = QRES_FORMAT_FIRST; i <= QRES_FORMAT_NEWEST && name; i++) {
+        (void)snprintf(known, sizeof known, "%u.%u", i >> 8, i & 255);
+        if (strcmp(name, known) == 0 &&
+            qres_magic_pack_format(magic, i) == QRES_OK) {
+            *format = (uint16_t)i;
+            return QRES_OK;
+        }
+    }
+    return name == NULL
+               ? QRES_OK
+               : fault_set(
+                     fault, QRES_E_ARG,
+                     "invalid format '%.40s': expected 0.2, or 1.0 to %u.%u",
+                     name, QRES_FORMAT_NEWEST >> 8, QRES_FORMAT_NEWEST & 255);
+}
+
+static int choose_type(const char *name, uint32_t *type, struct fault *fault) {
+    for (unsigned i = 0; i < QRES_TYPE_BYTES && name != NULL; i++) {
+        if (strcmp(name, type_name((enum qres_type)i)) == 0) {
+            *type = i + 1;
+            return QRES_OK;
+        }
+    }
+    return name == NULL ? QRES_OK
+                        : fault_set(fault, QRES_E_ARG,
+                                    "invalid type '%.40s': expected i8 to i64, "
+                                    "u8 to u64, f32 or f64",
+                                    name);
+}
+
+static int choose_level(struct pack_job *job, const char *name,
+                        struct fault *fault) {
+    bool has_lanes =
+        job->format >= QRES_FORMAT_LANES && job->prior.bytes == NULL;
+
+    if (name == NULL && has_lanes) {
+        job->level = QRES_LEVEL_ARCHIVE;
+        return QRES_OK;
+    }
+    if (level_choose(name, &job->level, fault) != QRES_OK) {
+        return fault->result;
+    }
+    if (job->prior.bytes != NULL && job->level != QRES_LEVEL_EDGE &&
+        job->level != QRES_LEVEL_BEST) {
+        return fault_set(
+            fault, QRES_E_ARG,
+            "a prior (a model from `qres train`) requires level edge or best");
+    }
+    return job->format >= level_format(job->level)
+               ? QRES_OK
+               : fault_set(fault, QRES_E_ARG,
+                           "format %u.%u does not support level %s; "
+                           "choose another level or a newer format",
+                           job->format >> 8, job->format & 255u,
+                           level_name(job->level));
+}
+
+static int check_how(const struct qres_compression *how, struct fault *fault) {
+    uint64_t later = 0;
+
+    for (size_t i = 0; i < sizeof how->later / sizeof how->later[0]; i++) {
+        later |= how->later[i];
+    }
+    return later == 0 && how->replaces <= 1 && how->names_prior <= 1 &&
+                   how->channels <= UINT32_MAX && how->skip <= UINT32_MAX
+               ? QRES_OK
+               : fault_set(
+                     fault, QRES_E_ARG,
+                     "how: later must be 0, replaces and names_prior must be 0 "
+                     "or 1, and channels and skip must fit in 32 bits");
+}
+
+/* Finds out what the input is, and how it is to be coded. */
+static int look(struct making *making, const struct qres_compression *how,
+                struct fault *fault) {
+    struct input_choice input =
+        files_hints_choice(&making->from->hints, &making->from->in);
+    struct pack_job *job = &making->job.pack;
+    int result = check_how(how, fault);
+
+    input.channels = (uint32_t)how->channels;
+    input.header = how->header != NULL ? how->header : input.header;
+    input.skip = how->skip != 0 ? (uint32_t)how->skip : input.skip;
+    job->in = &making->from->in;
+    job->out = &making->out;
+    job->progress.call = making->from->options.progress;
+    job->progress.context = making->from->options.context;
+    job->choice = (struct bound_choice){.absolute = how->max_error,
+                                        .relative = how->max_error_rel};
+    job->time = making->from->time;
+    job->column_types = making->from->hints.column_types;
+    job->prior.bytes = making->from->prior.prior.bytes;
+    job->prior.digest =
+        how->names_prior != 0 ? making->from->prior.prior.digest : NULL;
+    if (result == QRES_OK) {
+        result = choose_format(how->format, &job->format, fault);
+    }
+    if (result == QRES_OK) {
+        result = choose_level(job, how->level, fault);
+    }
+    if (result == QRES_OK) {
+        result = choose_type(how->type, &input.type, fault);
+    }
+    return result == QRES_OK ? compress_job_open(&making->job, &input, fault)
+                             : result;
+}
+
+/* ---- the file ----------------------------------------------------------- */
+
+static int open_output(struct making *making, const char *to,
+                       const struct qres_compression *how,
+                       struct fault *fault) {
+    bool replaces = how->replaces != 0;
+    int result;
+
+    if (how->write != NULL) {
+        return to == NULL ? output_call(&making->out, how->write,
+                                        making->from->options.context, fault)
+                          : fault_set(fault, QRES_E_ARG,
+                                      "how: write and an output path are "
+                                      "mutually exclusive");
+    }
+    QRES_ASSERT(to != NULL);
+    result =
+        strcmp(to, "-") != 0
+            ? output_open(&making->out, to, replaces, fault)
+            : fault_set(
+                  fault, QRES_E_ARG,
+                  "standard output is not supported here; specify a file name");
+    if (result == QRES_OK && making->out.temporary == NULL) {
+        result = fault_set(
+            fault, QRES_E_ARG,
+            "not a regular file; pipes and devices are not supported here");
+    }
+    if (result == QRES_OK) {
+        output_like(&making->out, &making->from->in, true);
+        result = row_tail_claim(&making->tail, to, replaces, fault);
+    }
+    fault->is_output = result != QRES_OK;
+    return result;
+}
+
+static int write_all(struct making *making, struct fault *fault) {
+    struct qres_threads *threads = files_threads(making->from);
+    int result;
+
+    making->job.pack.crew = qres_threads_crew(threads);
+    result = pack(&making->job.pack, &making->counts, fault);
+    qres_threads_close(threads);
+    return result == QRES_OK ? fold_replace(&making->out, &making->tail, fault)
+                             : result;
+}
+
+static void tell(const struct making *making, struct qres_compressed *made) {
+    const char *uncut =
+        table_limits_exceeded(&making->job.head, &making->job.pack);
+    char doubt[PREAMBLE_DOUBT_SIZE];
+
+    if (preamble_describe_doubt(&making->job.head.dialect,
+                                &making->job.head.choice, doubt)) {
+        files_notice(making->from, doubt);
+    }
+    if (making->from->in.is_unpacked) {
+        files_notice(making->from, "gzip input was unpacked; decompression "
+                                   "restores the contents, not the gzip file");
+    }
+    files_say_unsplit(making->from, &making->counts);
+    if (uncut != NULL) {
+        files_notice(making->from, uncut);
+    }
+    if (making->job.head.json.notice[0] != '\0') {
+        files_notice(making->from, making->job.head.json.notice);
+    }
+    if (made != NULL) {
+        *made = (struct qres_compressed){
+            making->counts.rows,   making->counts.columns,
+            making->counts.bytes,  making->out.size,
+            making->counts.mended, source_suffix(making->job.pack.kind) + 1};
+    }
+}
+
+int qres_compress_file(const char *from, const char *to,
+                       const struct qres_compression *how,
+                       const struct qres_options *options,
+                       struct qres_compressed *made, struct qres_error *error) {
+    static const struct qres_compression usual;
+    struct making making = {.out = {.fd = -1}, .tail = {.fd = -1}};
+    struct fault fault = {0};
+    struct files_locale locale;
+
+    how = how != NULL ? how : &usual;
+    files_enter(&locale);
+    making.from = files_begin(from, options, &fault);
+    if (fault.result == QRES_OK && look(&making, how, &fault) == QRES_OK &&
+        open_output(&making, to, how, &fault) == QRES_OK &&
+        write_all(&making, &fault) == QRES_OK) {
+        tell(&making, made);
+        if (to != NULL && making.job.pack.column_types != NULL) {
+            files_types_check(to, &making.from->options);
+        }
+    }
+    row_tail_close(&making.tail);
+    output_close(&making.out);
+    compress_job_close(&making.job);
+    files_leave(&locale);
+    if (making.from == NULL) {
+        return files_fail_early(options, error);
+    }
+    if (fault.is_output) {
+        making.from->blamed = to;
+    }
+    (void)files_fail_at(making.from, &fault, error);
+    qres_file_close(making.from);
+    return fault.result;
+}

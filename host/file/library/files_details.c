@@ -1,0 +1,574 @@
+/*
+ * files_details.c: how a file is stored: its pages, times and first lines.
+ *
+ * Module: file/library; door: qres-files.h. Reads every chunk; of the pages
+ * only those are decoded that tell what a column means, and when it begins and
+ * ends.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bound.h"
+#include "column_types.h"
+#include "describe.h"
+#include "files_door.h"
+#include "native_only.h"
+#include "pattern_page.h"
+#include "rewrite.h"
+#include "table_remix.h"
+#include "typed_details.h"
+
+/* A column as it is added up, and the texts of its public half. */
+struct stored {
+    struct qres_method_pages pages[QRES_METHOD_COUNT];
+    uint64_t size;
+    uint64_t rows;
+    uint64_t forward;
+    uint32_t refers_to[QRES_REFERENCES_MAX];
+    char name[COLUMN_NAME_SIZE];
+    char spelled[DESCRIBE_SIZE];
+    char coded_as[3 * DESCRIBE_SIZE];
+    unsigned steps; /* of transformed pages */
+    bool has_patterns;
+    bool has_no_format; /* its cells only look like timestamps */
+};
+
+struct files_details {
+    struct qres_details known;
+    struct fault fault;                 /* why there is no more */
+    struct qres_stored_column *columns; /* [known.column_count] */
+    ARRAY(struct stored) stored;        /* empty until a schema was read */
+    struct time_columns times;
+    struct typed_table typed; /* owns the units of a typed table */
+    char first_time[QRES_MOMENT_TEXT_SIZE];
+    char last_time[QRES_MOMENT_TEXT_SIZE];
+    char prior[PRIOR_NAME_SIZE];
+    struct text_encoding encoding;
+    struct files_preamble preamble;
+};
+
+/* What is needed while the file is read. */
+struct walk {
+    struct files_details *own;
+    struct qres_details *known;
+    struct input in;
+    bool has_layouts;
+    struct file_reader reader;
+    enum source_kind kind;
+    struct file_meanings meanings;
+    char *types; /* see column_types.h; or NULL */
+    struct table_encoding encoding;
+};
+
+/* ---- the text that it was ----------------------------------------------- */
+
+static uint8_t read_rewrite(const struct source_format *source) {
+    struct qres_rewrite rewrite = {0};
+    uint8_t kind = QRES_REWRITE_BYTES;
+
+    if (source->rewrite != NULL &&
+        qres_rewrite_unpack(&rewrite, source->rewrite, source->rewrite_size) ==
+            QRES_OK) {
+        kind = rewrite.kind != QRES_REWRITE_LAYOUT ? rewrite.kind : kind;
+        qres_rewrite_free(&rewrite);
+    }
+    return kind;
+}
+
+/* What it was, and where its names and rows were. */
+static int describe_source(const struct source_format *source,
+                           struct qres_details *known) {
+    static const char *const origins[] = {"raw", "npy",
+                                          "csv", [SOURCE_TYPED] = "typed"};
+    static const char *const words[] = {"raw samples", "NumPy array",
+                                        "CSV", [SOURCE_TYPED] = "typed table"};
+    static const char *const rewritten[QRES_REWRITE_KINDS] = {
+        NULL, "space-delimited text", "JSON Lines"};
+    uint8_t rewrite = read_rewrite(source);
+    struct qres_dialect dialect = {0};
+    int result = QRES_OK;
+
+    known->origin = origins[source->kind];
+    known->words = rewrite != QRES_REWRITE_BYTES ? rewritten[rewrite]
+                                                 : words[source->kind];
+    if (source_is_json_array(source)) {
+        known->words = "JSON array";
+    }
+    /* Objects of JSON have names, and no line has them all. */
+    if (source->kind == SOURCE_CSV && rewrite != QRES_REWRITE_JSON) {
+        known->first_line = 1;
+        result =
+            qres_dialect_unpack(&dialect, source->detail, source->detail_size);
+        if (result == QRES_OK) {
+            known->header_line = qres_dialect_header(&dialect);
+            known->first_line = (uint64_t)qres_dialect_lines(&dialect) + 1;
+        }
+        qres_dialect_free(&dialect);
+    }
+    return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+/* ---- chunks ------------------------------------------------------------- */
+
+static int take_schema(struct walk *walk, struct fault *fault) {
+    struct files_details *own = walk->own;
+    uint32_t count = walk->reader.schema.column_count;
+    struct source_format source;
+    int result;
+
+    walk->known->schema_count++;
+    RETURN_IF_ERROR(
+        fault_code(fault, ARRAY_PAD(&own->stored, (size_t)count + 1)));
+    result = source_format_read(&walk->reader.schema, &source, fault);
+    if (result == QRES_OK) {
+        /* At once: its bytes go with the schema, also if the next is bad. */
+        walk->kind = source.kind;
+        walk->has_layouts = source_has_layouts(&source);
+        result = fault_code(fault, describe_source(&source, walk->known));
+    }
+    if (result == QRES_OK) {
+        result = table_encoding_schema(&walk->encoding, &walk->reader, fault);
+        table_encoding_settle(&walk->encoding);
+    }
+    if (result == QRES_OK && walk->known->schema_count == 1 &&
+        files_preamble_read(&own->preamble, NULL, &source, &walk->encoding) !=
+            QRES_OK) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    return result == QRES_OK && walk->kind == SOURCE_TYPED
+               ? typed_table_schema(&own->typed, &walk->reader, fault)
+               : result;
+}
+
+/* Presence records and ULP offsets are the parts without a text page. */
+static bool has_text_page(const struct walk *walk, size_t key) {
+    const struct qres_column *column = &walk->reader.schema.columns[key / 2];
+    struct qres_shape shape;
+
+    if (walk->kind == SOURCE_TYPED) {
+        return key % 2 != 0;
+    }
+    return key % 2 == 0 || (qres_shape_unpack(&shape, column->note,
+                                              column->note_size) == QRES_OK &&
+                            shape.kind == QRES_SHAPE_WORDS);
+}
+
+/* Whether a page of type bytes is a pattern page, or side data with one. */
+static bool has_pattern_page(const struct walk *walk, uint32_t column,
+                             const struct file_page *page) {
+    struct qres_reader parts;
+
+    if (column + 1 != walk->reader.schema.column_count) {
+        return page->size != 0 && page->bytes[0] == QRES_PAGE_PATTERN;
+    }
+    qres_reader_init(&parts, page->bytes, page->size);
+    for (;;) {
+        size_t key = qres_reader_size(&parts, 2 * (size_t)column);
+        size_t size = qres_reader_size(&parts, page->size);
+        const uint8_t *part = qres_reader_bytes(&parts, size);
+        size_t at = key == 0; /* the flag of malformed rows */
+
+        if (parts.error != QRES_OK || size == 0) {
+            return false;
+        }
+        at += qres_text_page_offset(part + at, size - at, key % 2 == 0);
+        if (at < size && part[at] == QRES_PAGE_PATTERN &&
+            has_text_page(walk, key)) {
+            return true;
+        }
+    }
+}
+
+static int take_group(struct walk *walk, const struct file_chunk *chunk,
+                      struct fault *fault) {
+    struct stored *stored = walk->own->stored.items;
+    struct file_group group;
+    int result = file_reader_group(&walk->reader, chunk, &group, fault);
+
+    /* file_reader_group() wants a schema, and that has its columns here. */
+    if (result != QRES_OK || stored == NULL) {
+        return result;
+    }
+    table_encoding_group(&walk->encoding, &walk->reader, chunk);
+    walk->known->group_count++;
+    walk->known->row_count += group.view.row_count;
+    if (group.view.row_count > walk->known->group_rows) {
+        walk->known->group_rows = group.view.row_count;
+    }
+    for (uint32_t i = 0; i < walk->reader.schema.column_count; i++) {
+        struct file_page page;
+
+        file_group_page(&group, &page);
+        stored[i].size += page.size;
+        stored[i].rows += group.view.row_count;
+        if (walk->reader.schema.columns[i].type == QRES_TYPE_BYTES) {
+            stored[i].has_patterns |=
+                walk->kind >= SOURCE_CSV && has_pattern_page(walk, i, &page);
+            continue;
+        }
+        if (page.size == 0 || (page.bytes[0] & 15) >= QRES_METHOD_COUNT) {
+            return fault_at(
+                fault, QRES_E_VERSION, page.offset,
+                "a page of column %u uses an unknown encoding; upgrade QRES",
+                (unsigned)i);
+        }
+        stored[i].pages[page.bytes[0] & 15].count++;
+        stored[i].forward += page.bytes[0] >> 7;
+        stored[i].steps |= qres_transform_steps(page.bytes, page.size);
+    }
+    return QRES_OK;
+}
+
+static int take_chunks(struct walk *walk, struct fault *fault) {
+    struct file_reader *reader = &walk->reader;
+    struct file_chunk chunk;
+    uint64_t readable = 0; /* to the end of the last whole chunk */
+    int result;
+
+    do {
+        result = file_reader_next(reader, &chunk, fault);
+        if (result == QRES_OK && chunk.view.type == QRES_CHUNK_SCHEMA) {
+            result = take_schema(walk, fault);
+        } else if (result == QRES_OK && chunk.view.type == QRES_CHUNK_GROUP) {
+            result = take_group(walk, &chunk, fault);
+        } else if (NATIVE_ONLY(result == QRES_OK &&
+                               walk->meanings.count != 0)) {
+            result = column_types_take(&walk->types, walk->meanings.count,
+                                       &chunk.view, fault);
+        }
+        if (result == QRES_OK) {
+            result = file_meanings_take(&walk->meanings, reader, &chunk, fault);
+        }
+        if (result == QRES_OK) {
+            readable = chunk.offset + chunk.view.size;
+        }
+    } while (result == QRES_OK && chunk.view.type != 0);
+    file_meanings_decide(&walk->meanings);
+    walk->known->is_complete = reader->is_complete && result == QRES_OK;
+    walk->known->size = walk->in.can_seek ? walk->in.size : readable;
+    return result == QRES_OK && !reader->is_complete
+               ? fault_at(fault, QRES_E_END, readable,
+                          "truncated file: missing END chunk")
+               : result;
+}
+
+/* ---- times -------------------------------------------------------------- */
+
+/* A time of day has no date. */
+static void write_time(const struct time_key *key,
+                       const struct qres_moment *moment,
+                       char out[QRES_MOMENT_TEXT_SIZE]) {
+    qres_moment_write(moment, out);
+    if (qres_moment_parts(key->format) == QRES_MOMENT_CLOCK) {
+        memmove(out, out + strlen("1970-01-01 "),
+                strlen(out) + 1 - strlen("1970-01-01 "));
+    }
+}
+
+static int check_time_columns(struct walk *walk, struct table_groups *groups,
+                              struct fault *fault) {
+    const struct time_columns *times = &walk->own->times;
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < groups->column_count && result == QRES_OK; i++) {
+        struct time_columns own;
+
+        result = table_groups_schema(groups, 0, fault);
+        if (result == QRES_OK &&
+            time_columns_need_format(file_meanings_of(&walk->meanings, i),
+                                     &groups->table.group.column[i].shape) &&
+            (times->key.count == 0 || times->key.columns[0] != i)) {
+            result = time_columns_format(&own, times, groups, i, true, fault);
+            walk->own->stored.items[i].has_no_format = own.key.count == 0;
+        }
+    }
+    return result;
+}
+
+static int find_text_times(struct walk *walk, const struct qres_file *file,
+                           struct time_span *span, struct fault *fault) {
+    struct time_columns *times = &walk->own->times;
+    struct table_groups groups;
+    int result =
+        table_groups_open(&groups, &walk->in, &file->prior.prior, fault);
+
+    if (result == QRES_OK) {
+        result = time_columns_find(times, &groups, &file->time, fault);
+    }
+    if (result == QRES_OK && times->key.count != 0) {
+        result = time_span_find(span, &times->key, &groups, fault);
+    }
+    if (result == QRES_OK) {
+        time_numbers_settle(times, &groups.table.dialect, &walk->meanings,
+                            NULL);
+    }
+    if (result == QRES_OK && groups.index.places.count != 0) {
+        result = check_time_columns(walk, &groups, fault);
+    }
+    table_groups_close(&groups);
+    return result;
+}
+
+static int find_times(struct walk *walk, const struct qres_file *file,
+                      struct fault *fault) {
+    struct files_details *own = walk->own;
+    struct time_columns *times = &own->times;
+    struct time_span span = {0};
+    int result = walk->kind == SOURCE_TYPED
+                     ? typed_details_times(file, &walk->in, &own->typed, times,
+                                           &span, fault)
+                     : find_text_times(walk, file, &span, fault);
+
+    if (result == QRES_OK && span.known != 0) {
+        write_time(&times->key, &span.first, own->first_time);
+        write_time(&times->key, &span.last, own->last_time);
+        walk->known->times = times->key.columns;
+        walk->known->time_count = times->key.count;
+        walk->known->time_format = times->key.format;
+        walk->known->other_format = times->other.format;
+        walk->known->is_time_given = times->is_given;
+        walk->known->first_time = own->first_time;
+        walk->known->last_time = own->last_time;
+    }
+    return result;
+}
+
+/* ---- columns ------------------------------------------------------------ */
+
+/* The bound of the error; 0: the column is as it was. */
+static double bound_of(const struct walk *walk,
+                       const struct qres_column *column) {
+    struct qres_shape shape;
+
+    if (walk->kind != SOURCE_CSV) {
+        return bound_note_read(column);
+    }
+    return column->note_size != 0 &&
+                   qres_shape_unpack(&shape, column->note, column->note_size) ==
+                       QRES_OK
+               ? shape.bound
+               : 0;
+}
+
+/* Dates with words are coded as text, and are times. */
+static const char *say_meaning(const struct walk *walk, uint32_t index,
+                               const char **unit) {
+    const struct qres_details *known = walk->known;
+    const char *meaning = file_meanings_say(
+        &walk->meanings, &walk->reader.schema.columns[index], index, unit);
+
+    if (NATIVE_ONLY(index < walk->meanings.count &&
+                    walk->meanings.known.of[index].is_declared)) {
+        return meaning;
+    }
+    for (uint64_t i = 0; i < known->time_count; i++) {
+        if (known->times[i] == index &&
+            (strcmp(meaning, "text") == 0 ||
+             (known->is_time_given && known->time_count == 1 &&
+              walk->kind == SOURCE_CSV))) {
+            return "time";
+        }
+    }
+    return walk->own->stored.items[index].has_no_format ? "text" : meaning;
+}
+
+static void describe_column(struct walk *walk, uint32_t index) {
+    const struct qres_schema *schema = &walk->reader.schema;
+    const struct qres_column *column = &schema->columns[index];
+    struct stored *stored = &walk->own->stored.items[index];
+    struct qres_stored_column *out = &walk->own->columns[index];
+    bool is_table = walk->kind == SOURCE_CSV;
+
+    if (walk->kind >= SOURCE_CSV && index + 1 == schema->column_count) {
+        (void)snprintf(stored->name, sizeof stored->name, "(side data)");
+    } else {
+        (void)column_name(schema, index, stored->name);
+    }
+    describe_spelling(column, is_table, stored->spelled);
+    table_encoding_string(&walk->encoding, stored->spelled,
+                          sizeof stored->spelled);
+    describe_front(column, stored->coded_as);
+    if (stored->pages[QRES_METHOD_QUICK].count != 0 &&
+        column->front.base == QRES_BASE_ORDERED) {
+        (void)snprintf(stored->coded_as, DESCRIBE_SIZE, "chosen per page");
+    }
+    describe_transforms(stored->steps, stored->coded_as,
+                        sizeof stored->coded_as);
+    if (stored->has_patterns && column->type == QRES_TYPE_BYTES) {
+        (void)snprintf(stored->coded_as, DESCRIBE_SIZE, "patterns and numbers");
+    }
+    for (unsigned i = 0; i < QRES_METHOD_COUNT; i++) {
+        stored->pages[i].method = method_name((enum qres_method)i);
+        stored->pages[i].words = method_words((enum qres_method)i);
+    }
+    for (unsigned i = 0; i < column->reference_count; i++) {
+        /* The layout column is not reported, so no index can name it. */
+        if (!walk->has_layouts ||
+            column->references[i] + 2u != schema->column_count) {
+            stored->refers_to[out->reference_count++] = column->references[i];
+        }
+    }
+    out->name = stored->name;
+    out->type = type_name((enum qres_type)column->type);
+    out->meaning = say_meaning(walk, index, &out->unit);
+    if (out->unit[0] == '\0') {
+        out->unit = files_preamble_unit(&walk->own->preamble, index);
+    }
+    out->spelled = stored->spelled;
+    out->coded_as = stored->coded_as;
+    out->scale = column->scale;
+    out->max_error = bound_of(walk, column);
+    out->row_count = stored->rows;
+    out->size = stored->size;
+    out->pages = stored->pages;
+    out->method_count = QRES_METHOD_COUNT;
+    out->forward_pages = stored->forward;
+    out->refers_to = stored->refers_to;
+    if (walk->kind == SOURCE_TYPED && index < walk->own->typed.schema.count) {
+        typed_details_column(&walk->own->typed, index, out, stored->spelled);
+    }
+}
+
+static int describe(struct walk *walk, struct fault *fault) {
+    const struct file_reader *reader = &walk->reader;
+    struct files_details *own = walk->own;
+    uint32_t count = reader->has_schema ? reader->schema.column_count : 0;
+
+    own->columns = calloc((size_t)count + 1, sizeof *own->columns);
+    if (own->columns == NULL) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    if (reader->has_prior) {
+        prior_name(&reader->own_prior, own->prior);
+        walk->known->prior = own->prior;
+        walk->known->has_prior = reader->own_prior.bytes != NULL;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        describe_column(walk, i);
+    }
+    if (walk->has_layouts && count > 2) { /* they count as side data */
+        own->columns[count - 1].size += own->columns[count - 2].size;
+        own->columns[count - 2] = own->columns[count - 1];
+        count--;
+    }
+    walk->known->columns = own->columns;
+    walk->known->column_count = count;
+    return QRES_OK;
+}
+
+/* ---- the file ----------------------------------------------------------- */
+
+static void read_details(const struct qres_file *file,
+                         struct files_details *own) {
+    struct walk walk = {.own = own, .known = &own->known};
+    struct fault *fault = &own->fault;
+    static const struct source_format unknown;
+    char warning[ENCODING_WARNING_SIZE];
+    int result = files_input(file, false, &walk.in, fault);
+
+    (void)describe_source(&unknown, walk.known);
+    if (result == QRES_OK) {
+        input_seek(&walk.in, 0);
+        result =
+            file_reader_open(&walk.reader, &walk.in, &file->prior.prior, fault);
+    }
+    if (result == QRES_OK) {
+        result = take_chunks(&walk, fault);
+    }
+    if (NATIVE_ONLY(result == QRES_OK && file->hints.column_types != NULL)) {
+        result = walk.kind != SOURCE_CSV
+                     ? column_types_refuse(fault)
+                     : column_types_parse(&walk.types, &walk.reader.schema,
+                                          walk.meanings.count,
+                                          file->hints.column_types, fault);
+    }
+    if (NATIVE_ONLY(walk.types != NULL)) {
+        column_types_apply(walk.types, &walk.meanings);
+    }
+    if (result == QRES_OK && walk.in.can_seek && walk.kind >= SOURCE_CSV) {
+        (void)find_times(&walk, file, fault);
+    }
+    if (own->stored.count != 0) {
+        /* Also of a damaged file. */
+        (void)describe(&walk, fault);
+    }
+    own->encoding = walk.encoding.converter.encoding;
+    if (text_converter_warning(&walk.encoding.converter, warning) ||
+        encoding_survey_warning(&walk.encoding.survey, &own->encoding,
+                                warning)) {
+        files_warn_of_encoding(file, warning);
+    }
+    table_encoding_close(&walk.encoding);
+    file_reader_close(&walk.reader);
+    file_meanings_close(&walk.meanings);
+    free(walk.types);
+}
+
+void files_details_free(struct files_details *own) {
+    if (own != NULL) {
+        typed_table_close(&own->typed);
+        files_preamble_free(&own->preamble);
+        free(own->columns);
+        ARRAY_FREE(&own->stored);
+        free(own);
+    }
+}
+
+/* The first that is ready stays. */
+static struct files_details *keep(const struct qres_file *file,
+                                  struct files_details *own) {
+    struct qres_file *self = file->self;
+    struct files_details *kept;
+
+    platform_mutex_lock(&self->lock);
+    kept = self->details;
+    if (kept == NULL) {
+        kept = self->details = own;
+        own = NULL;
+    }
+    platform_mutex_unlock(&self->lock);
+    files_details_free(own);
+    return kept;
+}
+
+const struct files_preamble *
+files_details_preamble(const struct qres_file *file) {
+    const struct files_details *own = keep(file, NULL);
+
+    return own != NULL ? &own->preamble : NULL;
+}
+
+int qres_file_details(const struct qres_file *file,
+                      const struct qres_details **details,
+                      struct qres_error *error) {
+    struct files_details *own = keep(file, NULL);
+    struct files_locale locale;
+
+    if (own == NULL) {
+        struct fault fault = {0};
+
+        own = calloc(1, sizeof *own);
+        if (own == NULL) {
+            (void)fault_set(&fault, QRES_E_MEMORY, "out of memory");
+            return files_fail_at(file, &fault, error);
+        }
+        files_enter(&locale);
+        read_details(file, own);
+        files_leave(&locale);
+        own = keep(file, own);
+    }
+    if (own->columns != NULL) {
+        *details = &own->known;
+    }
+    return files_fail_at(file, &own->fault, error);
+}
+
+const char *qres_file_encoding(const struct qres_file *file) {
+    const struct qres_details *details = NULL;
+
+    (void)qres_file_details(file, &details, NULL);
+    return details != NULL && strcmp(details->origin, "csv") == 0
+               ? text_encoding_name(&keep(file, NULL)->encoding)
+               : NULL;
+}

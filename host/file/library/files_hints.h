@@ -1,0 +1,30 @@
+/*
+ * files_hints.h: a file's own copy of the caller's struct qres_text_hints.
+ *
+ * Module: file/library.
+ */
+#ifndef QRES_FILES_HINTS_H
+#define QRES_FILES_HINTS_H
+
+#include "compress_job.h"
+#include "qres-files.h"
+
+/* Zeroed: no hints. */
+struct files_hints {
+    char *header;
+    char *encoding;
+    char *column_types;
+    uint32_t skip;
+};
+
+/* `given` may be NULL. QRES_E_ARG or QRES_E_MEMORY; free the copy anyway. */
+int files_hints_copy(struct files_hints *hints,
+                     const struct qres_text_hints *given, struct fault *fault);
+/* Whether they place the header row or the first data row. */
+bool files_hints_place_rows(const struct files_hints *hints);
+/* The result points into `hints`, or has the encoding known of `text`. */
+struct input_choice files_hints_choice(const struct files_hints *hints,
+                                       const struct input *text);
+void files_hints_free(struct files_hints *hints);
+
+#endif

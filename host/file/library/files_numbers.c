@@ -1,0 +1,248 @@
+/*
+ * files_numbers.c: converts the selected rows of a row group to typed columns.
+ *
+ * Module: file/library. A column of a text table is taken from its stored
+ * numbers where they equal its cells, which is ten times as fast as parsing
+ * those.
+ */
+#include <math.h>
+
+#include "batch_cast.h"
+#include "column_numbers.h"
+#include "files_rows.h"
+#include "files_types.h"
+#include "native_only.h"
+#include "number_text.h"
+
+/* ---- single cells ------------------------------------------------------- */
+
+/* Far years have no nanoseconds. */
+static int64_t time_us(const struct printer *printer, uint32_t index,
+                       struct qres_cell cell) {
+    const char *format = printer->time_formats[printer->chosen[index]];
+    int64_t time;
+
+    return cell.size != 0 &&
+                   (qres_moment_read_us(format, cell, &time) ||
+                    qres_moment_read_us("%Y-%m-%d %H:%M:%S", cell, &time))
+               ? time
+               : INT64_MIN;
+}
+
+/* In a column of text, only a number with another unit or mark is a loss. */
+static bool is_lost_number(const struct qres_rows *rows, uint32_t index,
+                           struct qres_cell cell) {
+    const struct qres_meaning *meaning = rows->meanings[index];
+    struct qres_number_text figure;
+    char number[QRES_SHAPE_CELL_MAX];
+
+    if (meaning->kind == QRES_MEANING_TEXT && !meaning->mixed &&
+        meaning->spelled_kind == 0) {
+        return qres_number_text_read(&figure, cell, false, number) ||
+               qres_number_text_read(&figure, cell, true, number);
+    }
+    return unconverted_is_notable(&rows->printer, index, cell);
+}
+
+/* A time of day or a duration in a text table. */
+static bool is_clock_field(const struct qres_rows *rows, uint32_t index) {
+    return NATIVE_ONLY(rows->file->types[rows->printer.chosen[index]].type !=
+                       QRES_LOGICAL_PLAIN);
+}
+
+static bool is_time_field(const struct qres_rows *rows, uint32_t index) {
+    return batch_is_time(
+               rows->file->fields[rows->printer.chosen[index]].kind) ||
+           is_clock_field(rows, index);
+}
+
+bool files_rows_needs_texts(const struct qres_rows *rows, uint32_t index) {
+    return NATIVE_ONLY(
+        is_clock_field(rows, index) ||
+        selection_is_combined(&rows->printer, rows->printer.chosen[index]));
+}
+
+/* Returns false if the value is null although the cell has content. */
+static bool parse_stored_cell(const struct qres_rows *rows, uint32_t index,
+                              struct qres_cell cell,
+                              struct series_value *value) {
+    const struct printer *printer = &rows->printer;
+    const struct qres_meaning *meaning = rows->meanings[index];
+    uint64_t kind = rows->columns.of[index].kind;
+    char number[QRES_SHAPE_CELL_MAX];
+
+    *value = NULL_VALUE;
+    if (is_time_field(rows, index)) {
+        bool is_far =
+            rows->file->fields[printer->chosen[index]].kind == QRES_TIME_US;
+        int64_t time = is_far ? time_us(printer, index, cell)
+                              : selection_time_ns(printer, index, cell);
+
+        if (is_clock_field(rows, index) && kind == QRES_I64) {
+            time = files_types_count(&rows->types[index], time);
+        }
+        if (time == INT64_MIN) {
+            return !unconverted_is_notable(printer, index, cell);
+        }
+        *value = kind == QRES_F64
+                     ? (struct series_value){.type = SERIES_FLOAT,
+                                             .real = (double)time /
+                                                     (is_far ? 1e6 : 1e9)}
+                     : value_of_integer(time);
+        return true;
+    }
+    if (cell.size == 0 || !(meaning->kind == QRES_MEANING_TEXT
+                                ? qres_meaning_convert(meaning, cell, number)
+                                : qres_meaning_number(meaning, cell, number))) {
+        return !is_lost_number(rows, index, cell);
+    }
+    *value = kind == QRES_I64
+                 ? value_of_integer(strtoll(number, NULL, 10))
+                 : (struct series_value){.type = SERIES_FLOAT,
+                                         .real = strtod(number, NULL)};
+    return true;
+}
+
+static int take_stored_cell(struct qres_rows *rows, uint32_t index) {
+    struct printer *printer = &rows->printer;
+    struct batch_column *column = &rows->columns.of[index];
+    struct qres_cell cell = printer_cell(printer, index);
+    struct series_value value;
+
+    if (column->kind == QRES_TEXT) {
+        uint8_t mark = !qres_meaning_is_null(rows->meanings[index], cell);
+
+        if (NATIVE_ONLY(rows->as == QRES_AS_IS)) {
+            RETURN_IF_ERROR(
+                unconverted_add_text(&rows->unconverted, printer, index, cell));
+        }
+        /* A null keeps its text, such as NA. */
+        cell = printer_unquote(printer, index);
+        RETURN_IF_ERROR(qres_buffer_put(&column->values, cell.text, cell.size));
+        RETURN_IF_ERROR(
+            ARRAY_PUSH(&column->ends, (int64_t)column->values.size));
+        return qres_buffer_put(&column->marks, &mark, 1);
+    }
+    if (!parse_stored_cell(rows, index, cell, &value)) {
+        rows->counts.text_cells++;
+        RETURN_IF_ERROR(unconverted_add(&rows->unconverted, printer, index,
+                                        cell, is_time_field(rows, index)));
+    }
+    return batch_column_put(column, &value);
+}
+
+static int take_stored_row(void *context) {
+    struct qres_rows *rows = context;
+    const struct printer *printer = &rows->printer;
+
+    for (uint32_t i = 0; i < printer->chosen_count; i++) {
+        if (printer->is_chosen[printer->chosen[i]]) {
+            RETURN_IF_ERROR(take_stored_cell(rows, i));
+        }
+    }
+    return QRES_OK;
+}
+
+/* ---- whole columns ------------------------------------------------------ */
+
+/* A cell that is lost must be counted, so it rules out the stored numbers. */
+static int read_text(void *context, uint32_t index, struct qres_cell cell,
+                     int64_t *bits, uint8_t *mark) {
+    const struct qres_rows *rows = context;
+    uint64_t kind = rows->columns.of[index].kind;
+    struct series_value value;
+    bool is_kept = parse_stored_cell(rows, index, cell, &value);
+
+    *mark = value.type != SERIES_NULL;
+    if (*mark == 0 && kind == QRES_F64) {
+        value.real = (double)NAN;
+    }
+    *bits = *mark == 0 && batch_is_time(kind) ? INT64_MIN : value.integer;
+    return is_kept ? QRES_OK : QRES_E_RANGE;
+}
+
+struct column_numbers files_rows_numbers(struct qres_rows *rows,
+                                         uint32_t index) {
+    return (struct column_numbers){
+        &rows->printer,
+        index,
+        rows->columns.of[index].kind,
+        read_text,
+        rows,
+        file_meanings_of(&rows->printer.meanings, rows->printer.chosen[index])};
+}
+
+/* Behind the values that the column has. */
+static int take_column(struct qres_rows *rows, uint32_t index) {
+    struct batch_column *column = &rows->columns.of[index];
+    struct column_numbers numbers = files_rows_numbers(rows, index);
+    uint32_t room = rows->printer.group_rows;
+    size_t values = column->values.size;
+    size_t marks = column->marks.size;
+    uint32_t count = 0;
+    int result = qres_buffer_put(&column->values, NULL, room * sizeof(int64_t));
+
+    if (result == QRES_OK) {
+        result = qres_buffer_put(&column->marks, NULL, room);
+    }
+    if (result == QRES_OK) {
+        result = column_numbers_take(
+            &numbers, (int64_t *)(void *)(column->values.data + values),
+            column->marks.data + marks, &count);
+    }
+    rows->printer.is_chosen[rows->printer.chosen[index]] = result != QRES_OK;
+    count = result == QRES_OK ? count : 0;
+    column->values.size = values + count * sizeof(int64_t);
+    column->marks.size = marks + count;
+    return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+/* A column of a typed table or an array. */
+static int take_typed(struct qres_rows *rows, uint32_t index) {
+    static const struct batch_type strings = {.kind = QRES_TEXT};
+    struct printer *printer = &rows->printer;
+    uint32_t column = printer->chosen[index];
+    struct batch_column *out = &rows->columns.of[index];
+    struct qres_cells cells;
+    struct batch_view view = {batch_schema_type(&printer->typed.schema, column),
+                              &cells, 0};
+    bool is_direct = view.type.kind == out->kind;
+    size_t row;
+    int result =
+        is_direct ? QRES_OK : batch_column_reset(&rows->stored, view.type.kind);
+
+    if (!is_direct && rows->as == QRES_AS_IS) {
+        return QRES_E_DATA; /* a later SCHEMA changed the type of a channel */
+    }
+    if (result == QRES_OK) {
+        result = typed_table_read(
+            &printer->typed, &printer->reader, column, printer_mask(printer),
+            is_direct ? out : &rows->stored, &rows->fault);
+    }
+    if (result != QRES_OK || is_direct) {
+        return result;
+    }
+    view.count = batch_column_rows(&rows->stored);
+    view.type.is_general = printer->typed.is_array;
+    result = batch_column_lend(&rows->stored, view.count, &cells);
+    return result != QRES_OK       ? result
+           : out->kind == QRES_F64 ? batch_cast_real(&view, out)
+                                   : batch_cast(&view, &strings, out, &row);
+}
+
+int files_rows_take_group(struct qres_rows *rows) {
+    struct printer *printer = &rows->printer;
+    uint64_t before = rows->counts.rows;
+
+    for (uint32_t i = 0; i < printer->chosen_count; i++) {
+        if (printer->source.kind != SOURCE_CSV) {
+            RETURN_IF_ERROR(take_typed(rows, i));
+        } else if (rows->columns.of[i].width == sizeof(int64_t) &&
+                   !files_rows_needs_texts(rows, i)) {
+            RETURN_IF_ERROR(take_column(rows, i));
+        }
+    }
+    RETURN_IF_ERROR(printer_rows(printer, take_stored_row, rows));
+    rows->count += rows->counts.rows - before;
+    return QRES_OK;
+}

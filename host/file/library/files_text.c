@@ -1,0 +1,86 @@
+/*
+ * files_text.c: how the text that a file was made from is written.
+ *
+ * Module: file/library.
+ */
+#include "files_text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "files_door.h"
+#include "native_only.h"
+
+static bool is_made_from_text(const struct qres_file *file) {
+    return file->has_printer && file->printer.source.kind == SOURCE_CSV;
+}
+
+struct time_key files_text_times(const struct qres_file *file) {
+    const struct printer *printer = &file->printer;
+    struct time_columns inferred;
+    struct fault ignored = {0}; /* reading the rows reports it */
+
+    if (is_made_from_text(file)) {
+        return printer->times.key;
+    }
+    return file->has_printer && printer->source.kind == SOURCE_TYPED &&
+                   !printer->typed_times.is_timestamp &&
+                   typed_infer_times(file, &printer->typed_times.key, &inferred,
+                                     &ignored) == QRES_OK
+               ? inferred.key
+               : (struct time_key){0};
+}
+
+char files_text_delimiter(const struct qres_file *file) {
+    uint8_t delimiter =
+        is_made_from_text(file) ? file->printer.table.dialect.separator : 0;
+
+    return (char)(delimiter != 0 ? delimiter : ',');
+}
+
+char files_text_decimal_mark(const struct qres_file *file, uint32_t field) {
+    const struct qres_meaning *meaning =
+        is_made_from_text(file)
+            ? file_meanings_of(&file->printer.meanings, field)
+            : NULL;
+
+    return meaning != NULL && meaning->comma ? ',' : '.';
+}
+
+/* ---- warnings about the character encoding ------------------------------ */
+
+/* Callers of the library know the option without its dashes. */
+static void notify(const struct qres_file *file, const char *warning) {
+    const char *option = strstr(warning, "--encoding");
+    int size = option != NULL ? (int)(option - warning) : ENCODING_WARNING_SIZE;
+    char text[ENCODING_WARNING_SIZE];
+
+    (void)snprintf(text, sizeof text, "%.*s%s", size, warning,
+                   option != NULL ? option + 2 : "");
+    files_notice(file, text);
+}
+
+void files_warn_of_encoding(const struct qres_file *file, const char *text) {
+    struct qres_file *self = file->self;
+
+    /* The first warning stays, so that it can be read without the lock. */
+    if (text[0] != '\0' && !atomic_exchange(&self->claims_warning, true)) {
+        memcpy(self->encoding_warning, text, strlen(text) + 1);
+        atomic_store(&self->has_warning, true);
+        notify(file, text);
+    }
+}
+
+void files_check_encoding(const struct qres_file *file,
+                          const struct text_converter *converter) {
+    char text[ENCODING_WARNING_SIZE];
+
+    if (NATIVE_ONLY(text_converter_warning(converter, text))) {
+        files_warn_of_encoding(file, text);
+    }
+}
+
+const char *qres_file_encoding_warning(const struct qres_file *file) {
+    return atomic_load(&file->self->has_warning) ? file->encoding_warning
+                                                 : NULL;
+}

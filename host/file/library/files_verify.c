@@ -1,0 +1,58 @@
+/*
+ * files_verify.c: whether a file is whole, and every fault if it is not.
+ *
+ * Module: file/library; door: qres-files.h.
+ */
+#include <stdlib.h>
+
+#include "files_door.h"
+#include "schema_record.h"
+#include "verify.h"
+
+/* The first fault in `error`, each of them to the program. */
+static int tell(const struct qres_file *file, const struct check *check,
+                struct qres_checked *checked, struct qres_error *error) {
+    *checked = (struct qres_checked){check->rows, check->group_total,
+                                     check->page_total, check->fault_count};
+    for (size_t i = 0; i < check->fault_count; i++) {
+        (void)files_fail_at(file, &check->faults[i], i == 0 ? error : NULL);
+    }
+    return check->fault_count != 0 ? check->faults[0].result : QRES_OK;
+}
+
+int qres_verify(const char *path, const struct qres_options *options,
+                struct qres_checked *checked, struct qres_error *error) {
+    struct check *check = calloc(1, sizeof *check);
+    struct fault fault = {0};
+    struct files_locale locale;
+    struct qres_file *file;
+    int result;
+
+    QRES_ASSERT(checked != NULL);
+    files_enter(&locale);
+    file = files_begin(path, options, &fault);
+    if (file == NULL || check == NULL) {
+        *checked = (struct qres_checked){.fault_count = 1};
+        result = files_fail_early(options, error);
+    } else {
+        struct progress progress = {file->options.progress,
+                                    file->options.context};
+
+        if (fault.result != QRES_OK) {
+            check_note(check, &fault);
+        } else {
+            check_all(check, &file->in, &file->prior.prior, &progress);
+        }
+        if (check->fault_count == 0 &&
+            schema_record_verify(&file->in, &file->prior.prior, &fault) !=
+                QRES_OK) {
+            check_note(check, &fault);
+        }
+        result = tell(file, check, checked, error);
+        check_close(check);
+    }
+    files_leave(&locale);
+    qres_file_close(file);
+    free(check);
+    return result;
+}

@@ -1,0 +1,415 @@
+/*
+ * printer.c: the walk over the row groups of one file.
+ *
+ * Module: file/read.
+ */
+#include "printer.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "batch_kernels.h"
+#include "cell_quotes.h"
+#include "column_types.h"
+#include "json_token.h"
+#include "layout_tracker.h"
+#include "native_only.h"
+
+/* ---- rows --------------------------------------------------------------- */
+
+const uint8_t *printer_mask(const struct printer *printer) {
+    return memchr(printer->mask, 0, printer->group_rows) != NULL ? printer->mask
+                                                                 : NULL;
+}
+
+static int take_cell(void *context, uint32_t row, uint32_t column,
+                     struct qres_cell cell) {
+    struct printer *printer = context;
+    size_t from = printer->texts.size;
+    size_t size;
+
+    if (!printer->mask[row]) {
+        return QRES_OK;
+    }
+    if (column == QRES_TABLE_ODD) { /* a blank line is not a row */
+        printer->counts->odd_rows +=
+            !qres_layout_is_filler(&printer->table.dialect, cell);
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(
+        table_encoding_put(&printer->encoding, cell, &printer->texts));
+    size = printer->texts.size - from;
+    printer->row[printer->positions[column]] =
+        (struct qres_span){(uint32_t)from, (uint32_t)size};
+    if (printer->spelled.how.swaps && size != 0) {
+        qres_rewrite_swap(printer->texts.data + from, size);
+    }
+    if (column != printer->last_chosen) {
+        return QRES_OK;
+    }
+    printer->counts->rows++;
+    printer->row_index = row;
+    printer->texts.size = 0; /* the cells stay until the next row */
+    return printer->take(printer->context);
+}
+
+struct qres_cell printer_unquote(struct printer *printer, uint32_t index) {
+    struct qres_cell cell = printer_cell(printer, index);
+
+    if (cell_has_quotes(cell)) {
+        uint8_t *text = printer->texts.data + printer->row[index].from;
+
+        cell = cell_unquote(cell, text);
+        if (printer->is_json) {
+            cell.size = json_token_unescape(cell, text);
+        }
+    }
+    return cell;
+}
+
+static int write_text(void *context, const uint8_t *text, size_t size) {
+    struct printer *printer = context;
+
+    return rewritten_write(&printer->spelled, printer->job->out, text, size,
+                           printer->fault);
+}
+
+int printer_rows(struct printer *printer, int (*take)(void *context),
+                 void *context) {
+    /* A text without columns consists of malformed rows. */
+    bool has_cells = printer->chosen_count == 0 && printer->job->format != NULL;
+
+    for (uint32_t i = 0; printer->text != NULL && i < printer->column_count;
+         i++) {
+        has_cells |= printer->is_chosen[i];
+        printer->last_chosen = printer->is_chosen[i] ? i : printer->last_chosen;
+    }
+    if (!has_cells || printer->is_verbatim) {
+        printer->counts->rows +=
+            kernel_count_marks(printer->mask, printer->group_rows);
+    }
+    if (!has_cells) {
+        return QRES_OK;
+    }
+    printer->take = take;
+    printer->context = context;
+    printer->texts.size = 0;
+    qres_table_decoder_choose(printer->text, printer->mask);
+    return table_restorer_write(&printer->table, printer->text, &printer->chunk,
+                                printer->fault);
+}
+
+/* ---- row groups --------------------------------------------------------- */
+
+static int adopt_schema(struct printer *printer, struct fault *fault) {
+    int result =
+        printer->source.kind == SOURCE_CSV
+            ? table_restorer_schema(&printer->table, &printer->reader, fault)
+            : typed_table_schema(&printer->typed, &printer->reader, fault);
+
+    return result == QRES_OK ? table_encoding_schema(&printer->encoding,
+                                                     &printer->reader, fault)
+                             : result;
+}
+
+int printer_adopt(struct printer *printer, const struct group_place *place,
+                  struct fault *fault) {
+    uint64_t offset = place->group.schema_offset;
+
+    if (printer->reader.schema_offset == offset) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(file_reader_at(&printer->reader, offset, QRES_CHUNK_SCHEMA,
+                                   &printer->chunk, fault));
+    return adopt_schema(printer, fault);
+}
+
+size_t printer_find_place(const struct printer *printer, uint64_t row) {
+    size_t low = 0;
+    size_t high = printer->index.places.count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const struct group_place *place = &printer->index.places.items[middle];
+
+        if (place->first_row + place->group.row_count > row) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    return low;
+}
+
+/* Decodes printer->chunk as far as the selection of its rows requires. */
+static int enter_group(struct printer *printer, struct fault *fault) {
+    bool is_text = printer->source.kind == SOURCE_CSV;
+    int result;
+
+    RETURN_IF_ERROR(
+        is_text
+            ? table_restorer_group(&printer->table, &printer->reader,
+                                   &printer->chunk, printer->is_decoded, fault)
+            : typed_table_group(&printer->typed, &printer->reader,
+                                &printer->chunk, fault));
+    printer->group_rows =
+        is_text ? printer->table.group.rows : printer->typed.rows;
+    for (uint32_t i = 0; i < printer->chosen_count; i++) {
+        printer->is_chosen[printer->chosen[i]] = true;
+        printer->row[i].size = 0;
+    }
+    result = selection_rows(printer);
+    if (result == QRES_OK && NATIVE_ONLY(printer->combined.decoder != NULL)) {
+        result = time_rows_read(&printer->combined, &printer->table.group);
+    }
+    return result == QRES_OK
+               ? result
+               : fault_at(fault, result, printer->chunk.offset,
+                          "cannot restore the text of a row group: %s",
+                          qres_result_text(result));
+}
+
+static int enter_place(struct printer *printer, const struct group_place *place,
+                       struct fault *fault) {
+    const struct page_directory *directory = printer->job->directory;
+
+    RETURN_IF_ERROR(printer_adopt(printer, place, fault));
+    if (!selection_has_place(printer, place)) {
+        return QRES_OK;
+    }
+    printer->group_row = place->first_row;
+    printer->is_within_times =
+        NATIVE_ONLY(selection_covers_place(printer, place));
+    if (!NATIVE_ONLY(directory != NULL && !printer->is_whole) ||
+        !page_fetch(&printer->reader,
+                    page_directory_find(directory, place->group.offset,
+                                        place->group.size),
+                    printer->is_decoded, &printer->fetched, &printer->chunk)) {
+        RETURN_IF_ERROR(file_reader_at(&printer->reader, place->group.offset,
+                                       QRES_CHUNK_GROUP, &printer->chunk,
+                                       fault));
+    }
+    RETURN_IF_ERROR(enter_group(printer, fault));
+    return printer->group_rows == place->group.row_count
+               ? QRES_OK
+               : fault_at(fault, QRES_E_DATA, place->group.offset,
+                          "corrupt INDEX chunk: the row count does not match "
+                          "the row group");
+}
+
+static int next_from_pipe(struct printer *printer, bool *more,
+                          struct fault *fault) {
+    struct file_reader *reader = &printer->reader;
+    struct file_chunk *chunk = &printer->chunk;
+    struct file_group group;
+
+    while (printer->group_row < printer->end_row && chunk->view.type != 0) {
+        RETURN_IF_ERROR(file_reader_next(reader, chunk, fault));
+        if (chunk->view.type == QRES_CHUNK_SCHEMA) {
+            RETURN_IF_ERROR(adopt_schema(printer, fault));
+        } else if (chunk->view.type == QRES_CHUNK_GROUP) {
+            RETURN_IF_ERROR(file_reader_group(reader, chunk, &group, fault));
+            if (printer->group_row + group.view.row_count >
+                printer->first_row) {
+                return enter_group(printer, fault);
+            }
+            printer->group_row += group.view.row_count;
+        }
+    }
+    *more = false;
+    return chunk->view.type != 0 || reader->is_complete
+               ? QRES_OK
+               : fault_at(fault, QRES_E_END, reader->offset,
+                          "truncated file: missing END chunk");
+}
+
+int printer_next(struct printer *printer, bool *more, struct fault *fault) {
+    const struct group_index *index = &printer->index;
+
+    printer->group_row += printer->group_rows;
+    printer->group_rows = 0;
+    if (NATIVE_ONLY(!printer->job->in->can_seek)) {
+        return next_from_pipe(printer, more, fault);
+    }
+    while (printer->next_place < index->places.count) {
+        const struct group_place *place =
+            &index->places.items[printer->next_place++];
+
+        if (place->first_row < printer->end_row &&
+            place->first_row + place->group.row_count > printer->first_row) {
+            return enter_place(printer, place, fault);
+        }
+    }
+    *more = false;
+    return !index->is_complete && index->rows < printer->end_row
+               ? fault_at(fault, QRES_E_END, index->end,
+                          "truncated file: no further complete chunk")
+               : QRES_OK;
+}
+
+/* ---- the file ----------------------------------------------------------- */
+
+/* The end of a typed table has its final types, note and categories. */
+static int read_logical_schema(struct printer *printer, struct fault *fault) {
+    const struct input *in = printer->job->in;
+    int result;
+
+    printer->column_count = printer->source.kind == SOURCE_CSV
+                                ? printer->reader.schema.column_count - 1
+                                : printer->typed.schema.count;
+    if (printer->source.kind != SOURCE_TYPED || !in->can_seek) {
+        return QRES_OK;
+    }
+    result =
+        group_index_read(&printer->index, in, GROUP_INDEX_NO_COLUMN, fault);
+    return result == QRES_OK ? typed_table_finalize(&printer->typed, in,
+                                                    &printer->index, fault)
+                             : result;
+}
+
+static int read_needed_index(struct printer *printer, struct fault *fault) {
+    const struct input *in = printer->job->in;
+
+    if (NATIVE_ONLY(printer->filter_count != 0)) {
+        group_index_free(&printer->index);
+        return group_index_read(&printer->index, in,
+                                printer->filters[0].rows.key.columns[0], fault);
+    }
+    return printer->source.kind == SOURCE_TYPED
+               ? QRES_OK
+               : group_index_read_rows(&printer->index, in, printer->first_row,
+                                       printer->end_row, fault);
+}
+
+/* Without a usable record the schema is inferred. */
+static void read_record(struct printer *printer) {
+    const struct print_job *job = printer->job;
+
+    if (printer->source.kind == SOURCE_CSV && job->known == NULL &&
+        (job->format != &csv_format || job->from != NULL || job->to != NULL)) {
+        (void)schema_record_read(&printer->record, job->in,
+                                 printer->column_count);
+    }
+}
+
+int printer_find_types(struct printer *printer, struct fault *fault) {
+    const struct print_job *job = printer->job;
+
+    if (job->known != NULL) {
+        printer->types = job->known->types;
+        return QRES_OK;
+    }
+    if (printer->source.kind != SOURCE_CSV) {
+        return job->column_types != NULL ? column_types_refuse(fault) : QRES_OK;
+    }
+    if (job->format != &csv_format && job->in->can_seek &&
+        (printer->record.columns == NULL || printer->record.has_types)) {
+        RETURN_IF_ERROR(column_types_read(
+            &printer->types, printer->column_count, job->in, fault));
+    }
+    return job->column_types == NULL
+               ? QRES_OK
+               : column_types_parse(&printer->types, &printer->reader.schema,
+                                    printer->column_count, job->column_types,
+                                    fault);
+}
+
+static int find_meanings(struct printer *printer, struct fault *fault) {
+    const struct print_job *job = printer->job;
+    int result = QRES_OK;
+
+    if (job->known != NULL) {
+        printer->meanings = job->known->meanings;
+        return QRES_OK;
+    }
+    if (printer->record.columns != NULL) {
+        result = schema_record_meanings(
+            &printer->record, &printer->table.dialect, &printer->meanings);
+    } else if (printer->source.kind == SOURCE_CSV &&
+               job->format != &csv_format) {
+        result =
+            file_meanings_read(&printer->meanings, job->in, job->prior, fault);
+    }
+    if (NATIVE_ONLY(printer->types != NULL)) {
+        column_types_apply(printer->types, &printer->meanings);
+    }
+    return result;
+}
+
+static int open_text_decoder(struct printer *printer) {
+    printer->is_verbatim = printer->job->format == &csv_format &&
+                           printer->is_whole && !printer->is_converted;
+    RETURN_IF_ERROR(qres_table_decoder_open(
+        &printer->text, &printer->table.dialect, write_text, printer));
+    qres_table_decoder_skip_head(printer->text);
+    if (!printer->is_verbatim) {
+        qres_table_decoder_tell(printer->text, printer->is_chosen, take_cell);
+    }
+    return QRES_OK;
+}
+
+static int begin(struct printer *printer, struct fault *fault) {
+    const struct print_job *job = printer->job;
+
+    RETURN_IF_ERROR(file_reader_start(&printer->reader, job->in, job->prior, 0,
+                                      &printer->source, fault));
+    printer->reader.is_sequential = true;
+    printer->chunk.view.type = QRES_CHUNK_SCHEMA;
+    RETURN_IF_ERROR(adopt_schema(printer, fault));
+    RETURN_IF_ERROR(rewritten_open(&printer->spelled, &printer->source, fault));
+    printer->spelled.is_open = false; /* only verbatim rows are rewritten */
+    printer->is_json = printer->spelled.how.kind == QRES_REWRITE_JSON;
+    printer->is_converted = NATIVE_ONLY(job->converts_syntax &&
+                                        !source_is_delimited(&printer->source));
+    RETURN_IF_ERROR(read_logical_schema(printer, fault));
+    read_record(printer);
+    if (NATIVE_ONLY(true)) {
+        RETURN_IF_ERROR(printer_find_types(printer, fault));
+    }
+    RETURN_IF_ERROR(selection_begin(printer, fault));
+    printer->reader.wanted = printer->is_decoded;
+    RETURN_IF_ERROR(find_meanings(printer, fault));
+    if (printer->source.kind == SOURCE_CSV) {
+        RETURN_IF_ERROR(open_text_decoder(printer));
+    }
+    return job->in->can_seek ? read_needed_index(printer, fault) : QRES_OK;
+}
+
+void printer_close(struct printer *printer) {
+    unique_names_free(&printer->names);
+    typed_times_close(&printer->typed_times);
+    typed_table_close(&printer->typed);
+    free(printer->chosen);
+    free(printer->positions);
+    free(printer->is_chosen);
+    free(printer->is_decoded);
+    free(printer->row);
+    free(printer->mask);
+    free(printer->time_formats);
+    time_rows_close(&printer->filters[0].rows);
+    time_rows_close(&printer->filters[1].rows);
+    time_rows_close(&printer->combined);
+    qres_buffer_free(&printer->texts);
+    qres_buffer_free(&printer->fetched);
+    qres_table_decoder_close(printer->text);
+    table_restorer_close(&printer->table);
+    table_encoding_close(&printer->encoding);
+    rewritten_close(&printer->spelled);
+    if (printer->job->known == NULL) {
+        file_meanings_close(&printer->meanings);
+        free(printer->types);
+    }
+    schema_record_close(&printer->record);
+    group_index_free(&printer->index);
+    file_reader_close(&printer->reader);
+}
+
+int printer_open(struct printer *printer, const struct print_job *job,
+                 struct qres_counts *counts, struct fault *fault) {
+    memset(printer, 0, sizeof *printer);
+    memset(counts, 0, sizeof *counts);
+    printer->job = job;
+    printer->counts = counts;
+    printer->fault = fault;
+    return fault_code(fault, begin(printer, fault));
+}

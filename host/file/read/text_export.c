@@ -1,0 +1,292 @@
+/*
+ * text_export.c: writes the rows that a printer selects as CSV or JSON Lines.
+ *
+ * Module: file/read.
+ */
+#include "text_export.h"
+
+#include "cell_form.h"
+#include "csv_format.h"
+#include "field_names.h"
+#include "json_text.h"
+#include "native_only.h"
+
+/* ---- cells of a text table ---------------------------------------------- */
+
+static int put_original_cell(struct text_export *export, uint32_t index,
+                             struct qres_cell cell) {
+    (void)index;
+    if (cell.size == 0) {
+        return QRES_OK;
+    }
+    export->is_row_ended = cell.text[cell.size - 1] == '\n';
+    return qres_buffer_put(&export->table.writer.text, cell.text, cell.size);
+}
+
+/* Removes the padding of a cell of aligned text; see spec/table.md 8.1. */
+static void strip_alignment(struct printer *printer, struct qres_span *cell) {
+    uint8_t *text = printer->texts.data + cell->from;
+    uint32_t used = 0;
+
+    for (uint32_t i = 0; i < cell->size; i++) {
+        uint8_t byte = text[i] == '\v' ? '\t' : text[i];
+
+        if (byte != '\f' && (used != 0 || (byte != ' ' && byte != '\t'))) {
+            text[used++] = byte;
+        }
+    }
+    while (used != 0 && is_byte_in(text[used - 1], " \t")) {
+        used--;
+    }
+    cell->size = used;
+}
+
+/* A JSON value or an aligned cell as CSV. */
+static int put_converted_cell(struct text_export *export, uint32_t index,
+                              struct qres_cell cell) {
+    struct format_writer *writer = &export->table.writer;
+    struct printer *printer = export->printer;
+    bool is_string = qres_cell_byte(cell, 0) == '"';
+
+    if (!printer->is_json && cell.size != 0) {
+        strip_alignment(printer, &printer->row[index]);
+    }
+    cell = printer_unquote(printer, index);
+    if (!is_string &&
+        (cell.size == 0 || (printer->is_json && qres_cell_is(cell, "null")))) {
+        /* Readers skip an empty line. */
+        return format_put(writer, printer->chosen_count == 1 ? "NA" : "");
+    }
+    /* In quotes, a marker such as NA would be a string. */
+    return !is_string && !qres_cell_has(cell, ',') && !qres_cell_has(cell, '"')
+               ? qres_buffer_put(&writer->text, cell.text, cell.size)
+               : csv_put_string(&writer->text, cell.text, cell.size);
+}
+
+/* Counts a cell that is written as a string or as null against its type. */
+static int note_unconverted(struct printer *printer, uint32_t index,
+                            struct qres_cell cell, bool is_time) {
+    if (!unconverted_is_notable(printer, index, cell)) {
+        return QRES_OK;
+    }
+    printer->counts->text_cells++;
+    return unconverted_add(printer->job->unconverted, printer, index, cell,
+                           is_time);
+}
+
+static int note_json_string(struct printer *printer, uint32_t index,
+                            const struct qres_meaning *meaning,
+                            struct qres_cell cell) {
+    if (meaning->kind == QRES_MEANING_TEXT) {
+        return unconverted_add_text(printer->job->unconverted, printer, index,
+                                    cell);
+    }
+    if (meaning->kind == QRES_MEANING_INTEGER ||
+        meaning->kind == QRES_MEANING_REAL || meaning->epoch) {
+        return note_unconverted(printer, index, cell, false);
+    }
+    /* Timestamps are printed as they are, so only words are noticed. */
+    return meaning->kind == QRES_MEANING_TIME &&
+                   qres_cell_form_of(cell) == QRES_CELL_WORD
+               ? note_unconverted(printer, index, cell, true)
+               : QRES_OK;
+}
+
+static int put_json_timestamp(struct text_export *export, uint32_t index,
+                              struct qres_cell cell) {
+    const struct qres_moment *moment = selection_combined(export->printer);
+    char text[QRES_MOMENT_TEXT_SIZE];
+
+    if (moment == NULL) {
+        RETURN_IF_ERROR(note_unconverted(export->printer, index, cell, true));
+        return format_put(&export->table.writer, "null");
+    }
+    qres_moment_write(moment, text);
+    return json_put_quoted(&export->table.writer.text, qres_cell_of(text));
+}
+
+static int put_json_cell(struct text_export *export, uint32_t index,
+                         struct qres_cell cell) {
+    struct format_writer *writer = &export->table.writer;
+    struct printer *printer = export->printer;
+    const struct qres_meaning *meaning =
+        file_meanings_of(&printer->meanings, printer->chosen[index]);
+    char number[QRES_SHAPE_CELL_MAX];
+
+    if (cell.size == 0) {
+        return format_put(writer, "null");
+    }
+    if (selection_is_combined(printer, printer->chosen[index])) {
+        return put_json_timestamp(export, index, cell);
+    }
+    if (printer->is_json && (meaning == NULL || !meaning->is_declared ||
+                             meaning->kind == QRES_MEANING_TIME)) {
+        return qres_json_value(cell, &writer->text); /* as in the original */
+    }
+    if (meaning != NULL) {
+        if (meaning->kind != QRES_MEANING_TEXT &&
+            qres_meaning_number(meaning, cell, number)) {
+            return format_put(writer, number);
+        }
+        RETURN_IF_ERROR(note_json_string(printer, index, meaning, cell));
+        if (qres_meaning_is_null(meaning, cell)) {
+            return format_put(writer, "null");
+        }
+    }
+    return printer->is_json && cell.text[0] == '"'
+               ? qres_json_value(cell, &writer->text)
+               : json_put_quoted(&writer->text,
+                                 printer_unquote(printer, index));
+}
+
+/* A quote that is doubled in the header row is still doubled in the name. */
+static int put_header_cell(struct text_export *export, uint32_t index,
+                           struct qres_cell unused) {
+    struct format_writer *writer = &export->table.writer;
+    const struct printer *printer = export->printer;
+    const char specials[] = {'"', '\n', '\r', writer->delimiter, '\0'};
+    char room[COLUMN_NAME_SIZE];
+    const char *name =
+        column_name(&printer->reader.schema, printer->chosen[index], room);
+    const char *quote = strpbrk(name, specials) != NULL ? "\"" : "";
+
+    (void)unused;
+    RETURN_IF_ERROR(format_put(writer, quote));
+    RETURN_IF_ERROR(format_put(writer, name));
+    return format_put(writer, quote);
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+static int write_cell_row(void *context) {
+    struct text_export *export = context;
+    struct format_writer *writer = &export->table.writer;
+
+    writer->text.size = 0;
+    export->is_row_ended = false;
+    for (uint32_t i = 0; i < writer->count; i++) {
+        RETURN_IF_ERROR(format_put_prefix(writer, i));
+        RETURN_IF_ERROR(
+            export->put_cell(export, i, printer_cell(export->printer, i)));
+    }
+    if (!export->is_row_ended) {
+        RETURN_IF_ERROR(qres_buffer_put(&writer->text, export->row_end.text,
+                                        export->row_end.size));
+    }
+    return format_flush(writer, 0);
+}
+
+static int write_original_header(struct printer *printer) {
+    const struct qres_buffer *head = &printer->table.dialect.head;
+    bool is_rewritten = printer->source.rewrite != NULL;
+    int result;
+
+    /* A head that is not a line is a byte order mark. In aligned text, it
+     * counts towards the width of the first row of the file only. */
+    printer->spelled.is_open =
+        is_rewritten && (printer->first_row == 0 || head->size == 0 ||
+                         head->data[head->size - 1] == '\n');
+    printer->spelled.to_utf8 = &printer->encoding;
+    result = rewritten_write(&printer->spelled, printer->job->out, head->data,
+                             head->size, printer->fault);
+    printer->spelled.is_open = is_rewritten;
+    return result;
+}
+
+/* The only place that decides how the cells of a text table are written. */
+static int open_cell_rows(struct text_export *export, bool has_header) {
+    struct format_writer *writer = &export->table.writer;
+    struct printer *printer = export->printer;
+    const struct qres_dialect *dialect = &printer->table.dialect;
+    bool is_csv = writer->format == &csv_format;
+
+    if (printer->is_verbatim) {
+        return has_header ? write_original_header(printer) : QRES_OK;
+    }
+    writer->delimiter = (char)(dialect->separator != 0 && !printer->is_converted
+                                   ? dialect->separator
+                                   : ',');
+    export->row_end = qres_cell_of(
+        is_csv && dialect->crlf ? "\r\n" : writer->format->row_end);
+    for (uint32_t i = 0; i < writer->count; i++) {
+        RETURN_IF_ERROR(format_add_prefix(
+            writer, qres_cell_of(is_csv ? "" : writer->fields[i].name)));
+    }
+    if (has_header && is_csv && dialect->header) {
+        export->put_cell = put_header_cell;
+        RETURN_IF_ERROR(write_cell_row(export));
+    }
+    export->put_cell = !is_csv                 ? put_json_cell
+                       : printer->is_converted ? put_converted_cell
+                                               : put_original_cell;
+    return QRES_OK;
+}
+
+int text_export_open(struct text_export *export, struct printer *printer,
+                     bool has_header) {
+    const struct print_job *job = printer->job;
+    struct typed_export *table = &export->table;
+
+    QRES_ASSERT(job->format == &csv_format || job->unconverted != NULL);
+    export->printer = printer;
+    table->writer = (struct format_writer){
+        .format = job->format, .out = job->out, .fault = printer->fault};
+    RETURN_IF_ERROR(typed_export_open(
+        table, &printer->typed, printer->is_whole ? NULL : printer->chosen,
+        printer->chosen_count));
+    if (NATIVE_ONLY(job->format != &csv_format)) {
+        RETURN_IF_ERROR(field_names_make(printer, table->fields));
+    }
+    return NATIVE_ONLY(printer->source.kind == SOURCE_CSV)
+               ? open_cell_rows(export, has_header)
+               : job->format->begin(&table->writer);
+}
+
+int text_export_group(struct text_export *export) {
+    struct printer *printer = export->printer;
+
+    if (printer->group_rows == 0) {
+        return QRES_OK;
+    }
+    if (printer->source.kind != SOURCE_CSV) {
+        RETURN_IF_ERROR(typed_export_group(&export->table, &printer->typed,
+                                           &printer->reader,
+                                           printer_mask(printer)));
+    }
+    return printer_rows(printer, NATIVE_FUNCTION(write_cell_row), export);
+}
+
+static int export_text_groups(struct text_export *export,
+                              struct printer *printer) {
+    const struct print_job *job = printer->job;
+
+    RETURN_IF_ERROR(text_export_open(export, printer, true));
+    for (bool more = true; more;) {
+        if (job->in->can_seek) {
+            RETURN_IF_ERROR(progress_tell(&job->progress, printer->next_place,
+                                          printer->index.places.count,
+                                          printer->fault));
+        }
+        RETURN_IF_ERROR(printer_next(printer, &more, printer->fault));
+        RETURN_IF_ERROR(text_export_group(export));
+    }
+    return rewritten_finish(&printer->spelled, job->out, printer->fault);
+}
+
+int print_rows(const struct print_job *job, struct qres_counts *counts,
+               struct fault *fault) {
+    struct text_export export = {0};
+    struct printer printer;
+    int result = printer_open(&printer, job, counts, fault);
+
+    if (result == QRES_OK) {
+        result = export_text_groups(&export, &printer);
+    }
+    if (NATIVE_ONLY(job->encoding_warning != NULL)) {
+        (void)text_converter_warning(&printer.encoding.converter,
+                                     job->encoding_warning);
+    }
+    typed_export_close(&export.table);
+    printer_close(&printer);
+    return fault_code(fault, result);
+}

@@ -1,0 +1,234 @@
+/*
+ * typed_page.c: turns the values of a column into the cells of a page and its
+ * side data.
+ *
+ * Module: file/read. Spec: spec/table.md 10.2.
+ */
+#include "typed_page.h"
+
+#include <string.h>
+
+#include "pattern_encoder.h"
+
+/* A smaller dictionary costs little. */
+#define SHAPE_WORDS_MIN 16
+
+/* ---- strings ------------------------------------------------------------ */
+
+/*
+ * Stores strings such as timestamps as the numbers of a shape, if one shape
+ * restores all of them; else leaves work->part empty. `cells` are indices.
+ */
+static int try_shape(struct typed_page_work *work, int64_t *cells,
+                     uint32_t rows) {
+    const struct qres_cell *words = work->words.cells.items;
+    size_t count = work->words.count;
+    struct qres_shape shape;
+    int result = qres_shape_detect(&shape, words, count);
+
+    if (result != QRES_OK || shape.type != QRES_TYPE_I64 ||
+        shape.kind == QRES_SHAPE_WORDS || shape.nudged) {
+        return result;
+    }
+    RETURN_IF_ERROR(ARRAY_RESIZE(&work->numbers, count));
+    for (size_t i = 0; i < count; i++) {
+        uint8_t text[QRES_SHAPE_CELL_MAX];
+        uint64_t bits = 0;
+        int nudge = 0;
+
+        if (words[i].size == 0 ||
+            qres_shape_read(&shape, words[i], &bits, &nudge) != QRES_OK ||
+            qres_int64(bits) == INT64_MIN ||
+            qres_shape_write(&shape, bits, 0, text) != words[i].size ||
+            memcmp(text, words[i].text, words[i].size) != 0) {
+            return QRES_OK;
+        }
+        work->numbers.items[i] = qres_int64(bits);
+    }
+    for (uint32_t i = 0; i < rows; i++) {
+        cells[i] =
+            cells[i] != INT64_MIN ? work->numbers.items[cells[i]] : INT64_MIN;
+    }
+    result = qres_buffer_varint(&work->part, 0);
+    return result == QRES_OK ? qres_shape_pack(&shape, &work->part) : result;
+}
+
+static int fill_strings(struct typed_page_work *work,
+                        const struct batch_type *type,
+                        const struct typed_slice *slice, int64_t *cells) {
+    struct qres_words *words = &work->words;
+
+    RETURN_IF_ERROR(qres_words_reset(words, slice->count));
+    for (uint32_t i = 0; i < slice->count; i++) {
+        struct series_value value =
+            batch_value_at(type, slice->cells, slice->first + i);
+        uint32_t index;
+
+        cells[i] = INT64_MIN;
+        if (value.type != SERIES_NULL) {
+            RETURN_IF_ERROR(
+                qres_words_find(words, value.text, UINT32_MAX, &index));
+            cells[i] = index;
+        }
+    }
+    if (words->count >= SHAPE_WORDS_MIN) {
+        RETURN_IF_ERROR(try_shape(work, cells, slice->count));
+    }
+    if (words->count == 0 || work->part.size != 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(
+        qres_words_sort(words->cells.items, words->count, cells, slice->count));
+    RETURN_IF_ERROR(qres_buffer_varint(&work->part, words->count));
+    return qres_strings_pack(words->cells.items, words->count, &work->forms,
+                             &work->part);
+}
+
+/* ---- numbers ------------------------------------------------------------ */
+
+/* Counts by sign bits, because SSE2 cannot compare 64-bit integers. */
+static size_t count_nans(uint64_t kind, const int64_t *cells, uint32_t count) {
+    bool is_narrow = kind == QRES_F32;
+    uint64_t magnitude = is_narrow ? INT32_MAX : INT64_MAX;
+    uint64_t infinity = is_narrow ? 0x7f800000 : UINT64_C(0x7ff0000000000000);
+    uint64_t found = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        found += (infinity - ((uint64_t)cells[i] & magnitude)) >> 63;
+    }
+    return (size_t)found;
+}
+
+/* Sets every NaN to the missing cell. */
+static void unify_nans(uint64_t kind, int64_t *cells, uint32_t count) {
+    bool is_narrow = kind == QRES_F32;
+    int64_t magnitude = is_narrow ? INT32_MAX : INT64_MAX;
+    int64_t infinity = is_narrow ? 0x7f800000 : INT64_C(0x7ff0000000000000);
+    int64_t missing = qres_type_missing(batch_page_type(kind));
+
+    for (uint32_t i = 0; i < count; i++) {
+        if ((cells[i] & magnitude) > infinity) {
+            cells[i] = missing;
+        }
+    }
+}
+
+/* One bit for each missing cell, of which some are values: 1 for those. */
+static int put_presence(const struct typed_slice *slice, const int64_t *cells,
+                        int64_t missing, struct qres_buffer *part) {
+    size_t seen = 0;
+    int result = qres_buffer_put(part, "\1", 1);
+
+    for (uint32_t i = 0; i < slice->count && result == QRES_OK; i++) {
+        if (cells[i] == missing && seen++ % 8 == 0) {
+            result = qres_buffer_put(part, "", 1);
+        }
+        if (cells[i] == missing && result == QRES_OK &&
+            batch_is_present(slice->cells, slice->first + i)) {
+            part->data[part->size - 1] |= (uint8_t)(1u << ((seen - 1) % 8));
+        }
+    }
+    return result;
+}
+
+static int fill_numbers(const struct typed_storage *storage,
+                        const struct typed_slice *slice, int64_t *cells,
+                        struct qres_buffer *part) {
+    uint64_t kind = storage->type.kind;
+    const uint8_t *values = slice->cells->values;
+    enum qres_type type = batch_page_type(kind);
+    int64_t missing = qres_type_missing(type);
+    bool is_ambiguous = batch_is_integer(kind) || storage->type.has_nan;
+    size_t nulls = 0;
+    size_t same = 0;
+
+    batch_load(kind, values + slice->first * batch_width(kind), slice->count,
+               cells);
+    if (batch_is_real(kind) && !is_ambiguous &&
+        count_nans(kind, cells, slice->count) != 0) {
+        unify_nans(kind, cells, slice->count);
+    }
+    for (uint32_t i = 0; slice->cells->present != NULL && i < slice->count;
+         i++) {
+        if (!batch_is_present(slice->cells, slice->first + i)) {
+            cells[i] = missing;
+            nulls++;
+        }
+    }
+    for (uint32_t i = 0; storage->phase != 0 && i < slice->count; i++) {
+        cells[i] = typed_phase_remove(cells[i], storage->phase);
+    }
+    if (is_ambiguous && batch_is_real(kind)) {
+        /* Any NaN needs the record: its absence allows pruning (11.1). */
+        same = count_nans(kind, cells, slice->count);
+    } else if (is_ambiguous) {
+        for (uint32_t i = 0; i < slice->count; i++) {
+            same += cells[i] == missing;
+        }
+    }
+    if (same <= nulls) {
+        return QRES_OK;
+    }
+    return nulls == 0 ? qres_buffer_put(part, "", 1)
+                      : put_presence(slice, cells, missing, part);
+}
+
+int typed_page_fill(struct typed_page_work *work, uint32_t column,
+                    const struct typed_storage *storage,
+                    const struct typed_slice *slice, int64_t *cells,
+                    struct qres_buffer *side) {
+    bool is_string = storage->type.kind == QRES_TEXT;
+    int result;
+
+    work->part.size = 0;
+    result = is_string ? fill_strings(work, &storage->type, slice, cells)
+                       : fill_numbers(storage, slice, cells, &work->part);
+    if (result != QRES_OK || work->part.size == 0) {
+        return result;
+    }
+    result = qres_buffer_varint(side, 2 * (uint64_t)column + is_string);
+    if (result == QRES_OK) {
+        result = qres_buffer_varint(side, work->part.size);
+    }
+    return result == QRES_OK
+               ? qres_buffer_put(side, work->part.data, work->part.size)
+               : result;
+}
+
+int64_t typed_page_phase(const struct batch_type *type,
+                         const struct typed_slice *slice) {
+    int64_t last = INT64_MIN;
+    uint64_t divisor = 0;
+
+    for (uint32_t i = 0; i < slice->count && divisor != 1; i++) {
+        struct series_value value =
+            batch_value_at(type, slice->cells, slice->first + i);
+        uint64_t distance;
+
+        if (value.type == SERIES_NULL) {
+            continue;
+        }
+        last = last != INT64_MIN ? last : value.integer;
+        distance = value.integer > last
+                       ? (uint64_t)value.integer - (uint64_t)last
+                       : (uint64_t)last - (uint64_t)value.integer;
+        last = value.integer;
+        while (distance != 0 && distance != divisor) {
+            uint64_t rest = divisor % distance;
+
+            divisor = distance;
+            distance = rest;
+        }
+    }
+    if (divisor < 2 || divisor > INT64_MAX) {
+        return 0;
+    }
+    last %= (int64_t)divisor;
+    return last < 0 ? last + (int64_t)divisor : last;
+}
+
+void typed_page_free(struct typed_page_work *work) {
+    qres_words_free(&work->words);
+    ARRAY_FREE(&work->numbers);
+    qres_buffer_free(&work->part);
+}

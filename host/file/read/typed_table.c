@@ -1,0 +1,453 @@
+/*
+ * typed_table.c: decodes the row groups of a typed table or an array into
+ * columns.
+ *
+ * Module: file/read. Spec: spec/table.md 5 and 10.
+ */
+#include "typed_table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "batch_cast.h"
+#include "batch_kernels.h"
+#include "chunks.h"
+#include "native_only.h"
+#include "text_coder.h"
+
+/* ---- schemas ------------------------------------------------------------ */
+
+static int open_typed_table(struct typed_table *table, uint32_t count) {
+    table->storage = calloc((size_t)count + 1, sizeof *table->storage);
+    table->parts = calloc((size_t)count + 1, sizeof *table->parts);
+    return table->storage != NULL && table->parts != NULL
+               ? batch_schema_open(&table->schema, count)
+               : QRES_E_MEMORY;
+}
+
+static int adopt_channel(struct typed_table *table,
+                         const struct qres_schema *schema, uint32_t column,
+                         bool is_first) {
+    struct batch_type *type = &table->storage[column].type;
+    char name[COLUMN_NAME_SIZE];
+
+    type->kind = (uint8_t)batch_kind_of_page(
+        (enum qres_type)schema->columns[column].type);
+    type->has_nan = batch_is_real(type->kind);
+    if (is_first) {
+        (void)column_name(schema, column, name);
+        table->schema.fields[column].name =
+            batch_schema_keep(&table->schema, name, strlen(name));
+        table->schema.types[column].has_nan = type->has_nan;
+    }
+    return table->schema.lacks_memory ? QRES_E_MEMORY : QRES_OK;
+}
+
+static int adopt_column(struct typed_table *table,
+                        const struct qres_schema *schema, uint32_t column,
+                        bool is_first) {
+    const struct qres_column *record = &schema->columns[column];
+    struct typed_storage *storage = &table->storage[column];
+    struct qres_logical *logical = &table->schema.types[column];
+    int result =
+        table->is_array
+            ? adopt_channel(table, schema, column, is_first)
+            : typed_field_unpack(record, storage,
+                                 is_first ? &table->schema : NULL, column);
+
+    if (result == QRES_OK &&
+        (record->type != batch_page_type(storage->type.kind) ||
+         storage->type.logical != logical->type)) {
+        result = QRES_E_DATA;
+    }
+    if (result == QRES_OK && !table->is_final) {
+        table->schema.fields[column].kind = storage->type.kind;
+        logical->time_unit = storage->type.time_unit;
+        logical->has_nan = storage->type.has_nan;
+    }
+    return result;
+}
+
+int typed_table_schema(struct typed_table *table,
+                       const struct file_reader *reader, struct fault *fault) {
+    const struct qres_schema *schema = &reader->schema;
+    bool is_first = table->storage == NULL;
+    bool is_array = schema->note_size == 0 || schema->note[0] != SOURCE_TYPED;
+    uint32_t count = schema->column_count - !is_array;
+    int result = is_first ? open_typed_table(table, count) : QRES_OK;
+
+    if (result != QRES_OK) {
+        return fault_code(fault, result);
+    }
+    table->is_array = is_first ? is_array : table->is_array;
+    table->first_offset = NATIVE_ONLY(is_first) ? reader->schema_offset : 0;
+    if (count == 0 || count != table->schema.count ||
+        is_array != table->is_array ||
+        (!is_array && schema->columns[count].type != QRES_TYPE_BYTES)) {
+        return fault_at(fault, QRES_E_DATA, reader->schema_offset,
+                        "corrupt SCHEMA chunk: wrong number of columns");
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        result = adopt_column(table, schema, i, is_first);
+        if (result == QRES_E_MEMORY) {
+            return fault_code(fault, result);
+        }
+        if (result != QRES_OK) {
+            return fault_at(
+                fault, result, reader->schema_offset,
+                is_array ? "corrupt SCHEMA chunk: column %u is not numeric"
+                         : "cannot read SCHEMA chunk: column %u has an invalid "
+                           "or unknown type",
+                (unsigned)i);
+        }
+    }
+    return QRES_OK;
+}
+
+static int read_extras(struct batch_schema *schema, const struct input *in,
+                       uint64_t offset, struct fault *fault) {
+    struct qres_chunk_view view;
+    uint8_t *bytes = chunk_read_meta(in, offset, &view, fault);
+    int result =
+        bytes != NULL
+            ? typed_extras_unpack(
+                  schema, (struct qres_cell){view.payload, view.payload_size})
+            : QRES_E_CHECKSUM;
+
+    free(bytes);
+    return result == QRES_OK || result == QRES_E_MEMORY
+               ? fault_code(fault, result)
+               : fault_at(fault, result, offset, "corrupt META chunk");
+}
+
+/* Only a SCHEMA that has rows counts: a killed append may leave another. */
+static int read_last_schema(struct typed_table *last, const struct input *in,
+                            const struct group_index *index,
+                            struct fault *fault) {
+    struct input own = *in;
+    struct file_reader reader;
+    struct source_format source;
+    int result = file_reader_start(
+        &reader, &own, NULL,
+        index->places.items[index->places.count - 1].group.schema_offset,
+        &source, fault);
+
+    if (result == QRES_OK) {
+        result = typed_table_schema(last, &reader, fault);
+    }
+    file_reader_close(&reader);
+    return result;
+}
+
+int typed_table_finalize(struct typed_table *table, const struct input *in,
+                         const struct group_index *index, struct fault *fault) {
+    struct typed_table last = {0};
+    struct fault damage = {0}; /* reported when its rows are read */
+
+    if (index->places.count != 0 &&
+        !NATIVE_ONLY(
+            index->places.items[index->places.count - 1].group.schema_offset ==
+            table->first_offset) &&
+        read_last_schema(&last, in, index, &damage) == QRES_OK &&
+        last.schema.count == table->schema.count) {
+        struct batch_schema first = table->schema;
+
+        table->schema = last.schema;
+        last.schema = first;
+    }
+    typed_table_close(&last);
+    table->is_final = true;
+    if (damage.result == QRES_E_MEMORY) {
+        return fault_code(fault, damage.result);
+    }
+    return index->fields_offset != 0
+               ? read_extras(&table->schema, in, index->fields_offset, fault)
+               : QRES_OK;
+}
+
+/* ---- row groups --------------------------------------------------------- */
+
+static int locate_side_data(struct typed_table *table,
+                            const struct file_page *page) {
+    struct qres_reader in;
+    size_t least = 0;
+
+    qres_reader_init(&in, page->bytes, page->size);
+    while (in.position < in.size) {
+        size_t key = qres_reader_size(&in, 2 * (size_t)table->schema.count - 1);
+        size_t size = qres_reader_size(&in, in.size);
+        struct qres_cell part = {qres_reader_bytes(&in, size), size};
+        bool is_string = table->storage[key / 2].type.kind == QRES_TEXT;
+
+        if (in.error != QRES_OK || key < least || size == 0 ||
+            is_string != (key % 2 == 1)) {
+            return in.error != QRES_OK ? in.error : QRES_E_DATA;
+        }
+        *(is_string ? &table->parts[key / 2].dictionary
+                    : &table->parts[key / 2].presence) = part;
+        least = key + 1;
+    }
+    return QRES_OK;
+}
+
+int typed_table_group(struct typed_table *table, struct file_reader *reader,
+                      const struct file_chunk *chunk, struct fault *fault) {
+    struct file_page side = {0};
+    int result = file_reader_group(reader, chunk, &table->group, fault);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    table->rows = table->group.view.row_count;
+    memset(table->parts, 0, table->schema.count * sizeof *table->parts);
+    for (uint32_t i = 0; i < table->schema.count; i++) {
+        file_group_page(&table->group, &table->parts[i].page);
+    }
+    if (!table->is_array) {
+        file_group_page(&table->group, &side);
+        result = locate_side_data(table, &side);
+    }
+    return result == QRES_OK
+               ? result
+               : fault_at(fault, result, side.offset,
+                          "cannot decode the side data of a row group: %s",
+                          qres_result_text(result));
+}
+
+/* ---- columns ------------------------------------------------------------ */
+
+/* The strings of one column of a row group. */
+struct typed_strings {
+    size_t count; /* of the dictionary */
+    bool has_shape;
+    struct qres_shape shape;
+    uint8_t text[QRES_SHAPE_CELL_MAX];
+};
+
+static int read_dictionary(struct typed_table *table, struct qres_cell page,
+                           struct typed_strings *strings) {
+    struct qres_reader in;
+
+    table->words.size = 0;
+    table->ends.count = 0;
+    if (page.size == 0) {
+        return QRES_OK;
+    }
+    qres_reader_init(&in, page.text, page.size);
+    strings->count = qres_reader_size(&in, table->rows);
+    strings->has_shape = strings->count == 0;
+    if (in.error != QRES_OK) {
+        return in.error;
+    }
+    page = (struct qres_cell){page.text + in.position, page.size - in.position};
+    if (strings->has_shape) {
+        int result = qres_shape_unpack(&strings->shape, page.text, page.size);
+
+        return result == QRES_OK && (strings->shape.type != QRES_TYPE_I64 ||
+                                     strings->shape.kind == QRES_SHAPE_WORDS)
+                   ? QRES_E_DATA
+                   : result;
+    }
+    return qres_text_unpack(page.text, page.size, strings->count, &table->words,
+                            &table->ends);
+}
+
+static bool find_string(const struct typed_table *table,
+                        struct typed_strings *strings, int64_t cell,
+                        struct qres_cell *text) {
+    const uint32_t *ends = table->ends.items;
+    size_t from;
+
+    if (strings->has_shape) {
+        text->text = strings->text;
+        text->size =
+            qres_shape_write(&strings->shape, (uint64_t)cell, 0, strings->text);
+        return text->size != 0;
+    }
+    if ((uint64_t)cell >= strings->count) {
+        return false;
+    }
+    from = cell != 0 ? ends[cell - 1] : 0;
+    text->size = ends[cell] - from;
+    text->text = text->size != 0 ? table->words.data + from : NULL;
+    return true;
+}
+
+static int expand_strings(struct typed_table *table, struct qres_cell page,
+                          const uint8_t *mask, struct batch_column *out) {
+    const int64_t *cells = (const void *)table->cells.data;
+    struct typed_strings strings = {0};
+    size_t total = 0;
+    int result = read_dictionary(table, page, &strings);
+
+    for (uint32_t row = 0; row < table->rows && result == QRES_OK; row++) {
+        struct series_value value = {
+            .type = cells[row] != INT64_MIN ? SERIES_STRING : SERIES_NULL};
+
+        if (value.type == SERIES_STRING &&
+            !find_string(table, &strings, cells[row], &value.text)) {
+            return QRES_E_DATA;
+        }
+        total += value.text.size;
+        if (total > TYPED_STRINGS_MAX) {
+            return QRES_E_LIMIT;
+        }
+        if (mask == NULL || mask[row] != 0) {
+            result = batch_column_put(out, &value);
+        }
+        if (NATIVE_ONLY(mask == NULL && result == QRES_OK)) {
+            uint32_t first = row;
+
+            for (; row + 1 < table->rows && cells[row + 1] == cells[first] &&
+                   total + value.text.size <= TYPED_STRINGS_MAX;
+                 row++) {
+                total += value.text.size;
+            }
+            result =
+                row == first ? QRES_OK : batch_column_repeat(out, row - first);
+        }
+    }
+    return result;
+}
+
+/* Marks the nulls, and gives them the value that batches have for null. */
+static int mark_nulls(const struct typed_table *table, uint32_t column,
+                      int64_t *cells, uint8_t *marks) {
+    uint64_t kind = table->storage[column].type.kind;
+    struct qres_cell presence = table->parts[column].presence;
+    int64_t missing = qres_type_missing(batch_page_type(kind));
+    int64_t null = batch_is_integer(kind) ? 0 : missing;
+    size_t seen = 0;
+
+    memset(marks, 1, table->rows);
+    if (table->is_array ? !batch_is_real(kind)
+                        : presence.size == 1 && presence.text[0] == 0) {
+        return QRES_OK;
+    }
+    if (presence.size != 0 && presence.text[0] != 1) {
+        return QRES_E_DATA;
+    }
+    if (NATIVE_ONLY(presence.size == 0)) {
+        kernel_mark_present(cells, table->rows, missing, marks);
+        if (null == missing || memchr(marks, 0, table->rows) == NULL) {
+            return QRES_OK;
+        }
+    }
+    for (uint32_t row = 0; row < table->rows; row++) {
+        if (cells[row] != missing) {
+            continue;
+        }
+        if (presence.size != 0 && 1 + seen / 8 >= presence.size) {
+            return QRES_E_DATA;
+        }
+        marks[row] = presence.size != 0
+                         ? presence.text[1 + seen / 8] >> (seen % 8) & 1
+                         : 0;
+        cells[row] = marks[row] != 0 ? missing : null;
+        seen++;
+    }
+    return QRES_OK;
+}
+
+static int expand_numbers(struct typed_table *table, uint32_t column,
+                          int64_t *cells, const uint8_t *mask,
+                          struct batch_column *out) {
+    int64_t phase = table->storage[column].phase;
+    size_t before = batch_column_rows(out);
+    size_t count = mask != NULL ? 0 : table->rows;
+    uint8_t *marks;
+    int result = qres_buffer_put(&out->marks, NULL, table->rows);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    marks = out->marks.data + before;
+    out->marks.size = before;
+    result = mark_nulls(table, column, cells, marks);
+    for (uint32_t row = 0; phase != 0 && row < table->rows; row++) {
+        cells[row] = typed_phase_add(cells[row], phase);
+    }
+    for (uint32_t row = 0; mask != NULL && row < table->rows; row++) {
+        cells[count] = cells[row];
+        marks[count] = marks[row];
+        count += mask[row] != 0;
+    }
+    if (result == QRES_OK) {
+        result = qres_buffer_put(&out->values, NULL, count * out->width);
+    }
+    if (result == QRES_OK) {
+        void *values = out->values.data + before * out->width;
+
+        if (!NATIVE_ONLY(values == cells)) {
+            batch_store(out->kind, cells, count, values);
+        }
+        out->marks.size += count;
+    }
+    return result;
+}
+
+static int widen_stored(struct typed_table *table, uint32_t column,
+                        struct batch_column *out) {
+    struct batch_type type = batch_schema_type(&table->schema, column);
+    struct qres_cells cells;
+    struct batch_view view = {table->storage[column].type, &cells,
+                              batch_column_rows(&table->stored)};
+    size_t row;
+    int result = batch_column_lend(&table->stored, view.count, &cells);
+
+    if (result == QRES_OK) {
+        result = batch_cast(&view, &type, out, &row);
+    }
+    return result == QRES_E_RANGE ? QRES_E_DATA : result;
+}
+
+int typed_table_read(struct typed_table *table, struct file_reader *reader,
+                     uint32_t column, const uint8_t *mask,
+                     struct batch_column *out, struct fault *fault) {
+    const struct typed_parts *parts = &table->parts[column];
+    uint64_t kind = table->storage[column].type.kind;
+    struct batch_column *stored = kind == out->kind ? out : &table->stored;
+    /* Values of 64 bits are decoded where they belong. */
+    struct qres_buffer *room =
+        NATIVE_ONLY(stored == out && out->width == sizeof(int64_t))
+            ? &out->values
+            : &table->cells;
+    size_t used = room->size;
+    int result = qres_buffer_put(room, NULL, table->rows * sizeof(int64_t));
+    int64_t *cells = NULL;
+
+    QRES_ASSERT(out->kind == table->schema.fields[column].kind);
+    if (result == QRES_OK) {
+        room->size = used;
+        cells = (void *)(room->data + used);
+        result = file_reader_decode(reader, &table->group, column, &parts->page,
+                                    cells, fault);
+    }
+    if (result == QRES_OK && stored != out) {
+        result = batch_column_reset(stored, kind);
+    }
+    if (result == QRES_OK) {
+        result = kind == QRES_TEXT
+                     ? expand_strings(table, parts->dictionary, mask, stored)
+                     : expand_numbers(table, column, cells, mask, stored);
+    }
+    if (result == QRES_OK && stored != out) {
+        result = widen_stored(table, column, out);
+    }
+    return result == QRES_OK || result == QRES_E_MEMORY
+               ? fault_code(fault, result)
+               : fault_at(fault, result, parts->page.offset,
+                          "cannot decode the values of column %u: %s",
+                          (unsigned)column, qres_result_text(result));
+}
+
+void typed_table_close(struct typed_table *table) {
+    batch_schema_free(&table->schema);
+    free(table->storage);
+    free(table->parts);
+    qres_buffer_free(&table->cells);
+    qres_buffer_free(&table->words);
+    ARRAY_FREE(&table->ends);
+    batch_column_free(&table->stored);
+    memset(table, 0, sizeof *table);
+}

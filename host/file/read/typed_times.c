@@ -1,0 +1,136 @@
+/*
+ * typed_times.c: the time of each row of a typed table.
+ *
+ * Module: file/read. Spec: spec/table.md 10.5.
+ */
+#include "typed_times.h"
+
+#include <string.h>
+
+#include "batch_text.h"
+
+int typed_times_choose(struct typed_times *times,
+                       const struct typed_table *table,
+                       const struct qres_schema *names,
+                       const struct time_choice *choice,
+                       const struct time_key *noted, struct fault *fault) {
+    static const char iso[] = "%Y-%m-%dT%H:%M:%S";
+    const struct batch_schema *schema = &table->schema;
+    struct time_key *key = &times->key;
+
+    *key = *noted;
+    RETURN_IF_ERROR(time_key_parse(key, choice, names, schema->count, fault));
+    for (uint32_t i = 0; i < key->count; i++) {
+        key->count = key->columns[i] < schema->count ? key->count : 0;
+    }
+    times->is_given = key->count != 0 || key->format[0] != '\0';
+    for (uint32_t i = 0; i < schema->count && key->count == 0; i++) {
+        key->columns[0] = i;
+        key->count = batch_is_time(schema->fields[i].kind);
+    }
+    times->is_timestamp =
+        key->count == 1 && batch_is_time(schema->fields[key->columns[0]].kind);
+    if (times->is_timestamp) {
+        memcpy(key->format, iso, sizeof iso);
+    }
+    return QRES_OK;
+}
+
+int typed_times_read(struct typed_times *times, struct typed_table *table,
+                     struct file_reader *reader, struct fault *fault) {
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < times->key.count && result == QRES_OK; i++) {
+        uint32_t column = times->key.columns[i];
+        struct batch_column *values = &times->columns[i];
+
+        times->types[i] = batch_schema_type(&table->schema, column);
+        result = batch_column_reset(values, times->types[i].kind);
+        if (result == QRES_OK) {
+            result =
+                typed_table_read(table, reader, column, NULL, values, fault);
+        }
+        if (result == QRES_OK) {
+            result = batch_column_lend(values, table->rows, &times->cells[i]);
+        }
+    }
+    return fault_code(fault, result);
+}
+
+static struct qres_moment moment_of(const struct batch_type *type,
+                                    int64_t value) {
+    const int64_t reach_s = INT64_MAX / 1000000000 - 2 * INT64_C(86400);
+    int64_t per_second = type->kind == QRES_TIME ? 1000000000 : 1000000;
+    struct qres_moment moment = {0, type->offset_s, type->has_zone};
+
+    if (value / per_second > reach_s || value / per_second < -reach_s) {
+        moment.clock_ns = value < 0 ? -QRES_MOMENT_FAR : QRES_MOMENT_FAR;
+    } else {
+        moment.clock_ns = value * (1000000000 / per_second) +
+                          type->offset_s * INT64_C(1000000000);
+    }
+    return moment;
+}
+
+enum time_state typed_cells_time(const char *format,
+                                 const struct batch_type *types,
+                                 const struct qres_cells *cells, uint32_t count,
+                                 size_t row, struct qres_moment *moment) {
+    char printed[TIME_COLUMNS_MAX][BATCH_TEXT_SIZE];
+    struct qres_cell texts[TIME_COLUMNS_MAX];
+    uint64_t fallback_count = 0;
+    uint32_t i = 0;
+
+    do {
+        struct series_value value = batch_value_at(&types[i], &cells[i], row);
+
+        if (value.type == SERIES_NULL) {
+            return TIME_MISSING;
+        }
+        if (count == 1 && batch_is_time(types->kind)) {
+            *moment = moment_of(types, value.integer);
+            return TIME_KNOWN;
+        }
+        texts[i] = value.type == SERIES_STRING
+                       ? time_cell_trim(value.text)
+                       : (struct qres_cell){(const uint8_t *)printed[i],
+                                            batch_text_write(&types[i], &value,
+                                                             0, printed[i])};
+    } while (++i < count);
+    return time_cells_read(format, texts, count, false, moment,
+                           &fallback_count);
+}
+
+uint8_t typed_times_at(const struct typed_times *times,
+                       const struct typed_table *table, const char *format,
+                       uint32_t row, struct qres_moment *moment) {
+    return row < table->rows
+               ? (uint8_t)typed_cells_time(format, times->types, times->cells,
+                                           times->key.count, row, moment)
+               : TIME_MISSING;
+}
+
+bool typed_times_range(const struct typed_times *times,
+                       const struct typed_table *table,
+                       const struct group_place *place,
+                       struct qres_moment range[2]) {
+    uint32_t column = times->key.columns[0];
+    const struct typed_storage *storage = &table->storage[column];
+    struct batch_type type = batch_schema_type(&table->schema, column);
+
+    if (!times->is_timestamp || !place->has_range || place->missing != 0 ||
+        place->low == INT64_MIN || place->low > place->high ||
+        place->high > INT64_MAX - storage->phase) {
+        return false;
+    }
+    type.kind = storage->type.kind;
+    range[0] = moment_of(&type, place->low + storage->phase);
+    range[1] = moment_of(&type, place->high + storage->phase);
+    return true;
+}
+
+void typed_times_close(struct typed_times *times) {
+    for (unsigned i = 0; i < TIME_COLUMNS_MAX; i++) {
+        batch_column_free(&times->columns[i]);
+    }
+}

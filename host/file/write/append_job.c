@@ -1,0 +1,319 @@
+/*
+ * append_job.c: more rows at the end of a .qres file.
+ *
+ * Module: file/write.
+ */
+#include "append_job.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "append_encoding.h"
+#include "compress_job.h"
+#include "chunks.h"
+#include "repeat.h"
+#include "typed_import.h"
+
+/* ---- the file so far ---------------------------------------------------- */
+
+/* A merge may replace the file between opening and locking it. */
+static bool is_lock_stale(int lock, const char *path) {
+    struct platform_status locked;
+    struct platform_status named;
+
+    return platform_fstat(lock, &locked) == 0 &&
+           platform_stat(path, &named) == 0 && locked.inode != named.inode;
+}
+
+int append_lock(int *lock, const char *path, struct fault *fault) {
+    *lock = platform_open(path, PLATFORM_READ_WRITE);
+    if (*lock < 0) {
+        return errno == ENOENT && strstr(path, "://") == NULL
+                   ? fault_set(fault, QRES_E_FOUND,
+                               "file does not exist; create it with `qres "
+                               "compress` before appending")
+                   : fault_path(fault, "cannot open for writing", path);
+    }
+    if ((platform_lock(*lock, PLATFORM_LOCK_TRY_RECORD) != 0 &&
+         errno == EAGAIN) ||
+        is_lock_stale(*lock, path)) {
+        return fault_set(
+            fault, QRES_E_IO,
+            "file is locked by another append; retry when it has finished");
+    }
+    return QRES_OK;
+}
+
+static int read_schema(struct append_job *job, uint64_t offset,
+                       struct fault *fault) {
+    struct file_chunk chunk;
+
+    if (offset != 0) {
+        file_reader_seek(&job->reader, offset);
+        RETURN_IF_ERROR(file_reader_next(&job->reader, &chunk, fault));
+        if (job->reader.lacks_prior) {
+            return file_reader_refuse(&job->reader, fault);
+        }
+    }
+    if (offset == 0 || !job->reader.has_schema) {
+        return fault_at(
+            fault, QRES_E_DATA, offset != 0 ? offset : job->index.end,
+            "cannot append: the file has no intact SCHEMA chunk (column "
+            "definitions); create a new file with `qres compress`");
+    }
+    return source_format_read(&job->reader.schema, &job->tail.source, fault);
+}
+
+static uint8_t level_of_page(const struct file_page *page) {
+    unsigned method = page->bytes[0] & 15;
+
+    if (method == QRES_METHOD_LANES || method == QRES_METHOD_LISTED ||
+        qres_transform_level(page->bytes, page->size) == QRES_LEVEL_ARCHIVE) {
+        return QRES_LEVEL_ARCHIVE;
+    }
+    return method == QRES_METHOD_QUICK ? QRES_LEVEL_QUICK : QRES_LEVEL_DEFAULT;
+}
+
+/* A cut may leave a SCHEMA behind the last group. */
+static int find_last_level(struct append_job *job, struct fault *fault) {
+    const struct group_place *last =
+        &job->index.places.items[job->index.places.count - 1];
+    struct file_chunk chunk;
+    struct file_group group;
+    int result;
+
+    file_reader_seek(&job->reader, last->group.offset);
+    result = file_reader_next(&job->reader, &chunk, fault);
+    if (result == QRES_OK) {
+        result = file_reader_group(&job->reader, &chunk, &group, fault);
+    }
+    for (uint32_t i = 0;
+         result == QRES_OK && i < job->reader.schema.column_count; i++) {
+        struct file_page page;
+
+        file_group_page(&group, &page);
+        if (job->reader.schema.columns[i].type != QRES_TYPE_BYTES &&
+            page.size != 0 && page.bytes[0] > QRES_METHOD_CONSTANT &&
+            job->level != QRES_LEVEL_ARCHIVE) {
+            job->level = level_of_page(&page);
+        }
+    }
+    return result;
+}
+
+static int look_at_end(struct append_job *job, struct input *file,
+                       const struct qres_prior *prior, struct fault *fault) {
+    uint64_t last = job->index.places.count != 0
+                        ? job->index.places.items[job->index.places.count - 1]
+                              .group.schema_offset
+                        : job->index.schema_offset;
+    int result = file_reader_open(&job->reader, file, prior, fault);
+
+    if (result == QRES_OK) {
+        result = read_schema(job, last, fault);
+    }
+    if (result == QRES_OK && job->tail.source.kind == SOURCE_CSV &&
+        job->index.places.count != 0) {
+        result = table_head_last(
+            &job->head, &job->reader,
+            &job->index.places.items[job->index.places.count - 1], fault);
+    }
+    /* Raw and constant pages reveal no level, but only quick needs format
+     * 1.4. */
+    job->level = job->format == QRES_FORMAT_QUICK ? QRES_LEVEL_QUICK
+                                                  : QRES_LEVEL_DEFAULT;
+    if (result == QRES_OK && job->format >= QRES_FORMAT_LANES &&
+        job->index.places.count != 0) {
+        result = find_last_level(job, fault);
+    }
+    return result == QRES_OK ? read_schema(job, job->index.schema_offset, fault)
+                             : result;
+}
+
+int append_job_open(struct append_job *job, struct input *file,
+                    const struct qres_prior *prior, uint32_t format,
+                    struct fault *fault) {
+    int result = QRES_OK;
+
+    if (!file->can_seek) {
+        result = fault_set(
+            fault, QRES_E_IO,
+            "not a regular file; pipes and devices cannot be appended to");
+    }
+    if (result == QRES_OK) {
+        result = magic_read(file, format, &job->format, fault);
+    }
+    if (result == QRES_OK) {
+        result =
+            group_index_read(&job->index, file, GROUP_INDEX_NO_COLUMN, fault);
+    }
+    if (result == QRES_OK && job->index.is_damaged) {
+        result = fault_at(
+            fault, QRES_E_DATA, job->index.end,
+            "cannot append to a corrupt file: intact rows after the corrupt "
+            "chunk would be lost; check it with `qres verify`");
+    }
+    if (result == QRES_OK) {
+        result = look_at_end(job, file, prior, fault);
+    }
+    if (result == QRES_OK) {
+        result = append_encoding_open(job, fault);
+    }
+    job->tail.file = file;
+    job->tail.schema = &job->reader.schema;
+    job->tail.offset = job->index.end;
+    job->tail.index_offset = job->index.index_offset;
+    job->tail.version = job->reader.schema.version + 1;
+    job->tail.rows = job->index.rows;
+    job->tail.last_row = repeat_last(&job->head.last);
+    job->tail.last_text =
+        (struct qres_cell){job->head.last.data, job->head.last.size};
+    return result;
+}
+
+/* ---- the new rows ------------------------------------------------------- */
+
+static int check_kind(const struct append_job *job, struct pack_job *next,
+                      uint32_t type, uint32_t channels, struct fault *fault) {
+    static const char *const kinds[] = {"raw samples", "a NumPy array", "CSV"};
+    bool is_typed = job->tail.source.kind == SOURCE_TYPED;
+    const struct qres_schema *schema = &job->reader.schema;
+
+    if (type == 0 && next->before_size >= QRES_MAGIC_SIZE &&
+        qres_magic_check(next->before) != QRES_E_DATA) {
+        return fault_set(fault, QRES_E_DATA,
+                         "cannot append a .qres file; decompress it first, or "
+                         "use `qres merge` for tables");
+    }
+    if (type != 0 ||
+        (job->tail.source.kind == SOURCE_RAW && next->kind != SOURCE_NPY)) {
+        next->kind = SOURCE_RAW;
+    }
+    if (is_typed) {
+        return next->kind == SOURCE_CSV
+                   ? QRES_OK
+                   : fault_set(fault, QRES_E_ARG,
+                               "cannot append %s to a table; expected CSV",
+                               kinds[next->kind]);
+    }
+    if (next->kind != job->tail.source.kind) {
+        return fault_set(fault, QRES_E_ARG,
+                         "cannot append %s to a file created from %s; convert "
+                         "the input, or compress it to a new file",
+                         kinds[next->kind], kinds[job->tail.source.kind]);
+    }
+    for (uint32_t i = 1; next->kind != SOURCE_CSV && i < schema->column_count;
+         i++) {
+        if (schema->columns[i].type != schema->columns[0].type) {
+            return fault_set(
+                fault, QRES_E_VERSION,
+                "cannot append samples to a file whose channels have different "
+                "types; compress them to a new file");
+        }
+    }
+    next->channels = schema->column_count;
+    next->type = (enum qres_type)schema->columns[0].type;
+    if ((type != 0 && (enum qres_type)(type - 1) != next->type) ||
+        (channels != 0 && channels != next->channels)) {
+        return fault_set(fault, QRES_E_ARG,
+                         "--type and --channels must match the existing file: "
+                         "%u channel(s) of %s",
+                         (unsigned)next->channels, type_name(next->type));
+    }
+    return QRES_OK;
+}
+
+int append_check_level(unsigned format, unsigned level, struct fault *fault) {
+    if (format < level_format(level)) {
+        return fault_set(
+            fault, QRES_E_VERSION,
+            "the existing file has format %u.%u, which does not support level "
+            "%s; use another level, or decompress and recompress the file",
+            format >> 8, format & 255u, level_name(level));
+    }
+    return QRES_OK;
+}
+
+int append_job_continue(struct append_job *job, struct pack_job *next,
+                        struct fault *fault) {
+    next->tail = &job->tail;
+    next->prior.bytes = job->reader.prior;
+    next->format = job->format;
+    return append_check_level(job->format, next->level, fault);
+}
+
+int append_job_pack(struct append_job *job, struct pack_job *next,
+                    uint32_t type, uint32_t channels,
+                    struct pack_counts *counts, struct fault *fault) {
+    uint8_t *first = malloc(PACK_DETECT_SIZE);
+    int result;
+
+    if (first == NULL) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
+    next->before = first;
+    result = append_job_continue(job, next, fault);
+    if (result == QRES_OK) {
+        result = input_read(next->in, first, PACK_DETECT_SIZE,
+                            &next->before_size, fault);
+    }
+    if (result == QRES_OK && type == 0 && job->tail.source.kind >= SOURCE_CSV) {
+        result = append_encoding_follow(job, next, first, fault);
+    }
+    if (result == QRES_OK) {
+        next->kind = source_detect(first, next->before_size);
+        result = check_kind(job, next, type, channels, fault);
+    }
+    if (result == QRES_OK && job->tail.source.kind == SOURCE_CSV) {
+        next->watches_layout = !job->by_name && !job->is_logged;
+        result = table_head_follow(&job->head, next, fault);
+        if (result != QRES_OK && text_encoding_is_legacy(&next->encoding)) {
+            table_encoding_string(&job->stored, fault->reason,
+                                  sizeof fault->reason);
+        }
+    }
+    if (result == QRES_OK) {
+        result = job->tail.source.kind == SOURCE_TYPED
+                     ? typed_import(job, next, counts, fault)
+                     : pack(next, counts, fault);
+    }
+    next->before = NULL;
+    next->before_size = 0;
+    free(first);
+    return result;
+}
+
+int append_job_rows(struct append_job *job, struct pack_job *next,
+                    struct pack_counts *counts, struct fault *fault) {
+    struct table_head *head = &job->head;
+    int result = append_job_continue(job, next, fault);
+
+    if (result == QRES_OK && job->tail.source.kind == SOURCE_TYPED) {
+        head->choice.header = QRES_HEADER_NONE;
+        return typed_import(job, next, counts, fault);
+    }
+    if (result == QRES_OK) {
+        result = qres_dialect_unpack(&head->dialect, job->tail.source.detail,
+                                     job->tail.source.detail_size);
+    }
+    if (result == QRES_OK) {
+        result = append_encoding_follow(job, next, NULL, fault);
+    }
+    if (result != QRES_OK) {
+        return fault_code(fault, result);
+    }
+    next->kind = SOURCE_CSV;
+    next->start = &head->start;
+    head->start.dialect = &head->dialect;
+    head->start.joins = table_head_joins(head);
+    return pack(next, counts, fault);
+}
+
+void append_job_close(struct append_job *job) {
+    file_reader_close(&job->reader);
+    group_index_free(&job->index);
+    table_head_free(&job->head);
+    table_encoding_close(&job->stored);
+    input_encoding_close(&job->input);
+}

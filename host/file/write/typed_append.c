@@ -1,0 +1,321 @@
+/*
+ * typed_append.c: converts new rows to the columns and types of a typed table.
+ *
+ * Module: file/write. Spec: spec/table.md 10.3.
+ */
+#include "typed_append.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "batch_text.h"
+#include "native_only.h"
+#include "typed_stored.h"
+#include "typed_table.h"
+
+int typed_append_schema(const struct append_job *job,
+                        struct batch_schema *schema, struct fault *fault) {
+    struct typed_table table = {0};
+    int result = typed_table_schema(&table, &job->reader, fault);
+
+    if (result == QRES_OK) {
+        result =
+            typed_table_finalize(&table, job->reader.in, &job->index, fault);
+    }
+    *schema = table.schema;
+    memset(&table.schema, 0, sizeof table.schema);
+    typed_table_close(&table);
+    return result;
+}
+
+/* ---- names -------------------------------------------------------------- */
+
+int typed_append_index(struct column_union *names,
+                       const struct qres_field *fields, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        RETURN_IF_ERROR(column_union_add(names, qres_cell_of(fields[i].name)));
+    }
+    return QRES_OK;
+}
+
+int typed_append_match(struct column_union *names,
+                       const struct qres_field *fields, uint32_t count,
+                       uint32_t *places) {
+    struct qres_cell *given = calloc((size_t)count + 1, sizeof *given);
+
+    if (given == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        given[i] = qres_cell_of(fields[i].name);
+    }
+    (void)column_union_match(names, given, count, NAMES_IGNORE_PADDING, places);
+    free(given);
+    return QRES_OK;
+}
+
+int typed_append_check_unit(const struct qres_field *stored,
+                            const struct qres_field *given,
+                            struct fault *fault) {
+    return stored->unit == NULL || given->unit == NULL ||
+                   strcmp(stored->unit, given->unit) == 0
+               ? QRES_OK
+               : fault_set(fault, QRES_E_DATA,
+                           "column %.60s has the unit %.30s, but the new "
+                           "rows use %.30s; convert them",
+                           given->name, stored->unit, given->unit);
+}
+
+/* Fills `sources` [schema->count], which has room for rows->count more. */
+static int match_fields(const struct batch_schema *schema,
+                        const struct typed_rows *rows, uint32_t *sources,
+                        struct fault *fault) {
+    uint32_t *places = sources + schema->count;
+    struct column_union names = {0};
+    bool is_in_order = rows->count <= schema->count;
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < rows->count; i++) {
+        places[i] = i;
+        is_in_order = is_in_order &&
+                      strcmp(rows->fields[i].name, schema->fields[i].name) == 0;
+    }
+    if (!is_in_order &&
+        (result = typed_append_index(&names, schema->fields, schema->count)) ==
+            QRES_OK) {
+        result = typed_append_match(&names, rows->fields, rows->count, places);
+    }
+    column_union_free(&names);
+    memset(sources, 0xff, schema->count * sizeof *sources);
+    for (uint32_t i = 0; i < rows->count && result == QRES_OK; i++) {
+        if (places[i] == COLUMN_NONE) {
+            return fault_set(
+                fault, QRES_E_DATA,
+                "the new rows have a column \"%.80s\" that the "
+                "file does not have; drop or rename it, or use --add-columns",
+                rows->fields[i].name);
+        }
+        sources[places[i]] = i;
+        result = typed_append_check_unit(&schema->fields[places[i]],
+                                         &rows->fields[i], fault);
+    }
+    return result;
+}
+
+/* ---- widening ----------------------------------------------------------- */
+
+size_t typed_append_wider_types(const struct batch_type *type,
+                                struct batch_type wider[WIDER_TYPES_MAX]) {
+    static const uint8_t times[][2] = {{QRES_TIME_US, QRES_TIME_UNIT_S},
+                                       {QRES_TIME_US, QRES_TIME_UNIT_MS},
+                                       {QRES_TIME_US, QRES_TIME_UNIT_US},
+                                       {QRES_TIME, QRES_TIME_UNIT_NS}};
+    size_t count = 0;
+
+    if (type->logical != QRES_LOGICAL_PLAIN || type->kind == QRES_F64) {
+        return 0;
+    }
+    if (batch_is_time(type->kind)) {
+        size_t first = type->time_unit == QRES_TIME_UNIT_S    ? 0
+                       : type->time_unit == QRES_TIME_UNIT_MS ? 1
+                                                              : 2;
+
+        for (size_t i = first; i < sizeof times / sizeof times[0]; i++) {
+            wider[count] = *type;
+            wider[count].kind = times[i][0];
+            wider[count++].time_unit = times[i][1];
+        }
+        return count;
+    }
+    if (batch_is_integer(type->kind) && type->kind != QRES_I64) {
+        wider[count++] = (struct batch_type){.kind = QRES_I64};
+    }
+    wider[count++] =
+        (struct batch_type){.kind = QRES_F64, .has_nan = type->has_nan};
+    return count;
+}
+
+static int widen_column(const struct append_job *job,
+                        struct batch_schema *schema, uint32_t column,
+                        const struct batch_view *view, struct batch_column *out,
+                        struct fault *fault) {
+    struct batch_type type = batch_schema_type(schema, column);
+    struct batch_type wider[WIDER_TYPES_MAX];
+    size_t count = typed_append_wider_types(&type, wider);
+    int result = QRES_E_RANGE;
+
+    for (size_t i = 0; i < count && result == QRES_E_RANGE; i++) {
+        size_t row;
+
+        result = batch_column_reset(out, wider[i].kind);
+        if (result == QRES_OK) {
+            result = batch_cast(view, &wider[i], out, &row);
+        }
+        if (result == QRES_OK) {
+            result = typed_stored_fit(job, column, &wider[i], fault);
+        }
+        if (result == QRES_OK) {
+            schema->fields[column].kind = wider[i].kind;
+            schema->types[column].time_unit = wider[i].time_unit;
+            schema->types[column].origin = NULL;
+        }
+    }
+    return result;
+}
+
+/* One ERR among readings must not make them strings. */
+static bool is_mostly_numbers(const struct batch_view *view) {
+    const struct batch_type real = {.kind = QRES_F64};
+    size_t number_count = 0;
+    size_t value_count = 0;
+
+    for (size_t i = 0; i < view->count; i++) {
+        struct batch_type type = view->type;
+        struct series_value value = batch_value_at(&type, view->cells, i);
+
+        value_count += value.type != SERIES_NULL;
+        number_count +=
+            value.type == SERIES_STRING &&
+            batch_text_read(value.text, false, &real, &type, &value);
+    }
+    return 2 * number_count > value_count;
+}
+
+static int note_retyped(struct batch_schema *list,
+                        const struct batch_schema *schema, uint32_t column) {
+    const struct qres_field *field = &schema->fields[column];
+    uint32_t at = list->count;
+
+    RETURN_IF_ERROR(at == 0 ? batch_schema_open(list, schema->count) : QRES_OK);
+    list->fields[at] = (struct qres_field){
+        .name = batch_schema_keep(list, field->name, strlen(field->name)),
+        .kind = field->kind,
+        .zone = field->zone};
+    list->types[at] = schema->types[column];
+    list->count = at + 1;
+    return list->lacks_memory ? QRES_E_MEMORY : QRES_OK;
+}
+
+/*
+ * Gives a column of numbers without values the first type that holds the new
+ * cells. A file without rows has declared its types, and a timestamp column
+ * must keep rejecting timestamps that are ambiguous.
+ */
+static int retype_column(const struct append_job *job,
+                         struct batch_schema *schema, uint32_t column,
+                         const struct batch_view *view,
+                         struct batch_column *out, struct fault *fault) {
+    static const struct qres_field choices[] = {
+        {.kind = QRES_F64},
+        {.kind = QRES_TIME_US},
+        {.kind = QRES_TIME_US, .zone = "UTC"},
+        {.kind = QRES_TEXT}};
+    struct qres_field *field = &schema->fields[column];
+    int result = QRES_E_RANGE;
+
+    if (job->index.rows == 0 || batch_is_time(field->kind)) {
+        return QRES_E_RANGE;
+    }
+    RETURN_IF_ERROR(typed_stored_fit(job, column, NULL, fault));
+    for (size_t i = 0; result == QRES_E_RANGE; i++) { /* text holds anything */
+        const struct qres_logical logical = {
+            .time_unit = batch_is_time(choices[i].kind) ? QRES_TIME_UNIT_US
+                                                        : QRES_TIME_UNIT_NONE};
+        const struct batch_type type = batch_type_of(&choices[i], &logical);
+        size_t row;
+
+        if (type.kind == QRES_TEXT && is_mostly_numbers(view)) {
+            return QRES_E_RANGE;
+        }
+        RETURN_IF_ERROR(batch_column_reset(out, type.kind));
+        result = batch_cast(view, &type, out, &row);
+        if (result == QRES_E_RANGE) {
+            continue;
+        }
+        field->kind = choices[i].kind;
+        field->zone = choices[i].zone;
+        schema->types[column] = logical;
+    }
+    return result == QRES_OK
+               ? note_retyped(&job->retry->columns, schema, column)
+               : result;
+}
+
+/* ---- columns ------------------------------------------------------------ */
+
+int typed_append_reject(const struct batch_schema *schema, uint32_t column,
+                        const struct batch_view *view, size_t row,
+                        uint64_t first_row, struct fault *fault) {
+    struct batch_type type = batch_schema_type(schema, column);
+    struct series_value value = batch_value_at(&view->type, view->cells, row);
+    char name[BATCH_TYPE_NAME_SIZE];
+    char text[BATCH_TEXT_SIZE];
+
+    if (value.type != SERIES_STRING) {
+        value.text.size = batch_text_write(&view->type, &value, 0, text);
+        value.text.text = (const uint8_t *)text;
+    }
+    return fault_set(
+        fault, QRES_E_RANGE,
+        "row %llu: column %.40s has the type %s%s, which cannot "
+        "hold \"%.*s\"; convert the new values",
+        (unsigned long long)(first_row + row) + 1, schema->fields[column].name,
+        batch_type_name(&type, name),
+        !batch_is_time(type.kind) || type.logical != QRES_LOGICAL_PLAIN ? ""
+        : type.has_zone ? " with a time zone"
+                        : " without a time zone",
+        (int)(value.text.size < 40 ? value.text.size : 40),
+        (const char *)value.text.text);
+}
+
+static int put_nulls(struct batch_column *column, size_t count) {
+    const struct series_value null = {.type = SERIES_NULL};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        result = batch_column_put(column, &null);
+    }
+    return result;
+}
+
+int typed_append_conform(const struct append_job *job,
+                         struct batch_schema *schema,
+                         const struct typed_rows *rows,
+                         struct batch_columns *out, struct fault *fault) {
+    uint32_t *sources =
+        calloc((size_t)schema->count + rows->count, sizeof *sources);
+    size_t count = rows->views[0].count;
+    int result = sources != NULL
+                     ? batch_columns_reset(out, schema->fields, schema->count)
+                     : QRES_E_MEMORY;
+
+    if (result == QRES_OK) {
+        result = match_fields(schema, rows, sources, fault);
+    }
+    for (uint32_t i = 0; i < schema->count && result == QRES_OK; i++) {
+        struct batch_type type = batch_schema_type(schema, i);
+        const struct batch_view *view;
+        size_t row = 0;
+
+        if (sources[i] == COLUMN_NONE) {
+            result = put_nulls(&out->of[i], count);
+            continue;
+        }
+        view = &rows->views[sources[i]];
+        result = batch_cast(view, &type, &out->of[i], &row);
+        if (result == QRES_E_RANGE && job != NULL) {
+            result = widen_column(job, schema, i, view, &out->of[i], fault);
+        }
+        if (NATIVE_ONLY(result == QRES_E_RANGE && job != NULL &&
+                        job->retry != NULL)) {
+            result = retype_column(job, schema, i, view, &out->of[i], fault);
+        }
+        if (result == QRES_E_RANGE) {
+            (void)typed_append_reject(schema, i, view, row, rows->first_row,
+                                      fault);
+        }
+    }
+    free(sources);
+    return fault_code(fault, result == QRES_OK ? batch_columns_lend(out, count)
+                                               : result);
+}

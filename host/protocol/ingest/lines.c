@@ -1,0 +1,198 @@
+/*
+ * lines.c: passes each line to the parser for its kind, and emits rows.
+ *
+ * Module: protocol/ingest.
+ */
+#include <string.h>
+
+#include "csv_output.h"
+#include "json_token.h"
+#include "line_parsers.h"
+
+int lines_keep_text(struct lines *lines, struct qres_cell line,
+                    const char *time) {
+    lines->texts += lines->by_name;
+    lines->row.size = 0;
+    RETURN_IF_ERROR(csv_output_plain(&lines->row, time));
+    RETURN_IF_ERROR(csv_output_next(&lines->row, false, csv_output_cell, line));
+    return lines->put(lines->context, true, qres_cell_of("time,line"),
+                      qres_buffer_view(&lines->row));
+}
+
+int lines_put_tick(struct lines *lines) {
+    int result;
+
+    if (!tick_is_begun(&lines->tick)) {
+        return QRES_OK;
+    }
+    result = tick_end(&lines->tick, &lines->head, &lines->row);
+    lines->columns = lines->tick.columns.count;
+    return result != QRES_OK ? result
+                             : lines->put(lines->context, false,
+                                          qres_buffer_view(&lines->head),
+                                          qres_buffer_view(&lines->row));
+}
+
+int lines_end_row(struct lines *lines) {
+    return lines->by_name ? by_name_end_row(lines) : lines_put_tick(lines);
+}
+
+uint64_t lines_waiting(const struct lines *lines) {
+    const struct header_lines *above = &lines->above;
+
+    for (size_t i = 0; i < lines->odd.count; i++) {
+        if (!lines->odd.line[i].is_kept) {
+            return lines->read - lines->odd.line[i].offset;
+        }
+    }
+    if (above->kept < above->count) {
+        return lines->read - above->line[above->kept].offset;
+    }
+    return lines->gathered.names.count != 0 ? lines->read - lines->row_at
+                                            : lines->begun.size;
+}
+
+/* ---- lines --------------------------------------------------------------- */
+
+struct qres_cell lines_trim(struct qres_cell text) {
+    return qres_cell_trim(text, " \t", " \t");
+}
+
+/* Pairs after other words may as well be a message between a table's rows. */
+static bool read_pairs(struct lines *lines, struct qres_cell line) {
+    struct pairs_options options = {
+        .stored = qres_buffer_view(&lines->stored),
+        .numeric = qres_buffer_view(&lines->stored_numeric),
+        .keeps_arrays = lines->is_part,
+        .allows_words = memchr(line.text, '=', line.size) != NULL &&
+                        !lines->is_established &&
+                        !delimited_claims(lines, line)};
+
+    return pairs_read(&lines->pairs, line, &options);
+}
+
+/* Keeps a line that is certainly neither a row nor a header. */
+static int take_text(struct lines *lines, struct qres_cell line,
+                     const char *time) {
+    int result = header_lines_flush(lines, true, time);
+
+    if (result == QRES_OK) {
+        result = odd_lines_finish(lines);
+    }
+    return result == QRES_OK ? lines_keep_text(lines, line, time) : result;
+}
+
+int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
+    /* A leading CR is that of an LF CR ending. */
+    struct qres_cell marked = qres_cell_trim(line, "\r", "\r \t");
+    struct qres_cell plain = qres_line_unmarked(marked);
+    bool is_fragment = lines->is_fragment;
+    bool is_taken;
+    int result;
+
+    lines->is_fragment = false;
+    if (plain.size == 0) {
+        return QRES_OK;
+    }
+    if (lines->put_raw != NULL) {
+        lines->put_raw(lines->context, plain);
+        return QRES_OK;
+    }
+    if (is_fragment || json_extent_is_fragment(plain)) {
+        return take_text(lines, marked, time);
+    }
+    result = series_lines_take(lines, plain, time, &is_taken);
+    if (result != QRES_OK || is_taken) {
+        return result;
+    }
+    if (plain.size > 1 && plain.text[0] == '[' &&
+        memchr(plain.text, '\n', plain.size) != NULL &&
+        json_extent_add(&(struct json_extent){0}, plain) != JSON_BROKEN) {
+        return take_text(lines, marked, time); /* an array without objects */
+    }
+    if (lines->by_name) {
+        return by_name_take(lines, plain, time);
+    }
+    if (read_pairs(lines, plain)) {
+        return named_rows_take_pairs(lines, plain, time);
+    }
+    if (lines->sends_line_protocol || json_begins(plain, "{\"")) {
+        return take_text(lines, marked, time);
+    }
+    return delimited_take(lines, marked, line.text + line.size, time);
+}
+
+int lines_end_input(struct lines *lines, const char *time) {
+    int result = line_framing_end(lines, time);
+
+    if (result == QRES_OK) {
+        result = delimited_release(lines, true);
+    }
+    if (result == QRES_OK) {
+        result = odd_lines_put_lone_row(lines);
+    }
+    /* Bytes of a file that has ended cannot wait to be read again. */
+    return result == QRES_OK && lines->come_again
+               ? header_lines_flush(lines, true, time)
+               : result;
+}
+
+int lines_end_file(struct lines *lines, const char *time) {
+    int result = lines->read != 0 ? lines_end_input(lines, time) : QRES_OK;
+
+    if (result == QRES_OK) {
+        result = odd_lines_finish(lines);
+    }
+    lines->sends_line_protocol = false;
+    lines->sends_pairs = false;
+    lines->is_established = false;
+    return result == QRES_OK ? lines_end_row(lines) : result;
+}
+
+int lines_settle(struct lines *lines, bool is_end, const char *time) {
+    int result =
+        is_end ? lines_end_input(lines, time) : line_framing_tick(lines, time);
+
+    if (result == QRES_OK && !lines->come_again) {
+        if (is_end || lines->gathered.is_old) {
+            result = lines_end_row(lines);
+        }
+        lines->gathered.is_old = lines->gathered.names.count != 0;
+    }
+    if (result == QRES_OK) {
+        result = header_lines_flush(lines, is_end || lines->above.is_old, time);
+        lines->above.is_old = lines->above.is_held;
+    }
+    if (result == QRES_OK && (is_end || !lines->come_again)) {
+        result = is_end ? odd_lines_finish(lines) : odd_lines_tick(lines);
+    }
+    return result;
+}
+
+void lines_free(struct lines *lines) {
+    for (size_t i = 0; i < HEADER_LINES_MAX; i++) {
+        qres_buffer_free(&lines->above.line[i].text);
+    }
+    for (size_t i = 0; i < ODD_LINES_MAX; i++) {
+        qres_buffer_free(&lines->odd.line[i].text);
+    }
+    qres_buffer_free(&lines->begun);
+    qres_buffer_free(&lines->named);
+    qres_buffer_free(&lines->sample);
+    qres_buffer_free(&lines->stored);
+    qres_buffer_free(&lines->stored_numeric);
+    qres_buffer_free(&lines->head);
+    qres_buffer_free(&lines->row);
+    qres_buffer_free(&lines->last_row);
+    qres_buffer_free(&lines->pairs.names);
+    qres_buffer_free(&lines->pairs.values);
+    qres_buffer_free(&lines->gathered.time);
+    qres_buffer_free(&lines->gathered.text);
+    name_table_free(&lines->gathered.names);
+    name_table_free(&lines->sets.headers);
+    column_order_free(&lines->order);
+    line_protocol_free(&lines->protocol);
+    message_parser_free(&lines->messages);
+    qres_buffer_free(&lines->time_key);
+    tick_free(&lines->tick);
+}

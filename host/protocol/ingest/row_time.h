@@ -1,0 +1,70 @@
+/*
+ * row_time.h: which first cells are timestamps, and which timestamps are wrong.
+ *
+ * Module: protocol/ingest. A date with a time of day is always a timestamp. A
+ * bare number such as 1512345678 may as well be a meter reading, so it needs a
+ * name that indicates a timestamp or a value close to the current time.
+ */
+#ifndef QRES_INGEST_ROW_TIME_H
+#define QRES_INGEST_ROW_TIME_H
+
+#include <stdbool.h>
+
+#include "moment.h"
+#include "time_zone.h"
+#include "wall_clock.h"
+
+/* Seconds since 1970. */
+struct row_clock {
+    int64_t now_s;
+    /*
+     * The last day that the stream has recorded, or 0. Unnamed numbers since
+     * then are a backlog, however long the recorder was stopped.
+     */
+    int64_t recorded_s;
+};
+
+/*
+ * Whether `cell` is the timestamp of its row; if so, `format` receives its
+ * format. `name` is that of the column and empty if it has none.
+ */
+bool row_time_detect(const struct row_clock *clock, struct qres_cell name,
+                     struct qres_cell cell,
+                     char format[QRES_MOMENT_FORMAT_SIZE]);
+/* The same where the position in the line suggests a timestamp. */
+bool row_time_parse(struct qres_cell cell,
+                    char format[QRES_MOMENT_FORMAT_SIZE]);
+/* Whether a column of this name is the row's timestamp in any position. */
+bool row_time_names_row(struct qres_cell name);
+/*
+ * Reads a timestamp that is likely in `format`, which may be empty, but accepts
+ * any other. `zone` applies if it has none; `near_s` is for time_zone_to_utc().
+ */
+bool row_time_read(const char *format, struct qres_cell cell,
+                   const struct time_zone *zone, int64_t near_s,
+                   int64_t *time_ns);
+
+/* The seconds between the time that a moment shows and another. */
+int64_t row_time_distance(const struct qres_moment *moment, int64_t time_s);
+/* The first of the readings that are nearest to a time. */
+const struct qres_reading *row_time_nearest(const struct qres_reading *readings,
+                                            size_t count, int64_t time_s);
+/* The instant of a moment, with `zone` and `near_s` as above. It saturates. */
+int64_t row_time_utc(const struct qres_moment *moment,
+                     const struct time_zone *zone, int64_t near_s);
+
+/* Zeroed at the start of a stream. */
+struct time_outliers {
+    int64_t first_s; /* of the rows since the last jump forward */
+    int64_t latest_s;
+    uint64_t rows;
+};
+
+/*
+ * Takes the timestamp of the next row and returns how many rows it reveals as
+ * outliers: itself, or the few before it when a device has just set its clock.
+ */
+uint64_t time_outliers_add(struct time_outliers *outliers, int64_t time_s,
+                           int64_t now_s);
+
+#endif

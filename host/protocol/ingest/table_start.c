@@ -1,0 +1,325 @@
+/*
+ * table_start.c: names the columns of a table, or keeps the stream's names.
+ *
+ * Module: protocol/ingest. Release 0.3 knew no pipe delimiter, byte order mark
+ * or units row, and took every line with a leading digit in a cell for a row.
+ * If reading a table that way gives the names of the stream's last file, it is
+ * read that way again, so that an upgrade never renames columns.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "csv_output.h"
+#include "header.h"
+#include "line_parsers.h"
+
+#define RELEASED_SEPARATORS ";\t,"
+#define NAMES_SHOWN_MAX     160 /* bytes in a message */
+
+enum names_notice { NAMES_KEPT, NAMES_CHANGED };
+
+struct table_reading {
+    struct qres_cell row;
+    uint8_t separator;
+    struct qres_cell names; /* empty: the columns are numbered */
+    size_t extra;           /* last columns, which are numbered nevertheless */
+    bool ignores_time;      /* the first cell is never the row's time */
+};
+
+/* The names may have an empty last cell more or fewer than the rows. */
+static int put_names(struct lines *lines, struct qres_cell names,
+                     size_t extra) {
+    size_t first = !lines->leads_with_time;
+    char number[32];
+
+    RETURN_IF_ERROR(csv_output_plain(&lines->head, first != 0 ? "time" : ""));
+    for (size_t i = 0; i < lines->columns; i++) {
+        struct qres_cell name = {NULL, 0};
+
+        (void)qres_row_next_cell(&names, lines->separator, &name);
+        if (i + extra >= lines->columns) {
+            (void)snprintf(number, sizeof number, "c%zu", first + i);
+            name = qres_cell_of(first + i == 0 ? "time" : number);
+        }
+        RETURN_IF_ERROR(csv_output_next(&lines->head, first + i == 0,
+                                        csv_output_name, name));
+    }
+    return QRES_OK;
+}
+
+static int apply_reading(struct lines *lines, struct table_reading reading) {
+    struct qres_cell names = reading.names;
+    struct qres_cell name = {NULL, 0};
+    struct qres_cell first = {NULL, 0};
+
+    lines->separator = reading.separator;
+    lines->columns = qres_row_count_cells(reading.row, reading.separator);
+    (void)qres_row_next_cell(&reading.row, reading.separator, &first);
+    (void)qres_row_next_cell(&names, reading.separator, &name);
+    lines->leads_with_time =
+        !reading.ignores_time && lines_detect_time(lines, name, first) &&
+        (name.size == 0 || lines_rank_time(lines, name, true) != 0);
+    lines->head.size = 0;
+    return put_names(lines, reading.names,
+                     reading.names.size != 0 ? reading.extra : lines->columns);
+}
+
+static int finish_start(struct lines *lines, const struct table_start *start) {
+    int result;
+
+    lines->has_commas = false;
+    lines->sample.size = 0;
+    lines->last_row.size = 0;
+    result = qres_buffer_put(&lines->sample, start->row.text, start->row.size);
+    if (result == QRES_OK) {
+        result =
+            qres_buffer_put(&lines->last_row, start->row.text, start->row.size);
+    }
+    if (result == QRES_OK && start->names != lines->above.count) {
+        struct qres_cell names =
+            qres_buffer_view(&lines->above.line[start->names].text);
+
+        lines->named.size = 0;
+        lines->named_columns = lines->columns;
+        lines->named_separator = lines->separator;
+        result = qres_buffer_put(&lines->named, names.text, names.size);
+    }
+    lines->is_established = lines->named.size != 0 || lines->leads_with_time ||
+                            odd_lines_is_tabular(start->row, lines->separator);
+    result = result == QRES_OK ? column_order_plan(lines, start->row) : result;
+    lines->columns = result == QRES_OK ? lines->columns : 0;
+    return result;
+}
+
+/* ---- the stored names ---------------------------------------------------- */
+
+/* Parts of a stream do not store the name of their time column. */
+static bool has_same_names(struct qres_cell a, struct qres_cell b) {
+    struct qres_cell time;
+
+    (void)qres_row_next_cell(&a, ',', &time);
+    (void)qres_row_next_cell(&b, ',', &time);
+    return a.size == b.size && (a.size == 0 || qres_cell_same(a, b));
+}
+
+static bool has_stored_names(const struct lines *lines) {
+    return lines->stored.size != 0 && lines->head.size != 0 &&
+           has_same_names(qres_buffer_view(&lines->head),
+                          qres_buffer_view(&lines->stored));
+}
+
+size_t lines_part_prefix(struct qres_cell name, const char *part) {
+    size_t quote = qres_cell_byte(name, 0) == '"';
+    size_t size = strlen(part);
+
+    return qres_cell_byte(name, quote + size) == '.' &&
+                   memcmp(name.text + quote, part, size) == 0
+               ? quote + size + 1
+               : 0;
+}
+
+/* Keeps the names that belong to the part, without its prefix. */
+static int keep_own_names(struct qres_buffer *stored, struct qres_cell head,
+                          const char *part) {
+    struct qres_cell name;
+
+    stored->size = 0;
+    if (part == NULL) {
+        return csv_output_raw(stored, head);
+    }
+    while (qres_row_next_cell(&head, ',', &name)) {
+        size_t prefix = lines_part_prefix(name, part);
+
+        if (prefix != 0 &&
+            (csv_output_plain(stored, stored->size == 0 ? "time," : ",") !=
+                 QRES_OK ||
+             qres_buffer_put(stored, "\"", name.text[0] == '"') != QRES_OK ||
+             csv_output_raw(stored, qres_cell_after(name, prefix)) !=
+                 QRES_OK)) {
+            return QRES_E_MEMORY;
+        }
+    }
+    return QRES_OK;
+}
+
+int lines_know_stored(struct lines *lines, struct qres_cell head,
+                      struct qres_cell numeric, const char *part) {
+    int result = keep_own_names(&lines->stored, head, part);
+
+    return result == QRES_OK
+               ? keep_own_names(&lines->stored_numeric, numeric, part)
+               : result;
+}
+
+static int shown_size(struct qres_cell names) {
+    return names.size < NAMES_SHOWN_MAX ? (int)names.size : NAMES_SHOWN_MAX;
+}
+
+/* `head` has the names that the input gives. */
+static void notify_once(struct lines *lines, enum names_notice notice,
+                        struct qres_cell head) {
+    struct qres_cell stored = qres_buffer_view(&lines->stored);
+    char message[2 * NAMES_SHOWN_MAX + 160];
+
+    if (lines->notify == NULL || (lines->notified >> notice & 1u) != 0) {
+        return;
+    }
+    lines->notified |= 1u << notice;
+    (void)snprintf(message, sizeof message,
+                   notice == NAMES_KEPT
+                       ? "keeping the recorded column names '%.*s' instead of "
+                         "'%.*s'; record to a new stream to use those"
+                       : "column names changed from '%.*s' to '%.*s'",
+                   shown_size(stored), (const char *)stored.text,
+                   shown_size(head), (const char *)head.text);
+    lines->notify(lines->context, message);
+}
+
+/* Reads the table as release 0.3 did, and changes `start` to match. */
+static int read_as_released(struct lines *lines, struct table_start *start) {
+    size_t count = lines->above.count;
+    struct table_reading reading = {.row = start->row,
+                                    .separator = qres_line_first_separator(
+                                        start->row, RELEASED_SEPARATORS, false),
+                                    .ignores_time = start->is_marked};
+    int result;
+
+    start->separator = reading.separator;
+    start->names = count;
+    if (count != 0) {
+        struct qres_cell last =
+            qres_buffer_view(&lines->above.line[count - 1].text);
+
+        if (qres_line_numbers(last, reading.separator) == 0 &&
+            qres_row_count_cells(last, reading.separator) ==
+                qres_row_count_cells(start->row, reading.separator)) {
+            reading.names = last;
+            start->names = count - 1;
+        }
+    }
+    result = apply_reading(lines, reading);
+    /* A header that was taken for the first row had no time. */
+    if (result == QRES_OK && !has_stored_names(lines) && lines->is_resumed &&
+        reading.names.size == 0) {
+        reading.ignores_time = true;
+        result = apply_reading(lines, reading);
+    }
+    return result;
+}
+
+/* Replaces the reading that was just applied, if that keeps the names. */
+static int prefer_stored(struct lines *lines, struct table_start *start,
+                         struct table_reading reading) {
+    struct table_start released = *start;
+    struct qres_buffer head = lines->head;
+    int result;
+
+    lines->head = (struct qres_buffer){0};
+    result = read_as_released(lines, &released);
+    if (result == QRES_OK && has_stored_names(lines)) {
+        *start = released;
+        if (!has_same_names(qres_buffer_view(&head),
+                            qres_buffer_view(&lines->head))) {
+            notify_once(lines, NAMES_KEPT, qres_buffer_view(&head));
+        }
+    } else if (result == QRES_OK) {
+        result = apply_reading(lines, reading);
+    }
+    qres_buffer_free(&head);
+    return result;
+}
+
+/* ---- a new table --------------------------------------------------------- */
+
+static struct qres_cell drop_comment_mark(struct qres_cell names) {
+    struct qres_cell rest =
+        qres_cell_trim(qres_cell_trim(names, "#", ""), " ", "");
+
+    /* "#" alone is the name of a counter. */
+    return rest.size != 0 && names.text[0] == '#' &&
+                   !is_byte_in(rest.text[0], QRES_SEPARATORS)
+               ? rest
+               : names;
+}
+
+/* Rows that return to the last header row, or add to it, keep its names. */
+static void continue_names(const struct lines *lines,
+                           struct table_reading *reading) {
+    size_t columns = qres_row_count_cells(reading->row, reading->separator);
+
+    if (lines->named.size != 0 &&
+        reading->separator == lines->named_separator &&
+        (columns == lines->named_columns ||
+         (columns > lines->named_columns &&
+          (reading->separator != QRES_BLANKS ||
+           odd_lines_is_tabular(reading->row, QRES_BLANKS))))) {
+        reading->names = drop_comment_mark(
+            qres_line_unmarked(qres_buffer_view(&lines->named)));
+        reading->extra = columns - lines->named_columns;
+    }
+}
+
+static void notify_change(struct lines *lines) {
+    struct qres_cell head = qres_buffer_view(&lines->order.head);
+
+    if (lines->stored.size != 0 && !lines_has_key(lines) &&
+        !has_same_names(head, qres_buffer_view(&lines->stored))) {
+        notify_once(lines, NAMES_CHANGED, head);
+    }
+}
+
+int table_start_begin(struct lines *lines, struct table_start *start) {
+    struct table_reading reading = {.row = start->row,
+                                    .separator = start->separator};
+    int result;
+
+    if (start->names != lines->above.count) {
+        reading.names = drop_comment_mark(
+            header_lines_get(lines, start->names, start->separator));
+    } else {
+        continue_names(lines, &reading);
+    }
+    result = apply_reading(lines, reading);
+    if (result == QRES_OK && lines->stored.size != 0 && !lines_has_key(lines) &&
+        !qres_cell_same(qres_buffer_view(&lines->head),
+                        qres_buffer_view(&lines->stored))) {
+        result = prefer_stored(lines, start, reading);
+    }
+    lines->columns = result == QRES_OK ? lines->columns : 0;
+    result = result == QRES_OK ? finish_start(lines, start) : result;
+    if (result == QRES_OK) {
+        notify_change(lines);
+    }
+    return result;
+}
+
+int table_start_unnamed(struct lines *lines, struct qres_cell row,
+                        uint8_t separator) {
+    struct qres_cell line = qres_line_unmarked(row);
+    struct table_start start = {line, separator, lines->above.count,
+                                line.size != row.size};
+
+    return table_start_begin(lines, &start);
+}
+
+int table_start_as_stored(struct lines *lines, struct qres_cell line,
+                          enum qres_line_kind kind, bool *is_row) {
+    struct table_start start = {.row = line};
+    int result = QRES_OK;
+
+    if (lines->columns != 0) {
+        *is_row =
+            lines->named.size == 0 && has_stored_names(lines) &&
+            qres_row_count_cells(line, lines->separator) == lines->columns;
+    } else if (lines->stored.size != 0 && !lines_has_key(lines)) {
+        result = read_as_released(lines, &start);
+        *is_row = result == QRES_OK && start.names == lines->above.count &&
+                  has_stored_names(lines);
+        lines->columns = *is_row ? lines->columns : 0;
+        result = *is_row ? finish_start(lines, &start) : result;
+    }
+    if (*is_row && kind == QRES_LINE_LIKELY_NAMES) {
+        notify_once(lines, NAMES_KEPT, line);
+    }
+    return result;
+}

@@ -1,0 +1,229 @@
+/*
+ * day_scan.c: the rows of a daily file as typed values.
+ *
+ * Module: query/engine.
+ */
+#include "day_scan.h"
+
+#include <unistd.h>
+
+#include "day_reader.h"
+#include "query_columns.h"
+#include "rollup_list.h"
+#include "row_queue.h"
+#include "value_math.h"
+
+struct scanned_day {
+    struct day_file file;
+    struct query_columns columns; /* for their titles */
+    struct day_reader reader;
+    struct u32_array selected; /* columns of the file */
+    struct u32_array fields;   /* the number of each in the request */
+    struct row_queue queue;
+    ARRAY(struct run_column) run_columns;
+    ARRAY(struct series_value) values; /* of the requested fields */
+};
+
+/* As for a segment, the message names the file from its stream on. */
+static int report_day_damage(const struct day_file *file, struct fault *fault) {
+    const char *name = strrchr(file->path, '/');
+
+    while (name != file->path && name[-1] != '/') {
+        name--;
+    }
+    return file->damage.result == QRES_OK
+               ? QRES_OK
+               : fault_set(fault, file->damage.result, "%s: %s", name,
+                           file->damage.reason);
+}
+
+/* An empty tail without a file has neither columns nor rows. */
+static int open_day(struct scanned_day *day, struct fault *fault) {
+    const char *path = day->file.path;
+    bool has_tail;
+
+    if (!day_file_describe(&day->file, true)) {
+        (void)rollup_of_day(path, &has_tail);
+        return !has_tail && access(path, F_OK) != 0
+                   ? fault_set(fault, QRES_E_FOUND, "%s: no such file", path)
+                   : report_day_damage(&day->file, fault);
+    }
+    RETURN_IF_ERROR(query_columns_open(&day->columns));
+    query_columns_next_source(&day->columns);
+    query_columns_name_time(&day->columns, qres_cell_of("time"),
+                            qres_cell_of(""));
+    query_columns_add_day(&day->columns, &day->file);
+    return query_columns_finish(&day->columns, NULL, "", fault);
+}
+
+static void close_day(struct scanned_day *day) {
+    day_reader_close(&day->reader);
+    ARRAY_FREE(&day->selected);
+    ARRAY_FREE(&day->fields);
+    ARRAY_FREE(&day->values);
+    ARRAY_FREE(&day->run_columns);
+    row_queue_free(&day->queue);
+    query_columns_free(&day->columns);
+    day_file_free(&day->file);
+}
+
+int day_scan_fields(const char *path, struct segment_summary *schema,
+                    struct fault *fault) {
+    struct scanned_day day = {.file.path = path};
+    int result = open_day(&day, fault);
+
+    /* Without fields no scan follows that would report damage. */
+    if (result == QRES_OK && day.columns.count == 1) {
+        (void)day_reader_open(&day.reader, &day.file,
+                              (struct day_selection){0});
+        while (day_reader_bounds(&day.reader, &(struct day_bounds){0})) {
+        }
+        day_reader_close(&day.reader);
+        result = report_day_damage(&day.file, fault);
+    }
+    for (uint32_t i = 1; i < day.columns.count && result == QRES_OK; i++) {
+        const struct query_column *column = &day.columns.of[i];
+        uint32_t field =
+            summary_add_field(schema, qres_buffer_view(&column->title));
+        unsigned type = (column->types & NUMERIC_TYPES) != 0 ? SERIES_FLOAT
+                        : column->types == 1u << SERIES_NULL ? SERIES_NULL
+                                                             : SERIES_STRING;
+
+        if (field == NAME_NONE) {
+            result = QRES_E_MEMORY;
+        } else {
+            summary_field(schema, field)->counts[type]++;
+        }
+    }
+    close_day(&day);
+    return result;
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+static int pass_day_row(struct scanned_day *day, const struct queued_row *row,
+                        const uint8_t *bytes, struct row_sink *sink) {
+    struct qres_cell line = {bytes, row->size};
+
+    for (uint32_t i = 1; i < day->fields.count; i++) {
+        RETURN_IF_ERROR(
+            day_reader_value(&day->reader, row->origin, i, &line,
+                             &day->values.items[day->fields.items[i]]));
+    }
+    return sink->put_row(sink, row->time_ns, day->values.items);
+}
+
+static int pass_day_runs(struct scanned_day *day, const int64_t *times_ns,
+                         const struct time_ranges *times,
+                         struct row_sink *sink) {
+    size_t count = day->reader.numeric_rows;
+    struct series_run run = {.key = qres_cell_of(""),
+                             .times_ns = times_ns,
+                             .column_count = day->fields.count - 1};
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&day->run_columns, run.column_count));
+    run.columns = day->run_columns.items;
+    for (size_t i = 1; i < day->fields.count; i++) {
+        const struct day_cells *cells = &day->reader.cells.items[i];
+
+        day->run_columns.items[i - 1] =
+            (struct run_column){.field = day->fields.items[i],
+                                .type = SERIES_FLOAT,
+                                .marks = cells->marks.items,
+                                .values = cells->reals.items};
+    }
+    for (; run.first < count; run.first = run.end) {
+        struct ns_range same;
+        bool is_wanted = time_ranges_find(times, times_ns[run.first], &same);
+
+        while (run.end < count && times_ns[run.end] <= same.last) {
+            run.end++;
+        }
+        RETURN_IF_ERROR(is_wanted ? sink->put_run(sink, &run) : QRES_OK);
+    }
+    return QRES_OK;
+}
+
+/* In time order, on which the rounding of sums depends. */
+static int pass_group(struct scanned_day *day, const struct time_ranges *times,
+                      const struct row_request *request) {
+    struct fault *fault = &request->control->fault;
+    struct day_reader *reader = &day->reader;
+    const struct queued_row *first;
+    const uint8_t *bytes;
+
+    while (day_reader_row(reader)) {
+        const struct queued_row row = {.time_ns = reader->clock.previous.utc_ns,
+                                       .origin = reader->next - 1,
+                                       .size = (uint32_t)reader->line.size};
+        struct ns_range same;
+
+        if (time_ranges_find(times, row.time_ns, &same)) {
+            RETURN_IF_ERROR(
+                row_queue_add(&day->queue, row, reader->line.text, fault));
+        }
+    }
+    while ((first = row_queue_peek(&day->queue, &bytes)) != NULL) {
+        RETURN_IF_ERROR(pass_day_row(day, first, bytes, request->sink));
+        RETURN_IF_ERROR(row_queue_pop(&day->queue, fault));
+    }
+    return QRES_OK;
+}
+
+static int pass_day(struct scanned_day *day, const struct time_ranges *times,
+                    const struct row_request *request) {
+    struct ns_range span = time_ranges_span(times);
+    const struct query_range range = {{span.first, true},
+                                      {ns_add(span.last, 1), true}};
+
+    RETURN_IF_ERROR(ARRAY_PAD(&day->values, request->fields->count + 1));
+    for (uint32_t i = 0; i < day->columns.count; i++) {
+        uint32_t field = name_table_find(
+            request->fields, qres_buffer_view(&day->columns.of[i].title));
+
+        if (i == 0 || field != NAME_NONE) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&day->selected, i));
+            RETURN_IF_ERROR(ARRAY_PUSH(&day->fields, field));
+        }
+    }
+    (void)day_reader_open(&day->reader, &day->file,
+                          (struct day_selection){.columns = day->selected,
+                                                 .is_typed = true,
+                                                 .skips_damage = true,
+                                                 .range = &range});
+    while (day_reader_group(&day->reader)) {
+        const int64_t *times_ns = request->sink->put_run != NULL
+                                      ? day_reader_times(&day->reader)
+                                      : NULL;
+
+        RETURN_IF_ERROR(times_ns != NULL
+                            ? pass_day_runs(day, times_ns, times, request->sink)
+                            : pass_group(day, times, request));
+    }
+    day_reader_close(&day->reader);
+    return QRES_OK;
+}
+
+int day_scan(const char *path, const struct time_zone *zone,
+             const struct time_ranges *times,
+             const struct row_request *request) {
+    struct scanned_day day = {.file = {.path = path, .zone = zone}};
+    bool is_wanted = false;
+    struct fault damage = {0};
+    int result =
+        request->sink->select_key(request->sink, qres_cell_of(""), &is_wanted);
+
+    if (result != QRES_OK || !is_wanted) {
+        return result;
+    }
+    if (fault_code(&damage, open_day(&day, &damage)) == QRES_OK &&
+        day.file.columns.count != 0) {
+        result = pass_day(&day, times, request);
+        (void)report_day_damage(&day.file, &damage);
+    }
+    if (result == QRES_OK) {
+        result = query_control_skip(request->control, &damage);
+    }
+    close_day(&day);
+    return result == QRES_OK ? query_control_check(request->control) : result;
+}

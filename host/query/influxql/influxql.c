@@ -1,0 +1,156 @@
+/*
+ * influxql.c: runs the statements of a request.
+ *
+ * Module: query/influxql.
+ */
+#include "iql_catalog.h"
+#include "iql_continuous.h"
+#include "iql_database.h"
+#include "iql_delete.h"
+#include "iql_into.h"
+#include "iql_output.h"
+#include "iql_parser.h"
+#include "iql_select.h"
+#include "iql_show.h"
+#include "row_delivery.h"
+
+static void run_select(struct iql_query *query, struct iql_statement *statement,
+                       struct iql_output *output) {
+    if (statement->target != NULL) {
+        iql_select_into(query, statement, output);
+    } else {
+        iql_select(query, statement, output);
+    }
+}
+
+static const struct iql_form statement_forms[] = {
+    {"SELECT", iql_parse_select, run_select, IQL_READS, IQL_SELECT},
+    {"SHOW DATABASES", iql_parse_show, iql_show, IQL_READS, IQL_SHOW_DATABASES},
+    {"SHOW RETENTION POLICIES", iql_parse_show, iql_show, IQL_READS,
+     IQL_SHOW_RETENTION_POLICIES},
+    {"SHOW MEASUREMENTS", iql_parse_show, iql_show, IQL_READS,
+     IQL_SHOW_MEASUREMENTS},
+    {"SHOW SERIES", iql_parse_show, iql_show, IQL_READS, IQL_SHOW_SERIES},
+    {"SHOW FIELD KEYS", iql_parse_show, iql_show, IQL_READS,
+     IQL_SHOW_FIELD_KEYS},
+    {"SHOW TAG KEYS", iql_parse_show, iql_show, IQL_READS, IQL_SHOW_TAG_KEYS},
+    {"SHOW TAG VALUES", iql_parse_show, iql_show, IQL_READS,
+     IQL_SHOW_TAG_VALUES},
+    {"SHOW MEASUREMENT", iql_parse_cardinality, iql_show, IQL_READS,
+     IQL_SHOW_MEASUREMENTS},
+    {"SHOW FIELD KEY", iql_parse_cardinality, iql_show, IQL_READS,
+     IQL_SHOW_FIELD_KEYS},
+    {"SHOW TAG KEY", iql_parse_cardinality, iql_show, IQL_READS,
+     IQL_SHOW_TAG_KEYS},
+    {"CREATE DATABASE", iql_parse_create_database, iql_change_database,
+     IQL_CREATES, IQL_OTHER},
+    {"DROP DATABASE", iql_parse_drop_database, iql_change_database, IQL_CHANGES,
+     IQL_OTHER},
+    {"CREATE RETENTION POLICY", iql_parse_create_policy, iql_change_database,
+     IQL_CHANGES, IQL_OTHER},
+    {"ALTER RETENTION POLICY", iql_parse_alter_policy, iql_change_database,
+     IQL_CHANGES, IQL_OTHER},
+    {"DROP RETENTION POLICY", iql_parse_drop_policy, iql_change_database,
+     IQL_CHANGES, IQL_OTHER},
+    {"DELETE", iql_parse_delete, iql_delete, IQL_CHANGES, IQL_OTHER},
+    {"DROP SERIES", iql_parse_delete, iql_drop_series, IQL_CHANGES, IQL_OTHER},
+    {"DROP MEASUREMENT", iql_parse_drop_measurement, iql_delete, IQL_CHANGES,
+     IQL_OTHER},
+    {"CREATE CONTINUOUS QUERY", iql_parse_continuous, iql_create_continuous,
+     IQL_CHANGES, IQL_OTHER},
+    {"DROP CONTINUOUS QUERY", iql_parse_continuous_name, iql_drop_continuous,
+     IQL_CHANGES, IQL_OTHER},
+    {"SHOW CONTINUOUS QUERIES", NULL, iql_show_continuous, IQL_READS,
+     IQL_OTHER},
+    {0},
+};
+
+static void warn_of_damage(void *context, const struct fault *error,
+                           const struct damage_report *loss) {
+    struct iql_query *query = context;
+
+    if (loss != NULL) {
+        iql_warn(query, DAMAGE_WARNING, loss->file, loss->reason);
+    } else {
+        iql_warn(query, DAMAGE_WARNING, "skipped damaged data", error->reason);
+    }
+    if (query->request->on_damage != NULL) {
+        query->request->on_damage(query->request->damage_context, error, loss);
+    }
+}
+
+static void run_statement(struct iql_query *query,
+                          struct iql_statement *statement,
+                          struct iql_output *output) {
+    query->point_count = 0;
+    query->control.damage = (struct fault){0};
+    query->control.on_damage = warn_of_damage;
+    query->control.context = query;
+    iql_output_begin_statement(output);
+    if (statement->access != IQL_READS && query->request->is_read_only) {
+        iql_warn(query, "%s was skipped; it requires POST and write access",
+                 statement->form->keywords);
+    } else if (iql_check(query, query_control_check(&query->control))) {
+        statement->form->run(query, statement, output);
+    }
+    /* The next statement sees the change, and gets its own warnings. */
+    if (statement->access != IQL_READS || query->warnings.count != 0) {
+        iql_catalog_close(query);
+    }
+    if (statement->access == IQL_CHANGES && statement->kind != IQL_SELECT) {
+        row_delivery_notify(query->request->state);
+    }
+    iql_output_end_statement(output);
+    name_table_free(&query->warnings);
+}
+
+/* A large copy or deletion must not stop halfway at the limit for queries. */
+static void prepare_changes(struct iql_query *query,
+                            const struct iql_statement *statement) {
+    const struct influxql_request *request = query->request;
+    bool has_change = false;
+
+    for (; statement != NULL && !request->is_read_only && iql_is_ok(query);
+         statement = statement->next) {
+        has_change |= statement->access != IQL_READS;
+        if (statement->access == IQL_CHANGES) {
+            query->control.timeout_s = 0;
+        }
+    }
+    if (has_change && request->before_change != NULL) {
+        (void)iql_check(query, request->before_change(request->context,
+                                                      &query->control.fault));
+    }
+}
+
+void iql_query_open(struct iql_query *query,
+                    const struct influxql_request *request) {
+    *query = (struct iql_query){.request = request};
+    query_control_start(&query->control, request->timeout_s);
+    query->control.spill_max = INFLUXQL_SPILL_SIZE * request->point_max;
+}
+
+void iql_query_close(struct iql_query *query) {
+    iql_catalog_close(query);
+    iql_release(query, NULL);
+    name_table_free(&query->warnings);
+}
+
+int influxql_run(const struct influxql_request *request, struct fault *fault) {
+    struct iql_query query;
+    struct iql_output output = {.query = &query};
+    struct iql_statement *statement;
+
+    QRES_ASSERT(request->write != NULL && request->epoch_ns >= 0);
+    iql_query_open(&query, request);
+    statement = iql_parse(&query, statement_forms);
+    prepare_changes(&query, statement);
+    for (; statement != NULL && iql_is_ok(&query);
+         statement = statement->next) {
+        run_statement(&query, statement, &output);
+    }
+    iql_output_close(&output);
+    iql_query_close(&query);
+    *fault = query.control.fault;
+    return fault->result;
+}

@@ -1,0 +1,191 @@
+/*
+ * iql_database.c: the statements that change databases and retention policies.
+ *
+ * Module: query/influxql. databases.h has the rules.
+ */
+#include "iql_database.h"
+
+#include "iql_catalog.h"
+#include "iql_continuous.h"
+#include "stream_delete.h"
+
+/* INF is 0. */
+static int64_t parse_policy_duration(struct iql_lexer *lexer) {
+    int64_t duration_ns = lexer->value.integer;
+
+    if (iql_accept(lexer, "INF")) {
+        return 0;
+    }
+    if (lexer->token != IQL_TOKEN_DURATION) {
+        iql_unexpected(lexer, "a duration or INF");
+    }
+    iql_next(lexer);
+    return duration_ns;
+}
+
+static int64_t parse_replication(struct iql_lexer *lexer) {
+    int64_t count = lexer->value.integer;
+
+    if (lexer->token != IQL_TOKEN_NUMBER ||
+        lexer->value.type != SERIES_INTEGER || count < 1 || count > INT32_MAX) {
+        iql_unexpected(lexer, "an integer from 1 to 2147483647");
+    }
+    iql_next(lexer);
+    return count;
+}
+
+/* Returns whether there was an option that the change did not have yet. */
+static bool parse_policy_option(struct iql_lexer *lexer,
+                                struct database_change *change) {
+    if (!change->has_duration && iql_accept(lexer, "DURATION")) {
+        change->has_duration = true;
+        change->duration_ns = parse_policy_duration(lexer);
+    } else if (!change->has_replication && iql_accept(lexer, "REPLICATION")) {
+        change->has_replication = true;
+        change->replication = parse_replication(lexer);
+    } else if (!change->has_shard_duration && iql_accept(lexer, "SHARD")) {
+        iql_expect(lexer, "DURATION");
+        change->has_shard_duration = true;
+        change->shard_duration_ns = parse_policy_duration(lexer);
+    } else if (change->policy == NULL && iql_accept(lexer, "NAME")) {
+        change->policy = (const char *)iql_identifier(lexer).text;
+    } else if (change->action != DATABASE_CREATE && !change->is_default &&
+               iql_accept(lexer, "DEFAULT")) {
+        change->is_default = true;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static void parse_policy_options(struct iql_lexer *lexer,
+                                 struct database_change *change) {
+    if (!parse_policy_option(lexer, change)) {
+        iql_unexpected(lexer, change->action == DATABASE_CREATE
+                                  ? "DURATION, REPLICATION, SHARD or NAME"
+                                  : "DURATION, REPLICATION, SHARD or DEFAULT");
+    }
+    while (parse_policy_option(lexer, change)) {
+    }
+    if (change->action == POLICY_CREATE &&
+        (!change->has_duration || !change->has_replication)) {
+        iql_unexpected(lexer,
+                       change->has_duration ? "REPLICATION" : "DURATION");
+    }
+}
+
+static void parse_database_change(struct iql_lexer *lexer,
+                                  struct iql_statement *statement,
+                                  enum database_action action) {
+    struct database_change *change =
+        iql_allocate(lexer->query, sizeof *change, NULL);
+
+    if (change == NULL) {
+        return;
+    }
+    statement->details = change;
+    change->action = action;
+    if (action != DATABASE_CREATE && action != DATABASE_DROP) {
+        change->policy = (const char *)iql_identifier(lexer).text;
+        iql_expect(lexer, "ON");
+    }
+    change->database = statement->database =
+        (const char *)iql_identifier(lexer).text;
+    if (action == POLICY_CREATE || action == POLICY_ALTER ||
+        (action == DATABASE_CREATE && iql_accept(lexer, "WITH"))) {
+        parse_policy_options(lexer, change);
+    }
+}
+
+/* In a single namespace, any tokens may follow, as in release 0.4. */
+void iql_parse_create_database(struct iql_lexer *lexer,
+                               struct iql_statement *statement) {
+    struct iql_query *query = lexer->query;
+    const struct database_catalog *databases = iql_catalog_databases(query);
+    const struct iql_lexer start = *lexer;
+
+    parse_database_change(lexer, statement, DATABASE_CREATE);
+    if (databases == NULL || databases->is_separate ||
+        start.token == IQL_TOKEN_END ||
+        (iql_is_ok(query) ? iql_is_at_end(lexer)
+                          : iql_result(query) != QRES_E_ARG)) {
+        return;
+    }
+    query->control.fault = (struct fault){0};
+    statement->details = NULL;
+    for (*lexer = start; !iql_is_at_end(lexer);) {
+        iql_next(lexer);
+    }
+}
+
+void iql_parse_drop_database(struct iql_lexer *lexer,
+                             struct iql_statement *statement) {
+    parse_database_change(lexer, statement, DATABASE_DROP);
+}
+
+void iql_parse_create_policy(struct iql_lexer *lexer,
+                             struct iql_statement *statement) {
+    parse_database_change(lexer, statement, POLICY_CREATE);
+}
+
+void iql_parse_alter_policy(struct iql_lexer *lexer,
+                            struct iql_statement *statement) {
+    parse_database_change(lexer, statement, POLICY_ALTER);
+}
+
+void iql_parse_drop_policy(struct iql_lexer *lexer,
+                           struct iql_statement *statement) {
+    parse_database_change(lexer, statement, POLICY_DROP);
+}
+
+/* Here every database appears to exist, and creating one never fails. */
+static void change_single_namespace(struct iql_query *query,
+                                    const struct database_change *change) {
+    const struct database_change creation = {.action = DATABASE_CREATE,
+                                             .database = change->database};
+    const char *state = query->request->state;
+    bool is_drop =
+        change->action == DATABASE_DROP || change->action == POLICY_DROP;
+    struct fault cause = {0};
+
+    if (change->action == DATABASE_CREATE) {
+        if (database_change_apply(state, change, &cause) != QRES_OK) {
+            iql_warn(query, "CREATE DATABASE was skipped: %s", cause.reason);
+        }
+    } else if ((is_drop || iql_check(query, database_change_apply(
+                                                state, &creation,
+                                                &query->control.fault))) &&
+               iql_check(query, database_change_apply(state, change,
+                                                      &query->control.fault)) &&
+               (is_drop || change->duration_ns != 0)) {
+        iql_warn(query, "no rows are deleted, because all databases share one "
+                        "namespace; see the setting separate-databases");
+    }
+}
+
+void iql_change_database(struct iql_query *query,
+                         struct iql_statement *statement,
+                         struct iql_output *output) {
+    const struct database_catalog *databases = iql_catalog_databases(query);
+    struct database_change *change = statement->details;
+
+    (void)output;
+    if (change == NULL) {
+        iql_warn(query, "CREATE DATABASE was skipped: it has a syntax error");
+        return;
+    }
+    if (change->action == DATABASE_DROP) {
+        iql_remove_continuous(query, change->database, NULL);
+    }
+    if (!iql_is_ok(query)) {
+        return;
+    }
+    change->drop_stream = stream_drop;
+    if (databases != NULL && databases->is_separate) {
+        (void)iql_check(query,
+                        database_change_apply(query->request->state, change,
+                                              &query->control.fault));
+    } else if (databases != NULL) {
+        change_single_namespace(query, change);
+    }
+}

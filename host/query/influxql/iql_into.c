@@ -1,0 +1,323 @@
+/*
+ * iql_into.c: stores the result of a SELECT in a measurement.
+ *
+ * Module: query/influxql. Spec: spec/continuous.md 1. Rows pass through
+ * unsorted and leave in batches, so a copy needs the same memory whatever its
+ * size.
+ */
+#include "iql_into.h"
+
+#include <math.h>
+
+#include "iql_catalog.h"
+#include "iql_parser.h"
+#include "iql_select.h"
+#include "row_delivery.h"
+#include "series_builder.h"
+
+/* ---- databases and policies --------------------------------------------- */
+
+static struct iql_source with_defaults(const struct iql_query *query,
+                                       const struct database_catalog *catalog,
+                                       struct iql_source place,
+                                       const char *database) {
+    const char *policy = query->request->policy;
+    const struct database *found;
+
+    place.database = place.database != NULL ? place.database : database;
+    found = database_find(catalog, place.database);
+    if (place.policy == NULL) {
+        place.policy = policy != NULL && policy[0] != '\0' ? policy
+                       : found != NULL ? found->default_policy
+                                       : POLICY_AUTOGEN;
+    }
+    return place;
+}
+
+void iql_complete_place(struct iql_query *query,
+                        const struct database_catalog *catalog,
+                        struct iql_source *place, const char *database) {
+    const struct iql_source full =
+        with_defaults(query, catalog, *place, database);
+    const struct database *found;
+
+    place->database = full.database;
+    place->policy =
+        (const char *)iql_copy(query, qres_cell_of(full.policy)).text;
+    found = database_find(catalog, place->database);
+    if (place->database[0] == '\0') {
+        iql_fail(query, "database name required; name it in the request, or "
+                        "write INTO DATABASE..MEASUREMENT");
+    } else if (found == NULL) {
+        iql_fail(query, "database not found: %.80s", place->database);
+    } else if (database_find_policy(found, place->policy) == NULL) {
+        iql_fail(query, "retention policy not found: %.80s.%.80s",
+                 place->database, place->policy);
+    }
+}
+
+/* NOLINTBEGIN(misc-no-recursion): bounded by IQL_SUBQUERY_MAX */
+
+static bool reads_other_place(struct iql_query *query,
+                              const struct database_catalog *catalog,
+                              const struct iql_source *source,
+                              const struct iql_source *target,
+                              const char *database) {
+    for (; source != NULL; source = source->next) {
+        const struct iql_source place =
+            with_defaults(query, catalog, *source, database);
+
+        if (source->subquery != NULL
+                ? reads_other_place(query, catalog, source->subquery->sources,
+                                    target, database)
+                : (strcmp(place.database, target->database) != 0 ||
+                   strcmp(place.policy, target->policy) != 0) &&
+                      (target->measurement == NULL ||
+                       iql_selects(query, source->measurement,
+                                   target->measurement->name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NOLINTEND(misc-no-recursion) */
+
+void iql_check_overwrite(struct iql_query *query,
+                         const struct database_catalog *catalog,
+                         const struct iql_statement *statement,
+                         const char *database) {
+    const struct iql_source target =
+        with_defaults(query, catalog, *statement->target, database);
+
+    if (!catalog->is_separate &&
+        reads_other_place(query, catalog, statement->sources, &target,
+                          database)) {
+        iql_fail(query, "INTO would overwrite its source, because all "
+                        "databases and policies of this state directory share "
+                        "their rows; set separate-databases = yes, or use "
+                        "another measurement name");
+    }
+}
+
+/* Where there are no separate databases, the result is a shared stream. */
+static void resolve_into_target(struct iql_query *query,
+                                struct iql_statement *statement) {
+    const char *database = iql_catalog_database(query, statement);
+    struct iql_source *target = statement->target;
+    const struct database_catalog *catalog = iql_catalog_databases(query);
+
+    if (catalog != NULL) {
+        bool has_database = target->database != NULL ||
+                            target->policy != NULL || database[0] != '\0';
+
+        for (size_t i = 0; i < catalog->databases.count; i++) {
+            has_database |= !catalog->databases.items[i].is_dropped;
+        }
+        iql_check_overwrite(query, catalog, statement, database);
+        if (catalog->is_separate && has_database) {
+            iql_complete_place(query, catalog, target, database);
+        } else {
+            target->database = target->policy = "";
+        }
+    }
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+/* The last stage, for the rows of one measurement. */
+struct into_stage {
+    struct row_sink sink;
+    const struct iql_plan *plan;
+    struct qres_cell measurement; /* of the target */
+    struct qres_buffer key;
+    bool has_rows; /* with that key */
+    uint64_t series_count;
+    uint64_t row_count;
+    int64_t last_ns; /* in this series of the source; or INT64_MIN */
+    bool has_equal_times;
+    struct series_builder builder;
+    struct row_delivery delivery;
+};
+
+/* A later statement may drop the source, so a partial copy is an error. */
+static bool is_source_intact(struct iql_query *query) {
+    if (query->control.damage.result != QRES_OK) {
+        (void)fault_set(&query->control.fault, QRES_E_DATA,
+                        "INTO cannot read all of its source; run `qres check`: "
+                        "%s",
+                        query->control.damage.reason);
+    }
+    return iql_is_ok(query);
+}
+
+static int select_into_key(struct row_sink *sink, struct qres_cell key,
+                           bool *is_wanted) {
+    struct into_stage *into = (struct into_stage *)sink;
+
+    *is_wanted = true;
+    into->last_ns = INT64_MIN;
+    if (qres_cell_same(key, qres_buffer_view(&into->key))) {
+        return QRES_OK;
+    }
+    into->series_count += into->has_rows;
+    into->has_rows = false;
+    into->key.size = 0;
+    return qres_buffer_put(&into->key, key.text, key.size);
+}
+
+/* The tags in the arguments of top() and bottom() stay tags. */
+static bool is_ranked_tag(const struct iql_plan *plan,
+                          const struct iql_node *column) {
+    if (column->kind != IQL_SELECTED_TAG || iql_call_count(plan) == 0) {
+        return false;
+    }
+    for (const struct iql_node *tag = iql_calls(plan)->argument->next;
+         tag != NULL; tag = tag->next) {
+        if (tag->kind == IQL_SELECTED_TAG && tag->slot == column->slot) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void build_into_row(struct into_stage *into,
+                           const struct series_value *value) {
+    series_builder_reset(&into->builder);
+    series_builder_key(&into->builder, iql_buffer_text(&into->key));
+    for (const struct iql_node *column = into->plan->columns; column != NULL;
+         column = column->next, value++) {
+        if (value->type == SERIES_NULL ||
+            (value->type == SERIES_FLOAT && !isfinite(value->real) &&
+             column->kind != IQL_FIELD)) {
+            continue;
+        }
+        if (is_ranked_tag(into->plan, column)) {
+            series_builder_tag(&into->builder, column->name, value->text);
+        } else {
+            series_builder_field(&into->builder, column->alias, *value);
+        }
+    }
+}
+
+static int put_into_row(struct row_sink *sink, int64_t time_ns,
+                        const struct series_value *values) {
+    struct into_stage *into = (struct into_stage *)sink;
+    const struct iql_statement *statement = into->plan->statement;
+    struct iql_query *query = into->plan->query;
+    struct fault *fault = &query->control.fault;
+    struct series_row row = {.time_ns = time_ns + (time_ns == INT64_MIN),
+                             .has_own_time = true,
+                             .is_point = true};
+
+    into->has_rows = true;
+    build_into_row(into, values);
+    if (!is_source_intact(query) ||
+        !iql_limit_has(statement->series, into->series_count) ||
+        (into->builder.fields.count == 0 &&
+         into->builder.fault.result == QRES_OK)) {
+        return fault->result;
+    }
+    RETURN_IF_ERROR(series_builder_finish(&into->builder, &row, fault));
+    into->has_equal_times |= row.time_ns == into->last_ns;
+    into->last_ns = row.time_ns;
+    if (into->row_count++ == 0) {
+        RETURN_IF_ERROR(database_stream_for_write(
+            into->delivery.state, statement->target->database,
+            statement->target->policy, into->measurement, into->delivery.stream,
+            fault));
+    }
+    return row_delivery_put(&into->delivery, &row, fault);
+}
+
+static uint64_t store_measurement(const struct iql_plan *plan,
+                                  struct qres_cell name) {
+    const struct iql_node *target = plan->statement->target->measurement;
+    const struct iql_limit series = plan->statement->series;
+    struct iql_query *query = plan->query;
+    const struct iql_block *mark = query->blocks;
+    uint64_t point_count = query->point_count;
+    struct into_stage into = {
+        .sink = {.select_key = select_into_key, .put_row = put_into_row},
+        .plan = plan,
+        .last_ns = INT64_MIN,
+        .measurement = target != NULL ? target->name : name,
+        .delivery.state = query->request->state};
+
+    iql_select_rows(plan, name, &into.sink,
+                    series.count != 0 || series.offset != 0);
+    /* Table rows, arrival times and untagged rows of release 0.4 can repeat. */
+    if (is_source_intact(query) && into.has_equal_times &&
+        iql_call_count(plan) == 0 && !plan->has_subquery) {
+        iql_warn(query,
+                 "%.*s has rows with equal tags and time; the copy keeps only "
+                 "the last value of each field",
+                 IQL_SHOWN(name));
+    }
+    (void)row_delivery_close(&into.delivery, &query->control.fault);
+    series_builder_free(&into.builder);
+    qres_buffer_free(&into.key);
+    iql_release(query, mark);
+    query->point_count = point_count;
+    return into.row_count;
+}
+
+uint64_t iql_store_result(struct iql_query *query,
+                          struct iql_statement *statement) {
+    const struct iql_node *target = statement->target->measurement;
+    const struct iql_block *mark = query->blocks;
+    struct iql_plan *plan;
+    uint64_t count = 0;
+
+    if (target != NULL && target->name.size == 0) {
+        iql_fail(query, "INTO requires a measurement name");
+    }
+    iql_catalog_close(query); /* an earlier snapshot has reported its damage */
+    resolve_into_target(query, statement);
+    plan = iql_is_ok(query) ? iql_plan(query, statement) : NULL;
+    if (plan != NULL && plan->fill == FILL_NULL) {
+        plan->fill = FILL_NONE; /* not even count() stores empty buckets */
+    }
+    for (uint32_t i = 0; plan != NULL && is_source_intact(query) &&
+                         i < plan->measurements.count;
+         i++) {
+        count += store_measurement(plan, name_table_at(&plan->measurements, i));
+    }
+    iql_release(query, mark);
+    return count;
+}
+
+/* A rename must not drop rows or rollups that the copy lacks. */
+static void stop_before_deletion(struct iql_query *query,
+                                 const struct iql_statement *later) {
+    for (; later != NULL && query->warnings.count != 0; later = later->next) {
+        if (later->access == IQL_CHANGES && later->kind != IQL_SELECT) {
+            iql_fail(query, "the copy may be incomplete, so %s was not run: %s",
+                     later->form->keywords,
+                     (const char *)name_table_at(&query->warnings, 0).text);
+        }
+    }
+}
+
+void iql_select_into(struct iql_query *query, struct iql_statement *statement,
+                     struct iql_output *output) {
+    static const struct iql_node column = {
+        .alias = {(const uint8_t *)"written", sizeof "written" - 1}};
+    const struct series_value count =
+        value_of_integer((int64_t)iql_store_result(query, statement));
+    /* The output keeps its table until the end of the statement. */
+    struct iql_plan *plan = iql_allocate(query, sizeof *plan, NULL);
+    struct iql_statement *plain = iql_make_statement(query);
+
+    stop_before_deletion(query, statement->next);
+    if (plan == NULL || !iql_is_ok(query)) {
+        return;
+    }
+    plan->statement = plain;
+    plan->time_name = qres_cell_of("time");
+    iql_output_begin_table(output,
+                           (struct iql_table){.name = qres_cell_of("result"),
+                                              .columns = &column,
+                                              .plan = plan});
+    (void)iql_check(query, output->sink.put_row(&output->sink, 0, &count));
+}

@@ -1,0 +1,299 @@
+/*
+ * planner_replay.c: sends rows through the real sender, link and receiver.
+ *
+ * Module: radio/uplink. Spec: spec/uplink.md 5 and 7.
+ */
+#include "planner_replay.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "uplink_receiver.h"
+
+#define FRAME_COUNT_MIN                                                        \
+    64 /* so that the marked frames of a boot weigh little */
+#define TAIL_GROUPS (3 * UPLINK_SUM_COUNT)
+#define START_NS    (INT64_C(86400) * 365 * SERIES_SECOND_NS)
+#define END_NS      (220 * START_NS) /* the receiver accepts times up to 2191 */
+
+struct recorded_frame {
+    size_t row; /* after which it was sent */
+    size_t size;
+    uint8_t bytes[UPLINK_FRAME_MAX];
+};
+
+static const struct recorded_frame *
+frames_of(const struct planner_replay *replay, size_t *count) {
+    *count = replay->frames.count;
+    return replay->frames.items;
+}
+
+static const int32_t *row_at(const struct planner_rows *rows, size_t index) {
+    size_t cycle = rows->count > 1 ? 2 * rows->count - 2 : 1;
+
+    index %= cycle;
+    return &rows->values[(index < rows->count ? index : cycle - index) *
+                         rows->width];
+}
+
+/* The time of row 0. A clock column's prior suits its own first value. */
+static int64_t find_start_ns(const struct planner_replay *replay) {
+    const struct uplink_schema *schema = replay->schema;
+    size_t column = schema->clock_column;
+    int64_t first_s = (int64_t)replay->rows->values[column] *
+                      schema->columns[column].multiplier;
+
+    return schema->has_clock && first_s > 0 &&
+                   first_s < END_NS / SERIES_SECOND_NS
+               ? first_s * SERIES_SECOND_NS
+               : START_NS;
+}
+
+/* The rows are repeated, but a clock column runs on. */
+static void add_row(const struct planner_replay *replay, size_t index,
+                    struct planner_sender *sender) {
+    const struct uplink_schema *schema = replay->schema;
+    int32_t row[UPLINK_COLUMN_COUNT_MAX];
+
+    memcpy(row, row_at(replay->rows, index), replay->rows->width * sizeof *row);
+    if (schema->has_clock) {
+        double time_ns = (double)find_start_ns(replay) +
+                         (double)index * (double)schema->period_ns;
+
+        row[schema->clock_column] = (int32_t)(uint32_t)llround(
+            time_ns / 1e9 / schema->columns[schema->clock_column].multiplier);
+    }
+    planner_sender_add(sender, row);
+}
+
+/* ---- the sender --------------------------------------------------------- */
+
+struct recording {
+    struct planner_replay *replay;
+    struct planner_sender *sender;
+    size_t frame_count;
+    size_t sent_count;
+    size_t end_row;  /* of the last data frame */
+    size_t last_row; /* after which a frame was last sent */
+    struct uplink_rows decoded;
+};
+
+/* Counting ends after a whole group, once all rows have been sent. */
+static void count_frame(struct recording *recording, bool ends_group) {
+    struct planner_replay *replay = recording->replay;
+
+    recording->frame_count++;
+    if (replay->frame_count == 0 && ends_group &&
+        recording->frame_count >= FRAME_COUNT_MIN &&
+        recording->end_row >= replay->rows->count) {
+        replay->frame_count = recording->frame_count;
+        replay->row_count = recording->end_row;
+        replay->sent_count = recording->sent_count;
+    }
+}
+
+static int record_row(struct recording *recording, size_t row) {
+    struct planner_replay *replay = recording->replay;
+    struct recorded_frame frame = {.row = row};
+    int result = QRES_OK;
+
+    add_row(replay, row, recording->sender);
+    while (result == QRES_OK && (frame.size = planner_sender_poll(
+                                     recording->sender, frame.bytes)) != 0) {
+        struct qres_cell bytes = {frame.bytes, frame.size};
+        bool is_parity = uplink_is_parity(replay->schema, bytes);
+        uint32_t hash;
+        bool is_data = !is_parity && !uplink_is_schema_frame(bytes, &hash);
+
+        if (is_data) {
+            result = uplink_decode(replay->schema, bytes, &recording->decoded);
+            recording->end_row = row + 1 - recording->decoded.age;
+            recording->sent_count += recording->decoded.count;
+        }
+        recording->last_row = row;
+        count_frame(recording,
+                    is_parity || (is_data && replay->schema->group == 0));
+        if (result == QRES_OK) {
+            result = ARRAY_PUSH(&replay->frames, frame);
+        }
+    }
+    return result;
+}
+
+static bool is_recorded(const struct recording *recording, size_t row) {
+    const struct planner_replay *replay = recording->replay;
+    size_t tail = (size_t)TAIL_GROUPS * (replay->schema->group + 1u);
+    size_t patience = 2 * replay->rows->count + UPLINK_ROW_COUNT_MAX;
+
+    if (row > recording->last_row + patience) {
+        return true; /* no row fits */
+    }
+    return replay->frame_count != 0 &&
+           recording->frame_count >= replay->frame_count + tail;
+}
+
+int planner_replay_record(struct planner_replay *replay,
+                          const struct uplink_schema *schema,
+                          const struct planner_rows *rows,
+                          const struct planner_firmware *firmware) {
+    struct recording *recording = calloc(1, sizeof *recording);
+    struct planner_sender *sender = planner_sender_create(schema, firmware);
+    int result = recording != NULL && sender != NULL ? QRES_OK : QRES_E_MEMORY;
+
+    *replay = (struct planner_replay){.schema = schema, .rows = rows};
+    if (result == QRES_OK) {
+        recording->replay = replay;
+        recording->sender = sender;
+    }
+    for (size_t row = 0; result == QRES_OK && !is_recorded(recording, row);
+         row++) {
+        result = record_row(recording, row);
+        replay->ring_needed = planner_sender_ring_needed(sender);
+    }
+    planner_sender_destroy(sender);
+    free(recording);
+    return result;
+}
+
+void planner_replay_free(struct planner_replay *replay) {
+    ARRAY_FREE(&replay->frames);
+}
+
+struct planner_cost planner_replay_cost(const struct planner_replay *replay,
+                                        unsigned spreading_factor) {
+    size_t count;
+    const struct recorded_frame *frames = frames_of(replay, &count);
+    double sent_count = (double)replay->sent_count;
+    struct planner_cost cost = {0};
+
+    for (size_t i = 0; i < replay->frame_count; i++) {
+        cost.bytes +=
+            (double)(frames[i].size + PLANNER_OVERHEAD_SIZE) / sent_count;
+        cost.airtime_ms +=
+            planner_airtime_ms(frames[i].size, spreading_factor) / sent_count;
+    }
+    return cost;
+}
+
+/* ---- the receiver ------------------------------------------------------- */
+
+struct trial {
+    const struct planner_replay *replay;
+    struct planner_tally *tally;
+    size_t row;        /* that was sampled last */
+    bool *has_arrived; /* [replay->row_count] */
+};
+
+static bool has_value(const struct series_row *row,
+                      const struct uplink_column *column, int32_t integer) {
+    struct series_value expected = uplink_column_value(column, integer);
+    struct series_value found = {.type = SERIES_NULL};
+    struct qres_cell name = {(const uint8_t *)column->name,
+                             strlen(column->name)};
+
+    for (size_t i = 0; i < row->field_count; i++) {
+        if (qres_cell_compare(row->fields[i].name, name) == 0) {
+            found = row->fields[i].value;
+        }
+    }
+    if (found.type != expected.type || found.type == SERIES_NULL) {
+        return found.type == expected.type;
+    }
+    return found.type == SERIES_FLOAT ? found.real == expected.real
+                                      : found.integer == expected.integer;
+}
+
+static int check_row(void *context, const struct series_row *row,
+                     struct fault *fault) {
+    struct trial *trial = context;
+    const struct uplink_schema *schema = trial->replay->schema;
+    struct planner_tally *tally = trial->tally;
+    int64_t since_ns =
+        row->time_ns - find_start_ns(trial->replay) + schema->period_ns / 2;
+    uint64_t index = (uint64_t)(since_ns / schema->period_ns);
+    bool is_right = since_ns >= 0 && index <= trial->row;
+
+    (void)fault;
+    for (size_t i = 0; i < schema->column_count && is_right; i++) {
+        is_right = uplink_is_clock(schema, i) ||
+                   has_value(row, &schema->columns[i],
+                             row_at(trial->replay->rows, (size_t)index)[i]);
+    }
+    if (is_right && index >= trial->replay->row_count) {
+        return QRES_OK;
+    }
+    if (!is_right || trial->has_arrived[index]) {
+        tally->wrong_rows++;
+        return QRES_OK;
+    }
+    trial->has_arrived[index] = true;
+    tally->delivered_rows++;
+    tally->delay_sum += trial->row - index;
+    if (trial->row - index > tally->delay_max) {
+        tally->delay_max = trial->row - index;
+    }
+    return QRES_OK;
+}
+
+static void ignore_frame(void *context, const struct uplink_frame *frame,
+                         const char *reason) {
+    (void)context;
+    (void)frame;
+    (void)reason;
+}
+
+static int run_trial(struct trial *trial, struct uplink_receiver *receiver,
+                     struct planner_link *link, struct fault *fault) {
+    const struct uplink_schema *schema = trial->replay->schema;
+    const char *text = schema->text;
+    int64_t start_ns = find_start_ns(trial->replay);
+    size_t count;
+    const struct recorded_frame *frames = frames_of(trial->replay, &count);
+    int result = uplink_receiver_configure(receiver, &text, 1, 0, fault);
+
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        struct uplink_frame frame = {
+            .device = {(const uint8_t *)"d", 1},
+            .bytes = {frames[i].bytes, frames[i].size}};
+
+        if (frames[i].row >
+            (uint64_t)((END_NS - start_ns) / schema->period_ns)) {
+            return fault_set(fault, QRES_E_ARG,
+                             "the simulation would last for centuries; use a "
+                             "shorter --period or --wait");
+        }
+        if (planner_link_loses(link)) {
+            continue;
+        }
+        trial->row = frames[i].row;
+        frame.time_ns = start_ns + (int64_t)trial->row * schema->period_ns;
+        result = uplink_receiver_put(receiver, &frame);
+        /* The wait of a boot's first frame is no part of the usual delay. */
+        if (result == QRES_OK) {
+            result = uplink_receiver_end(receiver, fault);
+        }
+    }
+    return result;
+}
+
+int planner_replay_deliver(const struct planner_replay *replay,
+                           struct planner_link *link,
+                           struct planner_tally *tally, struct fault *fault) {
+    struct trial trial = {.replay = replay,
+                          .tally = tally,
+                          .has_arrived =
+                              calloc(replay->row_count + 1, sizeof(bool))};
+    const struct uplink_receiver_config config = {
+        .put_row = check_row, .discard = ignore_frame, .context = &trial};
+    struct uplink_receiver *receiver = uplink_receiver_create(&config);
+    int result = QRES_E_MEMORY;
+
+    if (receiver != NULL && trial.has_arrived != NULL) {
+        tally->rows += replay->row_count;
+        result = run_trial(&trial, receiver, link, fault);
+    }
+    uplink_receiver_destroy(receiver);
+    free(trial.has_arrived);
+    return fault_code(fault, result);
+}

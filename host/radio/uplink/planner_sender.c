@@ -1,0 +1,106 @@
+/*
+ * planner_sender.c: the firmware's sender with limits that are set at run time,
+ * and a link that loses its frames.
+ *
+ * Module: radio/uplink. Spec: spec/uplink.md 5.
+ */
+#include "planner_sender.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#define QRES_UPLINK_COLUMNS 32
+#define QRES_UPLINK_RING    30000
+#define QRES_UPLINK_ROOM    255
+#include "qres_uplink.h"
+
+_Static_assert(QRES_UPLINK_COLUMNS == UPLINK_COLUMN_COUNT_MAX &&
+                   QRES_UPLINK_RING == PLANNER_RING_MAX &&
+                   QRES_UPLINK_ROOM == UPLINK_FRAME_MAX,
+               "the sender must accept whatever the planner does");
+
+#define VARINT_MAX 5 /* bytes of a value in the ring */
+
+struct planner_sender {
+    const struct uplink_schema *schema;
+    struct planner_firmware firmware;
+    unsigned ring_needed;
+    uint64_t dropped;
+    qres_uplink up;
+};
+
+struct planner_sender *
+planner_sender_create(const struct uplink_schema *schema,
+                      const struct planner_firmware *firmware) {
+    struct planner_sender *sender = calloc(1, sizeof *sender);
+
+    if (sender != NULL) {
+        sender->schema = schema;
+        sender->firmware = *firmware;
+        planner_sender_reboot(sender);
+    }
+    return sender;
+}
+
+void planner_sender_destroy(struct planner_sender *sender) {
+    free(sender);
+}
+
+void planner_sender_reboot(struct planner_sender *sender) {
+    qres_uplink_init(&sender->up, sender->schema->text,
+                     (uint16_t)sender->firmware.wait);
+}
+
+void planner_sender_add(struct planner_sender *sender, const int32_t *row) {
+    qres_uplink_add(&sender->up, row);
+}
+
+void planner_sender_hurry(struct planner_sender *sender) {
+    qres_uplink_hurry(&sender->up);
+}
+
+size_t planner_sender_poll(struct planner_sender *sender,
+                           uint8_t frame[UPLINK_FRAME_MAX]) {
+    const struct planner_firmware *firmware = &sender->firmware;
+    unsigned needed = sender->up.ring_size +
+                      VARINT_MAX * (unsigned)sender->schema->column_count;
+    bool is_full = firmware->ring != 0 && needed > firmware->ring;
+    size_t size;
+
+    /* A full ring has the same effect as an expired wait: the rows are due. */
+    sender->up.wait = (uint16_t)(is_full ? 0 : firmware->wait);
+    if (needed > sender->ring_needed) {
+        sender->ring_needed = needed;
+    }
+    size = qres_uplink_poll(&sender->up, frame, (uint16_t)firmware->payload);
+    sender->dropped += qres_uplink_dropped(&sender->up);
+    sender->up.dropped = 0; /* it would stop at 65535 */
+    return size;
+}
+
+uint64_t planner_sender_dropped(const struct planner_sender *sender) {
+    return sender->dropped;
+}
+
+unsigned planner_sender_ring_needed(const struct planner_sender *sender) {
+    return sender->ring_needed;
+}
+
+void planner_link_init(struct planner_link *link, double loss, unsigned burst,
+                       uint64_t seed) {
+    QRES_ASSERT(loss >= 0 && loss < 1);
+    qres_rng_init(&link->rng, seed, burst);
+    link->after_loss = link->after_success = link->next = loss;
+    if (burst != 0 && loss > 0) {
+        /* Above burst / (burst + 1), the runs have to be longer. */
+        link->after_success = fmin(1, loss / (burst * (1 - loss)));
+        link->after_loss = 1 - link->after_success * (1 - loss) / loss;
+    }
+}
+
+bool planner_link_loses(struct planner_link *link) {
+    bool is_lost = qres_rng_u32(&link->rng) < ldexp(link->next, 32);
+
+    link->next = is_lost ? link->after_loss : link->after_success;
+    return is_lost;
+}

@@ -1,0 +1,514 @@
+/*
+ * backup.c: backs up and restores a state directory.
+ *
+ * Module: replica/backup. Spec: spec/backup_format.md.
+ */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): declares realpath() */
+#define _XOPEN_SOURCE 700
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "backup_job.h"
+#include "folder.h"
+#include "scalar_text.h"
+#include "segment_list.h"
+#include "tail_link.h"
+#include "wall_clock.h"
+
+#define SOURCE_ID_FILE "backup-id"
+#define LAST_TIME_PATH "%s/backup-time"
+
+static bool has_child(const char *directory, const char *name) {
+    return access(STATE_PATH("%s/%s", directory, name), F_OK) == 0;
+}
+
+/* `inner` need not exist yet. */
+static bool lies_within(const char *inner, const char *outer) {
+    char *top = realpath(outer, NULL);
+    char *path = realpath(
+        has_child(inner, ".") ? inner : dirname(STATE_PATH("%s", inner)), NULL);
+    bool is_within = top != NULL && path != NULL &&
+                     strncmp(STATE_PATH("%s/", path), STATE_PATH("%s/", top),
+                             strlen(top) + 1) == 0;
+
+    free(top);
+    free(path);
+    return is_within;
+}
+
+static int require_apart(const struct backup_request *request,
+                         struct fault *fault) {
+    return lies_within(request->backup, request->state) ||
+                   lies_within(request->state, request->backup)
+               ? fault_set(fault, QRES_E_IO,
+                           "%.80s: the backup and the state directory must not "
+                           "be inside each other; choose another place",
+                           request->backup)
+               : QRES_OK;
+}
+
+static bool has_listed_content(const char *path,
+                               const struct backup_file *file) {
+    struct fault ignored = {0};
+    struct input input;
+    uint64_t digest = 0;
+    bool is_intact;
+
+    if (input_open(&input, path, &ignored) != QRES_OK) {
+        return false;
+    }
+    is_intact = backup_digest(&input, &digest, &ignored) == QRES_OK &&
+                digest == file->digest;
+    input_close(&input);
+    return is_intact;
+}
+
+static int commit_backup_job(struct backup_job *job) {
+    struct backup_report *report = job->report;
+
+    RETURN_IF_ERROR(backup_target_commit(&job->target, &job->next, job->fault));
+    for (size_t i = 0; i < job->next.files.count; i++) {
+        const struct backup_file *file = &job->next.files.items[i];
+
+        report->file_count += !backup_is_directory(file);
+        report->size += file->size;
+        report->copied_count += file->staged != 0;
+        report->copied_size += file->staged != 0 ? file->size : 0;
+    }
+    report->time_s = (int64_t)job->next.time_s;
+    report->is_committed = true;
+    return QRES_OK;
+}
+
+static int run_backup_job(int (*run)(struct backup_job *),
+                          const struct backup_request *request,
+                          struct backup_report *report, struct fault *fault) {
+    struct backup_job job = {.request = request,
+                             .report = report,
+                             .target.lock = -1,
+                             .fault = fault};
+    int result;
+
+    QRES_ASSERT(request->warn != NULL && fault->result == QRES_OK);
+    *report = (struct backup_report){0};
+    RETURN_IF_ERROR(require_apart(request, fault));
+    result = run(&job);
+    backup_target_close(&job.target);
+    backup_list_free(&job.earlier);
+    backup_list_free(&job.stored);
+    backup_list_free(&job.next);
+    return fault_code(fault, result);
+}
+
+/* ---- the time of the last backup ---------------------------------------- */
+
+/* A failure only leaves an older or unknown time, so it is not an error. */
+static void record_backup_time(const char *state, int64_t time_s) {
+    const char *path = STATE_PATH(LAST_TIME_PATH, state);
+    const char *text = STATE_PATH("%lld\n", (long long)time_s);
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT},
+                                     {.tv_sec = (time_t)time_s}};
+    struct fault ignored = {0};
+    struct stat facts;
+
+    if (!backup_has(state, "") && stat(state, &facts) == 0 &&
+        state_file_cache(path, qres_cell_of(text), 0644, &ignored) == QRES_OK) {
+        (void)utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW);
+        (void)!lchown(path, facts.st_uid, facts.st_gid);
+    }
+}
+
+int64_t backup_last_time(const char *state) {
+    struct qres_buffer text = {0};
+    struct fault fault = {0};
+    int64_t time_s;
+    size_t at = 0;
+
+    (void)state_file_read(STATE_PATH(LAST_TIME_PATH, state), &text, &fault);
+    if (text.size == 0 || !scalar_parse_integer(state_file_line(&text, &at), 0,
+                                                INT64_MAX / 1000, &time_s)) {
+        time_s =
+            has_child(state, SOURCE_ID_FILE) ? BACKUP_UNKNOWN : BACKUP_NEVER;
+    }
+    qres_buffer_free(&text);
+    return time_s;
+}
+
+/* ---- backing up --------------------------------------------------------- */
+
+static int examine_state(struct backup_job *job) {
+    const char *state = job->request->state;
+    struct stat facts;
+
+    if (access(state, R_OK | X_OK) != 0 ||
+        (stat(STATE_PATH("%s/archive", state), &facts) != 0 &&
+         stat(state, &facts) != 0)) {
+        return backup_fail(job->fault, state, "open the state directory");
+    }
+    RETURN_IF_ERROR(backup_require_complete(state, job->fault));
+    if (!has_child(state, "archive") && !has_child(state, "wal") &&
+        !has_child(state, "swarm") && !has_child(state, "databases") &&
+        !has_child(state, "run")) {
+        return fault_set(
+            job->fault, QRES_E_IO,
+            "%.120s: not a recorder's state directory; check --state", state);
+    }
+    job->next.time_s = (uint64_t)wall_clock_s();
+    job->next.user = facts.st_uid;
+    job->next.group = facts.st_gid;
+    return QRES_OK;
+}
+
+/* A source that is read-only or full is backed up without an identifier. */
+static void identify_source(const struct backup_job *job) {
+    const char *state = job->request->state;
+    const char *path = STATE_PATH("%s/" SOURCE_ID_FILE, state);
+    const char *text =
+        STATE_PATH("%016llx\n", (unsigned long long)tail_link_make());
+    struct stat facts;
+
+    if (lstat(path, &facts) != 0 && errno == ENOENT && !backup_has(state, "")) {
+        record_backup_time(state, backup_last_time(state));
+        (void)state_file_write(path, 0, qres_cell_of(text), &(struct fault){0});
+        (void)!lchown(path, (uid_t)job->next.user, (gid_t)job->next.group);
+    }
+}
+
+static int require_own_target(const char *root, struct fault *fault) {
+    if (access(root, R_OK | W_OK | X_OK) != 0 && errno != ENOENT) {
+        return backup_fail(fault, root, "use as a directory");
+    }
+    if (backup_is_vacant(root) ||
+        ((backup_has(root, "list") || backup_has(root, "pending")) &&
+         !has_child(root, "run"))) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_IO,
+                     "%.100s: not empty, and not a backup or already used by a "
+                     "recorder; choose a new directory",
+                     root);
+}
+
+static int read_earlier_backup(struct backup_job *job) {
+    const struct backup_request *request = job->request;
+    const struct backup_file *identifier;
+
+    RETURN_IF_ERROR(
+        backup_list_read(&job->earlier, request->backup, "list", job->fault));
+    identifier = backup_list_find(&job->earlier, SOURCE_ID_FILE);
+    if (identifier != NULL &&
+        !has_listed_content(STATE_PATH("%s/" SOURCE_ID_FILE, request->state),
+                            identifier)) {
+        return fault_set(job->fault, QRES_E_IO,
+                         "%.100s: a backup of another state directory; restore "
+                         "it, or choose a new directory",
+                         request->backup);
+    }
+    for (size_t i = 0; i < job->earlier.files.count; i++) {
+        struct backup_file *file = &job->earlier.files.items[i];
+        const char *path = STATE_PATH("%s/%s", request->backup,
+                                      backup_list_path(&job->earlier, i));
+        struct stat facts;
+
+        /* FAT stores times in units of two seconds. */
+        file->is_lost = !backup_is_directory(file) &&
+                        (lstat(path, &facts) != 0 || !S_ISREG(facts.st_mode) ||
+                         (uint64_t)facts.st_size != file->size ||
+                         ((request->verifies || (uint64_t)facts.st_mtime / 2 !=
+                                                    file->modified_s / 2) &&
+                          !has_listed_content(path, file)));
+        if (file->is_lost) {
+            request->warn(STATE_PATH("%s: missing or damaged in the backup, so "
+                                     "it is not reused; check that disk",
+                                     path));
+        }
+    }
+    return QRES_OK;
+}
+
+/* Deletes and retention keep a stream's directory and its last sequence. */
+static int compare_stream_with_backup(struct backup_job *job,
+                                      const char *stream) {
+    struct segment_list now = {0};
+    struct segment_list then = {0};
+
+    if (!has_child(job->request->state, STATE_PATH("archive/%s", stream))) {
+        backup_job_problem(job,
+                           STATE_PATH("archive/%s: the stream has disappeared "
+                                      "from the state directory",
+                                      stream));
+    } else if (segment_list_read(&now, job->request->state, stream,
+                                 job->fault) == QRES_OK &&
+               segment_list_read(&then, job->request->backup, stream,
+                                 job->fault) == QRES_OK &&
+               now.end_sequence < then.end_sequence) {
+        backup_job_problem(job, STATE_PATH("archive/%s: the backup has newer "
+                                           "rows than the state directory",
+                                           stream));
+    }
+    segment_list_free(&now);
+    segment_list_free(&then);
+    return job->fault->result;
+}
+
+static int report_checked_problems(struct backup_job *job) {
+    struct damage_list found = {0};
+    int result = job->request->check(job->request->state, &found, job->fault);
+
+    for (size_t i = 0; i < found.count; i++) {
+        const struct damage_report *report = &found.items[i];
+
+        backup_job_problem(
+            job, report->kind == DAMAGE_LOST
+                     ? STATE_PATH("%s: %s", report->file, report->reason)
+                     : STATE_PATH("%s: %s in the state directory", report->file,
+                                  damage_kind_names[report->kind]));
+    }
+    ARRAY_FREE(&found);
+    return result;
+}
+
+static int find_source_problems(struct backup_job *job, bool has_earlier) {
+    for (size_t i = 0; i < job->next.files.count; i++) {
+        const struct backup_file *file = &job->next.files.items[i];
+        const char *path = backup_list_path(&job->next, i);
+
+        if (file->is_damaged) {
+            backup_job_problem(
+                job, STATE_PATH("%s: damaged in the state directory", path));
+        }
+        if (has_earlier && file->staged != 0 &&
+            backup_path_is(path, "uplinks/*/damaged-*")) {
+            backup_job_problem(
+                job,
+                STATE_PATH("%s: damage was found since the last backup", path));
+        }
+    }
+    for (size_t i = 0; i < job->earlier.files.count; i++) {
+        const char *path = backup_list_path(&job->earlier, i);
+
+        if (backup_path_is(path, "archive/*") &&
+            !backup_path_is(path, "*/*/*")) {
+            RETURN_IF_ERROR(
+                compare_stream_with_backup(job, path + strlen("archive/")));
+        }
+    }
+    return QRES_OK;
+}
+
+static int create_backup(struct backup_job *job) {
+    const char *root = job->request->backup;
+    bool has_earlier;
+
+    RETURN_IF_ERROR(examine_state(job));
+    RETURN_IF_ERROR(require_own_target(root, job->fault));
+    RETURN_IF_ERROR(backup_target_open(&job->target, root, job->fault));
+    RETURN_IF_ERROR(require_own_target(root, job->fault)); /* under the lock */
+    job->target.unsynced_max = job->request->open_files_max / 4;
+    has_earlier = backup_has(root, "list");
+    RETURN_IF_ERROR(has_earlier ? read_earlier_backup(job) : QRES_OK);
+    identify_source(job);
+    RETURN_IF_ERROR(backup_job_snapshot(job));
+    RETURN_IF_ERROR(report_checked_problems(job));
+    RETURN_IF_ERROR(find_source_problems(job, has_earlier));
+    return has_earlier && job->report->problem_count != 0 &&
+                   !job->request->accepts_problems
+               ? QRES_OK
+               : commit_backup_job(job);
+}
+
+int backup_create(const struct backup_request *request,
+                  struct backup_report *report, struct fault *fault) {
+    RETURN_IF_ERROR(run_backup_job(create_backup, request, report, fault));
+    if (report->is_committed) {
+        record_backup_time(request->state, report->time_s);
+    }
+    return QRES_OK;
+}
+
+/* ---- restoring ---------------------------------------------------------- */
+
+static int restore_listed_file(struct backup_job *job, const char *name,
+                               const struct backup_file *listed) {
+    const char *staged =
+        BACKUP_STAGED_PATH(job->request->backup, listed->staged);
+    const char *placed = STATE_PATH("%s/%s", job->request->backup, name);
+    const char *path =
+        listed->staged != 0 && access(staged, F_OK) == 0 ? staged : placed;
+    struct backup_file file = *listed;
+    struct fault cause = {0};
+    struct input input;
+    int result;
+
+    if (backup_is_directory(listed)) {
+        return backup_list_put(&job->next, name, listed);
+    }
+    if (input_open(&input, path, &cause) != QRES_OK) {
+        input_close(&input);
+        backup_job_problem(job, STATE_PATH("%s: %s", placed, cause.reason));
+        return QRES_OK;
+    }
+    result = backup_target_stage(&job->target, &input, &file, job->fault);
+    /* A bad sector of the backup must not cost the other files. */
+    if (result != QRES_OK &&
+        backup_digest(&input, &file.digest, &cause) != QRES_OK &&
+        strcmp(cause.reason, job->fault->reason) == 0) {
+        *job->fault = (struct fault){0};
+        backup_job_problem(job, cause.reason);
+    }
+    input_close(&input);
+    if (result != QRES_OK) {
+        return job->fault->result;
+    }
+    if (file.digest != listed->digest) {
+        backup_job_problem(job,
+                           STATE_PATH("%s: damaged in the backup", placed));
+    }
+    return backup_list_put(&job->next, name, &file);
+}
+
+/* The restored directory has no manifests, so no check would miss them. */
+static int record_unrestored_files(const struct backup_job *job) {
+    static const char *const created[] = {"damage", DAMAGE_REPORTS_FILE,
+                                          (DAMAGE_REPORTS_FILE ".lock")};
+    const char *state = job->request->state;
+    struct damage_list lost = {0};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < job->earlier.files.count && result == QRES_OK; i++) {
+        const char *name = backup_list_path(&job->earlier, i);
+
+        if (backup_list_find(&job->next, name) == NULL) {
+            result = ARRAY_PUSH(
+                &lost, damage_report_make(
+                           DAMAGE_LOST, name,
+                           "it was missing or unreadable in the backup"));
+        }
+    }
+    if (result == QRES_OK && lost.count != 0) {
+        result = damage_list_update(state, &lost, &(struct damage_list){0},
+                                    job->fault);
+        for (size_t i = 0; i < sizeof created / sizeof *created; i++) {
+            backup_target_give(&job->target,
+                               STATE_PATH("%s/%s", state, created[i]));
+        }
+    }
+    ARRAY_FREE(&lost);
+    return result;
+}
+
+static int require_vacant_state(const char *state, struct fault *fault) {
+    return backup_is_vacant(state)
+               ? QRES_OK
+               : fault_set(fault, QRES_E_IO,
+                           "%.100s: not an empty directory; stop its recorder "
+                           "and move it aside, or choose another --state",
+                           state);
+}
+
+static int restore_backup(struct backup_job *job) {
+    const struct backup_request *request = job->request;
+    struct backup_list *list = &job->earlier;
+
+    RETURN_IF_ERROR(backup_require_list(request->backup, job->fault));
+    RETURN_IF_ERROR(backup_list_read(
+        list, request->backup,
+        backup_has(request->backup, "pending") ? "pending" : "list",
+        job->fault));
+    RETURN_IF_ERROR(require_vacant_state(request->state, job->fault));
+    if (!has_child(request->state, ".")) {
+        RETURN_IF_ERROR(folder_make_path(
+            STATE_PATH("%s", dirname(STATE_PATH("%s", request->state))), 0,
+            job->fault));
+        if (folder_make(request->state, 0700) != 0) {
+            return backup_fail(job->fault, request->state, "create");
+        }
+        (void)!lchown(request->state, (uid_t)list->user, (gid_t)list->group);
+    }
+    RETURN_IF_ERROR(
+        backup_target_open(&job->target, request->state, job->fault));
+    RETURN_IF_ERROR(require_vacant_state(request->state, job->fault));
+    job->target.unsynced_max = request->open_files_max;
+    job->next.time_s = list->time_s;
+    for (size_t i = 0; i < list->files.count; i++) {
+        RETURN_IF_ERROR(restore_listed_file(job, backup_list_path(list, i),
+                                            &list->files.items[i]));
+    }
+    if (job->report->problem_count != 0 && !request->accepts_problems) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(commit_backup_job(job));
+    return record_unrestored_files(job);
+}
+
+int backup_restore(const struct backup_request *request,
+                   struct backup_report *report, struct fault *fault) {
+    int lock;
+    int result;
+
+    if (access(BACKUP_META_PATH(request->backup, "."), F_OK) != 0) {
+        return errno != ENOENT
+                   ? backup_fail(fault, request->backup, "open")
+                   : fault_set(
+                         fault, QRES_E_IO,
+                         "%.120s: not a directory that `qres backup` wrote",
+                         request->backup);
+    }
+    lock =
+        open(BACKUP_META_PATH(request->backup, "lock"), O_RDONLY | O_CLOEXEC);
+    result =
+        lock >= 0 && flock(lock, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK
+            ? fault_set(fault, QRES_E_IO,
+                        "%.120s: in use by a backup; try again later",
+                        request->backup)
+            : run_backup_job(restore_backup, request, report, fault);
+    if (lock >= 0) {
+        (void)close(lock);
+    }
+    if (result == QRES_OK && report->is_committed) {
+        RETURN_IF_ERROR(backup_promote(request->state, fault));
+        record_backup_time(request->state, report->time_s);
+    }
+    return result;
+}
+
+/* ---- checking ----------------------------------------------------------- */
+
+int backup_verify(const char *root, struct damage_list *found,
+                  struct fault *fault) {
+    struct backup_list list = {0};
+    int result = backup_has(root, "")
+                     ? backup_list_read(&list, root, "list", fault)
+                     : QRES_OK;
+
+    for (size_t i = 0; i < list.files.count && result == QRES_OK; i++) {
+        const struct backup_file *file = &list.files.items[i];
+        const char *name = backup_list_path(&list, i);
+
+        if (backup_is_directory(file) ||
+            damage_list_has(found, DAMAGE_UNREADABLE, name) ||
+            damage_list_has(found, DAMAGE_MISSING, name) ||
+            has_listed_content(STATE_PATH("%s/%s", root, name), file)) {
+            continue;
+        }
+        result = ARRAY_PUSH(
+            found, has_child(root, name)
+                       ? damage_report_make(DAMAGE_UNREADABLE, name,
+                                            "it has changed since the backup")
+                       : damage_report_of_missing(name));
+    }
+    backup_list_free(&list);
+    return fault_code(fault, result);
+}
+
+int backup_forbid_change(const char *state, struct fault *fault) {
+    return backup_has(state, "")
+               ? fault_set(
+                     fault, QRES_E_IO,
+                     "a backup cannot be changed; use `qres restore` first")
+               : QRES_OK;
+}

@@ -1,0 +1,173 @@
+/*
+ * day_manifest.c: the day files that a stream should have.
+ *
+ * Module: store/archive. Spec: spec/damage.md 2.
+ */
+#include "day_manifest.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "archive.h"
+#include "folder.h"
+#include "row_tail.h"
+
+/* A tail that has the header row will create its file. */
+static bool is_day_missing(const char *path) {
+    struct row_tail tail;
+    bool is_missing;
+
+    if (access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR)) {
+        return false;
+    }
+    (void)row_tail_peek(&tail, path, &(struct fault){0});
+    is_missing = !rows_have_head(&tail.rows) && access(path, F_OK) != 0;
+    row_tail_close(&tail);
+    return is_missing;
+}
+
+static bool lists_day(const struct string_array *names, const char *name) {
+    for (size_t i = 0; i < names->count; i++) {
+        if (strcmp(names->items[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int day_manifest_missing(const char *state, const char *stream,
+                         uint32_t first_day, uint32_t last_day,
+                         struct string_array *missing) {
+    const char *manifest = STATE_PATH(MANIFEST_OF_DAYS, state, stream);
+    struct string_array names = {0};
+    int result = QRES_OK;
+
+    (void)checked_lines_read(manifest, &names, &(struct fault){0});
+    for (size_t i = 0; i < names.count && result == QRES_OK; i++) {
+        const char *name = names.items[i];
+
+        if (strlen(name) >= ARCHIVE_DAY_SIZE &&
+            archive_day_number(name) >= first_day &&
+            archive_day_number(name) <= last_day &&
+            is_day_missing(
+                STATE_PATH("%s/archive/%s/%s", state, stream, name))) {
+            result = string_array_add(missing, name);
+        }
+    }
+    string_array_free(&names);
+    /* A file that was removed on purpose meanwhile is no longer listed. */
+    if (missing->count != 0) {
+        (void)checked_lines_read(manifest, &names, &(struct fault){0});
+    }
+    for (size_t i = missing->count; i-- > 0;) {
+        if (!lists_day(&names, missing->items[i])) {
+            free(missing->items[i]);
+            ARRAY_REMOVE(missing, i, 1);
+        }
+    }
+    string_array_free(&names);
+    return result;
+}
+
+static int add_present_days(const char *state, const char *stream,
+                            struct string_array *names, struct fault *fault) {
+    struct archive_list days;
+    struct fault cause = {0};
+    int result =
+        archive_list(&days, state, stream, "0000-00-00", "9999-99-99", &cause);
+
+    for (size_t i = 0; i < days.count && result == QRES_OK; i++) {
+        if (access(days.paths[i], F_OK) == 0) {
+            result = string_array_add(names, strrchr(days.paths[i], '/') + 1);
+        }
+    }
+    archive_list_free(&days);
+    return result == QRES_OK || result == QRES_E_FOUND
+               ? QRES_OK
+               : fault_set(fault, result, "%s", cause.reason);
+}
+
+int day_manifest_update(const char *state, const char *stream, bool accepts,
+                        struct fault *fault) {
+    const char *manifest = STATE_PATH(MANIFEST_OF_DAYS, state, stream);
+    struct string_array names = {0};
+    bool has_missing;
+    int result;
+    int lock;
+
+    manifest_prepare(manifest);
+    lock = folder_lock(manifest);
+    if (lock < 0) {
+        return fault_system(fault, "cannot lock the directory manifest/days");
+    }
+    result = day_manifest_missing(state, stream, 0, UINT32_MAX, &names);
+    has_missing = names.count != 0;
+    if (accepts) {
+        string_array_free(&names);
+    }
+    if (result == QRES_OK) {
+        result = add_present_days(state, stream, &names, fault);
+    }
+    if (result == QRES_OK) {
+        result = manifest_write(manifest, &names, has_missing, fault);
+    }
+    string_array_free(&names);
+    (void)close(lock);
+    return fault_code(fault, result);
+}
+
+/* Shortens STATE/archive/STREAM/FILE to STATE, and returns STREAM or NULL. */
+static const char *split_day_path(char *path) {
+    char *parts[3];
+
+    for (size_t i = 0; i < 3; i++) {
+        parts[i] = strrchr(path, '/');
+        if (parts[i] == NULL) {
+            return NULL;
+        }
+        *parts[i]++ = '\0';
+    }
+    return strcmp(parts[2], "archive") == 0 ? parts[1] : NULL;
+}
+
+void day_manifest_add(const char *path) {
+    char *state = STATE_PATH("%s", path);
+    const char *stream = split_day_path(state);
+
+    if (stream != NULL) {
+        (void)day_manifest_update(state, stream, false, &(struct fault){0});
+    }
+}
+
+int day_manifest_unlink(const char *path) {
+    char *state = STATE_PATH("%s", path);
+    const char *stream = split_day_path(state);
+    char manifest[STATE_PATH_SIZE];
+    struct string_array names = {0};
+    struct string_array missing = {0};
+    int error = EIO;
+    bool is_listed;
+    int lock;
+
+    if (stream == NULL) {
+        return unlink(path);
+    }
+    manifest_prepare(state_path(manifest, MANIFEST_OF_DAYS, state, stream));
+    lock = folder_lock(manifest);
+    is_listed =
+        checked_lines_read(manifest, &names, &(struct fault){0}) != QRES_OK ||
+        lists_day(&names, strrchr(path, '/') + 1);
+    if (!is_listed ||
+        (day_manifest_missing(state, stream, 0, UINT32_MAX, &missing) ==
+             QRES_OK &&
+         manifest_reduce(manifest, &missing, &(struct fault){0}) == QRES_OK)) {
+        error = unlink(path) == 0 ? 0 : errno;
+    }
+    string_array_free(&names);
+    string_array_free(&missing);
+    if (lock >= 0) {
+        (void)close(lock);
+    }
+    errno = error;
+    return error == 0 ? 0 : -1;
+}

@@ -1,0 +1,234 @@
+/*
+ * damage_report.c: the known damage and losses of a state directory.
+ *
+ * Module: store/series. Spec: spec/damage.md 4.
+ */
+#include "damage_report.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "checked_lines.h"
+#include "segment_list.h"
+
+/* Every query reads the list. A check finds the omitted files again. */
+#define DAMAGE_REPORTS_MAX 1000
+
+const char *const damage_kind_names[DAMAGE_KIND_COUNT] = {"damaged", "missing",
+                                                          "lost"};
+
+static void find_report_days(struct damage_report *report) {
+    const char *name = strrchr(report->file, '/');
+    uint64_t numbers[6];
+
+    name = name != NULL && strchr(name, '.') != NULL ? name + 1 : "";
+    segment_name_split(name, 10, numbers);
+    if (strspn(name, "0123456789") == 8 && name[8] == '-') {
+        report->first_day = (uint32_t)numbers[0];
+        report->last_day = (uint32_t)numbers[1];
+    } else if (strspn(name, "0123456789-") == 10 && name[4] == '-') {
+        report->first_day = report->last_day =
+            (uint32_t)(numbers[0] * 10000 + numbers[1] * 100 + numbers[2]);
+    }
+}
+
+/* The texts become parts of lines and of HTTP headers. */
+static void copy_printable(char *out, size_t size, const char *text,
+                           char lowest) {
+    (void)snprintf(out, size, "%.*s", (int)size - 1, text);
+    for (; *out != '\0'; out++) {
+        if (*out < lowest || *out > '~') {
+            *out = '?';
+        }
+    }
+}
+
+struct damage_report damage_report_make(enum damage_kind kind, const char *file,
+                                        const char *reason) {
+    struct damage_report report = {.kind = kind, .last_day = DAMAGE_LAST_DAY};
+
+    copy_printable(report.file, sizeof report.file, file, '!');
+    copy_printable(report.reason, sizeof report.reason, reason, ' ');
+    find_report_days(&report);
+    return report;
+}
+
+struct damage_report damage_report_of_missing(const char *file) {
+    return damage_report_make(DAMAGE_MISSING, file, "the file is missing");
+}
+
+struct damage_report damage_report_of_gap(const char *stream, uint64_t count) {
+    return damage_report_make(
+        DAMAGE_LOST, STATE_PATH("archive/%s/series", stream),
+        STATE_PATH("at least %" PRIu64 " rows are missing between the segments "
+                   "and the write-ahead log",
+                   count));
+}
+
+bool damage_report_parse(const char *line, struct damage_report *report) {
+    char *kind = STATE_PATH("%s", line);
+    char *file = strchr(kind, ' ');
+    char *reason = file != NULL ? strchr(file + 1, ' ') : NULL;
+
+    if (reason == NULL) {
+        return false;
+    }
+    *file++ = '\0';
+    *reason++ = '\0';
+    for (unsigned i = 0; i < DAMAGE_KIND_COUNT; i++) {
+        if (strcmp(kind, damage_kind_names[i]) == 0) {
+            *report = damage_report_make((enum damage_kind)i, file, reason);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- the list ----------------------------------------------------------- */
+
+bool damage_list_has(const struct damage_list *list, enum damage_kind kind,
+                     const char *file) {
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->items[i].kind == kind &&
+            strcmp(list->items[i].file, file) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int damage_list_read(struct damage_list *list, const char *state,
+                     struct fault *fault) {
+    struct string_array lines = {0};
+    struct fault cause = {0};
+    int result = checked_lines_read(
+        STATE_PATH("%s/" DAMAGE_REPORTS_FILE, state), &lines, &cause);
+
+    if (result == QRES_E_CHECKSUM) {
+        result = ARRAY_PUSH(
+            list, damage_report_make(DAMAGE_LOST, DAMAGE_REPORTS_FILE,
+                                     "some earlier reports are unreadable"));
+    }
+    for (size_t i = 0; i < lines.count && result == QRES_OK; i++) {
+        struct damage_report report;
+
+        if (damage_report_parse(lines.items[i], &report)) {
+            result = ARRAY_PUSH(list, report);
+        }
+    }
+    string_array_free(&lines);
+    return result == QRES_OK ? QRES_OK
+                             : fault_set(fault, result, "%s", cause.reason);
+}
+
+static int change_reports(struct damage_list *list,
+                          const struct damage_list *found,
+                          const struct damage_list *ended, bool *is_changed) {
+    for (size_t i = list->count; i-- > 0;) {
+        const struct damage_report *report = &list->items[i];
+
+        if (damage_list_has(ended, report->kind, report->file) &&
+            !damage_list_has(found, report->kind, report->file)) {
+            ARRAY_REMOVE(list, i, 1);
+            *is_changed = true;
+        }
+    }
+    for (size_t i = 0; i < found->count; i++) {
+        const struct damage_report *report = &found->items[i];
+
+        if ((list->count < DAMAGE_REPORTS_MAX || report->kind == DAMAGE_LOST) &&
+            !damage_list_has(list, report->kind, report->file)) {
+            RETURN_IF_ERROR(ARRAY_PUSH(list, *report));
+            *is_changed = true;
+        }
+    }
+    return QRES_OK;
+}
+
+static int write_damage_list(const struct damage_list *list, const char *state,
+                             struct fault *fault) {
+    struct string_array lines = {0};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < list->count && result == QRES_OK; i++) {
+        const struct damage_report *report = &list->items[i];
+
+        result = string_array_add(
+            &lines, STATE_PATH("%s %s %s", damage_kind_names[report->kind],
+                               report->file, report->reason));
+    }
+    if (result == QRES_OK) {
+        result = checked_lines_write(
+            STATE_PATH("%s/" DAMAGE_REPORTS_FILE, state), &lines, true, fault);
+    }
+    string_array_free(&lines);
+    return result;
+}
+
+/* It first looks without the lock, which an intact directory never gets. */
+int damage_list_update(const char *state, const struct damage_list *found,
+                       const struct damage_list *ended, struct fault *fault) {
+    struct damage_list list = {0};
+    int result;
+    int lock = -1;
+
+    for (;;) {
+        bool is_changed = false;
+
+        list.count = 0;
+        result = damage_list_read(&list, state, fault);
+        if (result == QRES_OK) {
+            result = change_reports(&list, found, ended, &is_changed);
+        }
+        if (result != QRES_OK || !is_changed) {
+            break;
+        }
+        if (lock >= 0) {
+            result = write_damage_list(&list, state, fault);
+            break;
+        }
+        result = lock = state_file_lock(
+            STATE_PATH("%s/" DAMAGE_REPORTS_FILE ".lock", state), NULL, fault);
+        if (lock < 0) {
+            break;
+        }
+    }
+    if (lock >= 0) {
+        (void)platform_close(lock);
+    }
+    ARRAY_FREE(&list);
+    return fault_code(fault, result);
+}
+
+int damage_record(const char *state, struct damage_report report,
+                  struct fault *fault) {
+    return damage_list_update(state, &(struct damage_list){&report, 1, 1},
+                              &(struct damage_list){0}, fault);
+}
+
+void damage_record_error(const char *state, int result, const char *text) {
+    const char *prefix = STATE_PATH("%s/archive/", state);
+    const char *log = strstr(text, " log wal/");
+    const char *name = strncmp(text, prefix, strlen(prefix)) == 0
+                           ? text + strlen(prefix)
+                           : text;
+    const char *end = strstr(name, ": ");
+    char file[STATE_PATH_SIZE];
+
+    if (!fault_is_outside(result) || result == QRES_E_FOUND) {
+        return;
+    }
+    if (log != NULL) {
+        log += strlen(" log ");
+        (void)state_path(file, "%.*s", (int)strcspn(log, " "), log);
+        (void)damage_record(state, damage_report_make(DAMAGE_LOST, file, text),
+                            &(struct fault){0});
+    } else if (end != NULL) {
+        (void)state_path(file, "archive/%.*s", (int)(end - name), name);
+        if (platform_exists(STATE_PATH("%s/%s", state, file))) {
+            (void)damage_record(
+                state, damage_report_make(DAMAGE_UNREADABLE, file, end + 2),
+                &(struct fault){0});
+        }
+    }
+}

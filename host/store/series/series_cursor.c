@@ -1,0 +1,636 @@
+/*
+ * series_cursor.c: the merged rows of segments and the log, by key and time.
+ *
+ * Module: store/series. Spec: spec/series.md 4.
+ */
+#include "series_cursor.h"
+
+#define PERIOD_SEGMENTS 4
+
+struct cursor_source {
+    struct segment_reader *reader; /* NULL: the log */
+    struct segment_group group;
+    struct u32_array pairs; /* of the selected tags */
+    struct qres_buffer key_text;
+    struct series_key key;
+    struct time_ranges deleted; /* of the key */
+    const struct key_span *spans;
+    size_t span_count;
+    size_t first_span; /* of the key; `span_count` after the last one */
+    size_t end_span;
+    size_t next_span;
+    size_t row; /* the unread rows of the span before that one */
+    size_t end_row;
+};
+
+struct series_cursor {
+    struct series_selection selection;
+    struct fault *fault;
+    ARRAY(struct cursor_source) sources;
+    ARRAY(struct cursor_source *) active; /* those that have the key */
+    struct series_key key;
+    struct ns_range range;
+    struct series_run run;
+    struct run_builder builder;
+    struct series_row last;            /* the head of its last row */
+    struct u32_array logged_fields;    /* their numbers in the selection */
+    ARRAY(struct series_value) values; /* of a logged row */
+};
+
+/* Returns 0 if the caller accepts the loss of these rows. */
+static int report_unreadable(const struct series_cursor *cursor,
+                             struct segment_reader *reader,
+                             const struct fault *damage, uint64_t row_count) {
+    const struct series_selection *selection = &cursor->selection;
+
+    return damage->result != QRES_E_FOUND && damage->result != QRES_E_MEMORY &&
+                   selection->on_damage != NULL &&
+                   selection->on_damage(selection->context, reader, damage,
+                                        row_count)
+               ? QRES_OK
+               : fault_set(cursor->fault, damage->result, "%s", damage->reason);
+}
+
+/* ---- keys --------------------------------------------------------------- */
+
+static void close_cursor_source(struct cursor_source *source) {
+    if (source->reader != NULL) {
+        segment_group_free(&source->group);
+        segment_reader_rest(source->reader);
+    }
+    ARRAY_FREE(&source->pairs);
+    time_ranges_free(&source->deleted);
+    qres_buffer_free(&source->key_text);
+    *source = (struct cursor_source){0};
+}
+
+/* Finds the spans of the key at `first_span`. Returns whether it may match. */
+static bool survey_key(const struct series_cursor *cursor,
+                       struct cursor_source *source) {
+    uint32_t key = source->spans[source->first_span].key;
+    bool matches = true;
+
+    source->key = (struct series_key){qres_cell_of(""), NO_SPAN, 0};
+    for (; source->end_span < source->span_count &&
+           source->spans[source->end_span].key == key;
+         source->end_span++) {
+        const struct key_span *span = &source->spans[source->end_span];
+        struct ns_range times =
+            ns_range_clip(span->times, cursor->selection.range);
+
+        if (!ns_range_is_empty(times)) {
+            source->key.times = ns_range_join(source->key.times, times);
+            source->key.row_count += span->row_count;
+        }
+    }
+    for (size_t i = 0; i < source->pairs.count && matches; i++) {
+        matches = key_table_has_pair(&source->reader->keys, key,
+                                     source->pairs.items[i]);
+    }
+    return matches && source->key.row_count != 0;
+}
+
+/* Sets `deleted`, and returns whether that has all selected times. */
+static bool find_deleted_times(struct cursor_source *source) {
+    const struct segment_reader *reader = source->reader;
+    struct ns_range same;
+
+    if (reader == NULL || reader->tombstones == NULL) {
+        return false;
+    }
+    source->deleted.list.size = 0;
+    tombstones_find(reader->tombstones, reader->end_sequence, source->key.text,
+                    &source->deleted);
+    return time_ranges_find(&source->deleted, source->key.times.first, &same) &&
+           same.last >= source->key.times.last;
+}
+
+/* Moves a source to its next selected key, or closes it. */
+static int advance_key(const struct series_cursor *cursor,
+                       struct cursor_source *source) {
+    const struct series_selection *selection = &cursor->selection;
+    struct qres_buffer *text = &source->key_text;
+
+    while ((source->first_span = source->end_span) < source->span_count) {
+        uint32_t key = source->spans[source->first_span].key;
+
+        if (!survey_key(cursor, source)) {
+            continue;
+        }
+        if (source->reader == NULL) {
+            source->key.text =
+                name_table_at(&selection->sources.logged->stream->keys, key);
+        } else if (key_table_text(&source->reader->keys, key, text) !=
+                   QRES_OK) {
+            return QRES_E_MEMORY;
+        } else if (text->size != 0) {
+            source->key.text = (struct qres_cell){text->data, text->size};
+        }
+        if ((source->pairs.count == selection->tag_count ||
+             series_key_matches(source->key.text, selection->tags,
+                                selection->tag_count)) &&
+            !find_deleted_times(source)) {
+            return source->deleted.lacks_memory ? QRES_E_MEMORY : QRES_OK;
+        }
+    }
+    close_cursor_source(source);
+    return QRES_OK;
+}
+
+static int open_segment_source(struct series_cursor *cursor,
+                               struct cursor_source *source) {
+    const struct series_selection *selection = &cursor->selection;
+    struct segment_reader *reader = source->reader;
+    struct fault damage = {0};
+    uint64_t lost_count;
+
+    if (segment_reader_keys(reader, &lost_count, &damage) != QRES_OK) {
+        RETURN_IF_ERROR(report_unreadable(cursor, reader, &damage, lost_count));
+    }
+    source->spans = reader->keys.spans.items;
+    source->span_count = reader->keys.spans.count;
+    for (size_t i = 0; i < selection->tag_count; i++) {
+        const struct series_tag *tag = &selection->tags[i];
+
+        if (tag->value.size != 0) {
+            RETURN_IF_ERROR(
+                ARRAY_PUSH(&source->pairs, key_table_pair(&reader->keys, tag)));
+        }
+    }
+    RETURN_IF_ERROR(
+        segment_group_open(&source->group, reader, selection->fields));
+    return advance_key(cursor, source);
+}
+
+static int open_log_source(struct series_cursor *cursor,
+                           struct cursor_source *source) {
+    const struct logged_rows *logged = cursor->selection.sources.logged;
+    const struct name_table *fields;
+
+    QRES_ASSERT(logged != NULL);
+    fields = &logged->stream->fields;
+    for (uint32_t i = 0; i < fields->count; i++) {
+        RETURN_IF_ERROR(ARRAY_PUSH(&cursor->logged_fields,
+                                   name_table_find(cursor->selection.fields,
+                                                   name_table_at(fields, i))));
+    }
+    source->spans = logged->spans.items;
+    source->span_count = logged->spans.count;
+    return advance_key(cursor, source);
+}
+
+static int open_cursor_sources(struct series_cursor *cursor) {
+    const struct series_selection *selection = &cursor->selection;
+    const struct series_sources *all = &selection->sources;
+
+    for (size_t i = 0; i < all->count; i++) {
+        if (!ns_range_is_empty(ns_range_clip(segment_times(&all->readers[i]),
+                                             selection->range))) {
+            RETURN_IF_ERROR(
+                ARRAY_PUSH(&cursor->sources,
+                           (struct cursor_source){.reader = &all->readers[i]}));
+        }
+    }
+    if (all->logged != NULL && all->logged->spans.count != 0) {
+        RETURN_IF_ERROR(ARRAY_PAD(&cursor->sources, cursor->sources.count + 1));
+    }
+    for (size_t i = 0; i < cursor->sources.count; i++) {
+        struct cursor_source *source = &cursor->sources.items[i];
+
+        RETURN_IF_ERROR(source->reader != NULL
+                            ? open_segment_source(cursor, source)
+                            : open_log_source(cursor, source));
+    }
+    RETURN_IF_ERROR(ARRAY_RESERVE(&cursor->active, cursor->sources.count));
+    return run_builder_open(&cursor->builder, selection->fields->count);
+}
+
+int series_cursor_open(struct series_cursor **cursor,
+                       const struct series_selection *selection,
+                       struct fault *fault) {
+    *cursor = calloc(1, sizeof **cursor);
+    if (*cursor == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    (*cursor)->selection = *selection;
+    (*cursor)->fault = fault;
+    return fault_code(fault, open_cursor_sources(*cursor));
+}
+
+/* Whether its rows are returned, rather than only replacing other values. */
+static bool is_returned(const struct series_cursor *cursor,
+                        const struct cursor_source *source) {
+    return !cursor->selection.is_first_only ||
+           source->reader == cursor->selection.sources.readers;
+}
+
+static void find_lowest_key(struct series_cursor *cursor) {
+    struct series_key *key = &cursor->key;
+
+    cursor->active.count = 0;
+    for (size_t i = 0; i < cursor->sources.count; i++) {
+        struct cursor_source *source = &cursor->sources.items[i];
+        int order = source->span_count == 0 ? 1
+                    : cursor->active.count == 0
+                        ? -1
+                        : qres_cell_compare(source->key.text, key->text);
+
+        if (order < 0) {
+            cursor->active.count = 0;
+            *key = (struct series_key){source->key.text, NO_SPAN, 0};
+        }
+        if (order <= 0) {
+            cursor->active.items[cursor->active.count++] = source;
+        }
+        if (order <= 0 && is_returned(cursor, source)) {
+            key->times = ns_range_join(key->times, source->key.times);
+            key->row_count += source->key.row_count;
+        }
+    }
+}
+
+const struct series_key *series_cursor_key(struct series_cursor *cursor) {
+    if (cursor == NULL || cursor->fault->result != QRES_OK) {
+        return NULL;
+    }
+    for (size_t i = 0; i < cursor->active.count; i++) {
+        if (advance_key(cursor, cursor->active.items[i]) != QRES_OK) {
+            (void)fault_code(cursor->fault, QRES_E_MEMORY);
+            return NULL;
+        }
+    }
+    find_lowest_key(cursor);
+    series_cursor_seek(cursor, ALL_TIME);
+    return cursor->active.count != 0 ? &cursor->key : NULL;
+}
+
+/* ---- the next row of the key -------------------------------------------- */
+
+void series_cursor_seek(struct series_cursor *cursor, struct ns_range range) {
+    cursor->range = range = ns_range_clip(range, cursor->key.times);
+    for (size_t i = 0; i < cursor->active.count; i++) {
+        struct cursor_source *source = cursor->active.items[i];
+
+        source->row = source->end_row = 0;
+        source->next_span =
+            ns_range_is_empty(range) ? source->end_span : source->first_span;
+        while (source->next_span < source->end_span &&
+               source->spans[source->next_span].times.last < range.first) {
+            source->next_span++;
+        }
+    }
+}
+
+static const struct logged_row *logged_at(const struct series_cursor *cursor,
+                                          size_t row) {
+    return &cursor->selection.sources.logged->rows.items[row];
+}
+
+static inline int64_t source_time(const struct series_cursor *cursor,
+                                  const struct cursor_source *source,
+                                  size_t row) {
+    return source->reader != NULL ? source->group.run.times_ns[row]
+                                  : logged_at(cursor, row)->time_ns;
+}
+
+/* The first of the unread rows that is later than a time. */
+static size_t find_later_row(const struct series_cursor *cursor,
+                             const struct cursor_source *source,
+                             int64_t time_ns) {
+    size_t low = source->row;
+    size_t high = source->end_row;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (source_time(cursor, source, middle) <= time_ns) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static int enter_span(struct series_cursor *cursor,
+                      struct cursor_source *source) {
+    const struct key_span *span = &source->spans[source->next_span++];
+
+    if (source->reader != NULL && source->group.index != span->group) {
+        struct fault damage = {0};
+
+        if (segment_group_read(&source->group, span, &damage) != QRES_OK) {
+            return report_unreadable(cursor, source->reader, &damage,
+                                     source->group.run.end);
+        }
+    }
+    if (!source->group.is_damaged) {
+        source->row = span->first_row;
+        source->end_row = source->row + span->row_count;
+        source->end_row = find_later_row(cursor, source, cursor->range.last);
+        source->row = find_later_row(cursor, source, cursor->range.first - 1);
+    }
+    return QRES_OK;
+}
+
+static inline int read_source_head(struct series_cursor *cursor,
+                                   struct cursor_source *source,
+                                   struct series_row *head) {
+    if (source->reader != NULL) {
+        RETURN_IF_ERROR(segment_group_sequences(&source->group, cursor->fault));
+        *head = run_head(&source->group.run, source->row);
+    } else {
+        const struct logged_row *row = logged_at(cursor, source->row);
+        const struct logged_layout *layout =
+            logged_rows_layout(cursor->selection.sources.logged, row);
+
+        head->time_ns = row->time_ns;
+        head->sequence = head->revision = row->sequence;
+        head->has_own_time = layout->has_own_time;
+        head->is_point = layout->is_point;
+    }
+    head->key = cursor->key.text;
+    return QRES_OK;
+}
+
+/* Of two sources at one time. An undecoded span has to be entered first. */
+static bool wins_tie(struct series_cursor *cursor, struct cursor_source *source,
+                     struct cursor_source *other) {
+    struct series_row a;
+    struct series_row b;
+
+    if (source->row == source->end_row || other->row == other->end_row ||
+        read_source_head(cursor, source, &a) != QRES_OK ||
+        read_source_head(cursor, other, &b) != QRES_OK) {
+        return source->row == source->end_row;
+    }
+    return series_row_class(&a) != series_row_class(&b)
+               ? series_row_class(&a) < series_row_class(&b)
+               : a.sequence < b.sequence;
+}
+
+/*
+ * The source whose row or span comes next, or NULL. No other source has a row
+ * before `*others_ns`.
+ */
+static struct cursor_source *find_next_source(struct series_cursor *cursor,
+                                              int64_t *others_ns) {
+    struct cursor_source *best = NULL;
+    int64_t best_ns = *others_ns = INT64_MAX;
+
+    for (size_t i = 0; i < cursor->active.count; i++) {
+        struct cursor_source *source = cursor->active.items[i];
+        int64_t time_ns;
+
+        if (source->row != source->end_row) {
+            time_ns = source_time(cursor, source, source->row);
+        } else if (source->next_span != source->end_span) {
+            time_ns = source->spans[source->next_span].times.first;
+        } else {
+            continue;
+        }
+        if (best == NULL || time_ns < best_ns ||
+            (time_ns == best_ns && wins_tie(cursor, source, best))) {
+            *others_ns = best_ns;
+            best = source;
+            best_ns = time_ns;
+        } else if (time_ns < *others_ns) {
+            *others_ns = time_ns;
+        }
+    }
+    return best_ns <= cursor->range.last ? best : NULL;
+}
+
+/* ---- merging row by row ------------------------------------------------- */
+
+/* A row on its way into the builder. */
+struct merged_row {
+    struct run_builder *builder;
+    bool is_update; /* of the builder's last row */
+    bool is_returned;
+    bool is_change;
+};
+
+static inline int merge_value(struct merged_row *row, uint32_t field,
+                              const struct series_value *value) {
+    if (field == NAME_NONE || value->type == SERIES_NULL) {
+        return QRES_OK;
+    }
+    if (row->is_update) {
+        row->is_change |= !run_builder_unset(row->builder, field, value);
+    }
+    return row->is_returned ? run_builder_set(row->builder, field, value)
+                            : QRES_OK;
+}
+
+static int merge_logged_values(struct series_cursor *cursor, size_t index,
+                               struct merged_row *merged) {
+    const struct logged_rows *logged = cursor->selection.sources.logged;
+    const struct logged_row *row = logged_at(cursor, index);
+    const struct logged_layout *layout = logged_rows_layout(logged, row);
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&cursor->values, layout->field_count));
+    if (logged_row_values(logged->stream, row, cursor->values.items) !=
+        QRES_OK) {
+        return fault_set(cursor->fault, QRES_E_DATA, LOGGED_MALFORMED);
+    }
+    for (uint32_t i = 0; i < layout->field_count; i++) {
+        RETURN_IF_ERROR(merge_value(
+            merged, cursor->logged_fields.items[layout->fields[i].field],
+            &cursor->values.items[i]));
+    }
+    return QRES_OK;
+}
+
+static int merge_stored_values(const struct segment_group *group, size_t row,
+                               struct merged_row *merged) {
+    struct series_value value;
+    uint32_t field;
+
+    if (segment_group_sparse(group, row, &field, &value)) {
+        return merge_value(merged, field, &value);
+    }
+    for (size_t i = 0; i < group->run.column_count; i++) {
+        const struct run_column *column = &group->run.columns[i];
+
+        if (column->marks[row] != 0) {
+            value = run_value(column, row);
+            RETURN_IF_ERROR(merge_value(merged, column->field, &value));
+        }
+    }
+    return QRES_OK;
+}
+
+/* Moves a row to the builder. Returns QRES_E_SPACE if that is full. */
+static int merge_source_row(struct series_cursor *cursor,
+                            struct cursor_source *source) {
+    struct series_row *last = &cursor->last;
+    struct series_row head = {0};
+    struct merged_row merged = {.builder = &cursor->builder,
+                                .is_returned = is_returned(cursor, source)};
+
+    RETURN_IF_ERROR(read_source_head(cursor, source, &head));
+    merged.is_update =
+        cursor->builder.count != 0 && head.time_ns == last->time_ns &&
+        (head.sequence == last->sequence ||
+         (series_row_can_merge(&head) && series_row_can_merge(last)));
+    /* A row that has merged before may have had other values in between. */
+    merged.is_change = head.revision != head.sequence;
+    if (!merged.is_update && merged.is_returned) {
+        if (run_builder_is_full(&cursor->builder)) {
+            return QRES_E_SPACE;
+        }
+        run_builder_add(&cursor->builder, &head);
+        *last = head;
+    }
+    RETURN_IF_ERROR(
+        source->reader != NULL
+            ? merge_stored_values(&source->group, source->row, &merged)
+            : merge_logged_values(cursor, source->row, &merged));
+    if (merged.is_update && merged.is_change &&
+        head.revision > last->revision) {
+        last->revision = head.revision;
+        run_builder_revise(&cursor->builder, head.revision);
+    }
+    source->row++;
+    return QRES_OK;
+}
+
+/* ---- runs --------------------------------------------------------------- */
+
+/* The end of the next rows that need no merging; there may be none. */
+static size_t find_direct_end(const struct series_cursor *cursor,
+                              const struct cursor_source *source,
+                              int64_t others_ns) {
+    if (source->reader == NULL || source->group.reads_sparse ||
+        (source->group.has_sparse && cursor->selection.has_sequences) ||
+        (cursor->builder.count != 0 &&
+         cursor->last.time_ns == source_time(cursor, source, source->row))) {
+        return source->row;
+    }
+    /* A row with long strings can continue in the next row group. */
+    if (source->next_span != source->end_span &&
+        source->spans[source->next_span].times.first < others_ns) {
+        others_ns = source->spans[source->next_span].times.first;
+    }
+    return find_later_row(cursor, source, others_ns - 1);
+}
+
+/* If the next row is not deleted, it lowers `end_ns` to the next that is. */
+static bool skip_deleted_rows(const struct series_cursor *cursor,
+                              struct cursor_source *source, int64_t *end_ns) {
+    struct ns_range same;
+
+    if (time_ranges_find(&source->deleted,
+                         source_time(cursor, source, source->row), &same)) {
+        source->row++; /* progress even if a damaged group is not sorted */
+        source->row = find_later_row(cursor, source, same.last);
+        return true;
+    }
+    if (same.last < *end_ns) {
+        *end_ns = same.last + 1;
+    }
+    return false;
+}
+
+static int read_next_run(struct series_cursor *cursor) {
+    struct cursor_source *source;
+    int64_t others_ns;
+    int result = QRES_OK;
+
+    run_builder_clear(&cursor->builder);
+    while (result == QRES_OK &&
+           (source = find_next_source(cursor, &others_ns)) != NULL) {
+        size_t end;
+
+        if (source->row == source->end_row) {
+            result = enter_span(cursor, source);
+            continue;
+        }
+        if (source->deleted.list.size != 0 &&
+            skip_deleted_rows(cursor, source, &others_ns)) {
+            continue;
+        }
+        end = find_direct_end(cursor, source, others_ns);
+        if (end == source->row) {
+            result = merge_source_row(cursor, source);
+        } else if (!is_returned(cursor, source)) {
+            source->row = end;
+        } else if (cursor->builder.count != 0) {
+            break;
+        } else {
+            if (cursor->selection.has_sequences) {
+                result = segment_group_sequences(&source->group, cursor->fault);
+            }
+            cursor->run = source->group.run;
+            cursor->run.key = cursor->key.text;
+            cursor->run.first = source->row;
+            cursor->run.end = source->row = end;
+            return result;
+        }
+    }
+    cursor->run = run_builder_view(&cursor->builder, cursor->key.text);
+    return result == QRES_E_SPACE ? QRES_OK : result;
+}
+
+const struct series_run *series_cursor_run(struct series_cursor *cursor) {
+    if (cursor == NULL || cursor->fault->result != QRES_OK) {
+        return NULL;
+    }
+    (void)fault_code(cursor->fault, read_next_run(cursor));
+    return cursor->fault->result == QRES_OK && cursor->run.end != 0
+               ? &cursor->run
+               : NULL;
+}
+
+const struct series_run *series_cursor_next(struct series_cursor *cursor) {
+    const struct series_run *run;
+
+    do {
+        run = series_cursor_run(cursor);
+    } while (run == NULL && series_cursor_key(cursor) != NULL);
+    return run;
+}
+
+void series_cursor_close(struct series_cursor *cursor) {
+    if (cursor == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < cursor->sources.count; i++) {
+        close_cursor_source(&cursor->sources.items[i]);
+    }
+    ARRAY_FREE(&cursor->sources);
+    ARRAY_FREE(&cursor->active);
+    ARRAY_FREE(&cursor->logged_fields);
+    ARRAY_FREE(&cursor->values);
+    run_builder_free(&cursor->builder);
+    free(cursor);
+}
+
+/*
+ * The period ends before the first segment that starts after a few others have
+ * ended. Segments that all overlap thus stay together, and are decoded once.
+ */
+struct ns_range series_take_period(const struct series_sources *sources,
+                                   struct ns_range *rest, bool is_descending) {
+    int64_t edge_ns = ns_range_mirror(*rest, is_descending).first;
+    uint64_t start_ns = (uint64_t)edge_ns;
+
+    for (unsigned step = 0; step <= PERIOD_SEGMENTS; step++) {
+        int64_t next_ns = INT64_MAX;
+
+        for (size_t i = 0; i < sources->count; i++) {
+            struct ns_range times = ns_range_mirror(
+                segment_times(&sources->readers[i]), is_descending);
+            int64_t time_ns = step < PERIOD_SEGMENTS ? times.last : times.first;
+
+            if (time_ns > edge_ns && time_ns < next_ns) {
+                next_ns = time_ns;
+            }
+        }
+        edge_ns = next_ns;
+    }
+    return ns_range_take(rest,
+                         (uint64_t)edge_ns - start_ns - (edge_ns != INT64_MAX),
+                         is_descending);
+}

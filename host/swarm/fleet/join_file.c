@@ -1,0 +1,191 @@
+/*
+ * join_file.c: bytes of a join file, and whether they fit together.
+ *
+ * Module: swarm/fleet. Spec: spec/join_file.md.
+ */
+#include "join_file.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "dir_list.h"
+#include "secret_file.h"
+
+/* Files of later versions may be larger, and must be recognised as such. */
+enum { READ_SIZE_MAX = 8192 };
+
+_Static_assert(QRES_TRAINING_SIZE <= JOIN_COLUMN_SIZE * JOIN_COLUMNS,
+               "a training policy takes the place of the columns");
+
+static size_t size_of(unsigned contacts, unsigned columns) {
+    return QRES_JOIN_AT_CONTACTS + (size_t)contacts * QRES_ADDRESS_SIZE +
+           (size_t)columns * JOIN_COLUMN_SIZE + 4;
+}
+
+static void pack_column(const struct join_column *column, uint8_t *out) {
+    memcpy(out, column->name, strnlen(column->name, JOIN_NAME_SIZE));
+    qres_store32(out + JOIN_NAME_SIZE, column->step);
+    qres_store64(out + JOIN_NAME_SIZE + 4, (uint64_t)column->middle);
+}
+
+static void unpack_column(struct join_column *column, const uint8_t *in) {
+    memcpy(column->name, in, JOIN_NAME_SIZE);
+    column->step = qres_load32(in + JOIN_NAME_SIZE);
+    column->middle = (int64_t)qres_load64(in + JOIN_NAME_SIZE + 4);
+}
+
+size_t join_file_pack(const struct join_file *join,
+                      uint8_t bytes[JOIN_FILE_SIZE_MAX]) {
+    static const uint8_t magic[] = {'Q', 'R', 'J', '1'};
+    size_t size = size_of(join->contact_count, join->column_count);
+    uint8_t *columns = bytes + size_of(join->contact_count, 0) - 4;
+
+    QRES_ASSERT(join->contact_count <= JOIN_CONTACTS &&
+                join->column_count <= JOIN_COLUMNS);
+    memset(bytes, 0, size);
+    memcpy(bytes, magic, sizeof magic);
+    bytes[4] = join->column_count == 0 ? QRES_JOIN_VERSION_PLAIN
+                                       : QRES_JOIN_VERSION_COLUMNS;
+    bytes[6] = join->contact_count;
+    bytes[7] = join->column_count;
+    memcpy(bytes + QRES_JOIN_AT_SECRET, join->secret, QRES_KEY_SIZE);
+    memcpy(bytes + QRES_JOIN_AT_POLICY, join->policy, QRES_POLICY_SIZE);
+    qres_certificate_pack(&join->certificate, bytes + QRES_JOIN_AT_CERTIFICATE);
+    memcpy(bytes + QRES_JOIN_AT_NAME, join->name,
+           strnlen(join->name, JOIN_NAME_SIZE));
+    memcpy(bytes + QRES_JOIN_AT_CONTACTS, join->contacts,
+           (size_t)join->contact_count * QRES_ADDRESS_SIZE);
+    for (unsigned i = 0; i < join->column_count; i++) {
+        pack_column(&join->columns[i], columns + (size_t)i * JOIN_COLUMN_SIZE);
+    }
+    if (join->training.coefficients != 0) {
+        QRES_ASSERT(join->column_count == 0);
+        bytes[4] = QRES_JOIN_VERSION_TRAINING;
+        memcpy(columns, join->training_bytes, QRES_TRAINING_SIZE);
+        size += QRES_TRAINING_SIZE;
+    }
+    qres_store32(bytes + size - 4, qres_crc32c(0, bytes, size - 4));
+    return size;
+}
+
+int join_file_write(const struct join_file *join, const char *path) {
+    uint8_t bytes[JOIN_FILE_SIZE_MAX];
+    int result = secret_file_write(path, bytes, join_file_pack(join, bytes));
+
+    sodium_memzero(bytes, sizeof bytes);
+    return result;
+}
+
+static bool has_own_secret(const struct join_file *join) {
+    struct node_keys keys;
+    bool is_own;
+
+    node_keys_derive(&keys, join->secret);
+    is_own =
+        memcmp(keys.sign_public, join->certificate.key, QRES_KEY_SIZE) == 0 &&
+        memcmp(keys.link_public, join->certificate.transport, QRES_KEY_SIZE) ==
+            0;
+    node_keys_forget(&keys);
+    return is_own;
+}
+
+int join_file_parse_public(struct join_file *join,
+                           struct qres_swarm_policy *policy,
+                           const uint8_t *bytes, size_t size) {
+    struct qres_signer verifier = node_keys_signer(NULL);
+    struct qres_join_file parsed;
+    const uint8_t *columns;
+    int result = sodium_init() < 0
+                     ? QRES_E_IO
+                     : qres_join_file_parse(&parsed, &verifier, bytes, size);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    *policy = parsed.policy;
+    memset(join, 0, sizeof *join);
+    memcpy(join->secret, bytes + QRES_JOIN_AT_SECRET, QRES_KEY_SIZE);
+    memcpy(join->policy, bytes + QRES_JOIN_AT_POLICY, QRES_POLICY_SIZE);
+    memcpy(join->name, bytes + QRES_JOIN_AT_NAME, JOIN_NAME_SIZE);
+    memcpy(join->contacts, parsed.contacts, sizeof join->contacts);
+    join->certificate = parsed.certificate;
+    join->training = parsed.training;
+    join->contact_count = parsed.contact_count;
+    join->column_count = parsed.column_count;
+    columns = bytes + size_of(join->contact_count, 0) - 4;
+    for (unsigned i = 0; i < join->column_count; i++) {
+        unpack_column(&join->columns[i],
+                      columns + (size_t)i * JOIN_COLUMN_SIZE);
+    }
+    if (qres_policy_is_committee(policy)) {
+        memcpy(join->training_bytes, columns, QRES_TRAINING_SIZE);
+    }
+    return QRES_OK;
+}
+
+int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,
+                   const char *path) {
+    uint8_t bytes[READ_SIZE_MAX];
+    struct qres_swarm_policy rules;
+    struct join_file found;
+    size_t size;
+    int result = secret_file_read(path, bytes, sizeof bytes, &size);
+
+    if (result == QRES_OK) {
+        result = join_file_parse_public(&found, &rules, bytes, size);
+    }
+    if (result == QRES_OK && !has_own_secret(&found)) {
+        result = QRES_E_CHECKSUM;
+    }
+    if (result == QRES_OK) {
+        *join = found;
+        *policy = rules;
+    }
+    sodium_memzero(bytes, sizeof bytes);
+    sodium_memzero(&found, sizeof found);
+    return result;
+}
+
+const char *join_file_problem(int result) {
+    switch (result) {
+    case QRES_E_FOUND:
+    case QRES_E_IO:
+        return strerror(errno);
+    case QRES_E_STATE:
+        return "other users can access this secret file; run chmod 600 on it";
+    case QRES_E_VERSION:
+        return "unsupported version of the join file or of its policy; "
+               "upgrade QRES to the release that created the swarm";
+    default:
+        return "corrupt, or not a join file from `qres swarm init`; copy this "
+               "node's .join file again";
+    }
+}
+
+void join_file_each(const char *directory,
+                    bool (*take)(void *context,
+                                 const struct qres_swarm_policy *policy,
+                                 const struct join_file *join),
+                    void *context) {
+    struct dir_list files;
+    const char *name;
+    bool is_wanted = true;
+
+    (void)dir_list_open(&files, directory);
+    while (is_wanted &&
+           (name = dir_list_next_ending(&files, ".join")) != NULL) {
+        struct qres_swarm_policy policy;
+        struct join_file join;
+        char path[4096];
+
+        if ((size_t)snprintf(path, sizeof path, "%s/%s", directory, name) <
+                sizeof path &&
+            join_file_read(&join, &policy, path) == QRES_OK) {
+            is_wanted = take(context, &policy, &join);
+            sodium_memzero(&join, sizeof join);
+        }
+    }
+    dir_list_close(&files);
+}

@@ -1,0 +1,151 @@
+/*
+ * swarm_founding.c: writes all files of a new swarm, or none.
+ *
+ * Module: swarm/fleet. They are made in a folder beside, which gets its name
+ * when it is complete: a fleet with half of its files cannot be completed
+ * later.
+ */
+#include "swarm_founding.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "folder.h"
+#include "issuer.h"
+
+int swarm_founding_digits(uint32_t nodes) {
+    return nodes > 99 ? 3 : 2;
+}
+
+static int found_policy(const struct swarm_founding *founding,
+                        struct issuer *nursery) {
+    struct qres_signer signer = node_keys_signer(&nursery->authority);
+    struct qres_swarm_policy *policy = &nursery->policy;
+    int result = swarm_founding_policy(founding, policy);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    nursery->ledger.validity_s =
+        founding->validity_s != 0 ? founding->validity_s : ISSUER_VALIDITY_S;
+    nursery->expiry_us =
+        founding->start_us + nursery->ledger.validity_s * 1000000;
+    memcpy(policy->authority, nursery->authority.sign_public, QRES_KEY_SIZE);
+    result = qres_policy_sign(policy, &signer, nursery->join.policy);
+    if (result != QRES_OK || !qres_policy_is_committee(policy)) {
+        return result;
+    }
+    nursery->has_seat = true;
+    nursery->join.training = founding->training;
+    return qres_training_sign(&founding->training, policy, &signer,
+                              nursery->join.training_bytes);
+}
+
+/* Only nodes that share the built-in model evaluate each other. */
+static bool has_unspecified_kind(const struct swarm_founding *founding) {
+    return founding->kinds[0] == 0 && founding->length == 0 &&
+           founding->column_count == 0 && founding->training.coefficients == 0;
+}
+
+static int fill(const struct swarm_founding *founding, struct issuer *nursery) {
+    static const char unspecified[sizeof nursery->hardware] =
+        QRES_KIND_UNSPECIFIED;
+    char path[ISSUER_PATH_SIZE];
+    uint32_t alike = 0;
+    unsigned kind = 0;
+    int result;
+
+    issuer_path(nursery, 0, path);
+    result = node_keys_make(&nursery->authority, path);
+    if (result == QRES_OK) {
+        result = found_policy(founding, nursery);
+    }
+    for (uint32_t i = 1; result == QRES_OK && i <= founding->nodes; i++) {
+        if (has_unspecified_kind(founding)) {
+            memcpy(nursery->hardware, unspecified, sizeof unspecified);
+        } else if (alike == 0) { /* the first of its kind */
+            node_keys_random(nursery->hardware, sizeof nursery->hardware);
+            alike = founding->kinds[kind];
+            kind += alike != 0;
+        }
+        alike -= alike != 0;
+        result = issuer_write_join(nursery, i);
+    }
+    return result;
+}
+
+/* The whole folder gets its name, unless there is one of that name. */
+static int give_name(struct issuer *nursery, const char *name) {
+    struct stat status;
+
+    if (lstat(name, &status) == 0) {
+        errno = EEXIST;
+        return QRES_E_EXISTS;
+    }
+    if (rename(nursery->folder, name) != 0) {
+        return QRES_E_IO;
+    }
+    (void)snprintf(nursery->folder, sizeof nursery->folder, "%s", name);
+    return folder_sync(name) == 0 ? QRES_OK : QRES_E_IO;
+}
+
+static void clear(const struct swarm_founding *founding,
+                  const struct issuer *nursery) {
+    char path[ISSUER_PATH_SIZE];
+
+    for (uint32_t i = 0; i <= founding->nodes; i++) {
+        issuer_path(nursery, i, path);
+        (void)unlink(path);
+    }
+    (void)snprintf(path, sizeof path, "%s/" ISSUED_NODES_NAME, nursery->folder);
+    (void)unlink(path);
+    (void)snprintf(path, sizeof path, "%s/" LEDGER_NAME, nursery->folder);
+    (void)unlink(path);
+    (void)rmdir(nursery->folder);
+}
+
+void swarm_founding_undo(const struct swarm_founding *founding) {
+    struct issuer issuer = {.digits = swarm_founding_digits(founding->nodes)};
+
+    (void)snprintf(issuer.folder, sizeof issuer.folder, "%s", founding->name);
+    clear(founding, &issuer);
+}
+
+int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
+    struct issuer nursery = {.digits = swarm_founding_digits(founding->nodes)};
+    int length = snprintf(nursery.folder, sizeof nursery.folder, "%s.XXXXXX",
+                          founding->name);
+    int result;
+
+    if (length < 0 || (size_t)length >= sizeof nursery.folder ||
+        mkdtemp(nursery.folder) == NULL) { /* for its owner only */
+        return fault_system(fault, "cannot create the directory");
+    }
+    nursery.join.column_count = founding->column_count;
+    memcpy(nursery.join.columns, founding->columns, sizeof founding->columns);
+    nursery.join.contact_count = founding->contact_count;
+    memcpy(nursery.join.contacts, founding->contacts,
+           sizeof founding->contacts);
+    memcpy(nursery.join.name, founding->name,
+           strnlen(founding->name, JOIN_NAME_SIZE));
+    result = fill(founding, &nursery);
+    if (result == QRES_OK) {
+        result = issuer_save(&nursery, fault);
+    }
+    if (result == QRES_OK) {
+        result = give_name(&nursery, founding->name);
+    }
+    if (result != QRES_OK) {
+        (void)fault_system(
+            fault, errno == EEXIST ? "use `qres swarm add` to add nodes; a new "
+                                     "swarm requires an unused directory name"
+                                   : "cannot write the files of the swarm");
+        clear(founding, &nursery);
+    }
+    issuer_close(&nursery);
+    return result;
+}

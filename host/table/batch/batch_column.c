@@ -1,0 +1,336 @@
+/*
+ * batch_column.c: a growable column of values.
+ *
+ * Module: table/batch.
+ */
+#include "batch_column.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+int batch_column_reset(struct batch_column *column, uint64_t kind) {
+    const int64_t zero = 0;
+    int result;
+
+    column->kind = kind;
+    column->width = batch_width(kind);
+    column->values.size = 0;
+    column->ends.count = 0;
+    column->marks.size = 0;
+    /* No buffer is NULL, even without rows. */
+    result = ARRAY_PUSH(&column->ends, zero);
+    if (result == QRES_OK) {
+        result = qres_buffer_put(&column->values, &zero, sizeof zero);
+    }
+    if (result == QRES_OK) {
+        result = qres_buffer_put(&column->marks, &zero, 1);
+    }
+    column->values.size = 0;
+    column->marks.size = 0;
+    return result;
+}
+
+void batch_column_free(struct batch_column *column) {
+    qres_buffer_free(&column->values);
+    ARRAY_FREE(&column->ends);
+    qres_buffer_free(&column->marks);
+    qres_buffer_free(&column->bits);
+}
+
+/* ---- adding rows -------------------------------------------------------- */
+
+static int add_string(struct batch_column *column, struct qres_cell text) {
+    int result = text.size != 0
+                     ? qres_buffer_put(&column->values, text.text, text.size)
+                     : QRES_OK;
+    int64_t end = (int64_t)column->values.size;
+
+    return result == QRES_OK ? ARRAY_PUSH(&column->ends, end) : result;
+}
+
+static int add_number(struct batch_column *column,
+                      const struct series_value *value) {
+    bool is_null = value->type == SERIES_NULL;
+    double wide = is_null ? (double)NAN : value->real;
+    int64_t integer = value->integer;
+    uint8_t bytes[sizeof integer];
+
+    if (column->kind == QRES_F64) {
+        return qres_buffer_put(&column->values, &wide, sizeof wide);
+    }
+    if (column->kind == QRES_F32) {
+        float narrow = (float)wide;
+
+        return qres_buffer_put(&column->values, &narrow, sizeof narrow);
+    }
+    if (is_null) {
+        integer = batch_is_time(column->kind) ? INT64_MIN : 0;
+    }
+    batch_store(column->kind, &integer, 1, bytes);
+    return qres_buffer_put(&column->values, bytes, column->width);
+}
+
+int batch_column_put(struct batch_column *column,
+                     const struct series_value *value) {
+    uint8_t mark = value->type != SERIES_NULL;
+    struct qres_cell text = {value->text.text, mark ? value->text.size : 0};
+    int result = column->width == 0 ? add_string(column, text)
+                                    : add_number(column, value);
+
+    return result == QRES_OK ? qres_buffer_put(&column->marks, &mark, 1)
+                             : result;
+}
+
+int batch_column_repeat(struct batch_column *column, size_t count) {
+    size_t rows = batch_column_rows(column);
+    int64_t *ends = column->ends.items;
+    size_t end_count = column->width == 0 ? count : 0;
+    size_t start = column->width == 0 ? (size_t)ends[rows - 1]
+                                      : (rows - 1) * column->width;
+    size_t size = column->values.size - start;
+    size_t total = (count + 1) * size;
+
+    if (qres_buffer_put(&column->values, NULL, count * size) != QRES_OK ||
+        ARRAY_EXTEND(&column->ends, end_count) != QRES_OK ||
+        qres_buffer_put(&column->marks, NULL, count) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t done = size; done < total; done *= 2) {
+        uint8_t *text = column->values.data + start;
+
+        memcpy(text + done, text, done < total - done ? done : total - done);
+    }
+    ends = column->ends.items;
+    for (size_t i = 0; i < end_count; i++) {
+        ends[rows + 1 + i] = (int64_t)(start + (i + 2) * size);
+    }
+    memset(column->marks.data + rows, column->marks.data[rows - 1], count);
+    return QRES_OK;
+}
+
+int batch_column_append(struct batch_column *column,
+                        const struct qres_cells *cells, uint64_t first,
+                        size_t count) {
+    const struct batch_type strings = {.kind = QRES_TEXT};
+    const uint8_t *values = cells->values;
+    size_t before = column->marks.size;
+    int result = QRES_OK;
+
+    if (column->width == 0 || count == 0) {
+        for (size_t i = 0; i < count && result == QRES_OK; i++) {
+            struct series_value value =
+                batch_value_at(&strings, cells, first + i);
+
+            result = batch_column_put(column, &value);
+        }
+        return result;
+    }
+    result = qres_buffer_put(&column->values, values + first * column->width,
+                             count * column->width);
+    if (result == QRES_OK) {
+        result = qres_buffer_put(&column->marks, NULL, count);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    memset(column->marks.data + before, 1, count);
+    for (size_t i = 0; cells->present != NULL && i < count; i++) {
+        column->marks.data[before + i] = batch_is_present(cells, first + i);
+    }
+    return QRES_OK;
+}
+
+/* ---- handing rows out --------------------------------------------------- */
+
+void batch_column_keep(struct batch_column *column, size_t first,
+                       size_t count) {
+    uint8_t *values = column->values.data;
+
+    if (column->width != 0) {
+        memmove(values, values + first * column->width, count * column->width);
+        column->values.size = count * column->width;
+    } else {
+        int64_t *ends = column->ends.items;
+        int64_t before = ends[first];
+
+        memmove(values, values + before,
+                (size_t)(ends[first + count] - before));
+        for (size_t i = 0; i <= count; i++) {
+            ends[i] = ends[first + i] - before;
+        }
+        column->values.size = (size_t)ends[count];
+        column->ends.count = count + 1;
+    }
+    memmove(column->marks.data, column->marks.data + first, count);
+    column->marks.size = count;
+}
+
+int batch_column_lend(struct batch_column *column, size_t count,
+                      struct qres_cells *cells) {
+    const uint8_t *marks = column->marks.data;
+    size_t size = (count + 7) / 8;
+
+    QRES_ASSERT(count <= column->marks.size);
+    cells->values = column->values.data;
+    cells->offsets = column->width == 0 ? column->ends.items : NULL;
+    cells->present = NULL;
+    if (memchr(marks, 0, count) == NULL) {
+        return QRES_OK;
+    }
+    column->bits.size = 0;
+    if (qres_buffer_put(&column->bits, NULL, size) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    column->bits.data[size - 1] = 0;
+    /* The product moves the low bits of eight bytes into its top byte. */
+    for (size_t i = 0; i < count / 8; i++) {
+        column->bits.data[i] = (uint8_t)(qres_load64(marks + 8 * i) *
+                                             UINT64_C(0x0102040810204080) >>
+                                         56);
+    }
+    for (size_t i = count - count % 8; i < count; i++) {
+        column->bits.data[i / 8] |= (uint8_t)(marks[i] << (i % 8));
+    }
+    cells->present = column->bits.data;
+    return QRES_OK;
+}
+
+/* ---- bytes -------------------------------------------------------------- */
+
+#define PACK_RUN_COUNT 512
+
+static int pack_presence(const struct qres_cells *cells, uint64_t first,
+                         size_t count, struct qres_buffer *out) {
+    int result = qres_buffer_varint(out, cells->present != NULL);
+
+    for (size_t i = 0; cells->present != NULL && i < count && result == QRES_OK;
+         i += 8) {
+        uint8_t byte = 0;
+
+        for (size_t bit = 0; bit < 8 && i + bit < count; bit++) {
+            byte |= (uint8_t)(batch_is_present(cells, first + i + bit) << bit);
+        }
+        result = qres_buffer_put(out, &byte, 1);
+    }
+    return result;
+}
+
+int batch_cells_pack(uint64_t kind, const struct qres_cells *cells,
+                     uint64_t first, size_t count, struct qres_buffer *out) {
+    const struct batch_type strings = {.kind = QRES_TEXT};
+    const uint8_t *values = cells->values;
+    size_t width = batch_width(kind);
+    int result = pack_presence(cells, first, count, out);
+
+    for (size_t i = 0; width == 0 && i < count && result == QRES_OK; i++) {
+        struct qres_cell text = batch_value_at(&strings, cells, first + i).text;
+
+        result = qres_buffer_varint(out, text.size);
+        if (result == QRES_OK && text.size != 0) {
+            result = qres_buffer_put(out, text.text, text.size);
+        }
+    }
+    for (size_t i = 0; width != 0 && i < count && result == QRES_OK;
+         i += PACK_RUN_COUNT) {
+        size_t run = count - i < PACK_RUN_COUNT ? count - i : PACK_RUN_COUNT;
+        int64_t loaded[PACK_RUN_COUNT];
+        uint8_t bytes[sizeof loaded];
+
+        batch_load(kind, values + (first + i) * width, run, loaded);
+        qres_type_store(batch_page_type(kind), loaded, run, bytes, width);
+        result = qres_buffer_put(out, bytes, run * width);
+    }
+    return result;
+}
+
+static int unpack_values(struct batch_column *column, struct qres_reader *in,
+                         size_t count) {
+    size_t width = column->width;
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < count && result == QRES_OK;) {
+        size_t run = width == 0                   ? 1
+                     : count - i < PACK_RUN_COUNT ? count - i
+                                                  : PACK_RUN_COUNT;
+        size_t size = width == 0 ? qres_reader_size(in, in->size) : run * width;
+        const uint8_t *bytes = qres_reader_bytes(in, size);
+        int64_t loaded[PACK_RUN_COUNT];
+        uint8_t values[sizeof loaded];
+
+        if (in->error != QRES_OK) {
+            return in->error;
+        }
+        if (width == 0) {
+            result = add_string(column, (struct qres_cell){bytes, size});
+        } else {
+            qres_type_load(batch_page_type(column->kind), bytes, width, run,
+                           loaded);
+            batch_store(column->kind, loaded, run, values);
+            result = qres_buffer_put(&column->values, values, size);
+        }
+        i += run;
+    }
+    return result;
+}
+
+int batch_column_unpack(struct batch_column *column, struct qres_reader *in,
+                        size_t count) {
+    struct qres_cells bitmap = {0};
+    size_t before = column->marks.size;
+    int result;
+
+    if (qres_reader_size(in, 1) != 0) {
+        bitmap.present = qres_reader_bytes(in, (count + 7) / 8);
+    }
+    result =
+        in->error != QRES_OK ? in->error : unpack_values(column, in, count);
+    if (result == QRES_OK) {
+        result = qres_buffer_put(&column->marks, NULL, count);
+    }
+    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+        column->marks.data[before + i] = batch_is_present(&bitmap, i);
+    }
+    return result;
+}
+
+/* ---- several columns ---------------------------------------------------- */
+
+int batch_columns_reset(struct batch_columns *columns,
+                        const struct qres_field *fields, uint32_t count) {
+    int result = QRES_OK;
+
+    if (columns->of == NULL || columns->count != count) {
+        batch_columns_free(columns);
+        columns->of = calloc((size_t)count + 1, sizeof *columns->of);
+        columns->cells = calloc((size_t)count + 1, sizeof *columns->cells);
+        if (columns->of == NULL || columns->cells == NULL) {
+            batch_columns_free(columns);
+            return QRES_E_MEMORY;
+        }
+        columns->count = count;
+    }
+    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
+        result = batch_column_reset(&columns->of[i], fields[i].kind);
+    }
+    return result;
+}
+
+int batch_columns_lend(struct batch_columns *columns, size_t row_count) {
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < columns->count && result == QRES_OK; i++) {
+        result =
+            batch_column_lend(&columns->of[i], row_count, &columns->cells[i]);
+    }
+    return result;
+}
+
+void batch_columns_free(struct batch_columns *columns) {
+    for (uint32_t i = 0; i < columns->count; i++) {
+        batch_column_free(&columns->of[i]);
+    }
+    free(columns->of);
+    free(columns->cells);
+    memset(columns, 0, sizeof *columns);
+}

@@ -1,0 +1,329 @@
+/*
+ * arrow_array.c: builds Arrow arrays from cells.
+ *
+ * Module: table/format.
+ */
+#include "arrow_array.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "arrow_values.h"
+#include "windows_1252.h"
+
+#define ARROW_BUFFER_MAX 4 /* of views: validity, views, data, its size */
+
+/* ---- ownership ---------------------------------------------------------- */
+
+struct arrow_memory {
+    atomic_uint users; /* more than one only for a dictionary */
+    const void *buffers[ARROW_BUFFER_MAX];
+    void *owned[ARROW_BUFFER_MAX];
+    struct ArrowArray *children;
+};
+
+void arrow_array_release(struct ArrowArray *array) {
+    if (array != NULL && array->release != NULL) {
+        array->release(array);
+    }
+}
+
+static void on_array_release(struct ArrowArray *array) {
+    struct arrow_memory *memory = array->private_data;
+
+    for (int64_t i = 0; i < array->n_children; i++) {
+        arrow_array_release(array->children[i]);
+    }
+    free(array->children);
+    arrow_array_release(array->dictionary);
+    free(array->dictionary);
+    if (atomic_fetch_sub(&memory->users, 1) == 1) {
+        for (int i = 0; i < ARROW_BUFFER_MAX; i++) {
+            free(memory->owned[i]);
+        }
+        free(memory->children);
+        free(memory);
+    }
+    array->release = NULL;
+}
+
+static int begin_arrow_array(uint64_t count, struct ArrowArray *out) {
+    struct arrow_memory *memory = calloc(1, sizeof *memory);
+
+    memset(out, 0, sizeof *out);
+    if (memory == NULL) {
+        return QRES_E_MEMORY;
+    }
+    atomic_init(&memory->users, 1);
+    out->length = (int64_t)count;
+    out->buffers = memory->buffers;
+    out->private_data = memory;
+    out->release = on_array_release;
+    return QRES_OK;
+}
+
+static uint8_t *adopt_arrow_buffer(struct ArrowArray *array, void *buffer) {
+    struct arrow_memory *memory = array->private_data;
+
+    memory->owned[array->n_buffers] = buffer;
+    memory->buffers[array->n_buffers++] = buffer;
+    return buffer;
+}
+
+/* The next buffer: a copy of `bytes`, or zeros. Empty ones are not NULL. */
+static uint8_t *add_arrow_buffer(struct ArrowArray *array, const void *bytes,
+                                 uint64_t size) {
+    void *buffer = NULL;
+
+    if (size < SIZE_MAX - 8) {
+        buffer = bytes != NULL ? malloc((size_t)size + 8)
+                               : calloc((size_t)size + 8, 1);
+    }
+    if (buffer != NULL && bytes != NULL) {
+        memcpy(buffer, bytes, (size_t)size);
+    }
+    return adopt_arrow_buffer(array, buffer);
+}
+
+int arrow_array_make_batch(uint64_t row_count, size_t column_count,
+                           struct ArrowArray *out) {
+    struct arrow_memory *memory;
+
+    if (begin_arrow_array(row_count, out) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    memory = out->private_data;
+    memory->children = calloc(column_count + 1, sizeof *memory->children);
+    out->children = calloc(column_count + 1, sizeof(void *));
+    out->n_buffers = 1;
+    if (memory->children == NULL || out->children == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 0; i < column_count; i++) {
+        out->children[out->n_children++] = &memory->children[i];
+    }
+    return QRES_OK;
+}
+
+int arrow_array_attach(struct ArrowArray *indices,
+                       const struct ArrowArray *values) {
+    struct arrow_memory *memory = values->private_data;
+
+    indices->dictionary = malloc(sizeof *indices->dictionary);
+    if (indices->dictionary == NULL) {
+        return QRES_E_MEMORY;
+    }
+    *indices->dictionary = *values;
+    atomic_fetch_add(&memory->users, 1);
+    return QRES_OK;
+}
+
+/* ---- values of one size ------------------------------------------------- */
+
+/* Returns false unless binary16 holds exactly this value. */
+static bool narrow_to_binary16(uint32_t single, uint16_t *half) {
+    uint32_t exponent = single >> 23 & 255;
+    uint32_t fraction = single & 0x7fffff;
+    uint32_t shift = 13;
+
+    if (exponent == 255) {
+        exponent = 31;
+    } else if (exponent > 112 && exponent < 143) {
+        exponent -= 112;
+    } else if (exponent > 102 && exponent <= 112) {
+        shift = 126 - exponent;
+        fraction |= 0x800000;
+        exponent = 0;
+    } else if (exponent != 0 || fraction != 0) {
+        return false;
+    }
+    *half = (uint16_t)(single >> 31 << 15 | exponent << 10 | fraction >> shift);
+    return (fraction & ((1U << shift) - 1)) == 0;
+}
+
+static bool store_arrow_value(const struct arrow_type *type,
+                              struct qres_cell value, uint64_t row,
+                              uint8_t *out) {
+    uint8_t *at = out + row * type->width;
+    int64_t integer;
+    uint32_t single;
+    uint16_t half = 0;
+    bool fits;
+
+    switch (type->layout) {
+    case ARROW_LAYOUT_BITS:
+        out[row / 8] |= (uint8_t)((value.text[0] & 1) << row % 8);
+        return value.text[0] <= 1;
+    case ARROW_LAYOUT_HALF:
+        memcpy(&single, value.text, sizeof single);
+        fits = narrow_to_binary16(single, &half);
+        memcpy(at, &half, sizeof half);
+        return fits;
+    case ARROW_LAYOUT_SCALED:
+        memcpy(&integer, value.text, sizeof integer);
+        return integer % type->factor == 0 &&
+               arrow_integer_store(at, type->width, integer / type->factor);
+    case ARROW_LAYOUT_NULL:
+    case ARROW_LAYOUT_SAME:
+    case ARROW_LAYOUT_OFFSETS:
+    case ARROW_LAYOUT_VIEWS:
+    case ARROW_LAYOUT_FIXED:
+    default:
+        if (value.size == type->width) {
+            memcpy(at, value.text, value.size);
+        }
+        return value.size == type->width;
+    }
+}
+
+static int fill_sized_values(const struct arrow_type *type,
+                             const struct qres_cells *cells,
+                             struct ArrowArray *array) {
+    uint64_t count = (uint64_t)array->length;
+    unsigned width = batch_width(type->kind);
+    bool is_copy = arrow_type_is_verbatim(type);
+    uint8_t *out = add_arrow_buffer(
+        array, is_copy ? cells->values : NULL,
+        type->layout == ARROW_LAYOUT_BITS ? count / 8 : count * type->width);
+
+    if (out == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (uint64_t row = 0; row < count && !is_copy; row++) {
+        struct qres_cell value = arrow_value_at(cells, width, row);
+
+        if (value.text != NULL && !store_arrow_value(type, value, row, out)) {
+            return QRES_E_RANGE;
+        }
+    }
+    return QRES_OK;
+}
+
+/* ---- strings ------------------------------------------------------------ */
+
+/* Arrow requires UTF-8 of all but binary values. */
+static int put_arrow_string(const struct arrow_type *type,
+                            struct qres_cell value, struct qres_buffer *data) {
+    size_t used = data->size;
+
+    if (type->logical == QRES_LOGICAL_BINARY || value.text == NULL) {
+        return qres_buffer_put(data, value.text, value.size);
+    }
+    if (qres_buffer_put(data, NULL, WINDOWS_1252_BOUND(value.size)) != 0) {
+        return QRES_E_MEMORY;
+    }
+    data->size =
+        used + windows_1252_to_utf8(value.text, value.size, data->data + used);
+    return QRES_OK;
+}
+
+/* The string from `start` on; a short one is moved out of `data`. */
+static bool store_arrow_view(uint8_t *view, struct qres_buffer *data,
+                             size_t start) {
+    size_t size = data->size - start;
+    bool fits = data->size <= INT32_MAX;
+
+    (void)arrow_integer_store(view, 4, (int64_t)size);
+    if (size <= ARROW_INLINE_MAX) {
+        memcpy(view + 4, data->data + start, size);
+        data->size = start;
+    } else {
+        memcpy(view + 4, data->data + start, 4);
+        (void)arrow_integer_store(view + 12, 4, (int64_t)start);
+    }
+    return fits;
+}
+
+static int fill_arrow_strings(const struct arrow_type *type,
+                              const struct qres_cells *cells,
+                              struct ArrowArray *array) {
+    uint64_t count = (uint64_t)array->length;
+    bool has_views = type->layout == ARROW_LAYOUT_VIEWS;
+    uint8_t *out = add_arrow_buffer(array, NULL, (count + 1) * type->width);
+    struct qres_buffer data = {0};
+    int result = out != NULL ? qres_buffer_put(&data, "", 1) : QRES_E_MEMORY;
+    int64_t size;
+
+    data.size = 0;
+    for (uint64_t row = 0; row < count && result == QRES_OK; row++) {
+        uint8_t *at = out + row * type->width;
+        size_t start = data.size;
+
+        result = put_arrow_string(type, arrow_value_at(cells, 0, row), &data);
+        if (result == QRES_OK &&
+            !(has_views ? store_arrow_view(at, &data, start)
+                        : arrow_integer_store(at + type->width, type->width,
+                                              (int64_t)data.size))) {
+            result = QRES_E_RANGE;
+        }
+    }
+    (void)adopt_arrow_buffer(array, data.data);
+    size = (int64_t)data.size;
+    if (has_views && add_arrow_buffer(array, &size, sizeof size) == NULL) {
+        return QRES_E_MEMORY;
+    }
+    return result;
+}
+
+/* ---- any type ----------------------------------------------------------- */
+
+int64_t arrow_array_count_nulls(const uint8_t *present, uint64_t count) {
+    int64_t nulls = 0;
+
+    for (uint64_t row = 0; present != NULL && row < count; row++) {
+        if (row % 8 == 0 && present[row / 8] == 0xff) {
+            row += 7;
+        } else {
+            nulls += !arrow_bit(present, row);
+        }
+    }
+    return nulls;
+}
+
+static bool add_arrow_validity(struct ArrowArray *array,
+                               const uint8_t *present) {
+    if (array->null_count == 0) {
+        (void)adopt_arrow_buffer(array, NULL);
+        return true;
+    }
+    return add_arrow_buffer(array, present,
+                            ((uint64_t)array->length + 7) / 8) != NULL;
+}
+
+int arrow_array_adopt(struct qres_buffer *values, const uint8_t *present,
+                      uint64_t count, struct ArrowArray *out) {
+    struct qres_buffer empty = {0};
+
+    if (begin_arrow_array(count, out) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    out->null_count = arrow_array_count_nulls(present, count);
+    if (!add_arrow_validity(out, present) ||
+        qres_buffer_put(&empty, NULL, 1) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    (void)adopt_arrow_buffer(out, values->data);
+    *values = empty;
+    values->size = 0;
+    return QRES_OK;
+}
+
+int arrow_array_make(const struct arrow_type *type,
+                     const struct qres_cells *cells, uint64_t count,
+                     struct ArrowArray *out) {
+    if (begin_arrow_array(count, out) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    out->null_count = arrow_array_count_nulls(cells->present, count);
+    if (type->layout == ARROW_LAYOUT_NULL) {
+        return out->null_count == out->length ? QRES_OK : QRES_E_RANGE;
+    }
+    if (!add_arrow_validity(out, cells->present)) {
+        return QRES_E_MEMORY;
+    }
+    return type->layout == ARROW_LAYOUT_OFFSETS ||
+                   type->layout == ARROW_LAYOUT_VIEWS
+               ? fill_arrow_strings(type, cells, out)
+               : fill_sized_values(type, cells, out);
+}

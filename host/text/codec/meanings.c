@@ -1,0 +1,505 @@
+/*
+ * meanings.c: gathers what the groups of a table tell about its columns.
+ *
+ * Module: text/codec.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "cell_class.h"
+#include "column_cells.h"
+#include "column_role.h"
+#include "json_rows.h"
+#include "meaning_counts.h"
+#include "meaning.h"
+#include "number_text.h"
+#include "text_coder.h"
+
+#define PRINTED_COUNT 128 /* cells at a time */
+
+int qres_meanings_open(struct qres_meanings *meanings,
+                       const struct qres_dialect *dialect) {
+    size_t room = (size_t)dialect->columns + 1;
+
+    meanings->dialect = dialect;
+    meanings->is_json = dialect->quotes_strings;
+    meanings->counts = calloc(room, sizeof *meanings->counts);
+    meanings->of = calloc(room, sizeof *meanings->of);
+    meanings->wanted = calloc(room, sizeof *meanings->wanted);
+    return meanings->counts != NULL && meanings->of != NULL &&
+                   meanings->wanted != NULL
+               ? QRES_OK
+               : QRES_E_MEMORY;
+}
+
+void qres_meanings_close(struct qres_meanings *meanings) {
+    free(meanings->counts);
+    free(meanings->of);
+    free(meanings->wanted);
+    memset(meanings, 0, sizeof *meanings);
+}
+
+/* With the column's name, which may have moved since the last group. */
+static struct qres_meaning_counts *counts_of(struct qres_meanings *meanings,
+                                             uint32_t column) {
+    struct qres_cell *name = &meanings->counts[column].name;
+
+    name->text = qres_dialect_name(meanings->dialect, column, &name->size);
+    meanings->counts[column].is_json = meanings->is_json;
+    return &meanings->counts[column];
+}
+
+void qres_meanings_cell(struct qres_meanings *meanings, uint32_t column,
+                        struct qres_cell cell) {
+    qres_meaning_count_cell(counts_of(meanings, column), cell, 1);
+}
+
+/* ---- groups ------------------------------------------------------------- */
+
+static void note_texts(struct qres_meaning_counts *counts,
+                       const struct qres_roll *roll,
+                       const struct qres_buffer *text) {
+    for (size_t i = 0; i < roll->count; i++) {
+        qres_meaning_count_cell(counts, qres_roll_text(roll, text, i), 1);
+    }
+}
+
+/* How often each word comes is not known: names among them are no slips. */
+static void note_words(struct qres_meaning_counts *counts,
+                       const struct qres_roll *words,
+                       const struct qres_buffer *text, uint32_t rows) {
+    struct qres_meaning_counts seen = {.tails = counts->tails,
+                                       .is_json = counts->is_json,
+                                       .name = counts->name};
+
+    note_texts(&seen, words, text);
+    if (seen.count[COUNT_UNIT] != 0) {
+        qres_meaning_count_unit(counts, seen.unit, rows);
+        seen.count[COUNT_UNIT] = 0;
+    }
+    for (unsigned i = 0; i < QRES_MEANING_COUNT_MAX; i++) {
+        counts->count[i] += seen.count[i] != 0 ? rows : 0;
+    }
+    counts->tails = seen.tails;
+    counts->names += seen.names;
+}
+
+/* A number with all decimals that the shape may have: 1, 1.11. */
+static uint64_t example_of(const struct qres_shape *shape) {
+    uint64_t ones = 1;
+
+    for (unsigned i = 0; i < shape->scale && i < 18; i++) {
+        ones = ones * 10 + 1;
+    }
+    return ones;
+}
+
+static void note_number(struct qres_meaning_counts *counts,
+                        const struct qres_shape *shape, uint64_t bits,
+                        uint64_t weight) {
+    uint8_t text[QRES_SHAPE_CELL_MAX];
+    struct qres_cell cell = {text, 0};
+
+    cell.size = qres_shape_write(shape, bits, 0, text);
+    if (cell.size != 0) {
+        qres_meaning_count_cell(counts, cell, weight);
+    }
+}
+
+/* Counts a number that stands between the affixes of the shape. */
+static void note_example(struct qres_meaning_counts *counts,
+                         const struct qres_shape *shape, const char *number,
+                         uint64_t weight) {
+    uint8_t text[2 * QRES_SHAPE_AFFIX_MAX + 8];
+    size_t size = shape->prefix.size;
+
+    memcpy(text, shape->prefix.text, size);
+    while (*number != '\0') {
+        text[size++] = (uint8_t)*number++;
+    }
+    memcpy(text + size, shape->suffix.text, shape->suffix.size);
+    qres_meaning_count_cell(
+        counts, (struct qres_cell){text, size + shape->suffix.size}, weight);
+}
+
+/* What the shape tells of so many numbers. */
+static void note_shape(struct qres_meaning_counts *counts,
+                       const struct qres_shape *shape, uint64_t count) {
+    if (shape->kind == QRES_SHAPE_DECIMAL) {
+        note_number(counts, shape, example_of(shape), count);
+    } else if (shape->kind == QRES_SHAPE_EPOCH) {
+        note_example(counts, shape,
+                     shape->scale == 0 ? "1"
+                     : shape->comma    ? "1,11"
+                                       : "1.11",
+                     count);
+        counts->count[COUNT_EPOCH] += count;
+        counts->digits = shape->digits;
+    } else {
+        note_example(counts, shape, "1e+1", count);
+    }
+}
+
+/* Whether numbers of one class may differ in what they add to the counts. */
+static bool needs_each_number(const struct qres_shape *shape,
+                              struct qres_cell name) {
+    uint8_t first = qres_cell_byte(name, 0);
+
+    /* A cell may repeat the name, or have its last decimal anywhere. */
+    return is_byte_in(first, "0123456789+-.,") ||
+           memchr(shape->prefix.text, first, shape->prefix.size) != NULL ||
+           memchr(shape->prefix.text, ',', shape->prefix.size) != NULL ||
+           (shape->comma && shape->kind != QRES_SHAPE_DECIMAL) ||
+           shape->dress.pad == QRES_PAD_BEHIND || shape->dress.quoted;
+}
+
+/* The class of a printed number; 0 if it must be counted by itself. */
+SPECIALISED uint64_t classify_slot(const struct qres_shape *shape,
+                                   const struct qres_cell_slot *slot,
+                                   unsigned tails) {
+    struct qres_cell bare = {slot->text + shape->prefix.size,
+                             (size_t)slot->size - shape->prefix.size -
+                                 shape->suffix.size};
+
+    /* The counts record which single decimals occur after a comma. */
+    if (slot->size == 0 ||
+        (shape->comma && qres_cell_byte(bare, bare.size - 2) == ',' &&
+         (tails >> (bare.text[bare.size - 1] & 15) & 1u) == 0)) {
+        return 0;
+    }
+    return cell_class_key(bare, shape->comma ? ',' : '.');
+}
+
+static void note_repeats(struct qres_meaning_counts *counts,
+                         const struct qres_table_column *column,
+                         const struct cell_class *entry) {
+    if (entry->repeats != 0) {
+        note_number(counts, &column->shape,
+                    (uint64_t)column->cells[entry->example], entry->repeats);
+    }
+}
+
+/* Counts every number of the column, and returns how many cells have none. */
+static uint64_t note_all_numbers(struct qres_meaning_counts *counts,
+                                 const struct qres_table_column *column,
+                                 uint32_t rows) {
+    const struct qres_shape shape = column->shape;
+    int64_t missing = qres_type_missing(shape.type);
+    bool has_classes = !needs_each_number(&shape, counts->name);
+    struct qres_cell_slot slots[PRINTED_COUNT + QRES_CELL_SLOT_SLACK] = {
+        {{0}, 0}};
+    struct cell_class classes[CELL_CLASS_COUNT] = {{0, 0, 0}};
+    struct qres_cell_writer writer;
+    uint64_t gaps = 0;
+
+    qres_cell_writer_open(&writer, &shape);
+    for (uint32_t row = 0; row < rows; row++) {
+        uint64_t numbers = counts->count[COUNT_NUMBER];
+        struct cell_class *entry;
+        uint64_t key;
+
+        if (row % PRINTED_COUNT == 0 && has_classes) {
+            qres_cell_writer_fill(
+                &writer, column->cells + row,
+                rows - row < PRINTED_COUNT ? rows - row : PRINTED_COUNT, slots);
+        }
+        key = classify_slot(&shape, &slots[row % PRINTED_COUNT], counts->tails);
+        entry = &classes[cell_class_index(key)];
+        if (key != 0 && entry->key == key) {
+            entry->repeats++;
+        } else if (column->cells[row] == missing) {
+            gaps++;
+        } else {
+            note_number(counts, &shape, (uint64_t)column->cells[row], 1);
+            /* With its affixes, the cell may be a time or a word instead. */
+            key = counts->count[COUNT_NUMBER] != numbers ? key : 0;
+            note_repeats(counts, column, entry);
+            *entry = (struct cell_class){key, row, 0};
+        }
+    }
+    for (size_t i = 0; i < CELL_CLASS_COUNT; i++) {
+        note_repeats(counts, column, &classes[i]);
+    }
+    return gaps;
+}
+
+/* `apart`: cells whose text stands elsewhere. */
+static void note_numbers(struct qres_meaning_counts *counts,
+                         const struct qres_table_column *column, uint32_t rows,
+                         size_t apart, bool wanted) {
+    const struct qres_shape *shape = &column->shape;
+    struct qres_cell missing = {shape->missing.text, shape->missing.size};
+    uint64_t gaps = wanted ? note_all_numbers(counts, column, rows) : 0;
+
+    if (!wanted && rows > apart) {
+        note_shape(counts, shape, rows - apart);
+    }
+    if (shape->absent && (!wanted || gaps > apart)) {
+        qres_meaning_count_cell(counts, missing, wanted ? gaps - apart : rows);
+    }
+}
+
+/* Whether cells without a number have another text than NA and its like. */
+static bool has_own_missing(const struct qres_shape *shape) {
+    struct qres_cell missing = {shape->missing.text, shape->missing.size};
+
+    return shape->absent && !qres_meaning_is_null_marker(missing);
+}
+
+/* `commas`: the table has decimal commas, so that 1.237 may be 1237. */
+static bool is_wanted(const struct qres_meaning_counts *counts,
+                      const struct qres_shape *shape, bool commas) {
+    bool thousands = shape->least == 3 && shape->scale <= 3;
+
+    if (qres_meaning_counts_are_settled(counts)) {
+        return false;
+    }
+    switch ((enum qres_shape_kind)shape->kind) {
+    case QRES_SHAPE_DECIMAL:
+        /* All cells may be missing. */
+        return shape->comma || (commas && thousands) ||
+               shape->dress.mark != 0 || /* 20,058 may be 20.058 */
+               has_own_missing(shape) ||
+               (shape->absent && counts->count[COUNT_NUMBER] == 0);
+    case QRES_SHAPE_TEXT:
+        return true;
+    case QRES_SHAPE_EPOCH:
+        return has_own_missing(shape);
+    case QRES_SHAPE_TIME:
+    case QRES_SHAPE_WORDS:
+        return false;
+    case QRES_SHAPE_SIGNIFICANT:
+    case QRES_SHAPE_SCIENTIFIC:
+    case QRES_SHAPE_SHORTEST32:
+    case QRES_SHAPE_SHORTEST64:
+    case QRES_SHAPE_WIDENED:
+        break;
+    }
+    return has_own_missing(shape) ||
+           (shape->comma && counts->count[COUNT_COMMA] == 0) ||
+           counts->count[shape->comma ? COUNT_POINT : COUNT_COMMA] != 0 ||
+           counts->count[COUNT_POINT] + counts->count[COUNT_COMMA] +
+                   counts->count[COUNT_E] ==
+               0;
+}
+
+static bool is_named_as_number(struct qres_cell name, bool counts_seconds) {
+    return qres_column_role(name, counts_seconds) > QRES_ROLE_TIME;
+}
+
+/* A meter that passes 20,250,601 may be stored as a date. */
+static void note_times(struct qres_meaning_counts *counts,
+                       const struct qres_shape *shape, uint32_t rows) {
+    uint8_t text[QRES_SHAPE_CELL_MAX];
+    struct qres_cell cell = {text, qres_shape_write(shape, 0, 0, text)};
+    struct qres_cell bare = qres_number_text_bare(cell);
+    size_t digits = 0;
+
+    while (digits < bare.size && (uint8_t)(bare.text[digits] - '0') <= 9) {
+        digits++;
+    }
+    if (digits != 0 && digits == bare.size && bare.text[0] != '0' &&
+        is_named_as_number(counts->name, false)) {
+        qres_meaning_count_cell(counts, cell, rows);
+    } else {
+        counts->count[qres_meaning_is_time(shape) ? COUNT_TIME : COUNT_OTHER] +=
+            rows;
+    }
+}
+
+static void note_source_cells(struct qres_meaning_counts *counts,
+                              const struct qres_table_group *group,
+                              uint32_t index) {
+    for (size_t row = 0; row < group->rows; row++) {
+        qres_meaning_count_cell(counts,
+                                qres_group_source_cell(group, row, index), 1);
+    }
+}
+
+/* `odd`: rows that no column holds. */
+static int note_column(struct qres_meaning_counts *counts,
+                       const struct qres_table_group *group, uint32_t index,
+                       size_t odd, bool wanted) {
+    const struct qres_table_column *column = &group->column[index];
+    bool is_words = column->shape.kind == QRES_SHAPE_WORDS;
+    /* A writer still has the text, and need not decode the page. */
+    bool has_source = group->spans != NULL && odd == 0;
+    struct qres_column_cells cells = {0};
+    struct qres_buffer text = {0};
+    int result;
+
+    if (column->shape.kind == QRES_SHAPE_TIME) {
+        note_times(counts, &column->shape, group->rows);
+        return QRES_OK;
+    }
+    if (qres_meaning_counts_are_settled(counts)) {
+        return QRES_OK;
+    }
+    result = qres_column_texts_open(&cells, column, group->rows, odd,
+                                    is_words || (wanted && !has_source), &text);
+    if (result == QRES_OK) {
+        note_texts(counts, &cells.escapes, &text);
+        if (is_words) {
+            note_words(counts, &cells.texts, &text, group->rows);
+        } else if (column->shape.kind != QRES_SHAPE_TEXT) {
+            note_numbers(counts, column, group->rows, odd + cells.escapes.count,
+                         wanted);
+        } else if (wanted && has_source) {
+            note_source_cells(counts, group, index);
+        } else {
+            note_texts(counts, &cells.texts, &text);
+        }
+    }
+    qres_column_cells_close(&cells);
+    qres_buffer_free(&text);
+    return result;
+}
+
+void qres_meanings_choose(struct qres_meanings *meanings,
+                          const struct qres_table_group *group) {
+    bool commas = false;
+
+    for (uint32_t i = 0; i < group->columns; i++) {
+        commas = commas || group->column[i].shape.comma;
+    }
+    for (uint32_t i = 0; i < group->columns; i++) {
+        meanings->wanted[i] =
+            is_wanted(&meanings->counts[i], &group->column[i].shape, commas) ||
+            (meanings->dialect->separator == ';' &&
+             group->column[i].shape.scale == 3 &&
+             group->column[i].shape.kind == QRES_SHAPE_DECIMAL &&
+             meanings->counts[i].count[COUNT_POINT] == 0);
+    }
+}
+
+void qres_meanings_skip_reals(struct qres_meanings *meanings,
+                              const struct qres_table_group *group,
+                              const struct qres_buffer *is_real) {
+    for (uint32_t i = 0; i < group->columns && i < is_real->size; i++) {
+        struct qres_meaning_counts counts = meanings->counts[i];
+
+        counts.count[COUNT_NUMBER] += is_real->data[i];
+        counts.count[COUNT_E] += is_real->data[i];
+        meanings->wanted[i] &=
+            is_wanted(&counts, &group->column[i].shape, true);
+    }
+}
+
+/* Readers return the members of malformed rows that are JSON objects. */
+static int note_objects(struct qres_meanings *meanings,
+                        const struct qres_roll *odd,
+                        const struct qres_buffer *text) {
+    uint32_t columns = meanings->dialect->columns;
+    struct qres_span *spans = calloc((size_t)columns + 1, sizeof *spans);
+    struct qres_buffer object = {0};
+    int result = spans != NULL ? QRES_OK : QRES_E_MEMORY;
+
+    for (size_t row = 0; result == QRES_OK && row < odd->count; row++) {
+        result = qres_json_row_cut(
+            meanings->dialect, qres_roll_text(odd, text, row), &object, spans);
+        for (uint32_t i = 0; result == QRES_OK && i < columns; i++) {
+            qres_meanings_cell(
+                meanings, i,
+                (struct qres_cell){object.data + spans[i].from, spans[i].size});
+        }
+        result = result == QRES_E_RANGE ? QRES_OK : result;
+    }
+    qres_buffer_free(&object);
+    free(spans);
+    return result;
+}
+
+int qres_meanings_take(struct qres_meanings *meanings,
+                       const struct qres_table_group *group) {
+    struct qres_buffer text = {0};
+    struct qres_roll odd = {0};
+    int result = qres_odd_rows_open(&odd, group, &text);
+
+    if (result == QRES_OK && odd.count != 0 &&
+        meanings->dialect->json_depth != 0) {
+        result = note_objects(meanings, &odd, &text);
+    }
+    for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
+        result = note_column(counts_of(meanings, i), group, i, odd.count,
+                             meanings->wanted[i]);
+    }
+    qres_roll_free(&odd);
+    qres_buffer_free(&text);
+    return result;
+}
+
+/* JSON strings are text, even if all of them spell numbers. */
+static void keep_strings(struct qres_meaning *meaning) {
+    if (meaning->kind == QRES_MEANING_INTEGER ||
+        meaning->kind == QRES_MEANING_REAL || meaning->epoch) {
+        *meaning = (struct qres_meaning){.kind = QRES_MEANING_TEXT,
+                                         .unit = meaning->unit,
+                                         .comma = meaning->comma,
+                                         .is_ungrouped = meaning->is_ungrouped,
+                                         .spelled_kind =
+                                             meaning->kind == QRES_MEANING_REAL
+                                                 ? QRES_MEANING_REAL
+                                                 : QRES_MEANING_INTEGER};
+    }
+}
+
+/* "battery_v" and "P (kW)". Only the case tells mW from MW. */
+static bool ends_in_unit(const uint8_t *name, size_t size, uint8_t unit) {
+    const char *text = qres_number_text_unit(unit);
+    size_t length = strlen(text);
+
+    size -= size != 0 && (name[size - 1] == ')' || name[size - 1] == ']');
+    if (length == 0 || size <= length ||
+        strchr(" _([", name[size - length - 1]) == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < length; i++) {
+        uint8_t byte = (uint8_t)text[i];
+        uint8_t lower =
+            byte >= 'A' && byte <= 'Z' && byte != 'M' ? byte | 0x20 : byte;
+
+        if (name[size - length + i] != byte &&
+            name[size - length + i] != lower) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void qres_meanings_decide(struct qres_meanings *meanings) {
+    const struct qres_dialect *dialect = meanings->dialect;
+    struct qres_marks marks = {dialect->separator, false, false};
+    bool has_time = false;
+
+    for (uint32_t i = 0; i < dialect->columns; i++) {
+        qres_meaning_counts_mark(&meanings->counts[i], &marks);
+    }
+    for (uint32_t i = 0; i < dialect->columns; i++) {
+        size_t size;
+        const uint8_t *name = qres_dialect_name(dialect, i, &size);
+
+        qres_meaning_counts_decide(&meanings->counts[i], &marks,
+                                   &meanings->of[i]);
+        if (meanings->of[i].epoch &&
+            is_named_as_number((struct qres_cell){name, size},
+                               meanings->of[i].digits == 0)) {
+            qres_meaning_drop_epoch(&meanings->of[i]);
+        }
+        if (meanings->of[i].unit == 0 &&
+            ends_in_unit(name, size, meanings->counts[i].unit)) {
+            meanings->of[i].unit = meanings->counts[i].unit;
+            meanings->of[i].is_unit_rare = true;
+        }
+        qres_meaning_heed(&meanings->of[i], name, size);
+        has_time |= meanings->of[i].kind == QRES_MEANING_TIME &&
+                    (!meanings->of[i].epoch ||
+                     meanings->counts[i].count[COUNT_STRING] == 0);
+    }
+    for (uint32_t i = 0; i < dialect->columns; i++) {
+        if (!has_time && meanings->of[i].epoch) {
+            has_time = true; /* the table has no other timestamps */
+        } else if (meanings->counts[i].count[COUNT_STRING] != 0) {
+            keep_strings(&meanings->of[i]);
+        }
+    }
+}

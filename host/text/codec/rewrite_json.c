@@ -1,0 +1,444 @@
+/*
+ * rewrite_json.c: lines of JSON, an object each.
+ *
+ * Module: text/codec. Spec: spec/table.md 8.2, 8.3 and 8.5.
+ *
+ * Members are columns, and so are those of inner objects in a nested rewrite.
+ * Values keep their bytes, except that quotes in strings are doubled as in CSV.
+ * Where members come in several orders one more column says which.
+ */
+#include "fault.h"
+#include "header.h"
+#include "json_rows.h"
+#include "rewrite.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- the note -------------------------------------------------------- */
+
+static struct qres_cell text_of(const struct qres_rewrite *rewrite,
+                                uint32_t index) {
+    const struct qres_gap *gaps = rewrite->gaps.items;
+    const struct qres_gap *gap = &gaps[index];
+    struct qres_cell text = {(const uint8_t *)"", gap->text.size};
+
+    if (text.size != 0) {
+        text.text = rewrite->texts.data + gap->text.from;
+    }
+    return text;
+}
+
+uint8_t qres_json_kind(const struct qres_rewrite *rewrite) {
+    if (rewrite->is_array) {
+        return rewrite->nested ? QRES_KIND_NESTED_ARRAY : QRES_KIND_ARRAY;
+    }
+    return rewrite->nested ? QRES_KIND_NESTED_JSON : QRES_REWRITE_JSON;
+}
+
+uint32_t qres_json_marks(const struct qres_rewrite *rewrite) {
+    return rewrite->is_array ? QRES_JSON_ARRAY_MARKS
+           : rewrite->nested ? 2 * QRES_JSON_MARKS
+                             : QRES_JSON_MARKS;
+}
+
+uint32_t qres_json_first_mark(const struct qres_rewrite *rewrite,
+                              uint32_t depth) {
+    uint32_t last = rewrite->is_array ? JSON_DEPTH_MAX - 1 : 1;
+
+    return QRES_JSON_MARKS * (depth < last ? depth : last);
+}
+
+struct qres_cell qres_json_mark(const struct qres_rewrite *rewrite,
+                                uint32_t index) {
+    return rewrite->keys != 0 && index < qres_json_marks(rewrite)
+               ? text_of(rewrite, index)
+               : (struct qres_cell){(const uint8_t *)"", 0};
+}
+
+struct qres_cell qres_json_key(const struct qres_rewrite *rewrite,
+                               uint32_t column) {
+    return text_of(rewrite, qres_json_marks(rewrite) + column);
+}
+
+void qres_json_walk(const struct qres_rewrite *rewrite, struct qres_cell line,
+                    struct json_leaves *leaves) {
+    json_leaves_begin(leaves, (struct json_scanner){.input = line},
+                      rewrite->nested ? JSON_DEPTH_MAX : 1);
+}
+
+static bool is_leaf_at(const struct json_leaves *leaves,
+                       struct qres_cell path) {
+    size_t at = 0;
+
+    for (unsigned i = 0; i <= leaves->depth; i++) {
+        struct qres_cell key = leaves->path[i].key;
+
+        if (at + key.size > path.size ||
+            (i != 0 && path.text[at - 1] != '\t') ||
+            memcmp(path.text + at, key.text, key.size) != 0) {
+            return false;
+        }
+        at += key.size + 1;
+    }
+    return at == path.size + 1;
+}
+
+/* The column that comes at a place in some order; 0 is that of the columns. */
+static uint32_t column_at(const struct qres_rewrite *rewrite, uint32_t order,
+                          uint32_t place) {
+    const uint32_t *orders = rewrite->orders.items;
+
+    return order == 0 ? place
+                      : orders[(size_t)(order - 1) * rewrite->keys + place];
+}
+
+/* ---- to lines with tabs ---------------------------------------------- */
+
+static int put_value(struct qres_cell value, struct qres_buffer *out) {
+    size_t start = out->size;
+    int result = qres_buffer_put(out, value.text, value.size);
+
+    if (result == QRES_OK) {
+        out->size = start + qres_json_to_cell(out->data + start, value.size);
+    }
+    return result;
+}
+
+/* Only invalid JSON has a value that would end its cell or mark its line. */
+static bool is_valid_cell(const struct qres_buffer *out, size_t start) {
+    for (size_t i = start; i < out->size; i++) {
+        if (out->data[i] == '\t' || out->data[i] == '\n') {
+            return false;
+        }
+    }
+    return out->data[start] != QRES_JSON_ESCAPE;
+}
+
+/* Values by column; QRES_E_RANGE if the keys do not come in this order. */
+static int sort_values(const struct qres_rewrite *rewrite,
+                       struct qres_cell line, uint32_t order,
+                       struct qres_cell *values) {
+    struct json_leaves leaves;
+    uint32_t place = 0;
+
+    memset(values, 0, rewrite->keys * sizeof *values);
+    qres_json_walk(rewrite, line, &leaves);
+    while (json_leaves_next(&leaves)) {
+        struct qres_cell value = leaves.path[leaves.depth].value.span;
+
+        while (place < rewrite->keys &&
+               !is_leaf_at(
+                   &leaves,
+                   qres_json_key(rewrite, column_at(rewrite, order, place)))) {
+            place++;
+        }
+        if (place == rewrite->keys) {
+            return QRES_E_RANGE;
+        }
+        values[column_at(rewrite, order, place++)] = value;
+    }
+    return place != 0 ? QRES_OK : QRES_E_RANGE;
+}
+
+static int put_values(const struct qres_rewrite *rewrite,
+                      const struct qres_cell *values, uint32_t order,
+                      struct qres_buffer *out) {
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; result == QRES_OK && i < rewrite->keys; i++) {
+        result = i != 0 ? qres_buffer_put(out, "\t", 1) : QRES_OK;
+        if (result == QRES_OK && values[i].size != 0) {
+            size_t start = out->size;
+
+            result = put_value(values[i], out);
+            if (result == QRES_OK && !is_valid_cell(out, start)) {
+                return QRES_E_RANGE;
+            }
+        }
+    }
+    if (result == QRES_OK && rewrite->keys != rewrite->columns) {
+        uint8_t text[2] = {'\t', (uint8_t)('a' + order)};
+
+        result = qres_buffer_put(out, text, sizeof text);
+    }
+    return result;
+}
+
+int qres_json_cut(struct qres_rewriter *rewriter, struct qres_cell line,
+                  struct qres_buffer *out) {
+    const struct qres_rewrite *rewrite = rewriter->how;
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->cells, rewrite->columns));
+    for (uint32_t order = 0; order <= rewrite->order_count; order++) {
+        if (sort_values(rewrite, line, order, rewriter->cells.items) ==
+            QRES_OK) {
+            return put_values(rewrite, rewriter->cells.items, order, out);
+        }
+    }
+    return QRES_E_RANGE;
+}
+
+int qres_json_cut_one_way(struct qres_rewriter *rewriter, struct qres_cell line,
+                          struct qres_buffer *out) {
+    const struct qres_rewrite *rewrite = rewriter->how;
+    struct qres_span *spans = malloc(rewrite->columns * sizeof *spans);
+    int result = spans != NULL ? QRES_OK : QRES_E_MEMORY;
+
+    if (result == QRES_OK && rewriter->names.columns == 0) {
+        result = qres_json_dialect(rewrite, &rewriter->names);
+    }
+    if (result == QRES_OK) {
+        result =
+            qres_json_row_cut(&rewriter->names, line, &rewriter->line, spans);
+    }
+    for (uint32_t i = 0; result == QRES_OK && i < rewrite->columns; i++) {
+        result = qres_buffer_put(out, "\t", i != 0);
+        if (result == QRES_OK) {
+            result = qres_buffer_put(out, rewriter->line.data + spans[i].from,
+                                     spans[i].size);
+        }
+    }
+    free(spans);
+    return result;
+}
+
+/* ---- and back -------------------------------------------------------- */
+
+int qres_json_value(struct qres_cell cell, struct qres_buffer *out) {
+    size_t start = out->size;
+    int result = qres_buffer_put(out, cell.text, cell.size);
+
+    if (result != QRES_OK || cell.size == 0 || cell.text[0] != '"') {
+        return result;
+    }
+    for (size_t i = start + 1; i + 2 < out->size; i++) {
+        if (out->data[i] == '\\') {
+            i++;
+        } else if (out->data[i] == '"' && out->data[i + 1] == '"') {
+            out->data[i++] = '\\';
+        }
+    }
+    return QRES_OK;
+}
+
+/* The state of a line while its members are written. */
+struct object_writer {
+    const struct qres_rewrite *rewrite;
+    struct qres_buffer *out;
+    struct qres_cell open; /* path of the open inner objects, with a last tab */
+    uint32_t depth;        /* their number */
+    size_t start;          /* of the line in `out` */
+    bool has_members;
+    int result;
+};
+
+static inline void write_bytes(struct object_writer *writer,
+                               struct qres_cell text) {
+    struct qres_buffer *out = writer->out;
+
+    if (text.size < out->capacity - out->size) { /* most pieces are tiny */
+        memcpy(out->data + out->size, text.text, text.size);
+        out->size += text.size;
+    } else if (writer->result == QRES_OK) {
+        writer->result = qres_buffer_put(out, text.text, text.size);
+    }
+}
+
+static inline void write_mark(struct object_writer *writer,
+                              enum qres_json_mark mark) {
+    uint32_t first = qres_json_first_mark(writer->rewrite, writer->depth);
+
+    write_bytes(writer, text_of(writer->rewrite, first + (uint32_t)mark));
+}
+
+/* Closes the objects that `path` is not in; returns the size of the others. */
+static size_t close_objects(struct object_writer *writer,
+                            struct qres_cell path) {
+    size_t shared = 0;
+    uint32_t depth = 0;
+
+    for (size_t i = 0; i < writer->open.size && i < path.size &&
+                       writer->open.text[i] == path.text[i];
+         i++) {
+        if (path.text[i] == '\t') {
+            shared = i + 1;
+            depth++;
+        }
+    }
+    for (; writer->depth > depth; writer->depth--) {
+        write_mark(writer, MARK_CLOSE);
+    }
+    return shared;
+}
+
+/* `space` is the white space of the member that the value belongs to. */
+static void write_indented(struct object_writer *writer, struct qres_cell space,
+                           size_t level) {
+    write_bytes(writer, space);
+    for (size_t i = 0; i < level; i++) {
+        write_bytes(writer, text_of(writer->rewrite, MARK_INDENT));
+    }
+}
+
+/* Writes a minified array or object with one line for each item. */
+static void write_expanded(struct object_writer *writer,
+                           struct qres_cell cell) {
+    uint32_t first = qres_json_first_mark(writer->rewrite, writer->depth);
+    struct qres_cell space = text_of(writer->rewrite, first + MARK_OPEN);
+    struct qres_json_quoting quoting = {0};
+    size_t level = 0;
+    bool has_opened = false;
+
+    space = space.size != 0 ? (struct qres_cell){space.text + 1, space.size - 1}
+                            : space;
+    for (size_t i = 0; i < cell.size && writer->result == QRES_OK; i++) {
+        uint8_t byte =
+            qres_json_is_quoted(&quoting, cell.text[i]) ? 0 : cell.text[i];
+        bool closes = (byte == ']' || byte == '}') && level != 0;
+
+        level -= closes;
+        if (closes != has_opened) {
+            write_indented(writer, space, level);
+        }
+        has_opened = byte == '[' || byte == '{';
+        level += has_opened;
+        if (byte == ':') {
+            write_mark(writer, MARK_COLON);
+        } else {
+            write_bytes(writer, (struct qres_cell){cell.text + i, 1});
+        }
+        if (byte == ',') {
+            write_indented(writer, space, level);
+        }
+        if (writer->out->size - writer->start > QRES_JSON_ELEMENT_MAX) {
+            writer->result = QRES_E_LIMIT;
+        }
+    }
+}
+
+static void write_member(struct object_writer *writer, struct qres_cell path,
+                         struct qres_cell cell) {
+    size_t at = close_objects(writer, path);
+    const uint8_t *tab;
+
+    write_mark(writer, writer->has_members ? MARK_COMMA : MARK_OPEN);
+    writer->has_members = true;
+    while (writer->rewrite->nested &&
+           (tab = memchr(path.text + at, '\t', path.size - at)) != NULL) {
+        size_t end = (size_t)(tab - path.text);
+
+        write_bytes(writer, (struct qres_cell){path.text + at, end - at});
+        write_mark(writer, MARK_COLON);
+        writer->depth++;
+        write_mark(writer, MARK_OPEN);
+        at = end + 1;
+    }
+    writer->open = (struct qres_cell){path.text, at};
+    write_bytes(writer, (struct qres_cell){path.text + at, path.size - at});
+    write_mark(writer, MARK_COLON);
+    if ((cell.text[0] == '[' || cell.text[0] == '{') &&
+        qres_json_mark(writer->rewrite, MARK_INDENT).size != 0) {
+        write_expanded(writer, cell);
+    } else if (writer->result == QRES_OK) {
+        writer->result = qres_json_value(cell, writer->out);
+    }
+}
+
+/* a is that of the columns; others that there are not are as good. */
+static uint32_t read_order(const struct qres_rewrite *rewrite,
+                           struct qres_cell cell) {
+    uint32_t order = cell.size == 1 ? (uint32_t)cell.text[0] - 'a' : 0;
+
+    return order <= rewrite->order_count ? order : 0;
+}
+
+int qres_json_join(struct qres_rewriter *rewriter, struct qres_cell line,
+                   struct qres_buffer *out) {
+    const struct qres_rewrite *rewrite = rewriter->how;
+    struct object_writer writer = {
+        .rewrite = rewrite, .out = out, .start = out->size};
+    uint32_t order = 0;
+    struct qres_cell *cells;
+    size_t at = 0;
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->cells, rewrite->columns));
+    cells = rewriter->cells.items;
+    for (uint32_t i = 0; i < rewrite->columns; i++) {
+        cells[i] = (struct qres_cell){NULL, 0};
+        (void)qres_rewrite_cell(line, &at, &cells[i]);
+    }
+    if (rewrite->keys != rewrite->columns) {
+        order = read_order(rewrite, cells[rewrite->keys]);
+    }
+    for (uint32_t i = 0; writer.result == QRES_OK && i < rewrite->keys; i++) {
+        uint32_t column = column_at(rewrite, order, i);
+
+        if (cells[column].size != 0) {
+            write_member(&writer, qres_json_key(rewrite, column),
+                         cells[column]);
+        }
+    }
+    (void)close_objects(&writer, (struct qres_cell){NULL, 0});
+    write_mark(&writer, MARK_CLOSE);
+    return writer.result;
+}
+
+/* The path "a", tab, "b" has the name "a.b". */
+static int put_name(struct qres_cell path, struct qres_buffer *out) {
+    struct qres_cell key;
+    int result = QRES_OK;
+
+    for (size_t at = 0;
+         result == QRES_OK && qres_rewrite_cell(path, &at, &key);) {
+        size_t start = out->size;
+
+        result = key.size != 0 ? put_value(key, out) : QRES_OK;
+        if (result == QRES_OK && key.text != path.text && key.size != 0 &&
+            start != 0) {
+            out->data[start - 1] = '.';
+            memmove(out->data + start, out->data + start + 1, key.size - 1);
+            out->size--;
+        }
+    }
+    return result;
+}
+
+int qres_json_names(const struct qres_rewrite *rewrite,
+                    struct qres_buffer *out) {
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; result == QRES_OK && i < rewrite->keys; i++) {
+        result = i != 0 ? qres_buffer_put(out, "\t", 1) : QRES_OK;
+        if (result == QRES_OK) {
+            result = put_name(qres_json_key(rewrite, i), out);
+        }
+    }
+    if (result == QRES_OK && rewrite->keys != rewrite->columns) {
+        result = qres_buffer_put(out, "\torder", 6);
+    }
+    return result;
+}
+
+int qres_json_dialect(const struct qres_rewrite *rewrite,
+                      struct qres_dialect *dialect) {
+    struct qres_buffer names = {0};
+    int result = qres_json_names(rewrite, &names);
+
+    *dialect = (struct qres_dialect){
+        .columns = rewrite->columns,
+        .separator = '\t',
+        .crlf = rewrite->crlf,
+        .json_depth = qres_kind_json_depth(qres_json_kind(rewrite))};
+    if (result == QRES_OK) {
+        result = rewrite->crlf ? qres_buffer_put(&names, "\r\n", 2)
+                               : qres_buffer_put(&names, "\n", 1);
+    }
+    if (result == QRES_OK) {
+        struct qres_header header = {.rows_from = names.size, .is_there = true};
+
+        result = qres_dialect_take(dialect, &header, names.data);
+    }
+    qres_buffer_free(&names);
+    return result;
+}

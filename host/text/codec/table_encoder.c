@@ -1,0 +1,627 @@
+/*
+ * table_encoder.c: from a stream of text to groups of columns.
+ *
+ * Module: text/codec. Spec: spec/table.md 1.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "header.h"
+#include "qres/file.h"
+#include "cell_run.h"
+#include "fault.h"
+#include "ulp_offsets.h"
+#include "number.h"
+#include "shape_detect.h"
+#include "table_remix.h"
+#include "text_column.h"
+#include "zone_groups.h"
+
+#define DETECT_SIZE ((size_t)1 << 16)
+/* The text and spans of a block of rows should fit the first-level cache. */
+#define PARSED_CELLS    1536
+#define PARSED_ROWS_MIN 128
+
+/* Quick detection sees 16 runs of rows, and may miss 1 cell in 256. */
+#define SAMPLED_RUNS        16
+#define SAMPLED_RUN_ROWS    8
+#define SAMPLED_ESCAPE_RATE 256
+#define KEPT_ESCAPE_RATE    32
+
+struct column_parser {
+    struct qres_cell_run run;
+    bool has_gaps; /* the run left cells of this row group to others */
+};
+
+struct qres_table_encoder {
+    struct qres_dialect dialect;
+    struct qres_row_reader rows_in;
+    struct qres_table_start start; /* for its `inspect` */
+    uint32_t group_rows;
+    uint32_t look_ahead; /* see zone_groups.h */
+    struct qres_table_group group;
+    struct column_parser *parsers; /* [group.columns] */
+    struct cell_array cells;       /* [rows] of one column */
+    unsigned format;               /* whose readers know the shapes */
+    bool shaped;                   /* the columns have shapes */
+    bool is_quick;
+};
+
+/* ---- cells ----------------------------------------------------------- */
+
+/* Its text is NULL in a row that no column gets. */
+static inline struct qres_cell cell_at(const struct qres_table_encoder *encoder,
+                                       uint32_t row, uint32_t column) {
+    const struct qres_row_reader *rows_in = &encoder->rows_in;
+    const struct qres_span *spans = rows_in->spans.items;
+    const struct qres_span *span =
+        &spans[(size_t)row * encoder->dialect.columns + column];
+    struct qres_cell cell = {NULL, 0};
+
+    if (rows_in->odd.data[row] == 0) {
+        cell.text = rows_in->text.data + span->from;
+        cell.size = span->size;
+    }
+    return cell;
+}
+
+static int gather_column(struct qres_table_encoder *encoder, uint32_t column) {
+    const struct qres_row_reader rows_in = encoder->rows_in;
+    const size_t columns = encoder->dialect.columns;
+    struct qres_cell *cells;
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&encoder->cells, rows_in.rows));
+    cells = encoder->cells.items;
+    for (size_t row = 0; row < rows_in.rows; row++) {
+        struct qres_span span = rows_in.spans.items[row * columns + column];
+
+        cells[row] =
+            rows_in.odd.data[row] == 0
+                ? (struct qres_cell){rows_in.text.data + span.from, span.size}
+                : (struct qres_cell){NULL, 0};
+    }
+    return QRES_OK;
+}
+
+/* ---- numbers --------------------------------------------------------- */
+
+static bool is_missing(const struct qres_shape *shape, struct qres_cell cell) {
+    return shape->absent && cell.size == shape->missing.size &&
+           qres_affix_matches(&shape->missing, cell.text);
+}
+
+static void set_missing(struct qres_table_column *column, uint32_t row) {
+    column->cells[row] = qres_type_missing(column->shape.type);
+    column->missing_count++;
+}
+
+/* A cell that its column's shape has no short way for. */
+static int fill_number(struct qres_table_column *column, uint32_t row,
+                       struct qres_cell cell, struct qres_escapes *escapes,
+                       int *nudge) {
+    uint64_t bits = 0;
+
+    if (cell.text != NULL && !is_missing(&column->shape, cell)) {
+        RETURN_IF_ERROR(ARRAY_PUSH(&column->general_rows, row));
+        if (qres_shape_read(&column->shape, cell, &bits, nudge) == QRES_OK) {
+            column->cells[row] = qres_int64(bits);
+            return QRES_OK;
+        }
+        set_missing(column, row);
+        return qres_escapes_add(escapes, row, cell);
+    }
+    set_missing(column, row);
+    return QRES_OK;
+}
+
+/* The usual cells of one column, and qres_type_missing for all others. */
+static void read_cells(const struct qres_table_encoder *encoder, uint32_t index,
+                       uint32_t from, uint32_t count) {
+    const struct qres_row_reader *rows_in = &encoder->rows_in;
+    const struct qres_span *spans = rows_in->spans.items;
+    uint32_t columns = encoder->group.columns;
+    struct qres_cell_column column = {rows_in->text.data,
+                                      spans + (size_t)from * columns + index,
+                                      columns, count};
+
+    encoder->parsers[index].has_gaps |=
+        qres_cell_run_read(&encoder->parsers[index].run, &column,
+                           encoder->group.column[index].cells + from);
+}
+
+/* All columns of some rows, then the next: their text stays in the cache. */
+static void read_numbers(const struct qres_table_encoder *encoder) {
+    uint32_t rows = encoder->group.rows;
+    uint32_t block = PARSED_CELLS / encoder->group.columns / 4 * 4;
+
+    block = block > PARSED_ROWS_MIN ? block : PARSED_ROWS_MIN;
+    for (uint32_t from = 0; from < rows; from += block) {
+        uint32_t count = rows - from < block ? rows - from : block;
+
+        for (uint32_t i = 0; i < encoder->group.columns; i++) {
+            if (encoder->group.column[i].shape.kind < QRES_SHAPE_WORDS) {
+                read_cells(encoder, i, from, count);
+            }
+        }
+    }
+}
+
+static uint32_t find_gap(const int64_t *cells, uint32_t row, uint32_t last,
+                         int64_t missing) {
+    while (row < last && cells[row] != missing) {
+        row++;
+    }
+    return row;
+}
+
+/* Goes through the cells that were read, and those that were not. */
+static int fill_numbers(const struct qres_table_encoder *encoder,
+                        uint32_t index, struct qres_escapes *escapes) {
+    const struct qres_row_reader *rows_in = &encoder->rows_in;
+    struct qres_table_column *column = &encoder->group.column[index];
+    int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
+    bool has_odd_rows = encoder->group.odd.size > 1; /* beyond its flags */
+    struct qres_ulp_offsets ulp_offsets = {0};
+    int result = QRES_OK;
+
+    column->text.size = 0;
+    column->missing_count = 0;
+    if (!encoder->parsers[index].has_gaps && !has_odd_rows) {
+        return QRES_OK;
+    }
+    encoder->parsers[index].has_gaps = false;
+    for (uint32_t row = 0; row < rows_in->rows && result == QRES_OK; row++) {
+        int nudge = 0;
+
+        if (!has_odd_rows && !column->shape.nudged) {
+            row = find_gap(column->cells, row, rows_in->rows - 1, missing);
+        }
+        if (column->cells[row] == missing || rows_in->odd.data[row] != 0) {
+            result = fill_number(column, row, cell_at(encoder, row, index),
+                                 escapes, &nudge);
+        }
+        if (column->shape.nudged && column->cells[row] != missing &&
+            result == QRES_OK) {
+            result = qres_ulp_offsets_put(&ulp_offsets,
+                                          (uint64_t)column->cells[row], nudge);
+        }
+    }
+    if (result == QRES_OK) {
+        result = qres_ulp_offsets_pack(&ulp_offsets, &column->text);
+    }
+    qres_ulp_offsets_free(&ulp_offsets);
+    return result;
+}
+
+/* ---- columns --------------------------------------------------------- */
+
+static bool same_shape(const struct qres_shape *a, const struct qres_shape *b) {
+    struct qres_buffer pack[2] = {{0}, {0}};
+    bool same = qres_shape_pack(a, &pack[0]) == QRES_OK &&
+                qres_shape_pack(b, &pack[1]) == QRES_OK &&
+                pack[0].size == pack[1].size &&
+                memcmp(pack[0].data, pack[1].data, pack[0].size) == 0;
+
+    qres_buffer_free(&pack[0]);
+    qres_buffer_free(&pack[1]);
+    return same;
+}
+
+/* Whether at most 1 in `rate` of the cells with a text is an escape. */
+static bool shape_holds(const struct qres_table_column *column, uint32_t rows,
+                        const struct qres_escapes *escapes, size_t rate) {
+    size_t escaped = escapes->rows.count;
+    size_t present = rows - column->missing_count + escaped;
+
+    return escaped * rate <= present;
+}
+
+static bool detects_on_samples(const struct qres_table_encoder *encoder) {
+    return encoder->is_quick &&
+           encoder->group.rows > 2 * SAMPLED_RUNS * SAMPLED_RUN_ROWS;
+}
+
+/* Includes the first and the last row. */
+static int gather_sample(struct qres_table_encoder *encoder, uint32_t column) {
+    uint32_t rows = encoder->group.rows;
+    uint32_t run =
+        rows < 384 * SAMPLED_RUN_ROWS ? SAMPLED_RUN_ROWS / 2 : SAMPLED_RUN_ROWS;
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&encoder->cells, (size_t)SAMPLED_RUNS * run));
+    for (uint32_t i = 0; i < SAMPLED_RUNS; i++) {
+        uint32_t from = i * (rows - run) / (SAMPLED_RUNS - 1);
+
+        for (uint32_t j = 0; j < run; j++) {
+            encoder->cells.items[i * run + j] =
+                cell_at(encoder, from + j, column);
+        }
+    }
+    return QRES_OK;
+}
+
+static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
+                        bool is_sampled) {
+    struct qres_shape *shape = &encoder->group.column[index].shape;
+    const struct cell_array *cells = &encoder->cells;
+
+    RETURN_IF_ERROR(is_sampled ? gather_sample(encoder, index)
+                               : gather_column(encoder, index));
+    RETURN_IF_ERROR(qres_shape_detect_in_text(shape, cells->items, cells->count,
+                                              encoder->format));
+    if (encoder->is_quick && shape->nudged &&
+        shape->kind == QRES_SHAPE_DECIMAL && shape->least <= 1 &&
+        shape->width == 1) {
+        /* Quick pages find the ULP offsets of a float64 much faster. */
+        shape->kind = QRES_SHAPE_SHORTEST64;
+        shape->type = QRES_TYPE_F64;
+        shape->nudged = false;
+        shape->scale = 0;
+        shape->digits = 17;
+    }
+    qres_cell_run_open(&encoder->parsers[index].run, shape);
+    return QRES_OK;
+}
+
+/* By the shape that it has. The run has already read a numeric column. */
+static int fill_column(struct qres_table_encoder *encoder, uint32_t index,
+                       struct qres_escapes *escapes) {
+    struct qres_table_column *column = &encoder->group.column[index];
+
+    escapes->rows.count = 0;
+    escapes->cells.count = 0;
+    column->general_rows.count = 0;
+    if (column->shape.kind < QRES_SHAPE_WORDS) {
+        return fill_numbers(encoder, index, escapes);
+    }
+    RETURN_IF_ERROR(gather_column(encoder, index));
+    return qres_text_column_fill(column, encoder->cells.items,
+                                 encoder->group.rows, &encoder->group.forms);
+}
+
+static int detect_column(struct qres_table_encoder *encoder, uint32_t index,
+                         bool is_sampled, struct qres_escapes *escapes) {
+    RETURN_IF_ERROR(detect_shape(encoder, index, is_sampled));
+    if (encoder->group.column[index].shape.kind < QRES_SHAPE_WORDS) {
+        read_cells(encoder, index, 0, encoder->group.rows);
+    }
+    return fill_column(encoder, index, escapes);
+}
+
+/* Fills the column, with another shape if its own leaves too many escapes. */
+static int fit_column(struct qres_table_encoder *encoder, uint32_t index,
+                      struct qres_escapes *escapes) {
+    struct qres_table_column *column = &encoder->group.column[index];
+    const struct qres_shape before = column->shape;
+    bool is_sampled = detects_on_samples(encoder);
+    uint32_t rows = encoder->group.rows;
+
+    column->changed = false;
+    if (encoder->shaped && before.kind < QRES_SHAPE_WORDS) {
+        RETURN_IF_ERROR(fill_column(encoder, index, escapes));
+        if (shape_holds(column, rows, escapes, KEPT_ESCAPE_RATE)) {
+            return QRES_OK;
+        }
+    }
+    RETURN_IF_ERROR(encoder->shaped
+                        ? detect_column(encoder, index, is_sampled, escapes)
+                        : fill_column(encoder, index, escapes));
+    if (is_sampled &&
+        !shape_holds(column, rows, escapes, SAMPLED_ESCAPE_RATE)) {
+        RETURN_IF_ERROR(detect_column(encoder, index, false, escapes));
+    }
+    column->changed = !encoder->shaped || !same_shape(&before, &column->shape);
+    return QRES_OK;
+}
+
+static int encode_column(struct qres_table_encoder *encoder, uint32_t index) {
+    struct qres_table_column *column = &encoder->group.column[index];
+    struct qres_escapes escapes = {0};
+    int result = fit_column(encoder, index, &escapes);
+
+    column->escapes.size = 0;
+    if (result == QRES_OK) {
+        result = qres_escapes_pack(&escapes, &encoder->group.forms,
+                                   &column->escapes);
+    }
+    qres_escapes_free(&escapes);
+    return result;
+}
+
+static int encode_columns(struct qres_table_encoder *encoder) {
+    for (uint32_t i = 0; !encoder->shaped && i < encoder->group.columns; i++) {
+        RETURN_IF_ERROR(detect_shape(encoder, i, detects_on_samples(encoder)));
+    }
+    read_numbers(encoder);
+    for (uint32_t i = 0; i < encoder->group.columns; i++) {
+        RETURN_IF_ERROR(encode_column(encoder, i));
+    }
+    encoder->shaped = true;
+    return QRES_OK;
+}
+
+/* ---- groups ---------------------------------------------------------- */
+
+static int make_room(struct qres_table_encoder *encoder) {
+    struct qres_table_group *group = &encoder->group;
+    uint32_t rows = encoder->rows_in.rows;
+
+    if (encoder->parsers == NULL && encoder->dialect.columns != 0) {
+        encoder->parsers =
+            calloc(encoder->dialect.columns, sizeof *encoder->parsers);
+        if (encoder->parsers == NULL ||
+            qres_table_group_open(group, encoder->dialect.columns) != QRES_OK) {
+            return QRES_E_MEMORY;
+        }
+    }
+    if (rows <= group->room || group->column == NULL) {
+        return QRES_OK;
+    }
+    for (uint32_t i = 0; i < group->columns; i++) {
+        struct qres_table_column *column = &group->column[i];
+
+        free(column->cells);
+        column->cells = malloc(rows * sizeof *column->cells);
+        if (column->cells == NULL) {
+            group->room = 0;
+            return QRES_E_MEMORY;
+        }
+    }
+    group->room = rows;
+    return QRES_OK;
+}
+
+static int pack_odd(struct qres_table_encoder *encoder) {
+    const struct qres_row_reader *rows_in = &encoder->rows_in;
+    const struct qres_span *spans = rows_in->spans.items;
+    uint32_t rows =
+        memchr(rows_in->odd.data, 1, rows_in->rows) != NULL ? rows_in->rows : 0;
+    struct qres_escapes escapes = {0};
+    int result = QRES_OK;
+
+    for (uint32_t row = 0; row < rows && result == QRES_OK; row++) {
+        const struct qres_span *line =
+            &spans[(size_t)row * encoder->dialect.columns];
+        struct qres_cell cell = {rows_in->text.data + line->from, line->size};
+
+        if (rows_in->odd.data[row] != 0) {
+            result = qres_escapes_add(&escapes, row, cell);
+        }
+    }
+    if (result == QRES_OK) {
+        result =
+            qres_escapes_pack_odd(&escapes, rows_in->open,
+                                  &encoder->group.forms, &encoder->group.odd);
+    }
+    qres_escapes_free(&escapes);
+    return result;
+}
+
+int qres_table_encoder_plain(struct qres_table_encoder *encoder) {
+    return qres_table_group_plain(&encoder->group);
+}
+
+int qres_table_encoder_remix(struct qres_table_encoder *encoder,
+                             struct qres_remix *remix) {
+    return qres_table_group_remix(&encoder->group, remix);
+}
+
+int qres_table_encoder_next(struct qres_table_encoder *encoder,
+                            const struct qres_table_group **group) {
+    uint32_t columns = encoder->dialect.columns;
+    uint32_t rows = encoder->group_rows;
+    int result;
+
+    if (columns != 0 && rows > QRES_TABLE_CELLS_MAX / columns) {
+        rows = QRES_TABLE_CELLS_MAX / columns;
+    }
+    result = qres_zone_group_read(&encoder->rows_in, &encoder->dialect, rows,
+                                  &encoder->look_ahead);
+    if (result == QRES_OK && encoder->start.inspect != NULL) {
+        result =
+            encoder->start.inspect(encoder->start.inspector, &encoder->rows_in);
+    }
+    if (result == QRES_OK) {
+        result = make_room(encoder);
+    }
+    if (result == QRES_OK) {
+        static const uint8_t slack[QRES_CELL_RUN_SLACK] = {0};
+
+        result = qres_buffer_put(&encoder->rows_in.text, slack, sizeof slack);
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    encoder->rows_in.text.size -= QRES_CELL_RUN_SLACK;
+    *group = NULL;
+    encoder->group.rows = encoder->rows_in.rows;
+    encoder->group.text = encoder->rows_in.text.data;
+    encoder->group.text_size = encoder->rows_in.used;
+    encoder->group.spans = encoder->rows_in.spans.items;
+    encoder->group.is_open = encoder->rows_in.open;
+    if (encoder->group.rows == 0) {
+        return QRES_OK;
+    }
+    encoder->group.forms = (struct qres_text_forms){
+        .allows_series = encoder->format >= QRES_FORMAT_TRANSFORMS,
+        .is_quick = encoder->is_quick};
+    result = pack_odd(encoder);
+    if (result == QRES_OK && columns != 0) {
+        result = encode_columns(encoder);
+    }
+    if (result == QRES_OK) {
+        *group = &encoder->group;
+    }
+    return result;
+}
+
+/* Leaves out what is no row; the ending of the row before comes instead. */
+static int begin_rows(struct qres_table_encoder *encoder,
+                      const struct qres_table_start *start) {
+    struct qres_row_reader *rows_in = &encoder->rows_in;
+    const char *ending = encoder->dialect.crlf ? "\r\n" : "\n";
+    size_t size = strlen(ending);
+    int result = QRES_OK;
+
+    rows_in->used =
+        start->skip < rows_in->text.size ? start->skip : rows_in->text.size;
+    if (!start->joins || rows_in->used == rows_in->text.size) {
+        return QRES_OK;
+    }
+    if (rows_in->used < size) {
+        result = qres_buffer_put(&rows_in->text, NULL, size);
+        if (result == QRES_OK) {
+            memmove(rows_in->text.data + size, rows_in->text.data,
+                    rows_in->text.size - size);
+            rows_in->used += size;
+        }
+    }
+    if (result == QRES_OK) {
+        rows_in->used -= size;
+        rows_in->lead = size;
+        memcpy(rows_in->text.data + rows_in->used, ending, size);
+    }
+    return result;
+}
+
+/* `start` is NULL if nothing is known of the text. */
+static int begin(struct qres_table_encoder *encoder,
+                 const struct qres_table_start *start) {
+    struct qres_row_reader *rows_in = &encoder->rows_in;
+    int result = qres_row_reader_fill(
+        rows_in, DETECT_SIZE + (start != NULL ? start->skip : 0));
+
+    if (result == QRES_OK) {
+        result =
+            start == NULL
+                ? qres_dialect_detect(&encoder->dialect, rows_in->text.data,
+                                      rows_in->text.size, rows_in->ended)
+                : qres_dialect_copy(&encoder->dialect, start->dialect);
+    }
+    if (result == QRES_OK && encoder->dialect.columns == 0 &&
+        rows_in->text.size != 0) {
+        result = QRES_E_ARG;
+    }
+    if (result != QRES_OK) {
+        return result;
+    }
+    encoder->start.skip = encoder->dialect.head.size;
+    encoder->start = start != NULL ? *start : encoder->start;
+    return begin_rows(encoder, &encoder->start);
+}
+
+int qres_table_encoder_start(struct qres_table_encoder **encoder,
+                             const struct qres_table_start *start,
+                             uint32_t group_rows, qres_table_read *read,
+                             void *context) {
+    struct qres_table_encoder *made;
+    int result;
+
+    if (group_rows > QRES_TABLE_ROWS_MAX) {
+        return QRES_E_ARG;
+    }
+    made = calloc(1, sizeof *made);
+    if (made == NULL) {
+        return QRES_E_MEMORY;
+    }
+    made->group_rows = group_rows != 0 ? group_rows : QRES_TABLE_ROWS_DEFAULT;
+    made->rows_in.read = read;
+    made->rows_in.context = context;
+    made->rows_in.most = QRES_ROW_READER_MOST;
+    made->format = QRES_FORMAT_NEWEST;
+    result = begin(made, start);
+    if (result != QRES_OK) {
+        qres_table_encoder_close(made);
+        return result;
+    }
+    *encoder = made;
+    return QRES_OK;
+}
+
+int qres_table_encoder_open(struct qres_table_encoder **encoder,
+                            uint32_t group_rows, qres_table_read *read,
+                            void *context) {
+    return qres_table_encoder_start(encoder, NULL, group_rows, read, context);
+}
+
+struct qres_unsplit_rows
+qres_table_encoder_unsplit(const struct qres_table_encoder *encoder) {
+    return encoder->rows_in.unsplit;
+}
+
+void qres_table_encoder_limit(struct qres_table_encoder *encoder,
+                              size_t text_max) {
+    QRES_ASSERT(text_max >= QRES_TABLE_LINE_MAX &&
+                text_max <= QRES_ROW_READER_MOST);
+    encoder->rows_in.most = text_max;
+}
+
+void qres_table_encoder_format(struct qres_table_encoder *encoder,
+                               unsigned format) {
+    encoder->format = format;
+}
+
+void qres_table_encoder_quick(struct qres_table_encoder *encoder) {
+    encoder->is_quick = true;
+}
+
+const struct qres_dialect *
+qres_table_encoder_dialect(const struct qres_table_encoder *encoder) {
+    return &encoder->dialect;
+}
+
+/* The text of the last group goes, what was read behind it stays. */
+static int trade_text(struct qres_row_reader *rows_in,
+                      struct qres_table_group *spare) {
+    struct span_array spans = spare->held_spans;
+    struct qres_buffer text = spare->held_text;
+    size_t rest = rows_in->text.size - rows_in->used;
+    int result;
+
+    text.size = 0;
+    result = qres_buffer_put(&text, rows_in->text.data + rows_in->used, rest);
+    spare->held_text = text;
+    if (result == QRES_OK) {
+        spare->held_text = rows_in->text;
+        spare->held_spans = rows_in->spans;
+        rows_in->text = text;
+        rows_in->spans = spans;
+        rows_in->used = 0;
+    }
+    return result;
+}
+
+int qres_table_encoder_trade(struct qres_table_encoder *encoder,
+                             struct qres_table_group *spare) {
+    struct qres_table_group last = encoder->group;
+
+    QRES_ASSERT(last.column != NULL);
+    if (spare->column == NULL &&
+        qres_table_group_open(spare, last.columns) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    if (trade_text(&encoder->rows_in, spare) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    for (uint32_t i = 0; i < last.columns; i++) {
+        spare->column[i].shape = last.column[i].shape;
+    }
+    last.held_text = spare->held_text;
+    last.held_spans = spare->held_spans;
+    spare->held_text = (struct qres_buffer){0};
+    spare->held_spans = (struct span_array){0};
+    encoder->group = *spare;
+    *spare = last;
+    return QRES_OK;
+}
+
+void qres_table_encoder_close(struct qres_table_encoder *encoder) {
+    if (encoder == NULL) {
+        return;
+    }
+    qres_table_group_free(&encoder->group);
+    free(encoder->parsers);
+    ARRAY_FREE(&encoder->cells);
+    qres_row_reader_free(&encoder->rows_in);
+    qres_dialect_free(&encoder->dialect);
+    free(encoder);
+}
