@@ -78,8 +78,6 @@ size_t watch_set_end(const struct watcher *watcher, size_t noticed, size_t end,
                      struct watch_event *event);
 /* expectation.c: what the words say of an event's hours. */
 void watch_describe(const struct watcher *watcher, struct watch_event *event);
-/* swaps.c */
-void watch_find_swaps(struct watcher *watcher);
 
 #define WATCH_FIT_COUNT   (7 * WATCH_WEEK)
 #define WATCH_INPUT_COUNT (1 + QRES_WATCH_PEERS)
@@ -105,9 +103,9 @@ void watch_residuals(struct watcher *watcher, size_t sensor, size_t from,
                      size_t alarm, size_t end, double *residuals);
 
 /*
- * onset.c: the index at which a step or, if `may_grow`, a drift starts in the
- * differences, or `count` if there is neither. NaN marks a missing difference.
- * For a drift, the result is the latest start that fits the data.
+ * suspicion.c: the index at which a step or, if `may_grow`, a drift starts in
+ * the differences, or `count` if there is neither. NaN marks a missing
+ * difference. For a drift, the result is the latest start that fits the data.
  */
 size_t watch_onset(const double *differences, size_t count, bool may_grow);
 

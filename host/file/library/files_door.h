@@ -93,8 +93,6 @@ int files_fail_early(const struct qres_options *options,
                      struct qres_error *error);
 /* For a user who should know, though all is well. */
 void files_notice(const struct qres_file *file, const char *text);
-/* files_hints.c: warns if the input is HTML or XML that is named .xls. */
-void files_notice_markup(const struct qres_file *file);
 /* files_text.c: notifies once per file, unless the text is empty. */
 void files_warn_of_encoding(const struct qres_file *file, const char *text);
 void files_check_encoding(const struct qres_file *file,

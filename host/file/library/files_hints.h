@@ -17,14 +17,8 @@ struct files_hints {
     uint32_t skip;
 };
 
-/* `given` may be NULL. QRES_E_ARG or QRES_E_MEMORY; free the copy anyway. */
-int files_hints_copy(struct files_hints *hints,
-                     const struct qres_text_hints *given, struct fault *fault);
-/* Whether they place the header row or the first data row. */
-bool files_hints_place_rows(const struct files_hints *hints);
 /* The result points into `hints`, or has the encoding known of `text`. */
 struct input_choice files_hints_choice(const struct files_hints *hints,
                                        const struct input *text);
-void files_hints_free(struct files_hints *hints);
 
 #endif

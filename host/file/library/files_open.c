@@ -11,6 +11,7 @@
 #include "column_types.h"
 #include "compress_job.h"
 #include "files_door.h"
+#include "files_hints.h"
 #include "foreign_format.h"
 #include "native_only.h"
 #include "preamble_look.h"
@@ -24,6 +25,74 @@
 /* Bytes that an open file keeps besides its struct, as measured. */
 #define FILE_STATE_SIZE   16384
 #define COLUMN_STATE_SIZE 2048
+
+/* ---- files hints --------------------------------------------------------- */
+
+/* A file's own copy of the caller's struct qres_text_hints. */
+
+static bool copy_hint(const char *text, char **copy) {
+    *copy = text != NULL ? strdup(text) : NULL;
+    return text == NULL || *copy != NULL;
+}
+
+/* `given` may be NULL. QRES_E_ARG or QRES_E_MEMORY; free the copy anyway. */
+static int files_hints_copy(struct files_hints *hints,
+                            const struct qres_text_hints *given,
+                            struct fault *fault) {
+    struct text_encoding encoding;
+    uint64_t later = 0;
+
+    if (!NATIVE_ONLY(given != NULL)) {
+        return QRES_OK;
+    }
+    for (size_t i = 0; i < sizeof given->later / sizeof given->later[0]; i++) {
+        later |= given->later[i];
+    }
+    if (later != 0 || given->skip > UINT32_MAX) {
+        return fault_set(
+            fault, QRES_E_ARG,
+            "hints: later must be 0, and skip must fit in 32 bits");
+    }
+    if (text_encoding_choose(&encoding, given->encoding, fault) != QRES_OK) {
+        return fault->result;
+    }
+    hints->skip = (uint32_t)given->skip;
+    return copy_hint(given->header, &hints->header) &&
+                   copy_hint(given->encoding, &hints->encoding) &&
+                   copy_hint(given->column_types, &hints->column_types)
+               ? QRES_OK
+               : fault_set(fault, QRES_E_MEMORY, "out of memory");
+}
+
+/* Whether they place the header row or the first data row. */
+static bool files_hints_place_rows(const struct files_hints *hints) {
+    return hints->header != NULL || hints->skip != 0;
+}
+
+struct input_choice files_hints_choice(const struct files_hints *hints,
+                                       const struct input *text) {
+    return (struct input_choice){
+        .header = hints->header,
+        .skip = hints->skip,
+        .encoding = hints->encoding != NULL ? hints->encoding : text->encoding};
+}
+
+static void files_hints_free(struct files_hints *hints) {
+    free(hints->header);
+    free(hints->encoding);
+    free(hints->column_types);
+}
+
+/* files_open.c: warns if the input is HTML or XML that is named .xls. */
+static void files_notice_markup(const struct qres_file *file) {
+    const char *advice = foreign_markup_advice(&file->in);
+    char named[400];
+
+    if (advice != NULL) {
+        files_notice(file, foreign_name_files(advice, file->name, NULL, named,
+                                              sizeof named));
+    }
+}
 
 /* ---- what is lent ------------------------------------------------------- */
 

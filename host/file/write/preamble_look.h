@@ -8,14 +8,6 @@
 
 #include "packer.h"
 
-/*
- * Extends job->before if the data rows may start after it. The bytes are then
- * in `look`, which must outlive the job. Returns 0 or the error in `fault`.
- */
-int preamble_look(struct qres_buffer *look,
-                  const struct qres_head_choice *choice, struct pack_job *job,
-                  struct fault *fault);
-
 /* QRES_E_ARG if `format` (0: any) cannot store the dialect's preamble. */
 int preamble_check_format(const struct qres_dialect *dialect, uint16_t format,
                           struct fault *fault);

@@ -27,7 +27,7 @@ struct query_request {
     const char *const *where; /* [where_count] TAG=VALUE, all must match */
     size_t where_count;
     enum qres_form form;   /* QRES_CSV, QRES_JSONL or QRES_NPY */
-    bool escapes_formulas; /* in CSV; see formula_escape.h */
+    bool escapes_formulas; /* in CSV; see query_writer.c */
     const char *prefix;    /* of the parameters in messages: "--" or "" */
     /* Receives the output. Anything but 0 ends the query. */
     int (*write)(void *context, const void *bytes, size_t size);

@@ -157,10 +157,7 @@ bool web_influx_begin(const struct web *web, struct http_exchange *exchange);
 const char *web_influx_parameter(const struct http_request *request,
                                  const char *name);
 
-/* web_forward.c */
-/* Announces the receiver; true if this write is a request for it. */
-bool web_forward_take(struct web *web, const struct http_request *request,
-                      struct http_exchange *exchange);
+/* web_ingest.c */
 
 /* web_ingest.c */
 web_page web_ingest_write;

@@ -21,11 +21,4 @@ struct delivery {
     uint32_t held[DELIVERY_ROUNDS]; /* slots of the last rounds: round mod 16 */
 };
 
-/*
- * To be called after each event. Slots count that are there for the first time
- * if they were heard, and not if they are one's own or were kept.
- */
-void delivery_look(struct delivery *delivery, const struct qres_window *window,
-                   uint64_t now_us, int is_heard);
-
 #endif

@@ -20,9 +20,6 @@ struct event_memory {
 /* Where a node has its state. */
 struct event_memory event_memory_of(const struct member_inside *inside);
 
-/* Of all parts as they are written, each behind its size of 4 bytes. */
-size_t event_memory_size(const struct event_memory *memory);
-
 /*
  * Puts back what was written. Returns 0, or QRES_E_VERSION with the node
  * untouched: another build, or a processor that keeps it otherwise.

@@ -9,14 +9,144 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "delivery.h"
 #include "event_log.h"
 #include "member_state.h"
 #include "node_number.h"
 #include "reputation_pack.h"
 
+/* ---- member diagnosis ---------------------------------------------------- */
+
+/* Determines why a member is not healthy. */
+
+/* Its own clock minus that of the nearest peer; 0 if one is in its round. */
+static int64_t clock_off(const struct member *member,
+                         const struct qres_report *report) {
+    int64_t nearest = INT64_MAX;
+
+    for (unsigned i = 0; i < report->link_count; i++) {
+        int64_t ahead = report->links[i].ahead;
+
+        if (report->links[i].is_open && qres_abs64(ahead) <= 1) {
+            return 0;
+        }
+        if (report->links[i].is_open &&
+            qres_abs64(ahead) < qres_abs64(nearest)) {
+            nearest = ahead;
+        }
+    }
+    return nearest == INT64_MAX
+               ? 0
+               : -nearest * (int64_t)member->config.policy.period_us;
+}
+
+/* Fewer than 3 witnesses are inconclusive: spec/protocol.md 9. */
+static bool is_outvoted(const struct qres_report *report) {
+    return report->shown >= 3 && 2 * report->same <= report->shown;
+}
+
+static enum member_trouble find_trouble(const struct member *member,
+                                        const struct qres_link_counts *counts,
+                                        const struct member_status *status) {
+    const struct qres_certificate *own = &member->config.certificate;
+    uint64_t epoch = status->report.round / QRES_EPOCH_ROUNDS;
+
+    if (status->report.join == QRES_JOIN_BANNED) {
+        return MEMBER_BANNED;
+    }
+    if (epoch < own->first_epoch || epoch > own->last_epoch) {
+        return MEMBER_EXPIRED;
+    }
+    if (status->report.open_count == 0) {
+        return counts->foreign != member->foreign ? MEMBER_FOREIGN
+               : member->own_contacts + 1u == 1u << member->config.contact_count
+                   ? MEMBER_NO_CONTACT
+                   : MEMBER_NO_ANSWER;
+    }
+    if (status->clock_us != 0) {
+        return MEMBER_CLOCK;
+    }
+    if (member->neighbours != NULL) {
+        return MEMBER_WELL; /* each judges by what it hears */
+    }
+    if (member->vector.averager != NULL || member->committee != NULL) {
+        return MEMBER_WELL; /* it is idle until weights are submitted */
+    }
+    if (status->report.authors == 0 &&
+        status->authors < QRES_STATE_AUTHORS_MIN) {
+        return MEMBER_FEW;
+    }
+    return status->report.authors == 0               ? MEMBER_YOUNG
+           : status->report.join == QRES_JOIN_SYNCED ? MEMBER_WELL
+           : is_outvoted(&status->report)            ? MEMBER_DISAGREES
+                                                     : MEMBER_UNCONFIRMED;
+}
+
+/* Sets `clock_us` and `trouble` from the other fields of `status`. */
+static void member_diagnose(const struct member *member,
+                            const struct qres_link_counts *counts,
+                            struct member_status *status) {
+    status->clock_us = clock_off(member, &status->report);
+    status->trouble = find_trouble(member, counts, status);
+}
+
+/* ---- member -------------------------------------------------------------- */
+
 /* Samples before its weights are worth saying once in months. */
 #define RELEASE_LEAST 1024
 #define NEVER         UINT64_MAX
+
+/* ---- delivery times ------------------------------------------------------ */
+
+/* Counts what came since the last look, by the window. */
+
+const double delivery_bounds[DELIVERY_BOUNDS] = {0.1, 0.5, 1,   5,
+                                                 10,  60,  600, 3600};
+
+static void count(struct delivery *delivery, uint32_t slots, double seconds) {
+    unsigned i = 0;
+
+    while (i < DELIVERY_BOUNDS && seconds > delivery_bounds[i]) {
+        i++;
+    }
+    delivery->within[i] += slots;
+    delivery->sum_s += slots * seconds;
+}
+
+/*
+ * To be called after each event. Slots count that are there for the first time
+ * if they were heard, and not if they are one's own or were kept.
+ */
+static void delivery_look(struct delivery *delivery,
+                          const struct qres_window *window, uint64_t now_us,
+                          int is_heard) {
+    const struct qres_swarm_policy *policy = &window->policy;
+    uint64_t round = now_us < policy->start_us
+                         ? 0
+                         : (now_us - policy->start_us) / policy->period_us;
+    uint64_t fresh = round - delivery->round; /* rounds that began since */
+
+    if (round < delivery->round) {
+        return; /* the clock was set back */
+    }
+    delivery->round = round;
+    for (unsigned back = 0; back < DELIVERY_ROUNDS && back <= round; back++) {
+        uint64_t begun_us =
+            policy->start_us + (round - back) * policy->period_us;
+        uint32_t *held = &delivery->held[(round - back) % DELIVERY_ROUNDS];
+        uint32_t slots;
+
+        *held = back < fresh ? 0 : *held;
+        (void)qres_window_find(window, round - back, &slots);
+        if (slots > *held) {
+            if (is_heard) {
+                count(delivery, slots - *held,
+                      (double)(now_us - begun_us) / 1e6);
+            }
+            *held = slots;
+        }
+    }
+}
 
 /* ---- steps -------------------------------------------------------------- */
 

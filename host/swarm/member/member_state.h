@@ -66,9 +66,4 @@ struct member {
     struct qres_drop drops[QRES_DROPS_MAX];
 };
 
-/* Sets `clock_us` and `trouble` from the other fields of `status`. */
-void member_diagnose(const struct member *member,
-                     const struct qres_link_counts *counts,
-                     struct member_status *status);
-
 #endif

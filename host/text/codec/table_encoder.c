@@ -7,15 +7,107 @@
 #include <string.h>
 
 #include "header.h"
+#include "meaning_counts.h"
+#include "pattern_encoder.h"
 #include "qres/file.h"
 #include "cell_run.h"
 #include "fault.h"
+#include "row_reader.h"
+#include "table.h"
+#include "text_coder.h"
 #include "ulp_offsets.h"
 #include "number.h"
 #include "shape_detect.h"
 #include "table_remix.h"
-#include "text_column.h"
+#include "words.h"
 #include "zone_groups.h"
+
+/* ---- text column --------------------------------------------------------- */
+
+/*
+ * Stores a column of strings as words or as a text page. Spec: spec/table.md
+ * 3.5.
+ */
+
+#define TYPE_SAMPLE_COUNT 512
+
+/* QRES_E_LIMIT if there are more than `limit` words. */
+static int fill_words(struct qres_table_column *column,
+                      const struct qres_cell *cells, uint32_t rows,
+                      uint32_t limit, struct qres_text_forms *forms) {
+    struct qres_words words = {0};
+    int result = qres_words_find_all(&words, cells, rows, limit, column->cells);
+    uint32_t nulls = 0;
+
+    for (uint32_t row = 0; row < rows; row++) {
+        nulls += cells[row].text == NULL;
+    }
+    column->missing_count = nulls;
+    if (result == QRES_OK) {
+        column->shape.kind = QRES_SHAPE_WORDS;
+        column->shape.type = QRES_TYPE_I64;
+        result = qres_words_sort(words.cells.items, words.count, column->cells,
+                                 rows);
+    }
+    if (result == QRES_OK) {
+        result = qres_buffer_varint(&column->text, words.count);
+    }
+    if (result == QRES_OK) {
+        result = qres_strings_pack(words.cells.items, words.count, forms,
+                                   &column->text);
+    }
+    qres_words_free(&words);
+    return result;
+}
+
+/*
+ * Type inference ignores how often a word occurs, so one stray word would turn
+ * a dictionary of numbers or timestamps into text.
+ */
+static bool is_inferred_as_text(const struct qres_cell *cells, uint32_t rows) {
+    struct qres_meaning_counts counts = {0};
+
+    for (uint32_t row = 0; row < rows && row < TYPE_SAMPLE_COUNT; row++) {
+        if (cells[row].text != NULL) {
+            qres_meaning_count_cell(&counts, cells[row], 1);
+        }
+    }
+    return qres_meaning_counts_are_settled(&counts);
+}
+
+/*
+ * Fills a column of the kind words or text; text with many repeated strings
+ * becomes words. Overwrites cells[rows], whose text is NULL in malformed rows.
+ */
+static int qres_text_column_fill(struct qres_table_column *column,
+                                 struct qres_cell *cells, uint32_t rows,
+                                 struct qres_text_forms *forms) {
+    bool is_words = column->shape.kind == QRES_SHAPE_WORDS;
+    size_t count = 0;
+    int result = QRES_E_LIMIT;
+
+    column->text.size = 0;
+    /* A quick writer has seen only a sample, in which few words repeat. */
+    if (is_words || forms->is_quick) {
+        result = fill_words(column, cells, rows,
+                            is_words ? rows : qres_words_limit(rows), forms);
+    }
+    if (result == QRES_E_LIMIT && is_inferred_as_text(cells, rows)) {
+        result = fill_words(column, cells, rows, rows / 4 * 3, forms);
+    }
+    if (result != QRES_E_LIMIT) {
+        return result;
+    }
+    column->missing_count = 0;
+    for (uint32_t row = 0; row < rows; row++) {
+        if (cells[row].text != NULL) {
+            cells[count++] = cells[row];
+        }
+    }
+    return qres_strings_pack(cells, count, forms, &column->text);
+}
+
+/* ---- table encoder ------------------------------------------------------- */
 
 #define DETECT_SIZE ((size_t)1 << 16)
 /* The text and spans of a block of rows should fit the first-level cache. */
@@ -46,6 +138,57 @@ struct qres_table_encoder {
     bool shaped;                   /* the columns have shapes */
     bool is_quick;
 };
+
+/* ---- table plain --------------------------------------------------------- */
+
+/* A group whose rows are kept as lines of text. Spec: spec/table.md 1, 4.2. */
+
+/* A column of which no row has a cell. */
+static int empty_column(struct qres_table_column *column, uint32_t rows) {
+    int result = QRES_OK;
+
+    column->text.size = 0;
+    column->escapes.size = 0;
+    column->missing_count = 0;
+    if (column->shape.kind == QRES_SHAPE_TEXT) {
+        return qres_text_pack(NULL, 0, &column->text);
+    }
+    for (uint32_t row = 0; row < rows; row++) {
+        column->cells[row] = qres_type_missing(column->shape.type);
+    }
+    column->missing_count = rows;
+    if (column->shape.kind == QRES_SHAPE_WORDS) {
+        result = qres_buffer_varint(&column->text, 0);
+        if (result == QRES_OK) {
+            result = qres_text_pack(NULL, 0, &column->text);
+        }
+    }
+    return result;
+}
+
+int qres_table_group_plain(struct qres_table_group *group) {
+    struct qres_escapes lines = {0};
+    int result = QRES_OK;
+
+    for (uint32_t row = 0; row < group->rows && result == QRES_OK; row++) {
+        size_t next = (size_t)(row + 1) * group->columns;
+        size_t from = group->spans[next - group->columns].from;
+        size_t end =
+            row + 1 < group->rows ? group->spans[next].from : group->text_size;
+        struct qres_cell line = {group->text + from, end - from};
+
+        result = qres_escapes_add(&lines, row, line);
+    }
+    if (result == QRES_OK) {
+        result = qres_escapes_pack_odd(
+            &lines, group->is_open, &(struct qres_text_forms){0}, &group->odd);
+    }
+    for (uint32_t i = 0; i < group->columns && result == QRES_OK; i++) {
+        result = empty_column(&group->column[i], group->rows);
+    }
+    qres_escapes_free(&lines);
+    return result;
+}
 
 /* ---- cells ----------------------------------------------------------- */
 

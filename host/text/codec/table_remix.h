@@ -16,8 +16,5 @@ int qres_table_group_remix(struct qres_table_group *group,
 /* The same for the row group that the encoder returned last. */
 int qres_table_encoder_remix(struct qres_table_encoder *encoder,
                              struct qres_remix *remix);
-/* The same for the preamble; `out` ends with the packed dialect. */
-int qres_dialect_remix(const struct qres_dialect *dialect,
-                       struct qres_buffer *out, struct qres_remix *remix);
 
 #endif

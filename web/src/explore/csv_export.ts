@@ -2,7 +2,7 @@
 const FORMULA = /^[\0- "]*[-+=@]/;
 const NUMBER = /^ *[-+][.,]?\d[\d.,]*(e[-+]?\d+)?%? *$/i;
 
-/** As `form=spreadsheet` of the recorder; see formula_escape.h. */
+/** As `form=spreadsheet` of the recorder; see query_writer.c. */
 const escapeFormulas = (text: string): string =>
   text.replace(/[^;\t\r\n]+/g, (part) =>
     FORMULA.test(part) && !NUMBER.test(part) ? `'${part}` : part,
