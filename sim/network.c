@@ -163,7 +163,7 @@ static enum sim_end find_end(struct shard *shard, struct host *host,
                : SIM_END_ARRIVED;
 }
 
-static uint64_t hash_bytes(const uint8_t *bytes, size_t size) {
+static uint64_t digest_bytes(const uint8_t *bytes, size_t size) {
     uint64_t sum = size;
     size_t at = 0;
 
@@ -186,7 +186,7 @@ void network_send(struct shard *shard, struct host *host, uint64_t time_us,
     enum sim_end end;
 
     shard->tally.sent++;
-    trace(host, hash_bytes(send->bytes, send->size));
+    trace(host, digest_bytes(send->bytes, send->size));
     if (wait == SIM_NEVER) {
         shard->tally.ends[SIM_END_JAMMED]++;
         return;

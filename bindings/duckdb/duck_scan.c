@@ -12,7 +12,7 @@
 #define SEARCH_MAX_MS 250 /* CPU time without output; see find_rows */
 
 /* The source of one vector of the output. */
-struct output {
+struct scan_output {
     const struct duck_column *column; /* NULL: DuckDB only counts the rows */
     size_t cells;                     /* index in a batch */
 };
@@ -22,7 +22,7 @@ struct duck_execution {
     const struct duck_table *table;
     struct qres_dataset *dataset;
     const struct qres_dataset_info *info;
-    struct output *outputs;
+    struct scan_output *outputs;
     uint64_t output_count;
     const char **names; /* NULL-terminated and distinct */
     _Atomic uint64_t next_group;
@@ -79,7 +79,7 @@ static void plan_outputs(struct duck_execution *execution,
     execution->outputs = duck_calloc(call, count, sizeof *execution->outputs);
     execution->names = duck_calloc(call, count + 1, sizeof *execution->names);
     for (uint64_t i = 0; i < count && !duck_has_failed(call); i++) {
-        struct output *output = &execution->outputs[i];
+        struct scan_output *output = &execution->outputs[i];
         uint64_t index = call.api->output_column(info, i);
 
         if (index >= table->column_count) {
@@ -280,7 +280,7 @@ size_t duck_worker_fill(struct duck_worker *worker,
         .count = (size_t)(left < capacity ? left : capacity)};
     worker->row += slice.count;
     for (uint64_t i = 0; i < execution->output_count; i++) {
-        const struct output *output = &execution->outputs[i];
+        const struct scan_output *output = &execution->outputs[i];
 
         if (output->column == NULL) {
             continue;

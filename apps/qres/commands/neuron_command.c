@@ -260,7 +260,7 @@ static void print_column(const struct trace *trace, const char *gene,
 /* ---- JSON ---------------------------------------------------------------- */
 
 /* One row a sample, each an object on a line of its own. */
-static void print_rows(const struct trace *trace) {
+static void print_trace_rows(const struct trace *trace) {
     for (size_t i = 0; i < trace->count; i++) {
         const struct trace_row *row = &trace->rows[i];
         struct json json = {0};
@@ -337,7 +337,7 @@ static int show_column(struct show *show, uint32_t index, struct fault *fault) {
     if (result == QRES_OK && options->json && options->summary) {
         put_figures(&show->json, &trace);
     } else if (result == QRES_OK && options->json) {
-        print_rows(&trace);
+        print_trace_rows(&trace);
     } else if (result == QRES_OK && !options->quiet) {
         print_column(&trace, show->gene, options->summary, has_colour());
     }

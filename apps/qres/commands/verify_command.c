@@ -11,19 +11,19 @@
 #include "options.h"
 #include "reading.h"
 
-#define FAULTS_MAX 20 /* see struct qres_checked */
+#define VERDICT_FAULTS_MAX 20 /* see struct qres_checked */
 
 struct verdict {
     struct reading from; /* the first: the context of the library's calls */
     struct qres_checked checked;
-    struct fault faults[FAULTS_MAX];
+    struct fault faults[VERDICT_FAULTS_MAX];
     size_t fault_count;
 };
 
 static void take_fault(void *context, const struct qres_failure *what) {
     struct verdict *verdict = context;
 
-    if (verdict->fault_count < FAULTS_MAX) {
+    if (verdict->fault_count < VERDICT_FAULTS_MAX) {
         reading_fault(&verdict->faults[verdict->fault_count++], what);
     }
 }

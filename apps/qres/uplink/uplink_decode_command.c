@@ -65,8 +65,8 @@ static int print_row(struct decoding *decoding, const struct planner_row *row,
     return QRES_OK;
 }
 
-static int print_rows(struct decoding *decoding,
-                      const struct planner_capture *capture) {
+static int print_decoded_rows(struct decoding *decoding,
+                              const struct planner_capture *capture) {
     const struct uplink_schema *schema = capture->schema;
     int result = QRES_OK;
 
@@ -169,7 +169,8 @@ enum exit_code run_uplink_decode(const struct options *options) {
                          "decode accepts one FILE; combine several with cat");
     }
     if (planner_capture_read(&capture, path, &fault) == QRES_OK &&
-        fault_code(&fault, print_rows(&decoding, &capture)) == QRES_OK) {
+        fault_code(&fault, print_decoded_rows(&decoding, &capture)) ==
+            QRES_OK) {
         code = say_summary(&decoding, &capture, options->quiet);
     } else {
         code = fault_say(&fault, decoding.name);

@@ -71,7 +71,7 @@ static bool read_offset(struct qres_cell *rest, int32_t *east_s) {
     return is_valid;
 }
 
-static bool read_date(struct qres_cell *rest, struct zone_change *change) {
+static bool read_date(struct qres_cell *rest, struct zone_transition *change) {
     if (accept_byte(rest, 'M')) {
         change->form = 'M';
         return read_integer(rest, 1, 12, &change->month) &&
@@ -83,7 +83,8 @@ static bool read_date(struct qres_cell *rest, struct zone_change *change) {
     return read_integer(rest, change->form == 'J', 365, &change->day);
 }
 
-static bool read_change(struct qres_cell *rest, struct zone_change *change) {
+static bool read_change(struct qres_cell *rest,
+                        struct zone_transition *change) {
     change->time_s = 2 * HOUR_S;
     return accept_byte(rest, ',') && read_date(rest, change) &&
            (!accept_byte(rest, '/') || read_time(rest, 167, &change->time_s));
@@ -108,7 +109,7 @@ bool zone_rule_parse(struct zone_rule *rule, struct qres_cell text) {
 /* ---- evaluation --------------------------------------------------------- */
 
 /* Days since 1970. */
-static int64_t find_change_day(const struct zone_change *change, int year) {
+static int64_t find_change_day(const struct zone_transition *change, int year) {
     int64_t first;
     int day;
 

@@ -12,7 +12,7 @@
 #include "buffer.h"
 
 /* When the clocks change in each year. */
-struct zone_change {
+struct zone_transition {
     char form; /* 'M', 'J', or 0 for a day of the year counted from 0 */
     int month;
     int week; /* 1 to 5; 5 is the last */
@@ -25,8 +25,8 @@ struct zone_rule {
     int32_t standard_s;
     int32_t daylight_s;
     bool has_daylight;
-    struct zone_change start;
-    struct zone_change end;
+    struct zone_transition start;
+    struct zone_transition end;
 };
 
 /* False if the text is not a rule; `rule` is then undefined. */

@@ -7,7 +7,7 @@
 
 #include "iql_plan.h"
 
-struct column_list {
+struct select_list {
     struct iql_plan *plan;
     struct iql_query *query;
     struct iql_node **link;
@@ -20,7 +20,7 @@ static bool is_pattern(const struct iql_node *node) {
     return node->kind == IQL_WILDCARD || node->kind == IQL_REGEX;
 }
 
-static void expand_dimensions(struct column_list *list) {
+static void expand_dimensions(struct select_list *list) {
     struct iql_plan *plan = list->plan;
     const struct name_table *tags = &plan->schema.tags;
 
@@ -40,7 +40,7 @@ static void expand_dimensions(struct column_list *list) {
     iql_sort_names(list->query, &plan->dimensions);
 }
 
-static void add_column(struct column_list *list, struct iql_node *node) {
+static void add_column(struct select_list *list, struct iql_node *node) {
     if (list->plan->column_count == IQL_COLUMN_MAX) {
         iql_fail(list->query, "the statement exceeds the limit of %d columns",
                  IQL_COLUMN_MAX);
@@ -53,14 +53,14 @@ static void add_column(struct column_list *list, struct iql_node *node) {
 }
 
 /* Wildcards multiply nodes, so these count as points. */
-static struct iql_node *copy_node(struct column_list *list,
+static struct iql_node *copy_node(struct select_list *list,
                                   struct iql_node node) {
     return iql_add_points(list->query, sizeof node / IQL_POINT_SIZE)
                ? iql_make_node(list->query, node)
                : NULL;
 }
 
-static void add_reference(struct column_list *list, struct qres_cell name,
+static void add_reference(struct select_list *list, struct qres_cell name,
                           unsigned cast) {
     add_column(list, copy_node(list, (struct iql_node){.kind = IQL_NAME,
                                                        .name = name,
@@ -68,14 +68,14 @@ static void add_reference(struct column_list *list, struct qres_cell name,
 }
 
 /* Appends a part of a name, after an underscore unless it is the first. */
-static void put_part(struct column_list *list, struct qres_cell part) {
+static void put_part(struct select_list *list, struct qres_cell part) {
     (void)iql_check(list->query,
                     qres_buffer_put(&list->text, "_", list->text.size != 0));
     (void)iql_check(list->query,
                     qres_buffer_put(&list->text, part.text, part.size));
 }
 
-static struct qres_cell keep_name(struct column_list *list) {
+static struct qres_cell keep_name(struct select_list *list) {
     return iql_add_points(list->query, list->text.size / IQL_POINT_SIZE)
                ? iql_copy(list->query, iql_buffer_text(&list->text))
                : qres_cell_of("");
@@ -84,7 +84,7 @@ static struct qres_cell keep_name(struct column_list *list) {
 /* NOLINTBEGIN(misc-no-recursion): bounded by IQL_HEIGHT_MAX */
 
 /* Copies an expression with a field in place of `pattern`. */
-static struct iql_node *substitute(struct column_list *list,
+static struct iql_node *substitute(struct select_list *list,
                                    const struct iql_node *node,
                                    const struct iql_node *pattern,
                                    struct qres_cell field) {
@@ -108,7 +108,7 @@ static struct iql_node *substitute(struct column_list *list,
     return copy_node(list, copy);
 }
 
-static void put_default_name(struct column_list *list,
+static void put_default_name(struct select_list *list,
                              const struct iql_node *node) {
     if (node->kind == IQL_BINARY) {
         put_default_name(list, node->left);
@@ -121,7 +121,7 @@ static void put_default_name(struct column_list *list,
 /* NOLINTEND(misc-no-recursion) */
 
 /* `call` is the one whose argument is a pattern, or NULL if `node` is one. */
-static void expand(struct column_list *list, const struct iql_node *node,
+static void expand(struct select_list *list, const struct iql_node *node,
                    const struct iql_node *call) {
     const struct iql_plan *plan = list->plan;
     const struct iql_node *pattern = call == NULL ? node : call->left;
@@ -160,7 +160,7 @@ static void expand(struct column_list *list, const struct iql_node *node,
     }
 }
 
-static void add_field(struct column_list *list, struct iql_node *node) {
+static void add_field(struct select_list *list, struct iql_node *node) {
     const struct iql_node *call = NULL;
     const struct iql_node *inner = node;
 
@@ -182,7 +182,7 @@ static void add_field(struct column_list *list, struct iql_node *node) {
 }
 
 /* A name that repeats becomes NAME_1, then NAME_2. Aliases are not changed. */
-static void name_columns(struct column_list *list) {
+static void name_columns(struct select_list *list) {
     struct name_table used = {0};
 
     for (const struct iql_node *node = list->plan->columns; node != NULL;
@@ -219,7 +219,7 @@ static void name_columns(struct column_list *list) {
 }
 
 void iql_plan_columns(struct iql_plan *plan) {
-    struct column_list list = {
+    struct select_list list = {
         .plan = plan, .query = plan->query, .link = &plan->columns};
     bool has_field = false;
 

@@ -160,7 +160,7 @@ static int learn_again(struct packet_link *own, const struct sample_set *set,
     return outcome(fault, result);
 }
 
-static int pack(struct telemetry_link *own, struct fault *fault) {
+static int pack_link(struct telemetry_link *own, struct fault *fault) {
     size_t room = 1u << 20;
     int result;
 
@@ -234,7 +234,7 @@ int telemetry_link_learn(struct telemetry_link *own,
         result = read_heartbeat(choice, &learned.stream.heartbeat, fault);
     }
     if (result == QRES_OK) {
-        result = pack(&learned, fault);
+        result = pack_link(&learned, fault);
     }
     /* Both ends use the link as it comes back from its bytes. */
     if (result == QRES_OK) {

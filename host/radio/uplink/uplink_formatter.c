@@ -20,18 +20,18 @@
 /* The build generates this string from uplink_formatter.js. */
 extern const char uplink_formatter_script[];
 
-struct printer {
+struct script_printer {
     struct qres_buffer *out;
     bool has_failed;
 };
 
-static void put_text(struct printer *printer, const char *text) {
+static void put_text(struct script_printer *printer, const char *text) {
     printer->has_failed |=
         qres_buffer_put(printer->out, text, strlen(text)) != QRES_OK;
 }
 
 PRINTF_LIKE(2, 3)
-static void print(struct printer *printer, const char *format, ...) {
+static void print(struct script_printer *printer, const char *format, ...) {
     char text[256];
     va_list arguments;
 
@@ -42,7 +42,7 @@ static void print(struct printer *printer, const char *format, ...) {
 }
 
 /* A valid schema contains no character that JavaScript must escape. */
-static void print_schema(struct printer *printer,
+static void print_schema(struct script_printer *printer,
                          const struct uplink_schema *schema) {
     put_text(printer, "  // ");
     put_text(printer, schema->text);
@@ -69,7 +69,7 @@ static void print_schema(struct printer *printer,
     put_text(printer, "    ]\n  },\n");
 }
 
-static void print_table(struct printer *printer) {
+static void print_table(struct script_printer *printer) {
     put_text(printer, "var QRES_TABLE = [\n");
     for (unsigned row = 0; row < TABLE_ROW_COUNT; row++) {
         for (unsigned i = 0; i < TABLE_COLUMN_COUNT; i++) {
@@ -83,7 +83,7 @@ static void print_table(struct printer *printer) {
 
 int uplink_formatter_write(const char *const *texts, size_t count,
                            struct qres_buffer *out, struct fault *fault) {
-    struct printer printer = {out, false};
+    struct script_printer printer = {out, false};
     struct uplink_schema schema;
     bool is_printed[UINT8_MAX + 1] = {false};
     size_t start = out->size;

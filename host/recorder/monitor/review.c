@@ -23,7 +23,7 @@
 
 #define DAY_S 86400
 
-struct check {
+struct review_check {
     const struct settings *settings;
     struct review_request request;
     struct fault log_fault;
@@ -34,7 +34,7 @@ struct check {
 };
 
 /* `index` is that of the stream's setting, or their count if it has none. */
-static void check_stream(struct check *check, const char *stream,
+static void check_stream(struct review_check *check, const char *stream,
                          size_t index) {
     const struct settings *settings = check->settings;
     /* Predicted values repeat, so none counts as stuck. */
@@ -94,7 +94,8 @@ static bool is_configured(const struct settings *settings, const char *stream) {
 }
 
 /* Without `check`, only the old caches are removed. */
-static void visit_series_streams(struct check *check, const char *state) {
+static void visit_series_streams(struct review_check *check,
+                                 const char *state) {
     struct dir_list streams;
     const char *stream;
 
@@ -117,7 +118,7 @@ int review(const struct settings *settings, const char *state) {
     int64_t now_s = wall_clock_s();
     int64_t first_day = now_s / DAY_S - (int64_t)settings->watch_days;
     struct series_log log = {0};
-    struct check check = {
+    struct review_check check = {
         .settings = settings,
         .request = {.state = state,
                     .now_s = now_s,

@@ -17,7 +17,7 @@
 #define NUMBER_SIZE_MAX 400 /* "%f" prints up to 317 characters */
 #define QUOTED_MAX      24  /* bytes of the input that a message repeats */
 
-static int quoted_size(struct qres_cell span) {
+static int excerpt_size(struct qres_cell span) {
     return span.size < QUOTED_MAX ? (int)span.size : QUOTED_MAX;
 }
 
@@ -47,7 +47,7 @@ static int read_weights(struct model_request *request, struct qres_cell array,
     if (token.kind != JSON_TOKEN_ARRAY) {
         return fault_set(fault, QRES_E_DATA,
                          "%s is %.*s: expected an array of numbers", name,
-                         quoted_size(array), (const char *)array.text);
+                         excerpt_size(array), (const char *)array.text);
     }
     if (json_token_next(&ahead).kind == JSON_TOKEN_ARRAY_END) {
         return QRES_OK;
@@ -63,7 +63,7 @@ static int read_weights(struct model_request *request, struct qres_cell array,
             return fault_set(
                 fault, QRES_E_DATA,
                 "%s[%zu] is %.*s: expected a finite number%s", name,
-                request->count, quoted_size(token.span),
+                request->count, excerpt_size(token.span),
                 (const char *)token.span.text,
                 token.kind == JSON_TOKEN_ARRAY ? "; flatten the array" : "");
         }
@@ -87,7 +87,7 @@ static int read_error(struct model_request *request, struct json_token token,
     return fault_set(fault, QRES_E_DATA,
                      "error is %.*s: expected a finite number, 0 or more; omit "
                      "it if it is unknown",
-                     quoted_size(token.span), (const char *)token.span.text);
+                     excerpt_size(token.span), (const char *)token.span.text);
 }
 
 static int read_digest(const char *key, struct json_token token,
@@ -101,7 +101,7 @@ static int read_digest(const char *key, struct json_token token,
     return fault_set(fault, QRES_E_DATA,
                      "%s is %.*s: expected the digest of the %s "
                      "weights, as 64 hexadecimal digits",
-                     key, quoted_size(token.span), text, key);
+                     key, excerpt_size(token.span), text, key);
 }
 
 int model_request_parse(struct model_request *request, const void *body,
@@ -144,7 +144,7 @@ int model_request_parse(struct model_request *request, const void *body,
                                "unknown or repeated key %.*s: expected "
                                "\"weights\" or \"change\", and optionally "
                                "\"error\", \"initial\" and \"parent\"",
-                               quoted_size(member.key),
+                               excerpt_size(member.key),
                                (const char *)member.key.text);
         }
         if (result != QRES_OK) {

@@ -28,7 +28,7 @@ enum { PATH_SIZE = 4096, PARTIES_MAX = 1998 /* machines, and replacements */ };
 
 #define BOUND_MIN 0.0001 /* of a change: about 100 training units */
 
-struct census {
+struct roster_census {
     const char *folder;
     struct node_keys authority;
     struct qres_swarm_policy policy;
@@ -43,7 +43,7 @@ static void path_in(const char *folder, const char *name, char *path) {
     (void)snprintf(path, PATH_SIZE, "%s/%s", folder, name);
 }
 
-static int is_listed(const struct census *census, uint64_t serial) {
+static int is_listed(const struct roster_census *census, uint64_t serial) {
     for (unsigned i = 0; i < census->count; i++) {
         if (census->parties[i].serial == serial) {
             return 1;
@@ -52,7 +52,7 @@ static int is_listed(const struct census *census, uint64_t serial) {
     return 0;
 }
 
-static int is_revoked(const struct census *census, uint64_t serial) {
+static int is_revoked(const struct roster_census *census, uint64_t serial) {
     uint8_t revocation[QRES_REVOCATION_SIZE];
     char path[PATH_SIZE];
     char name[48];
@@ -63,7 +63,7 @@ static int is_revoked(const struct census *census, uint64_t serial) {
            qres_load64(revocation) == serial;
 }
 
-static void add(struct census *census, const struct mask_party *party) {
+static void add(struct roster_census *census, const struct mask_party *party) {
     if (census->count < PARTIES_MAX && !is_listed(census, party->serial) &&
         !is_revoked(census, party->serial)) {
         census->parties[census->count++] = *party;
@@ -72,7 +72,7 @@ static void add(struct census *census, const struct mask_party *party) {
 
 /* ---- join files ---------------------------------------------------------- */
 
-static int take_join(struct census *census, const char *path,
+static int take_join(struct roster_census *census, const char *path,
                      struct fault *fault) {
     struct qres_swarm_policy policy;
     struct mask_party party = {.serial = 0};
@@ -121,7 +121,7 @@ static int take_join(struct census *census, const char *path,
     return result;
 }
 
-static int take_joins(struct census *census, struct fault *fault) {
+static int take_joins(struct roster_census *census, struct fault *fault) {
     struct dir_list files;
     const char *name;
     int result = QRES_OK;
@@ -142,7 +142,7 @@ static int take_joins(struct census *census, struct fault *fault) {
 
 /* ---- the roster before --------------------------------------------------- */
 
-static int take_before(struct census *census, struct fault *fault) {
+static int take_before(struct roster_census *census, struct fault *fault) {
     struct qres_signer signer = node_keys_signer(&census->authority);
     struct fault own = {0};
     char path[PATH_SIZE];
@@ -173,7 +173,7 @@ static int take_before(struct census *census, struct fault *fault) {
 }
 
 /* Without a ledger, node N + fleet is the replacement of node N. */
-static int drop_replaced(struct census *census, struct fault *fault) {
+static int drop_replaced(struct roster_census *census, struct fault *fault) {
     struct ledger ledger = {0};
     int result = ledger_read(&ledger, census->folder, fault);
     uint32_t nodes = swarm_policy_nodes(&census->policy);
@@ -198,7 +198,7 @@ static int drop_replaced(struct census *census, struct fault *fault) {
 
 /* ---- the next one -------------------------------------------------------- */
 
-static int write_roster(const struct census *census,
+static int write_roster(const struct roster_census *census,
                         const struct mask_rules *rules, struct fault *fault) {
     size_t size = mask_roster_size(rules, census->count);
     const struct mask_draft draft = {*rules, census->policy.swarm,
@@ -234,7 +234,7 @@ static int write_roster(const struct census *census,
  * noise: what the caller does not set is taken from the previous one.
  */
 static struct privacy_terms
-inherit_noise(const struct census *census,
+inherit_noise(const struct roster_census *census,
               const struct roster_founding *founding) {
     const struct noise_rules *before = &census->before.roster.rules.noise;
     struct privacy_terms terms = founding->noise;
@@ -265,7 +265,7 @@ inherit_noise(const struct census *census,
 }
 
 /* Larger groups need less noise per member. */
-static uint8_t choose_most(const struct census *census,
+static uint8_t choose_most(const struct roster_census *census,
                            const struct roster_founding *founding,
                            bool has_noise) {
     const struct mask_rules *before = &census->before.roster.rules;
@@ -280,8 +280,9 @@ static uint8_t choose_most(const struct census *census,
 }
 
 /* Adds shared noise to the rules, and raises their norm bound to fit it. */
-static int add_noise(const struct census *census, struct mask_rules *rules,
-                     struct roster_summary *summary, struct fault *fault) {
+static int add_noise(const struct roster_census *census,
+                     struct mask_rules *rules, struct roster_summary *summary,
+                     struct fault *fault) {
     struct privacy_terms *terms = &summary->fleet.terms;
     const struct noise_group group = {noise_honest(summary->least),
                                       census->policy.norm, rules->dimension};
@@ -310,7 +311,7 @@ static int add_noise(const struct census *census, struct mask_rules *rules,
     return QRES_OK;
 }
 
-static int check_training(const struct census *census,
+static int check_training(const struct roster_census *census,
                           const struct roster_founding *founding,
                           const struct privacy_terms *terms,
                           struct fault *fault) {
@@ -348,8 +349,9 @@ static int check_training(const struct census *census,
 }
 
 /* Adds the lanes of a committee swarm, and any shared noise, to the rules. */
-static int add_lanes(const struct census *census, struct mask_rules *rules,
-                     struct roster_summary *summary, struct fault *fault) {
+static int add_lanes(const struct roster_census *census,
+                     struct mask_rules *rules, struct roster_summary *summary,
+                     struct fault *fault) {
     const struct qres_training *training = &census->training;
     struct privacy_terms *terms = &summary->fleet.terms;
     double unit = ldexp(1, -training->fraction_bits);
@@ -387,7 +389,8 @@ static int add_lanes(const struct census *census, struct mask_rules *rules,
 }
 
 /* A swarm's own limit is what an update may be long: words are cut to it. */
-static int make(struct census *census, const struct roster_founding *founding,
+static int make(struct roster_census *census,
+                const struct roster_founding *founding,
                 struct roster_summary *summary, struct fault *fault) {
     const struct qres_swarm_policy *policy = &census->policy;
     uint64_t now_s = (uint64_t)wall_clock_s();
@@ -441,7 +444,7 @@ static int make(struct census *census, const struct roster_founding *founding,
 
 int roster_found(const struct roster_founding *founding,
                  struct roster_summary *summary, struct fault *fault) {
-    struct census census = {.folder = founding->folder};
+    struct roster_census census = {.folder = founding->folder};
     char path[PATH_SIZE];
     int result;
 
