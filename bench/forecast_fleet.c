@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "forecaster.h"
+#include "analysis_hourly.h"
 #include "qres/aggregate.h"
 
 #define DAY            24

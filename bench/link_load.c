@@ -9,9 +9,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "known_keys.h"
-#include "link_config.h"
 #include "link_message.h"
+#include "swarm_crypto.h"
 
 enum { MEMBERS = 64, ROUNDS = 100, DATAGRAMS = 400000, SIZE = 300 };
 

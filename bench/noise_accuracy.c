@@ -15,10 +15,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "privacy_plan.h"
 #include "qres/reputation.h"
 #include "qres/window.h"
 #include "stability.h"
+#include "swarm_privacy.h"
 
 enum { NODES = 64, READINGS = 1100, LAGS = QRES_LAG_COUNT };
 enum mode { EXACT, SHARED, UNSHARED, MODES };

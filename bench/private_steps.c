@@ -17,8 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "privacy_plan.h"
 #include "qres/change.h"
+#include "swarm_privacy.h"
 
 enum {
     FRACTION_BITS = 20,

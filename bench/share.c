@@ -5,7 +5,7 @@
  */
 #include "share.h"
 
-#include "fit.h"
+#include "analysis_training.h"
 #include "qres/fix.h"
 
 #include <string.h>

@@ -16,10 +16,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "modelled_signer.h"
 #include "qres/packet.h"
 #include "qres/window.h"
 #include "share.h"
+#include "swarm_crypto.h"
 
 #define COLUMNS_MAX 32
 #define ROWS_MAX    32768

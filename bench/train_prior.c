@@ -9,7 +9,7 @@
  * from all sets, OUT/none.qprior, which expects nothing, and with --leave-out
  * OUT/NAME.qprior, from all others.
  */
-#include "trainer.h"
+#include "analysis_training.h"
 
 #include "qres/file.h"
 

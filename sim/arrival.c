@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_collections.h"
 #include "invariants.h"
 #include "measurements.h"
-#include "typed_array.h"
 
 static int is_kind(const uint8_t *bytes, size_t size, enum wire_type type) {
     return size > WIRE_HEAD && bytes[WIRE_HEAD] == type; /* they come alone */

@@ -9,7 +9,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "typed_array.h"
+#include "base_collections.h"
 
 static double distance2(const double *a, const double *b, size_t count) {
     double sum = 0;

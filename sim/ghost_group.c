@@ -7,8 +7,7 @@
 
 #include <string.h>
 
-#include "mask_audit.h"
-#include "mask_norm.h"
+#include "swarm_masking.h"
 
 enum { DATAGRAM = 1200 };
 

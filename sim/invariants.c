@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_collections.h"
 #include "burden.h"
 #include "seasons.h"
-#include "typed_array.h"
 
 void watch_find(struct sim_run *run, int broken, const char *format, ...) {
     struct sim_verdict *verdict = &run->verdict;

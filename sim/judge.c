@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_collections.h"
 #include "burden.h"
 #include "files.h"
 #include "invariants.h"
 #include "measurements.h"
-#include "typed_array.h"
 
 #define DAY_US UINT64_C(86400000000)
 

@@ -5,9 +5,9 @@
  */
 #include <stdlib.h>
 
+#include "base_collections.h"
 #include "invariants.h"
 #include "measurements.h"
-#include "typed_array.h"
 
 #define WORDS_ENOUGH 4 /* of a liar, until it should be found out */
 

@@ -8,7 +8,7 @@
 #ifndef SIM_PROVING_H
 #define SIM_PROVING_H
 
-#include "transition.h"
+#include "swarm_proof.h"
 
 #define PROVING_NODES_MAX 64
 

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "typed_array.h"
+#include "base_collections.h"
 
 #define MESSAGE_TALK 0x8000u
 

@@ -9,9 +9,8 @@
 #ifndef SIM_SIGNER_H
 #define SIM_SIGNER_H
 
-#include "modelled_signer.h"
-#include "node_keys.h"
 #include "scenario.h"
+#include "swarm_crypto.h"
 
 struct sim_signer {
     struct modelled_signer modelled; /* its key is the host's, in any case */

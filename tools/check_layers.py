@@ -81,8 +81,8 @@ def check_client(path, inner, report):
 
 
 def check_portable(path, report):
-    """Portable code reaches the operating system only through platform.h."""
-    remedy = "is not portable; use platform.h"
+    """Portable code reaches the operating system only through base_platform.h."""
+    remedy = "is not portable; use base_platform.h"
     for line, quoted, name in includes(path):
         if name == "windows_private.h" or not (quoted or name in PORTABLE_HEADERS):
             report.fault(path, line, f"<{name}> {remedy}")

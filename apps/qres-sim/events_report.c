@@ -12,9 +12,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "link_address.h"
-#include "scalar_text.h"
-#include "wall_clock.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "swarm_fleet.h"
 
 enum { TIME_SIZE = 40 };
 

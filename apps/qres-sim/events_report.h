@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "event_replay.h"
-#include "json_writer.h"
+#include "base_json.h"
+#include "swarm_member.h"
 
 /* Of the log, or of a part of it between two starts of the daemon. */
 struct events_tally {

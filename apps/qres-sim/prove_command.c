@@ -3,7 +3,7 @@
  *
  * Program: qres-sim.
  */
-#include "scalar_text.h"
+#include "base_collections.h"
 #include "sim_options.h"
 
 #ifdef QRES_HAVE_SODIUM

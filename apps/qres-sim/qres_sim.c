@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli_help.h"
+#include "base_cli.h"
+#include "platform_program.h"
 #include "qres/base.h"
 #include "sim_options.h"
-#include "platform_program.h"
 
 /* What was printed but not written, as on a full disk, is an error too. */
 static int close_output(enum exit_code code) {

@@ -9,9 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_collections.h"
 #include "outcome.h"
-#include "scalar_text.h"
-#include "typed_array.h"
 
 #define WORDS_MAX (2 * CHANGES_MAX + 16)
 

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "json_writer.h"
+#include "base_json.h"
 #include "outcome.h"
 
 enum { REPORT_DIGEST_SIZE = 16 }; /* as print_digest */

@@ -8,13 +8,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "analysis_training.h"
+#include "base_cli.h"
+#include "base_io.h"
 #include "crew_threads.h"
 #include "files.h"
-#include "near_word.h"
 #include "outcome.h"
-#include "reputation_file.h"
 #include "shelf.h"
-#include "wall_clock.h"
 
 #define FILE_MAX 65536
 

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli_help.h"
+#include "base_cli.h"
 #include "scenario.h"
 
 enum exit_code say(enum exit_code code, const char *format, ...) {

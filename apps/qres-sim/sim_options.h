@@ -6,7 +6,7 @@
 #ifndef QRES_SIM_OPTIONS_H
 #define QRES_SIM_OPTIONS_H
 
-#include "cli_table.h"
+#include "base_cli.h"
 
 enum exit_code {
     EXIT_CODE_DONE = 0,

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base_collections.h"
 #include "outcome.h"
-#include "scalar_text.h"
 
 void print_digest(FILE *file, const uint8_t digest[QRES_BLAKE3_SIZE]) {
     (void)fputs(HEX_TEXT(digest, 16), file);

@@ -6,7 +6,7 @@
 #ifndef QRES_APP_INTERRUPT_H
 #define QRES_APP_INTERRUPT_H
 
-#include "output.h"
+#include "base_io.h"
 
 /* As output_open; SIGHUP, SIGINT and SIGTERM take the temporary file away. */
 int interrupt_open(struct output *output, const char *path, bool force,

@@ -8,7 +8,7 @@
 #include "qres/codec.h"
 #include "qres/file.h"
 
-#include "cli_help.h"
+#include "base_cli.h"
 
 #define LEVEL_NOT_GIVEN UINT32_MAX
 

@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "cli_table.h"
+#include "base_cli.h"
 #include "qres-files.h"
 #include "say.h"
 

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "scalar_text.h"
+#include "base_collections.h"
 
 /* Accepts a number above 0. */
 static bool read_amount(const char *text, double *value) {

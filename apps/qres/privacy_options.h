@@ -7,7 +7,7 @@
 #define QRES_APP_PRIVACY_OPTIONS_H
 
 #include "options.h"
-#include "privacy_plan.h"
+#include "swarm_privacy.h"
 
 /*
  * Reads --epsilon, --delta, --bound, --days and the number of noised updates

@@ -8,8 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "visible.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define WAIT_MS   1000
 #define REDRAW_MS 100

@@ -6,7 +6,7 @@
 #ifndef QRES_APP_PROGRESS_BAR_H
 #define QRES_APP_PROGRESS_BAR_H
 
-#include "progress.h"
+#include "base_io.h"
 
 struct progress_bar {
     const char *name;

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli_help.h"
+#include "base_cli.h"
+#include "base_io.h"
 #include "options.h"
 #include "platform_program.h"
-#include "wall_clock.h"
 #include "wildcards.h"
 
 static bool is_one_of(const char *word, const char *a, const char *b) {

@@ -6,7 +6,7 @@
 #ifndef QRES_APP_READING_H
 #define QRES_APP_READING_H
 
-#include "input.h"
+#include "base_io.h"
 #include "progress_bar.h"
 #include "qres-files.h"
 #include "say.h"

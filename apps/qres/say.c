@@ -11,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "foreign_format.h"
+#include "base_io.h"
 #include "platform_program.h"
 
 void say_flush(void) {

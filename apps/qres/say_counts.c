@@ -9,11 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "packer.h"
-#include "table_head.h"
-#include "text_doubts.h"
-#include "unconverted.h"
-#include "time_warning.h"
+#include "file_read.h"
+#include "file_write.h"
 
 void say_mended(const char *name, const struct pack_counts *counts) {
     if (counts->mended != 0) {

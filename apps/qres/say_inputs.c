@@ -8,10 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataset.h"
-#include "dataset_select.h"
-#include "union.h"
-#include "watch_tables.h"
+#include "analysis_watch.h"
+#include "file_dataset.h"
+#include "text_layout.h"
 
 void say_copies(const struct options *options) {
     const struct dataset_listing listing = {.paths = options->operands,

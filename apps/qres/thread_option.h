@@ -6,7 +6,7 @@
 #ifndef QRES_APP_WORKERS_H
 #define QRES_APP_WORKERS_H
 
-#include "threads.h"
+#include "base_io.h"
 
 /* 0: a thread a processor. NULL where one thread is enough. */
 struct qres_threads *workers_open(uint32_t count);

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dir_list.h"
+#include "base_io.h"
 #include "platform_program.h"
 
 /* Brackets are common in names on Windows, and are not wildcards there. */

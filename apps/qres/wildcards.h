@@ -6,8 +6,8 @@
 #ifndef QRES_APP_WILDCARDS_H
 #define QRES_APP_WILDCARDS_H
 
+#include "base_collections.h"
 #include "options.h"
-#include "typed_array.h"
 
 /*
  * Replaces each pattern among the operands by its sorted matches, which `paths`

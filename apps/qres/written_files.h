@@ -6,7 +6,7 @@
 #ifndef QRES_APP_WRITTEN_H
 #define QRES_APP_WRITTEN_H
 
-#include "platform.h"
+#include "base_platform.h"
 
 struct written {
     struct platform_status status;

@@ -11,26 +11,20 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
+#include <uv.h>
 
-#include "backup.h"
-#include "cadence_scan.h"
-#include "child_process.h"
-#include "dashboard_child.h"
-#include "directory_owner.h"
-#include "log_checkpoint.h"
-#include "fit_child.h"
-#include "forward_child.h"
-#include "heap.h"
-#include "life_cycle.h"
-#include "listening.h"
-#include "own_program.h"
-#include "query_child.h"
-#include "run_result.h"
-#include "settings_show.h"
-#include "state_folder.h"
-#include "verdicts.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "base_os.h"
 #include "qresd_options.h"
+#include "recorder_config.h"
+#include "recorder_daemon.h"
+#include "recorder_monitor.h"
+#include "recorder_node.h"
+#include "recorder_serve.h"
+#include "recorder_source.h"
+#include "replica_backup.h"
+#include "run_result.h"
+#include "store_archive.h"
 
 enum { QRESD_EXIT_USAGE = 2, QRESD_EXIT_IO = 3 };
 enum { SIGNALS = 4, OPEN_FILES_WANTED = 32768 };

@@ -7,14 +7,10 @@
 
 #include <stdlib.h>
 
-#include "cli_help.h"
-#include "life_cycle.h"
-#include "predictive_input.h"
-#include "presets.h"
-#include "setting_keys.h"
-#include "settings_address.h"
-#include "settings_show.h"
-#include "source_table.h"
+#include "base_cli.h"
+#include "recorder_config.h"
+#include "recorder_daemon.h"
+#include "recorder_source.h"
 
 #define FIELD_OF(name) offsetof(struct qresd_options, name)
 #define HELP_SIZE      512 /* of an option's help with its default */

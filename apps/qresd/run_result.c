@@ -7,8 +7,7 @@
 
 #include <stdio.h>
 
-#include "measurement_input.h"
-#include "uplink_input.h"
+#include "recorder_source.h"
 
 #define MEASUREMENTS_LISTED_MAX 10 /* more are summed up in one line */
 

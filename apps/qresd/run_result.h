@@ -6,7 +6,7 @@
 #ifndef QRESD_RUN_RESULT_H
 #define QRESD_RUN_RESULT_H
 
-#include "source.h"
+#include "recorder_source.h"
 
 /* Says what is safe; 3 if something is not. */
 int run_result_say(const struct source *sources, size_t count);

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "bench.h"
+#include "file_read.h"
+#include "file_write.h"
 #include "platform_program.h"
-#include "compress_job.h"
-#include "unpacker.h"
 
 #define RUNS_MAX    5
 #define CLOCK_LEAST 1e-4 /* s, as a look at the clock takes up to 1e-6 */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "bench.h"
-#include "packets.h"
+#include "radio_telemetry.h"
 
 struct ends {
     struct packet_link link;

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base_json.h"
 #include "bench.h"
 #include "choices.h"
-#include "json_writer.h"
 
 #define PACKET_ROWS 256
 

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_json.h"
 #include "bench.h"
-#include "json_writer.h"
 
 #define BOUND  0.005
 #define SCALE  100.0 /* 1 / (2 * BOUND) */

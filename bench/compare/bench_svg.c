@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "analysis_drawing.h"
 #include "bench.h"
 #include "interrupt.h"
-#include "svg.h"
 
 #define WIDTH        860.0
 #define HEIGHT       440.0

@@ -6,7 +6,7 @@
 #ifndef QRES_TELEMETRY_RIVALS_H
 #define QRES_TELEMETRY_RIVALS_H
 
-#include "telemetry.h"
+#include "radio_telemetry.h"
 
 /* What the same rows take otherwise. */
 struct telemetry_rivals {

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "arrow_import.h"
+#include "base_io.h"
 #include "duck_extension.h"
-#include "permissions.h"
+#include "file_library.h"
 
 #define COPY_BATCH_ROWS     16384
 #define COPY_THREADS_MAX    64

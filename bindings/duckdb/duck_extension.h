@@ -7,10 +7,10 @@
 #ifndef QRES_DUCK_EXTENSION_H
 #define QRES_DUCK_EXTENSION_H
 
-#include "dataset_aggregate.h"
+#include "base_platform.h"
 #include "duck_api.h"
 #include "duck_build.h"
-#include "platform.h"
+#include "file_dataset.h"
 #include "qres-scan.h"
 
 #define DUCK_FUNCTION_NAME    "read_qres"

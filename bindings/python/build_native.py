@@ -15,7 +15,7 @@ DOORS = ("qres-files.h", "qres-schema.h", "qres-scan.h", "qres-sensors.h",
          "qres-merge.h")
 
 # What is not in the door: the Arrow C stream interface, calls into Python, and the
-# rule for listing a stream's files (host/file/wal/recorded_names.h).
+# rule for listing a stream's files (host/file/wal/file_wal.h).
 DECLARATIONS = """
 struct ArrowSchema {
     const char *format;
@@ -205,20 +205,14 @@ extern "Python" int on_write(void *, const void *, size_t);
 
 CODE = """
 #include <stdlib.h>
-#include "anomaly_scan.h"
-#include "arrow_abi.h"
-#include "dataset.h"
-#include "dataset_reader.h"
-#include "dataset_times.h"
-#include "files_arrays.h"
-#include "files_arrow.h"
-#include "files_dates.h"
-#include "files_door.h"
-#include "merge_job.h"
+#include "analysis_anomalies.h"
+#include "file_dataset.h"
+#include "file_library.h"
+#include "file_wal.h"
 #include "qres-scan.h"
 #include "qres-sensors.h"
-#include "recorded_names.h"
-#include "series_table.h"
+#include "store_series.h"
+#include "table_format.h"
 
 /* Whether it is a typed table; neither a text table nor an array. */
 static _Bool files_is_typed(const struct qres_file *file) {

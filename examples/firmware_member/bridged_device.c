@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "device.h"
-#include "sodium_crypto.h"
+#include "swarm_crypto.h"
 
 #if __STDC_HOSTED__
 #include <stdio.h>

@@ -7,11 +7,11 @@
 #ifndef SIM_COMMITTEE_SWARM_H
 #define SIM_COMMITTEE_SWARM_H
 
-#include "link_config.h"
+#include "base_collections.h"
 #include "qres/committee.h"
 #include "runs.h"
 #include "signer.h"
-#include "typed_array.h"
+#include "swarm_crypto.h"
 
 /* One running member. An attacker can run two that share its key. */
 struct sim_replica {

@@ -12,7 +12,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "table.h"
+#include "text_number.h"
 
 int __real_qres_page_decode_linked(const struct qres_page_output *output,
                                    const uint8_t *page, size_t size,

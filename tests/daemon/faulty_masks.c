@@ -17,8 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mask_post.h"
-#include "mask_seat.h"
+#include "swarm_masking.h"
 
 size_t __real_mask_message_sign(uint8_t *out, size_t size,
                                 const struct mask_round *round,

@@ -13,9 +13,9 @@
 #include <stdlib.h>
 
 #include "../conformance/member_net.h"
-#include "link_address.h"
-#include "sodium_crypto.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "swarm_crypto.h"
+#include "swarm_fleet_private.h"
 
 static void on_random(void *context, void *out, size_t size) {
     (void)context;

@@ -4,8 +4,8 @@
  * Tests: fuzz of module recorder/alerts. An accepted record must keep its key
  * and its times when it is written and read again.
  */
-#include "alert_journal.h"
 #include "fuzz.h"
+#include "recorder_alerts_private.h"
 
 static void check_record(struct alert_list *list, const struct alert *alert) {
     char line[ALERT_RECORD_SIZE];

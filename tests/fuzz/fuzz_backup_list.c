@@ -4,9 +4,9 @@
  * Tests: fuzz of module backup. The input lacks the checksum. An accepted list
  * names nothing outside the backup, and is accepted when written again.
  */
-#include "backup_list.h"
-#include "checked_file.h"
+#include "base_io.h"
 #include "fuzz.h"
+#include "replica_backup_private.h"
 
 static void check_list(const struct backup_list *list) {
     struct qres_buffer bytes = {0};

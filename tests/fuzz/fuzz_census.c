@@ -6,8 +6,8 @@
  * a member could have said is read as well. What is sent fits, and is no more
  * than the budget allows.
  */
-#include "census.h"
 #include "fuzz.h"
+#include "swarm_fleet_private.h"
 
 #define SECOND UINT64_C(1000000)
 

@@ -4,10 +4,8 @@
  * Tests: fuzz of module swarm/setup. The input is parsed as both. For the
  * ledger, a correct checksum is appended so that mutations reach the fields.
  */
-#include "authority_ledger.h"
-#include "certificate_file.h"
 #include "fuzz.h"
-#include "node_number.h"
+#include "swarm_fleet_private.h"
 
 static void check_certificates(const uint8_t *data, size_t size) {
     struct certificate_file file;

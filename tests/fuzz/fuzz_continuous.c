@@ -4,11 +4,10 @@
  * Tests: fuzz of archive and influxql. The checksum is added here. The text of
  * a definition does not change when it is parsed and printed a second time.
  */
-#include "continuous_list.h"
-#include "checked_file.h"
+#include "base_io.h"
 #include "fuzz.h"
-#include "iql_continuous.h"
-#include "iql_print.h"
+#include "query_influxql_private.h"
+#include "store_archive_private.h"
 
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by IQL_SUBQUERY_MAX */
 static void name_places(struct iql_source *source) {

@@ -4,13 +4,11 @@
  * Tests: fuzz of host/text. The first bytes choose the rows a group and
  * the pieces in which the text is read.
  */
-#include "data_run.h"
 #include "fuzz.h"
-#include "preamble_parts.h"
-#include "table.h"
+#include "text_csv.h"
+#include "text_number.h"
 
 #include "../unit/table_round.h"
-#include "table_names.h"
 
 static bool is_inside(struct qres_cell part, struct qres_cell text) {
     return part.size == 0 || (part.text >= text.text &&

@@ -4,9 +4,9 @@
  * Tests: fuzz of base/io and series/store. A report that was read stays the
  * same when it is written and read again.
  */
-#include "checked_lines.h"
-#include "damage_report.h"
+#include "base_io.h"
 #include "fuzz.h"
+#include "store_series_private.h"
 
 static void check_report_line(const char *line) {
     struct damage_report report;

@@ -4,8 +4,8 @@
  * Tests: fuzz of host/store/archive. Whatever is accepted survives a round
  * trip.
  */
-#include "database_files.h"
 #include "fuzz.h"
+#include "store_archive_private.h"
 
 static void try_catalog(struct qres_cell text) {
     struct database_catalog first = {0};

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "stream_dates.h"
+#include "protocol_ingest_private.h"
 
 #define NOW_S INT64_C(1797724800) /* 2026-12-20 */
 

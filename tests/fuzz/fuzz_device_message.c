@@ -2,12 +2,12 @@
  * fuzz_device_message.c: any bytes as a device's message, and as a row of CSV.
  *
  * Tests: fuzz of protocol/message. A refused message has a reason and yields no
- * row, and every row satisfies the contract of series_row.h.
+ * row, and every row satisfies the contract of "Series row" in store_row.h.
  */
 #include <math.h>
 
-#include "device_message.h"
 #include "fuzz.h"
+#include "protocol_ingest.h"
 
 #define NOW_NS (INT64_C(1797760830) * SERIES_SECOND_NS)
 

@@ -6,9 +6,8 @@
  */
 #include <string.h>
 
-#include "encoding_guess.h"
 #include "fuzz.h"
-#include "text_layer.h"
+#include "text_encoding.h"
 
 typedef int layer_step(struct text_layer_state *layer, struct qres_cell text,
                        bool is_last, struct qres_buffer *out);

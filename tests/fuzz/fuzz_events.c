@@ -5,9 +5,9 @@
  * so that the node gets what was changed. What a log says of the past of a node
  * may be wrong, and must not bring down who replays it.
  */
-#include "event_replay.h"
 #include "fuzz.h"
 #include "qres/bits.h"
+#include "swarm_member_private.h"
 
 enum { EVENTS = 400 };
 

@@ -5,14 +5,10 @@
  * forward/sender. A valid batch must also survive encoding, and each line that
  * is written must parse to the same key and time.
  */
-#include "forward_batch.h"
-#include "forward_cursor.h"
-#include "forward_line.h"
-#include "forward_receipts.h"
-#include "forward_transport.h"
 #include "fuzz.h"
-#include "line_protocol.h"
+#include "protocol_ingest.h"
 #include "qres/hash.h"
+#include "replica_forward_private.h"
 
 static int check_line(void *context, const struct series_row *row,
                       struct fault *fault) {

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "message_pack.h"
+#include "query_influxql.h"
 
 /* 2027-01-01T00:05:00Z, just after the rows of the archive. */
 #define NOW_NS INT64_C(1798761900000000000)

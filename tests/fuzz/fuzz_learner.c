@@ -5,7 +5,7 @@
  * the learner keeps working whether or not it was accepted.
  */
 #include "fuzz.h"
-#include "column_learner.h"
+#include "recorder_monitor_private.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static struct qres_mind_desk desk;

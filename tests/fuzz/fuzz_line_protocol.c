@@ -2,14 +2,14 @@
  * fuzz_line_protocol.c: any bytes as a batch of InfluxDB line protocol.
  *
  * Tests: fuzz of protocol/message. Splitting consumes all input, an error has a
- * reason, and every row satisfies the contract of series_row.h. Remembering
- * keys changes no result.
+ * reason, and every row satisfies the contract of "Series row" in store_row.h.
+ * Remembering keys changes no result.
  */
 #include <math.h>
 
 #include "fuzz.h"
-#include "line_protocol.h"
-#include "row_batch.h"
+#include "protocol_ingest.h"
+#include "store_series.h"
 
 static void check_row(const struct series_row *row) {
     FUZZ_REQUIRE(row->time_ns != INT64_MIN && row->field_count != 0);

@@ -7,9 +7,9 @@
 #include <math.h>
 #include <string.h>
 
+#include "base_json.h"
 #include "fuzz.h"
-#include "json_writer.h"
-#include "model_request.h"
+#include "recorder_serve_private.h"
 
 enum { CAPACITY = 8 };
 

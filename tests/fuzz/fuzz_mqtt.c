@@ -6,8 +6,7 @@
  * the patterns matches, and never more than one.
  */
 #include "fuzz.h"
-#include "mqtt_broker.h"
-#include "mqtt_topic.h"
+#include "protocol_mqtt.h"
 
 #define PATTERN_COUNT_MAX 16
 

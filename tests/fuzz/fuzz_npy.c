@@ -4,8 +4,8 @@
  * Tests: fuzz of host/text. A header that is read comes back byte for byte
  * through the note of a file.
  */
-#include "array.h"
 #include "fuzz.h"
+#include "text_codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     uint8_t *copy = fuzz_copy(data, size);

@@ -6,7 +6,7 @@
  * archive, because mutations rarely pass a checksum.
  */
 #include "fuzz.h"
-#include "model_file.h"
+#include "swarm_model_private.h"
 
 static void check_round_trip(struct model_file *model) {
     const struct qres_training training = {.weights = model->weights,

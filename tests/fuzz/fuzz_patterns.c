@@ -6,7 +6,7 @@
  * page must decode within the limits or fail.
  */
 #include "fuzz.h"
-#include "pattern_encoder.h"
+#include "text_shape.h"
 
 #define LINES_MAX 300
 

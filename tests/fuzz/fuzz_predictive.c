@@ -9,8 +9,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "predictive_router.h"
-#include "predictive_state.h"
+#include "radio_predictive_private.h"
 
 #define DATAGRAM_COUNT_MAX 200
 #define HEARTBEAT_MAX      256 /* keeps a run short */

@@ -6,7 +6,7 @@
  */
 #include "fuzz.h"
 
-#include "proof_file.h"
+#include "swarm_proof.h"
 
 enum { PROOFS = 2, SIZE_MAX_HERE = POINT_SIZE + NORM_PROOF_SIZE_MAX };
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "query_clock.h"
+#include "query_engine_private.h"
 
 #define DAY_START_S INT64_C(1797724800) /* 2026-12-20 */
 

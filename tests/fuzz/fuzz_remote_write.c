@@ -2,13 +2,13 @@
  * fuzz_remote_write.c: any bytes as a Prometheus request, plain or in Snappy.
  *
  * Tests: fuzz of protocol/message and protocol/http. Reading a checked request
- * ends, and every row satisfies the contract of series_row.h.
+ * ends, and every row satisfies the contract of "Series row" in store_row.h.
  */
 #include <math.h>
 
 #include "fuzz.h"
-#include "remote_write.h"
-#include "snappy_block.h"
+#include "protocol_http_private.h"
+#include "protocol_ingest.h"
 
 static void read_request(struct qres_cell rest) {
     struct remote_write parser = {0};

@@ -5,7 +5,7 @@
  * a response that is complete before the connection closes stays the same.
  */
 #include "fuzz.h"
-#include "http_client.h"
+#include "protocol_http_private.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct http_response responses[2] = {{.status = 0}, {.status = 0}};

@@ -5,8 +5,8 @@
  * Covers the side data of tables, origins and every message of a fault.
  */
 #include "checksum.h"
+#include "file_read.h"
 #include "fuzz.h"
-#include "unpacker.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -5,7 +5,8 @@
  * for the update that a member of its first group draws.
  */
 #include "fuzz.h"
-#include "mask_round.h"
+#include "swarm_masking.h"
+#include "swarm_privacy_private.h"
 
 #include <string.h>
 

@@ -4,7 +4,8 @@
  * Tests: fuzz of module recorder/rules.
  */
 #include "fuzz.h"
-#include "rule_set.h"
+#include "recorder_config_private.h"
+#include "recorder_monitor_private.h"
 
 static void check_rule(const struct qres_buffer *text) {
     static struct settings settings;

@@ -7,10 +7,8 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "segment_summary.h"
-#include "series_log.h"
-#include "row_batch.h"
-#include "stream_name.h"
+#include "store_archive_private.h"
+#include "store_series_private.h"
 
 static int copy_row(void *context, const struct series_row *row,
                     struct fault *fault) {

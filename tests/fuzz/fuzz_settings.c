@@ -4,8 +4,8 @@
  * Tests: fuzz of apps/qresd. What is wrong has a reason.
  */
 #include "fuzz.h"
-#include "settings.h"
-#include "source_table.h"
+#include "recorder_config.h"
+#include "recorder_source.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct settings settings = {.source_types = source_table};

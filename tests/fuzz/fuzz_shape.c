@@ -4,9 +4,9 @@
  * Tests: fuzz of host/text. The first byte chooses. A shape that unpacks
  * packs to the same bytes; a text that it writes it reads as the same text.
  */
-#include "array.h"
 #include "fuzz.h"
-#include "table.h"
+#include "text_codec.h"
+#include "text_number.h"
 
 static void check_number(const struct qres_shape *shape, uint64_t bits,
                          int nudge) {

@@ -8,9 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "file_wal_private.h"
 #include "fuzz.h"
-#include "shared_log_format.h"
-#include "tail_link.h"
 
 #define FILE_SIZE (SHARED_LOG_RING_OFFSET + 0x10000 + 1024)
 #define SALT      0x01020384u

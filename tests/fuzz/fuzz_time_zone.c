@@ -5,8 +5,7 @@
  * the range of RFC 8536, at any instant.
  */
 #include "fuzz.h"
-#include "time_zone.h"
-#include "zone_rule.h"
+#include "protocol_ingest_private.h"
 
 #define OFFSET_MAX_S 93599
 

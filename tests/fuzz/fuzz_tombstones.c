@@ -3,9 +3,9 @@
  *
  * Tests: fuzz of modules series/store and archive.
  */
-#include "day_cuts.h"
 #include "fuzz.h"
-#include "tombstones.h"
+#include "store_archive.h"
+#include "store_series_private.h"
 
 static void check_tombstone(const struct tombstones *all,
                             const struct tombstone *one) {

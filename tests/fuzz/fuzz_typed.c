@@ -5,9 +5,9 @@
  * is a log. Otherwise it is a file, whose checksums are corrected.
  */
 #include "checksum.h"
+#include "file_wal_private.h"
 #include "fuzz.h"
 #include "qres-schema.h"
-#include "wal_batches.h"
 
 /* A small file may hold many rows. */
 #define OUTPUT_MAX ((size_t)1 << 20)

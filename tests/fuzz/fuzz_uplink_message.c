@@ -4,9 +4,9 @@
  * Tests: fuzz of protocol/frames. Every error has a reason, and an accepted
  * frame survives a round trip through every format.
  */
-#include "cell_form.h"
 #include "fuzz.h"
-#include "uplink_message.h"
+#include "radio_uplink.h"
+#include "text_csv.h"
 
 static void check_round_trip(const struct uplink_frame *frame,
                              enum uplink_message_format format) {

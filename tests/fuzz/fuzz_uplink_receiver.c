@@ -6,7 +6,7 @@
  */
 #include "fuzz.h"
 #include "qres_uplink.h"
-#include "uplink_receiver.h"
+#include "radio_uplink_private.h"
 
 #define KEPT_COUNT 8
 #define STEP_MAX   100

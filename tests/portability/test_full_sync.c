@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "platform.h"
+#include "base_platform.h"
 
 static const struct sync_case {
     const char *name;

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "norm_proof.h"
 #include "qres/fix.h"
+#include "swarm_proof.h"
 
 enum { BATCH = 16, VALUES_MAX = 16 };
 

@@ -18,6 +18,7 @@
 
 #define MADE_MASKS 5
 #include "made_masks.h"
+#include "swarm_masking_private.h"
 
 enum { ALL = 31, STAYING = 31 & ~8 };
 

@@ -26,8 +26,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "change_lanes.h"
 #include "rows.h"
+#include "swarm_privacy.h"
 
 enum { COORDINATES = 8, CUTS = 40 };
 

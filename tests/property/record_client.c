@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "append_job.h"
-#include "compress_job.h"
+#include "base_io.h"
+#include "file_container_private.h"
+#include "file_write.h"
 #include "qres-files.h"
-#include "threads.h"
 
 static void insist(bool holds, const char *problem) {
     if (!holds) {

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <valgrind/memcheck.h>
 
-#include "norm_relation.h"
+#include "swarm_proof_private.h"
 
 enum { DIMENSION = 2, BOUND_SQUARED = 100 };
 

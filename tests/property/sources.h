@@ -6,8 +6,8 @@
 #ifndef QRES_TESTS_SOURCES_H
 #define QRES_TESTS_SOURCES_H
 
+#include "file_read.h"
 #include "qres/file.h"
-#include "unpacker.h"
 
 #define GROUPS_MAX  4096
 #define SOURCES_MAX 32

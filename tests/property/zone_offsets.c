@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "time_zone.h"
+#include "protocol_ingest_private.h"
 
 int main(void) {
     char line[256];

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "uplink_decoder.h"
+#include "radio_uplink_private.h"
 
 #define QRES_UPLINK_COLUMNS 32
 #define QRES_UPLINK_ROOM    255

@@ -8,14 +8,14 @@
 
 #include "rows.h"
 
-#include "census.h"
+#include "swarm_fleet_private.h"
 
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "node_keys.h"
+#include "swarm_crypto.h"
 
 #define SECOND UINT64_C(1000000)
 #define START  (1800000000 * SECOND)

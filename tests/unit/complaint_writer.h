@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "mask_step.h"
+#include "swarm_masking_private.h"
 
 /* Who complains. */
 struct mask_accuser {

@@ -9,10 +9,8 @@
 
 #include "rows.h"
 
-#include "event_log.h"
-#include "member_disk.h"
-#include "member_words.h"
-#include "swarm_founding.h"
+#include "swarm_fleet.h"
+#include "swarm_member.h"
 
 #include <stdio.h>
 #include <stdlib.h>

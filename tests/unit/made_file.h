@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "packer.h"
+#include "file_write.h"
 #include "qres-files.h"
 #include "rows.h"
 

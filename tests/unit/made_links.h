@@ -9,10 +9,9 @@
 
 #include <stdlib.h>
 
-#include "link_config.h"
 #include "link_peers.h"
 #include "made_swarm.h"
-#include "sodium_crypto.h"
+#include "swarm_crypto.h"
 
 #ifndef MADE_ENDS
 #define MADE_ENDS 4

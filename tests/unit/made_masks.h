@@ -11,8 +11,7 @@
 #include <string.h>
 
 #include "made_swarm.h"
-#include "mask_aggregator.h"
-#include "mask_member.h"
+#include "swarm_masking.h"
 
 #ifndef MADE_MASKS
 #define MADE_MASKS 17 /* members at most */

@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-#include "modelled_signer.h"
 #include "qres/trust.h"
+#include "swarm_crypto.h"
 
 #define MADE_DIMENSION 8
 

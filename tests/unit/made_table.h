@@ -9,9 +9,9 @@
 
 #include "rows.h"
 
+#include "file_read.h"
+#include "file_wal.h"
 #include "qres-files.h"
-#include "recorded.h"
-#include "unpacker.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "table.h"
+#include "text_number.h"
 
 struct round {
     const uint8_t *text;

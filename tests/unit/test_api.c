@@ -3,13 +3,12 @@
  *
  * Tests: host room api.
  */
-#include "http_guard.h"
+#include "protocol_http_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "metrics_text.h"
 #include "rows.h"
 
 /* "Basic " and 603 letters behind a colon, coded; filled by main(). */

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "autoencoder.h"
+#include "analysis_training_private.h"
 #include "rows.h"
 
 #define INPUTS 12

@@ -6,10 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "interleave.h"
-#include "name_table.h"
+#include "base_collections.h"
 #include "rows.h"
-#include "scalar_text.h"
 
 enum { STEP_COUNT = 20000, KEY_COUNT = 3000 };
 

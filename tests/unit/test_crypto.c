@@ -9,7 +9,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "known_keys.h"
+#include "swarm_crypto.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -15,7 +15,7 @@
 #include "qres/window.h"
 
 #ifdef QRES_HAVE_SODIUM
-#include "node_keys.h"
+#include "swarm_crypto.h"
 #endif
 
 enum { LINE_MAX = 4096, MEMBERS_MAX = 20, SLOTS_MAX = 300, SALT = 7 };

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "curve.h"
-#include "known_keys.h"
+#include "swarm_crypto.h"
 
 enum { WRITERS = 70, WORDS = 12, CUT = 200 };
 

@@ -7,7 +7,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "ristretto.h"
+#include "swarm_crypto.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "public_sum.h"
+#include "swarm_crypto.h"
 
 #include <sodium.h>
 #include <string.h>

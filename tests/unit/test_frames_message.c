@@ -1,9 +1,9 @@
 /*
  * test_frames_message.c: network-server events, lines and datagrams.
  *
- * Tests: module protocol/frames, uplink_message.h.
+ * Tests: module protocol/frames, "Uplink message" in radio_uplink.h.
  */
-#include "uplink_message.h"
+#include "radio_uplink.h"
 
 #include <stdio.h>
 #include <stdlib.h>

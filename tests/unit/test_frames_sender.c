@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "radio_uplink_private.h"
 #include "rows.h"
-#include "uplink_decoder.h"
 
 #define PLAIN  "60s a b"
 #define PARITY "60s+2 a b"

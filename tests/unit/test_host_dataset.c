@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
-#include "batch_filter.h"
+#include "table_batch.h"
 
 #define ROW_COUNT 50000
 #define REAL(x)                                                                \

@@ -11,8 +11,8 @@
 #include <ftw.h>
 #include <sys/stat.h>
 
-#include "batch_text.h"
-#include "dataset.h"
+#include "file_dataset_private.h"
+#include "table_batch.h"
 
 #define TEXT_SIZE 4096
 #define ONE       "v\n1\n"

@@ -10,9 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "arrow_abi.h"
-#include "arrow_type.h"
 #include "rows.h"
+#include "table_format_private.h"
 
 #define PATH "a.qres"
 

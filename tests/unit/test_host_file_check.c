@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "file_write_private.h"
 #include "rows.h"
-#include "table_check.h"
 
 #define ROW_COUNT 2000
 

@@ -7,8 +7,7 @@
 
 #include <math.h>
 
-#include "chunks.h"
-#include "time_key.h"
+#include "file_container.h"
 
 static const struct qres_field fields[] = {{.name = "zip", .kind = QRES_TEXT},
                                            {.name = "whole"},

@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "file_wal.h"
 #include "qres/hash.h"
-#include "row_tail.h"
 
 /* Runs `work` in a process that ends as by kill -9. */
 static void run_killed(void (*work)(void)) {

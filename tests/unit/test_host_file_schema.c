@@ -6,10 +6,10 @@
  */
 #include "made_table.h"
 
-#include "archive.h"
+#include "file_read.h"
+#include "file_wal.h"
 #include "qres/hash.h"
-#include "row_tail.h"
-#include "schema_record.h"
+#include "store_archive.h"
 
 #define EDGE_SIZE 4096 /* the head or the tail of a file */
 

@@ -7,7 +7,7 @@
 
 #include <math.h>
 
-#include "batch_column.h"
+#include "table_batch.h"
 
 #define KIND_COUNT (QRES_TIME_US + 1)
 

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fleet_weights.h"
-#include "input.h"
+#include "analysis_hourly_private.h"
+#include "base_io.h"
 
 #define DAY   ((size_t)24)
 #define HOURS (60 * DAY)

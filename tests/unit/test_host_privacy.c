@@ -5,7 +5,7 @@
  */
 #include "rows.h"
 
-#include "privacy_budget.h"
+#include "swarm_privacy.h"
 
 #include <fcntl.h>
 #include <math.h>

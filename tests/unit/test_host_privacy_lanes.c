@@ -5,7 +5,7 @@
  */
 #include "rows.h"
 
-#include "privacy_plan.h"
+#include "swarm_privacy.h"
 
 #include <math.h>
 #include <string.h>

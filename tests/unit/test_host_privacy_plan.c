@@ -5,8 +5,8 @@
  */
 #include "rows.h"
 
-#include "privacy_plan.h"
 #include "qres/window.h"
+#include "swarm_privacy_private.h"
 
 #include <math.h>
 #include <string.h>

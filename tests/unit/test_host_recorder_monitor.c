@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "recorder_monitor_private.h"
 #include "rows.h"
-#include "stream_monitor.h"
 
 #define START_S INT64_C(1797724800) /* 2026-12-20 */
 

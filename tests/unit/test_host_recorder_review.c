@@ -9,13 +9,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "rollup_update.h"
+#include "file_wal.h"
+#include "query_engine.h"
+#include "recorder_monitor_private.h"
 #include "rows.h"
-#include "segment_list.h"
-#include "row_batch.h"
-#include "sensor_review.h"
-#include "series_store.h"
-#include "shared_log_writer.h"
+#include "store_series.h"
 
 #define FIRST_DAY INT64_C(20790) /* 2026-12-03 */
 #define START_S   (FIRST_DAY * 86400)

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "group_commit.h"
+#include "recorder_source_private.h"
+#include "recorder_stream.h"
 #include "rows.h"
-#include "source.h"
 
 #define DAY_S INT64_C(1797724800) /* 2026-12-20 */
 

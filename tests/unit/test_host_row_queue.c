@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "row_queue.h"
+#include "base_io.h"
 #include "rows.h"
 
 #define ROW_COUNT 6000

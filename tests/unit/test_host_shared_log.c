@@ -12,10 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "row_tail.h"
+#include "file_wal.h"
 #include "rows.h"
-#include "shared_log_format.h"
-#include "tail_link.h"
 
 #define PAGE       SHARED_LOG_PAGE_SIZE
 #define RING       SHARED_LOG_RING_OFFSET

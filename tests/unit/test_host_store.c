@@ -8,14 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base_io.h"
+#include "file_wal.h"
 #include "rows.h"
-#include "segment_list.h"
-#include "series_builder.h"
-#include "row_batch.h"
-#include "series_scan.h"
-#include "series_store.h"
-#include "shared_log_writer.h"
-#include "wall_clock.h"
+#include "store_row.h"
+#include "store_series_private.h"
 
 #define STREAM      "s"
 #define START_S     INT64_C(1767139200) /* 2025-12-31 */

@@ -5,7 +5,7 @@
  */
 #include "rows.h"
 
-#include "reputation_file.h"
+#include "analysis_training.h"
 
 #include <stdio.h>
 #include <stdlib.h>

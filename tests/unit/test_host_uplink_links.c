@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "radio_uplink_private.h"
 #include "rows.h"
-#include "uplink_receiver.h"
 
 #define QRES_UPLINK_ROOM 222
 #include "qres_uplink.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "qres_uplink.h"
+#include "radio_uplink_private.h"
 #include "rows.h"
-#include "uplink_receiver.h"
 
 #define MINUTE_NS    (60 * SERIES_SECOND_NS)
 #define START_NS     (INT64_C(1790000000) * SERIES_SECOND_NS)

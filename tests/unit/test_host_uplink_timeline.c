@@ -13,8 +13,8 @@
 #include <string.h>
 
 #include "qres_uplink.h"
+#include "radio_uplink_private.h"
 #include "rows.h"
-#include "uplink_receiver.h"
 
 #define ROW_MAX   12000
 #define FRAME_MAX (3 * ROW_MAX)

@@ -8,9 +8,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "analysis_watch_private.h"
 #include "qres/fix.h"
-#include "watcher.h"
-#include "watcher_parts.h"
 
 #define HOUR  3600
 #define START 1700000000 /* no full hour */

@@ -8,7 +8,7 @@
 
 #include <math.h>
 
-#include "watcher.h"
+#include "analysis_watch_private.h"
 
 #define HOUR_S       3600
 #define SENSOR_COUNT 7

@@ -3,7 +3,7 @@
  *
  * Tests: host room ingest.
  */
-#include "lines.h"
+#include "protocol_ingest_private.h"
 
 #include <stdio.h>
 #include <string.h>

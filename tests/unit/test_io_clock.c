@@ -3,7 +3,7 @@
  *
  * Tests: host room io.
  */
-#include "wall_clock.h"
+#include "base_io.h"
 
 #include <stdio.h>
 #include <time.h>

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "dir_list.h"
+#include "base_io.h"
 #include "rows.h"
 
 /* More than one read of the directory returns. */

@@ -8,7 +8,7 @@
 #include <dirent.h>
 #include <errno.h>
 
-#include "dir_list.h"
+#include "base_io.h"
 #include "rows.h"
 
 static unsigned read_count;

@@ -1,15 +1,14 @@
 /*
  * test_io_json.c: finds values of JSON, and none where there is none.
  *
- * Tests: host room io, json_look.h and json_writer.h.
+ * Tests: host room io, "JSON lookup" in base_json.h and "JSON writer" in
+ * base_json.h.
  */
-#include "json_look.h"
+#include "base_json.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "json_writer.h"
 
 #include "rows.h"
 

@@ -1,9 +1,9 @@
 /*
  * test_io_json_token.c: spans of JSON values, and decoded strings.
  *
- * Tests: module base/json, json_token.h.
+ * Tests: module base/json, "JSON token" in base_json.h.
  */
-#include "json_token.h"
+#include "base_json.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /*
  * test_line_protocol.c: splits, parses and detects InfluxDB line protocol.
  *
- * Tests: module protocol/message, line_protocol.h.
+ * Tests: module protocol/message, "Line protocol" in protocol_ingest.h.
  */
-#include "line_protocol.h"
+#include "protocol_ingest.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * Tests: protocol/lines. The position of a followed file counts rows and text
  * lines, so a parser that resumes anywhere must produce as many of each.
  */
-#include "lines.h"
+#include "protocol_ingest.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "rows.h"
 
 #include "noise.h"
-#include "sodium_crypto.h"
+#include "swarm_crypto.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -7,9 +7,8 @@
 
 #ifdef QRES_HAVE_UV
 
-#include "link_address.h"
-#include "link_udp.h"
 #include "made_links.h"
+#include "swarm_fleet_private.h"
 
 static struct link_udp sockets[2];
 static char heard[2][8];

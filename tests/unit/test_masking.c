@@ -6,6 +6,7 @@
 #include "rows.h"
 
 #include "made_masks.h"
+#include "swarm_masking_private.h"
 
 static struct made_masks masks;
 

@@ -7,7 +7,7 @@
 
 #include "complaint_writer.h"
 #include "made_masks.h"
-#include "mask_norm.h"
+#include "swarm_masking_private.h"
 
 static struct made_masks masks;
 

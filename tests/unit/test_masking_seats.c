@@ -12,11 +12,8 @@
 #include <unistd.h>
 
 #include "made_masks.h"
-#include "mask_memory.h"
-#include "mask_post.h"
-#include "mask_roster_file.h"
-#include "mask_seat.h"
 #include "qres/fix.h"
+#include "swarm_masking.h"
 
 enum { SEATS = 6, DIMENSION = 3, QUEUE = 4096, LIAR = 5 };
 

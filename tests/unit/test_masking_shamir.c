@@ -11,7 +11,7 @@
 
 #include "qres/base.h"
 
-#define RISTRETTO_H /* the numbers below take the place of its own */
+#define QRES_HOST_SWARM_CRYPTO_H /* the numbers below replace its scalars */
 
 enum { PRIME = 11 };
 

@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 #include "made_masks.h"
-#include "mask_norm.h"
-#include "node_keys.h"
+#include "swarm_crypto.h"
+#include "swarm_masking.h"
 
 enum { COUNT = 5, ALL = 31, STAYING = 31 & ~8, LINE_MAX = 16384 };
 

@@ -5,7 +5,7 @@
  */
 #include "rows.h"
 
-#include "swarm_founding.h"
+#include "swarm_fleet.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -14,8 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "link_config.h"
-#include "secret_file.h"
+#include "swarm_crypto.h"
 
 enum { NODES = 12 };
 

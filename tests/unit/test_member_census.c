@@ -5,6 +5,8 @@
  */
 #include "census_world.h"
 
+#include "swarm_fleet_private.h"
+
 /* Nothing is on its way. */
 static void wait(struct world *world, unsigned seconds) {
     for (unsigned i = 0; i < SLOTS; i++) {

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "event_replay.h"
+#include "swarm_member_private.h"
 
 enum { LOG_ROOM = 1 << 22 };
 

@@ -9,7 +9,7 @@
 
 #include "../conformance/member_net.h"
 #include "qres/journal.h"
-#include "sodium_crypto.h"
+#include "swarm_crypto.h"
 
 enum { GOSSIP_LENGTH = 200, GOSSIP_ROUNDS = 16 };
 

@@ -5,7 +5,7 @@
  */
 #include "rows.h"
 
-#include "fleet_roll.h"
+#include "swarm_fleet_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

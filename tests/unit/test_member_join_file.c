@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "join_file.h"
+#include "swarm_fleet_private.h"
 
 enum { AT_POLICY = 40, AT_NAME = 440, AT_TRAINING = 490, SIZE = 654 };
 

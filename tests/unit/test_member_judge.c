@@ -5,6 +5,8 @@
  */
 #include "hosted_swarm.h"
 
+#include "swarm_member_private.h"
+
 /* A level that comes back slowly; or one that swings like a pendulum. */
 static void read_on(struct qres_rng *draws, unsigned count, int swings,
                     unsigned liar) {

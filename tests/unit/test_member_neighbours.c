@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "made_swarm.h"
-#include "neighbouring.h"
+#include "swarm_member_private.h"
 
 #define START_S INT64_C(1800000000)
 #define HOUR_S  3600

@@ -5,6 +5,8 @@
  */
 #include "hosted_swarm.h"
 
+#include "swarm_member_private.h"
+
 enum { MOMENTS = 200 };
 
 /* ---- cases -------------------------------------------------------------- */

@@ -5,7 +5,7 @@
  */
 #include "hosted_swarm.h"
 
-#include "event_replay.h"
+#include "swarm_member.h"
 
 /* Values that BFP-16 keeps. */
 static const int32_t release[QRES_LAG_COUNT] = {8192, -4096, 2048, 0,

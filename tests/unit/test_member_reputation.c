@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "reputation_pack.h"
+#include "swarm_member_private.h"
 
 static struct qres_reputation make_scores(void) {
     struct qres_reputation scores = {.count = QRES_REPUTATION_MAX, .window = 9};

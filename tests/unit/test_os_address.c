@@ -1,9 +1,9 @@
 /*
  * test_os_address.c: parses and resolves addresses, without a name server.
  *
- * Tests: module base/os, net_address.h.
+ * Tests: module base/os, "Net address" in base_os.h.
  */
-#include "net_address.h"
+#include "base_os.h"
 
 #include <string.h>
 

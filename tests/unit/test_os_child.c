@@ -1,9 +1,9 @@
 /*
  * test_os_child.c: starts, reads and stops child processes.
  *
- * Tests: module base/os, child_process.h.
+ * Tests: module base/os, "Child process" in base_os.h.
  */
-#include "child_process.h"
+#include "base_os.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "rows.h"
 

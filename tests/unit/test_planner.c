@@ -5,9 +5,7 @@
  */
 #include <math.h>
 
-#include "planner.h"
-#include "planner_prior.h"
-#include "planner_schema.h"
+#include "radio_uplink_private.h"
 #include "qres_uplink.h" /* with the firmware's default limits */
 #include "rows.h"
 

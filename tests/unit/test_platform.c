@@ -6,12 +6,9 @@
 #include <errno.h>
 #include <math.h>
 
-#include "dir_list.h"
-#include "folder.h"
+#include "base_io.h"
 #include "qres/hash.h"
 #include "rows.h"
-#include "state_file.h"
-#include "wall_clock.h"
 
 #define THREAD_COUNT    4
 #define IN_TOP(name)    STATE_PATH("%s/%s", top, name)

@@ -7,8 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "forward_cursor.h"
-#include "forward_receipts.h"
+#include "replica_forward_private.h"
 #include "rows.h"
 
 #define GOLDEN "tests/golden/1.3" /* serves as a state directory */

@@ -5,9 +5,8 @@
  */
 #include "rows.h"
 
-#include "commitment.h"
-#include "proof_context.h"
 #include "proof_vectors.h"
+#include "swarm_proof.h"
 
 static struct generators generators;
 

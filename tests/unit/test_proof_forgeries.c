@@ -7,9 +7,8 @@
  */
 #include "rows.h"
 
-#include "norm_equation.h"
-#include "proof_context.h"
 #include "proof_vectors.h"
+#include "swarm_proof_private.h"
 
 #define FOLDER "tests/golden/1.1/"
 

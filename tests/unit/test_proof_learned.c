@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "learned_step.h"
+#include "swarm_proof.h"
 
 enum { COUNT = 40 };
 

@@ -6,9 +6,8 @@
  */
 #include "rows.h"
 
-#include "norm_equation.h"
-#include "proof_context.h"
 #include "proof_vectors.h"
+#include "swarm_proof_private.h"
 
 enum { ACCEPTED = 6, REFUSED = 16 };
 

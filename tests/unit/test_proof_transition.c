@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "transition.h"
+#include "swarm_proof.h"
 
 enum { DIMENSION = 2, BOUND_SQUARED = 100 };
 

@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
-#include "append_head.h"
 #include "rows.h"
+#include "text_csv.h"
 
 #define SAME UINT32_MAX
 

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "array.h"
 #include "rows.h"
+#include "text_codec.h"
 
 struct header {
     const char *name;

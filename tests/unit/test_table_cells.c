@@ -7,10 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_class.h"
-#include "cell_writer.h"
-#include "number.h"
 #include "rows.h"
+#include "text_number.h"
+#include "text_shape_private.h"
 
 #define SHAPES  1500
 #define COLUMNS 2000

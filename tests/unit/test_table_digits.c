@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "digits.h"
 #include "rows.h"
+#include "text_number_private.h"
 
 #define DRAWS 40000
 

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_coder.h"
 #include "qres/bits.h"
 #include "rows.h"
-#include "table.h"
+#include "text_csv.h"
+#include "text_number.h"
 
 #define ROWS 60000
 

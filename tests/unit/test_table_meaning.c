@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "meaning.h"
 #include "rows.h"
 #include "table_round.h"
+#include "text_codec_private.h"
 
 #define NONE "none"
 /* Ten tenths, so that a decimal comma is no flag of quality. */

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "moment.h"
 #include "rows.h"
+#include "text_time.h"
 
 /* ---- given formats ------------------------------------------------------ */
 

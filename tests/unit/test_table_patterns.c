@@ -6,10 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "pattern_encoder.h"
-#include "pattern_page.h"
 #include "rows.h"
-#include "words.h"
+#include "text_number.h"
+#include "text_shape.h"
 
 #define COUNT 2000
 #define BYTES(text)                                                            \

@@ -7,9 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "quantum.h"
 #include "rows.h"
-#include "table.h"
+#include "text_number.h"
 
 #define COUNT 4000
 

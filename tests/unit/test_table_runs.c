@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "byte_mask.h"
-#include "cell_run.h"
 #include "qres/front.h"
 #include "rows.h"
+#include "text_csv_private.h"
+#include "text_shape.h"
 
 #define CELL_ROOM 48
 

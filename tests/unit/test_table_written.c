@@ -8,7 +8,7 @@
 
 #include "qres/file.h"
 #include "rows.h"
-#include "written.h"
+#include "text_time.h"
 
 /* ---- times -------------------------------------------------------------- */
 

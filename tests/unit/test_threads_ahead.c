@@ -3,7 +3,7 @@
  *
  * Tests: host room threads. Under the preset tsan, races are failures.
  */
-#include "ahead.h"
+#include "base_io.h"
 #include "rows.h"
 
 #define SLOTS_MAX 7

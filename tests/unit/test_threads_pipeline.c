@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "pipeline.h"
+#include "base_io.h"
 #include "rows.h"
 
 #define PIECES 300

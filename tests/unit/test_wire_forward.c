@@ -6,10 +6,7 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "forward_batch.h"
-#include "forward_files.h"
-#include "forward_line.h"
-#include "forward_transport.h"
+#include "replica_forward_private.h"
 #include "rows.h"
 
 #define GOLDEN "tests/golden/1.3/forward/"

@@ -11,10 +11,10 @@
 
 #include "computed_tables.h"
 #include "evidence.h"
-#include "qres/hash.h"
 #include "qres/bits.h"
 #include "qres/fix.h"
-#include "threes.h"
+#include "qres/hash.h"
+#include "text_number.h"
 
 #define CASES 20000
 #define SIZE  400 /* of texts */

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "batch_column.h"
+#include "table_batch.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 #define START_S      INT64_C(1767225600)

@@ -7,15 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "anomaly_svg.h"
+#include "analysis_drawing.h"
+#include "analysis_watch.h"
+#include "base_json.h"
 #include "choices.h"
 #include "interrupt.h"
-#include "json_writer.h"
 #include "options.h"
 #include "reading.h"
 #include "say_counts.h"
 #include "say_inputs.h"
-#include "watch_layout.h"
 #include "written_files.h"
 
 /* Returns `out`, or NULL if the table has no timestamps. */

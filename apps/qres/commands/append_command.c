@@ -1,25 +1,23 @@
 /*
  * append_command.c: qres append: more rows at the end of a file.
  *
- * Program: qres. The work is done by append_job.h.
+ * Program: qres. The work is done by "Append job" in file_write.h.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "append_job.h"
-#include "dataset_times.h"
-#include "fold.h"
-#include "foreign_format.h"
-#include "joining.h"
+#include "base_io.h"
+#include "base_json.h"
 #include "choices.h"
-#include "json_writer.h"
+#include "file_container.h"
+#include "file_dataset.h"
+#include "file_wal.h"
+#include "file_write.h"
+#include "joining.h"
 #include "merge_command.h"
-#include "packed_input.h"
-#include "prior_file.h"
 #include "progress_bar.h"
 #include "say_counts.h"
-#include "typed_append.h"
 
 /* What the attempts of one append share. */
 struct append_attempts {

@@ -8,11 +8,10 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
-#include "backup.h"
+#include "base_io.h"
 #include "options.h"
-#include "state_check.h"
-#include "state_folder.h"
-#include "wall_clock.h"
+#include "replica_backup.h"
+#include "store_archive.h"
 
 #define SNAPSHOT_FILES_WANTED 65536
 

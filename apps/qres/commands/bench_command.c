@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_io.h"
+#include "base_json.h"
 #include "bench.h"
 #include "choices.h"
-#include "json_writer.h"
-#include "source_format.h"
-#include "output.h"
+#include "file_container.h"
 #include "sample_input.h"
 
 #define CODERS_MAX 16

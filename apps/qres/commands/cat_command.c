@@ -8,8 +8,7 @@
 #include <strings.h>
 
 #include "choices.h"
-#include "dataset_export.h"
-#include "dataset_times.h"
+#include "file_dataset.h"
 #include "interrupt.h"
 #include "options.h"
 #include "reading.h"

@@ -13,14 +13,12 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include "base_collections.h"
 #include "cert_renew.h"
-#include "issuer.h"
-#include "member_search.h"
-#include "node_keys.h"
-#include "node_number.h"
-#include "revocation_file.h"
-#include "scalar_text.h"
-#include "state_folder.h"
+#include "store_archive.h"
+#include "swarm_crypto.h"
+#include "swarm_fleet.h"
+#include "swarm_member.h"
 
 enum { PATH_SIZE = 4096 };
 

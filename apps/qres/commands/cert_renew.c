@@ -14,12 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "member_renewals.h"
-#include "member_search.h"
-#include "node_number.h"
-#include "revocation_file.h"
-#include "swarm_growth.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "swarm_fleet.h"
+#include "swarm_member.h"
 
 static bool is_signed(const struct certificate_file *file,
                       const struct qres_swarm_policy *policy) {

@@ -6,12 +6,11 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-#include "backup.h"
-#include "directory_owner.h"
-#include "json_writer.h"
+#include "base_json.h"
+#include "base_os.h"
 #include "options.h"
-#include "state_check.h"
-#include "state_folder.h"
+#include "replica_backup.h"
+#include "store_archive.h"
 
 static bool is_state_good(const struct state_check *check) {
     return check->problems.count == 0 && check->fault.result == QRES_OK;

@@ -1,23 +1,19 @@
 /*
  * forecast_command.c: qres forecast: prints the next hours of a column.
  *
- * Program: qres. forecast_report.h makes the forecast.
+ * Program: qres. "Forecast report" in analysis_hourly.h makes the forecast.
  */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "analysis_hourly.h"
+#include "base_io.h"
 #include "choices.h"
-#include "forecast_report.h"
 #include "options.h"
-#include "wall_clock.h"
 
 #ifndef QRES_PORTABLE_ONLY
-#include "archive.h"
-#include "archive_paths.h"
-#include "databases.h"
-#include "state_folder.h"
-#include "stream_name.h"
+#include "store_archive.h"
 #endif
 
 /* Enough for two significant digits of the narrowest interval. */

@@ -8,16 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "assembler.h"
-#include "bottleneck_gene.h"
+#include "analysis_training.h"
+#include "base_collections.h"
+#include "base_json.h"
 #include "choices.h"
-#include "gene_shelf.h"
 #include "interrupt.h"
-#include "json_writer.h"
 #include "qres-files.h"
 #include "say_counts.h"
-#include "scalar_text.h"
-#include "vector_file.h"
 
 /* ---- what a gene is ----------------------------------------------------- */
 

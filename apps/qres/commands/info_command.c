@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base_json.h"
 #include "choices.h"
 #include "info_preamble.h"
-#include "json_writer.h"
 #include "options.h"
 #include "qres-schema.h"
 #include "reading.h"

@@ -6,7 +6,7 @@
 #ifndef QRES_INFO_PREAMBLE_H
 #define QRES_INFO_PREAMBLE_H
 
-#include "json_writer.h"
+#include "base_json.h"
 #include "qres-schema.h"
 
 /* Both print nothing for a table without a preamble. */

@@ -1,16 +1,14 @@
 /*
  * joining.h: --join: what is said of the files that become one table.
  *
- * Program: qres. The work is done by host/file/write/joined.h.
+ * Program: qres. The work is done by "Joined input" in file_write.h.
  */
 #ifndef QRES_APP_JOINING_H
 #define QRES_APP_JOINING_H
 
-#include "append_job.h"
-#include "joined.h"
-#include "json_writer.h"
+#include "base_json.h"
+#include "file_write.h"
 #include "options.h"
-#include "packer.h"
 
 /*
  * Looks at all files of --join and says which are left out, and why; the code

@@ -6,10 +6,10 @@
 #ifndef QRES_APP_MERGE_COMMAND_H
 #define QRES_APP_MERGE_COMMAND_H
 
-#include "batch_schema.h"
-#include "merge_job.h"
+#include "file_dataset.h"
 #include "options.h"
 #include "progress_bar.h"
+#include "table_batch.h"
 
 struct merging {
     struct merge_job *merge; /* to be closed; NULL after an error */

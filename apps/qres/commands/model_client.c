@@ -11,11 +11,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "json_look.h"
-#include "json_writer.h"
-#include "scalar_text.h"
-#include "secret_file.h"
-#include "wall_clock.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "swarm_crypto.h"
 
 #define URL_DEFAULT   "http://localhost:7380"
 #define TIMEOUT_MAX_S 1e8

@@ -6,8 +6,8 @@
 #ifndef QRES_APP_MODEL_CLIENT_H
 #define QRES_APP_MODEL_CLIENT_H
 
-#include "http_client.h"
 #include "options.h"
+#include "protocol_http.h"
 
 #define MODEL_TOKEN_MAX 256
 

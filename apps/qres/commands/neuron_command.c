@@ -9,13 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analysis_drawing.h"
+#include "analysis_training.h"
+#include "base_collections.h"
+#include "base_json.h"
 #include "choices.h"
-#include "gene_shelf.h"
 #include "interrupt.h"
-#include "json_writer.h"
 #include "options.h"
-#include "scalar_text.h"
-#include "trace_svg.h"
 #include "sample_input.h"
 
 #define WIDTH      72 /* places of the timeline */

@@ -14,14 +14,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
-#include "buffer.h"
-#include "dir_list.h"
-#include "json_look.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "base_os.h"
 #include "node_words.h"
 #include "options.h"
-#include "state_folder.h"
-#include "status_socket.h"
+#include "store_archive.h"
 
 enum { CHECK_TIMEOUT_S = 30 };
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_look.h"
+#include "base_json.h"
 
 /* ---- streams ------------------------------------------------------------- */
 

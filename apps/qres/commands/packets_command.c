@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_json.h"
 #include "choices.h"
 #include "interrupt.h"
-#include "json_writer.h"
 #include "options.h"
-#include "packet_file.h"
+#include "radio_telemetry.h"
 #include "sample_input.h"
 
 static void report(const struct packet_link *own,

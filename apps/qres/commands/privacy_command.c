@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "json_writer.h"
+#include "base_json.h"
 #include "privacy_options.h"
 #include "qres/training.h"
 

@@ -9,15 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_writer.h"
+#include "base_json.h"
 #include "options.h"
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "learned_step.h"
-#include "proof_file.h"
-#include "transition.h"
-#include "vector_file.h"
+#include "analysis_training.h"
+#include "swarm_proof.h"
 
 #define UNIT   65536.0  /* of Q16.16 */
 #define ANYONE "anyone" /* who gives no name */

@@ -1,7 +1,8 @@
 /*
  * query_command.c: qres query: prints the recorded rows of a stream.
  *
- * Program: qres. archive_query.h reads them, also while the recorder runs.
+ * Program: qres. "Archive query" in query_engine.h reads them, also while the
+ * recorder runs.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -10,19 +11,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
-#include "archive_query.h"
-#include "backup.h"
+#include "base_io.h"
+#include "base_os.h"
 #include "choices.h"
-#include "dir_list.h"
-#include "directory_owner.h"
-#include "influxql.h"
 #include "interrupt.h"
 #include "options.h"
-#include "state_folder.h"
-#include "stream_delete.h"
-#include "stream_name.h"
-#include "wall_clock.h"
+#include "query_engine.h"
+#include "query_influxql.h"
+#include "replica_backup.h"
+#include "store_archive.h"
 
 #define INFLUXQL_POINT_MAX 20000000
 

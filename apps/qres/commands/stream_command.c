@@ -5,13 +5,13 @@
  */
 #include <string.h>
 
+#include "choices.h"
 #include "interrupt.h"
 #include "platform_program.h"
-#include "choices.h"
-#include "stream_simulate.h"
-#include "telemetry.h"
+#include "radio_telemetry.h"
+#include "radio_uplink.h"
 #include "sample_input.h"
-#include "uplink_message.h"
+#include "stream_simulate.h"
 
 /* The link by itself, for a receiver that gets datagrams. */
 static int write_link(const struct telemetry_link *link, const char *path,

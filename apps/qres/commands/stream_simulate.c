@@ -1,19 +1,19 @@
 /*
  * stream_simulate.c: qres stream simulate: what a stream would take.
  *
- * Program: qres. The work is done by host/radio/telemetry/telemetry_trial.h.
+ * Program: qres. The work is done by "Telemetry trial" in radio_telemetry.h.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base_collections.h"
+#include "base_json.h"
 #include "choices.h"
-#include "json_writer.h"
-#include "stream_simulate.h"
-#include "scalar_text.h"
-#include "telemetry_rivals.h"
-#include "telemetry_trial.h"
+#include "radio_telemetry.h"
 #include "sample_input.h"
+#include "stream_simulate.h"
+#include "telemetry_rivals.h"
 
 static const char *const status_names[TRIAL_STATUSES] = {
     "unknown", "provisional", "confirmed", "exact"};

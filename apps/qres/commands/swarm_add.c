@@ -13,13 +13,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mask_roster_file.h"
-#include "node_number.h"
-#include "query_time.h"
-#include "swarm_founding.h"
-#include "swarm_growth.h"
+#include "base_io.h"
+#include "query_engine.h"
+#include "swarm_fleet.h"
+#include "swarm_masking.h"
 #include "swarm_traffic.h"
-#include "wall_clock.h"
 
 enum exit_code read_validity(const char *command, const struct options *options,
                              uint64_t *seconds) {

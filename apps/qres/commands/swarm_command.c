@@ -11,7 +11,7 @@
 #ifdef QRES_HAVE_SODIUM
 
 #include "privacy_options.h"
-#include "roster_founding.h"
+#include "swarm_fleet.h"
 
 /* "day", "12 h", "300 s" */
 static void write_span(uint32_t seconds, char out[16]) {

@@ -12,17 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive.h"
-#include "certificate_file.h"
-#include "forecaster.h"
-#include "issuer.h"
-#include "link_address.h"
+#include "analysis_hourly.h"
+#include "base_io.h"
 #include "qres/neighbourhood.h"
-#include "roster_founding.h"
-#include "swarm_founding.h"
+#include "store_archive.h"
+#include "swarm_fleet.h"
 #include "swarm_traffic.h"
 #include "swarm_training.h"
-#include "wall_clock.h"
 
 #define STEP_USUAL 100000 /* millionths */
 

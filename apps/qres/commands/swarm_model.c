@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "json_look.h"
+#include "analysis_training.h"
+#include "base_json.h"
 #include "model_client.h"
 #include "qres/trust.h"
 #include "swarm_actions.h"
-#include "vector_file.h"
 
 static int number_size(const char *text) {
     return (int)strspn(text, "+-.0123456789Ee");

@@ -15,11 +15,11 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
 #include "interrupt.h"
-#include "json_look.h"
-#include "model_file.h"
-#include "scalar_text.h"
-#include "wall_clock.h"
+#include "swarm_model.h"
 
 #define CATCH_UP_S 60.0 /* without --timeout */
 

@@ -13,11 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "byte_size.h"
-#include "roster_founding.h"
-#include "scalar_text.h"
-#include "swarm_budget.h"
-#include "traffic_model.h"
+#include "base_cli.h"
+#include "base_collections.h"
+#include "swarm_fleet.h"
 
 enum { QUANTITY_SIZE = 32, REPORTED_STEPS = 30 };
 

@@ -10,8 +10,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "issuer.h"
-#include "swarm_founding.h"
+#include "swarm_fleet.h"
 
 /* True if --daily-bytes is valid, but a gossiping swarm cannot meet it. */
 bool gossip_exceeds_budget(const struct swarm_founding *founding,

@@ -11,9 +11,9 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "change_lanes.h"
-#include "model_file.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "swarm_model.h"
+#include "swarm_privacy.h"
 
 enum {
     DEFAULT_COEFFICIENTS = 512,

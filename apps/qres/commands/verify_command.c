@@ -6,8 +6,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base_json.h"
 #include "choices.h"
-#include "json_writer.h"
 #include "options.h"
 #include "reading.h"
 

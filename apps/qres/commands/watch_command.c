@@ -7,16 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analysis_drawing.h"
+#include "analysis_watch.h"
 #include "choices.h"
 #include "interrupt.h"
 #include "options.h"
 #include "reading.h"
 #include "say_counts.h"
 #include "say_inputs.h"
-#include "watch_fill.h"
-#include "watch_layout.h"
 #include "watch_report.h"
-#include "watch_svg.h"
 #include "written_files.h"
 
 static bool ends_with(const char *path, const char *ending) {

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "event_words.h"
-#include "json_writer.h"
+#include "analysis_watch.h"
+#include "base_json.h"
 #include "say.h"
 
 /* By enum watch_kind: the values in JSON, and the labels in the text report. */

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_collections.h"
 #include "choices.h"
 #include "say_counts.h"
-#include "scalar_text.h"
 
 #define LOSS_MAX        0.99
 #define RING_PER_COLUMN 10 /* bytes that qres_uplink.h requires */

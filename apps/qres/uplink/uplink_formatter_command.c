@@ -5,8 +5,8 @@
  */
 #include <stdio.h>
 
+#include "radio_uplink.h"
 #include "uplink_actions.h"
-#include "uplink_formatter.h"
 
 enum exit_code run_uplink_formatter(const struct options *options) {
     struct qres_buffer script = {0};

@@ -6,7 +6,7 @@
  */
 #include <inttypes.h>
 
-#include "planner_schema.h"
+#include "radio_uplink.h"
 #include "uplink_actions.h"
 #include "uplink_arguments.h"
 #include "uplink_plan_report.h"

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "json_writer.h"
+#include "base_json.h"
 #include "say.h"
 
 #define LINE_WIDTH    79

@@ -8,12 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "planner_sensor.h"
-#include "udp_peer.h"
+#include "base_io.h"
+#include "radio_telemetry.h"
+#include "radio_uplink.h"
 #include "uplink_actions.h"
 #include "uplink_arguments.h"
-#include "uplink_message.h"
-#include "wall_clock.h"
 
 #define DATAGRAM_GAP_MS 2 /* so that the receiver's socket does not overflow */
 

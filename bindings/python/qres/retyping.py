@@ -1,7 +1,7 @@
 """retyping.py: appends that add a column, or give one without values a new type.
 
 The format allows a column only to widen, so the library rewrites the file
-(host/file/dataset/merge_job.h).
+(host/file/dataset/file_dataset.h).
 """
 
 import contextlib

@@ -1,6 +1,6 @@
 """time_warnings.py: warnings about appended timestamps and about time ranges.
 
-The library decides (host/file/dataset/dataset_times.h).
+The library decides (host/file/dataset/file_dataset.h).
 """
 
 import os

@@ -7,8 +7,8 @@
 #ifndef QRES_WASM_MODULE_H
 #define QRES_WASM_MODULE_H
 
-#include "files_door.h"
-#include "table.h"
+#include "file_library.h"
+#include "text_number.h"
 
 #ifdef __wasm__
 #define EXPORT(name) __attribute__((export_name(name)))

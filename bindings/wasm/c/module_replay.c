@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "module_samples.h"
-#include "telemetry.h"
+#include "radio_telemetry.h"
 
 struct replaying {
     struct replay *out;

@@ -3,8 +3,8 @@
  *
  * Bindings: wasm.
  */
-#include "batch_cast.h"
 #include "module.h"
+#include "table_batch.h"
 
 /* The strings that were read last, and the view that qres.ts takes of them. */
 static struct batch_column strings;

@@ -8,11 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "event_words.h"
-#include "files_door.h"
+#include "analysis_watch.h"
+#include "file_library.h"
 #include "lent_file.h"
 #include "module.h"
-#include "watch_tables.h"
 
 #define NAME "table"
 

@@ -15,9 +15,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "folder.h"
+#include "base_io.h"
+#include "file_wal.h"
 #include "lent_file.h"
-#include "recorded.h"
 
 int folder_sync(const char *path) {
     (void)path;

@@ -4,7 +4,7 @@
  *
  * Bindings: wasm, decoder.
  */
-#include "cell_writer.h"
+#include "text_shape.h"
 
 void qres_cell_writer_open(struct qres_cell_writer *writer,
                            const struct qres_shape *shape) {

@@ -11,10 +11,9 @@
 #include "decoder_kinds.h"
 #include "decoder_typed.h"
 #include "decoder_zone.h"
-#include "number.h"
-#include "meaning.h"
-#include "number_text.h"
-#include "table_restorer.h"
+#include "file_container.h"
+#include "text_codec.h"
+#include "text_number.h"
 
 #define EXPORT(name) __attribute__((export_name(name)))
 #define NS_A_MS      1000000

@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "fault.h"
+#include "base_io.h"
 #include "qres/file.h"
 
 int fault_set(struct fault *fault, int result, const char *format, ...) {

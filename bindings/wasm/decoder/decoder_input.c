@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "input.h"
+#include "base_io.h"
 
 void input_memory(struct input *input, const uint8_t *bytes, size_t size) {
     *input = (struct input){

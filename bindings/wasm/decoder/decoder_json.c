@@ -4,7 +4,7 @@
  * Bindings: wasm, decoder. decoder_columns.c refuses the objects that the full
  * module would parse.
  */
-#include "json_rows.h"
+#include "text_codec.h"
 
 int qres_json_row_cut(const struct qres_dialect *dialect, struct qres_cell row,
                       struct qres_buffer *text, struct qres_span *spans) {

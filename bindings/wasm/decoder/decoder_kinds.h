@@ -6,14 +6,14 @@
 #ifndef QRES_DECODER_KINDS_H
 #define QRES_DECODER_KINDS_H
 
-#include "file_meanings.h"
+#include "file_container.h"
 
 enum decoder_kind { KIND_NUMBER, KIND_TIME, KIND_OTHER };
 
 struct decoder_kinds {
     struct file_meanings meanings;
     uint8_t *of;          /* [count] enum decoder_kind, once decided */
-    char *letters;        /* [count] see fields_note.h; or 0 */
+    char *letters;        /* [count] see fields_note.c; or 0 */
     uint32_t count;       /* columns */
     bool has_group;       /* one was taken */
     bool are_times_given; /* by a note that says which columns they are */

@@ -3,7 +3,7 @@
  *
  * Bindings: wasm, decoder. This function overrides that of file_reader.c.
  */
-#include "file_reader.h"
+#include "file_container.h"
 
 int file_reader_refuse(const struct file_reader *reader, struct fault *fault) {
     (void)reader;

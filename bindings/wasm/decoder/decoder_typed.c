@@ -10,8 +10,8 @@
 
 #include <stdlib.h>
 
-#include "batch_cast.h"
-#include "number.h"
+#include "table_batch.h"
+#include "text_number.h"
 
 #define NS_PER_US 1000
 

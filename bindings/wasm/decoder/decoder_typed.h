@@ -6,9 +6,9 @@
 #ifndef QRES_DECODER_TYPED_H
 #define QRES_DECODER_TYPED_H
 
-#include "batch_text.h"
-#include "csv_format.h"
-#include "typed_table.h"
+#include "file_read.h"
+#include "table_batch.h"
+#include "table_format.h"
 
 /* Zeroed before its first schema. Functions return 0 or a negative code. */
 struct decoder_typed {

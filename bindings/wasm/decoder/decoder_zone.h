@@ -6,7 +6,7 @@
 #ifndef QRES_DECODER_ZONE_H
 #define QRES_DECODER_ZONE_H
 
-#include "table.h"
+#include "text_number.h"
 
 /*
  * Seconds east of Greenwich of what all times of a column end with: nothing,

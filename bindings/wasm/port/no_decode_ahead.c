@@ -1,9 +1,9 @@
 /*
- * no_decode_ahead.c: decode_ahead.h for one thread, which decodes on demand.
+ * no_decode_ahead.c: decode_ahead.c for one thread, which decodes on demand.
  *
  * Bindings: wasm.
  */
-#include "decode_ahead.h"
+#include "file_container.h"
 
 int decode_ahead_is_full(const struct decode_ahead *ahead) {
     (void)ahead;

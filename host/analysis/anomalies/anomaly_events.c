@@ -7,7 +7,7 @@
  * ones scores as much as a jump of the barometer. The strength of a finding
  * therefore measures how abruptly the series changed.
  */
-#include "anomaly_events.h"
+#include "analysis_anomalies_private.h"
 
 #include <ctype.h>
 #include <float.h>

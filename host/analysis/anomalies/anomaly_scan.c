@@ -3,15 +3,15 @@
  *
  * Module: analysis/anomalies.
  */
-#include "anomaly_scan.h"
+#include "analysis_anomalies_private.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "c_locale.h"
-#include "watch_readings.h"
+#include "analysis_watch.h"
+#include "base_io.h"
 
 /* ---- columns ------------------------------------------------------------ */
 

@@ -3,7 +3,7 @@
  *
  * Module: analysis/anomalies. Spec: spec/anomaly.md 1.
  */
-#include "anomaly_value.h"
+#include "analysis_anomalies_private.h"
 
 #include <float.h>
 #include <math.h>

@@ -3,14 +3,13 @@
  *
  * Module: analysis/drawing. Each pixel column shows its minimum and maximum.
  */
-#include "anomaly_svg.h"
+#include "analysis_drawing_private.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "svg.h"
-#include "watch_readings.h"
+#include "analysis_watch.h"
 
 #define PLOT_LEFT    96.0
 #define PLOT_PIXELS  860

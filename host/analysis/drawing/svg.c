@@ -3,14 +3,14 @@
  *
  * Module: analysis/drawing.
  */
-#include "svg.h"
+#include "analysis_drawing_private.h"
 
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "utf8.h"
+#include "base_io.h"
 
 void svg_begin(struct svg *svg, double width, double height) {
     svg_print(svg,

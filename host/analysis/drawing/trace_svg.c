@@ -4,11 +4,9 @@
  * Module: analysis/drawing. A place of the drawing stands for one row or for
  * many: then it shows the least and the most of them.
  */
-#include "trace_svg.h"
+#include "analysis_drawing_private.h"
 
 #include <math.h>
-
-#include "svg.h"
 
 #define WIDTH       1000.0
 #define LEFT        72.0

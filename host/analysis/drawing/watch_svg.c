@@ -4,12 +4,10 @@
  * Module: analysis/drawing. A place of the drawing stands for one hour or for
  * many: then it shows the least and the most of them.
  */
-#include "watch_svg.h"
+#include "analysis_drawing_private.h"
 
 #include <math.h>
 #include <stdio.h>
-
-#include "svg.h"
 
 #define WIDTH      1000.0
 #define LEFT       72.0

@@ -3,17 +3,14 @@
  *
  * Module: analysis/hourly. Spec: spec/forecasting.md 7.
  */
-#include "fleet_weights.h"
+#include "analysis_hourly_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "input.h"
-#include "json_look.h"
-#include "json_token.h"
-#include "json_writer.h"
-#include "state_file.h"
+#include "base_io.h"
+#include "base_json.h"
 
 #define VERSION    1
 #define TEXT_SIZE  16384 /* holds any file that the writer produces */

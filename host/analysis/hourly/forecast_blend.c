@@ -3,14 +3,14 @@
  *
  * Module: analysis/hourly. Spec: spec/forecasting.md 5.2 to 5.4.
  */
-#include "forecast_blend.h"
+#include "analysis_hourly_private.h"
 
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
 
-#include "fault.h"
-#include "typed_array.h"
+#include "base_collections.h"
+#include "base_io.h"
 
 #define DAY   ((size_t)24)
 #define WEEK  (7 * DAY)

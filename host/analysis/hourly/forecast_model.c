@@ -3,7 +3,7 @@
  *
  * Module: analysis/hourly. Spec: spec/forecasting.md 2 and 3.
  */
-#include "forecast_model.h"
+#include "analysis_hourly_private.h"
 
 #include <math.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Module: analysis/hourly.
  */
-#include "forecast_report.h"
+#include "analysis_hourly_private.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define HOUR_S          INT64_C(3600)
 #define STALE_S         (3 * HOUR_S)  /* after the start of the last hour */

@@ -3,7 +3,7 @@
  *
  * Module: analysis/hourly. Spec: spec/forecasting.md 4 and 5.
  */
-#include "forecaster.h"
+#include "analysis_hourly_private.h"
 
 #include <math.h>
 #include <stdlib.h>

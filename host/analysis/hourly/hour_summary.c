@@ -3,11 +3,11 @@
  *
  * Module: analysis/hourly.
  */
-#include "hour_summary.h"
+#include "analysis_hourly.h"
 
 #include <math.h>
 
-#include "row_reader.h"
+#include "text_csv.h"
 
 #define DIGITS_MOST 18
 #define READING_END 1e18

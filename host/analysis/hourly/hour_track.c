@@ -4,7 +4,7 @@
  * Module: analysis/hourly. An hour is nine numbers, most of which are often 0.
  * A mask of the others precedes them, and all are varints.
  */
-#include "hour_track.h"
+#include "analysis_hourly.h"
 
 #include "qres/bits.h"
 

@@ -3,22 +3,18 @@
  *
  * Module: analysis/hourly. Spec: spec/forecasting.md 1.
  */
-#include "hourly_series.h"
+#include "analysis_hourly.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "number_table.h"
+#include "analysis_loader.h"
 
 #ifndef QRES_PORTABLE_ONLY
-#include "archive.h"
-#include "databases.h"
-#include "series_name.h"
-#include "series_scan.h"
-#include "series_store.h"
-#include "stream_name.h"
+#include "store_archive.h"
+#include "store_series.h"
 #endif
 
 #define HOUR_S    3600

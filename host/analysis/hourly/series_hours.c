@@ -3,11 +3,10 @@
  *
  * Module: analysis/hourly.
  */
-#include "series_hours.h"
+#include "analysis_hourly.h"
 
-#include "row_reader.h"
-#include "series_name.h"
-#include "time_ranges.h"
+#include "store_row.h"
+#include "text_csv.h"
 
 #define FIELD_COUNT (1 + HOUR_NUMBER_COUNT)
 

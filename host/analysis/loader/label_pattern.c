@@ -3,7 +3,7 @@
  *
  * Module: analysis/loader.
  */
-#include "label_pattern.h"
+#include "analysis_loader.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -3,11 +3,11 @@
  *
  * Module: analysis/loader.
  */
-#include "name_hint.h"
+#include "analysis_loader.h"
 
 #include <string.h>
 
-#include "column_role.h"
+#include "text_codec.h"
 
 /* Each word has a space on both sides. */
 static const char id_words[] =

@@ -3,16 +3,14 @@
  *
  * Module: analysis/loader.
  */
-#include "number_table.h"
+#include "analysis_loader.h"
 
 #include <math.h>
 #include <stdio.h>
 
-#include "files_dates.h"
-#include "files_rows.h"
-#include "files_types.h"
-#include "native_only.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "file_library.h"
 
 /* ---- the file ------------------------------------------------------------ */
 

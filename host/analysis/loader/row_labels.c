@@ -3,9 +3,9 @@
  *
  * Module: analysis/loader.
  */
-#include "row_labels.h"
+#include "analysis_loader.h"
 
-#include "cell_text.h"
+#include "base_collections.h"
 
 #define PART_MAX 1024 /* bytes of a cell that count, as for a column name */
 

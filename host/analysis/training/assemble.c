@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "assembler.h"
-#include "platform.h"
+#include "analysis_training.h"
+#include "base_platform.h"
 #include "qres/fix.h"
 
 #define WORDS_MAX  24

@@ -3,7 +3,7 @@
  *
  * Module: analysis/training. Spec: spec/gene.md 10.
  */
-#include "autoencoder.h"
+#include "analysis_training_private.h"
 
 #include <math.h>
 #include <stdlib.h>

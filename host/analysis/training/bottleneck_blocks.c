@@ -3,7 +3,7 @@
  *
  * Module: analysis/training. Spec: spec/first_estimate.md 1.
  */
-#include "bottleneck_blocks.h"
+#include "analysis_training.h"
 
 void bottleneck_block_get(const int32_t *vector, size_t length,
                           unsigned fraction, size_t index, int32_t *block) {

@@ -3,15 +3,13 @@
  *
  * Module: analysis/training.
  */
-#include "bottleneck_gene.h"
+#include "analysis_training_private.h"
 
 #include <math.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "autoencoder.h"
-#include "bottleneck_blocks.h"
 #include "qres/bits.h"
 
 enum {

@@ -3,7 +3,7 @@
  *
  * Module: analysis/training. Spec: spec/format.md 5.5, 5.11.
  */
-#include "fit.h"
+#include "analysis_training.h"
 
 #include <stdlib.h>
 #include <string.h>

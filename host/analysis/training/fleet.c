@@ -3,13 +3,13 @@
  *
  * Module: analysis/training.
  */
-#include "fleet.h"
+#include "analysis_training.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "compress_job.h"
-#include "file_reader.h"
+#include "file_container.h"
+#include "file_write.h"
 
 /* Less says nothing that the shipped prior does not know. */
 #define RESIDUALS_MIN 4096

@@ -3,14 +3,13 @@
  *
  * Module: analysis/training.
  */
-#include "gene_shelf.h"
+#include "analysis_training_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "input.h"
-#include "scalar_text.h"
-#include "wall_clock.h"
+#include "base_collections.h"
+#include "base_io.h"
 
 #define IMAGE_ROOM (4u << 20)
 #define NOT_FOUND                                                              \

@@ -3,12 +3,12 @@
  *
  * Module: analysis/training.
  */
-#include "reputation_file.h"
+#include "analysis_training.h"
 
 #include <stdlib.h>
 
-#include "json_writer.h"
-#include "output.h"
+#include "base_io.h"
+#include "base_json.h"
 
 static void write_authors(const struct qres_reputation *reputation,
                           struct json *json) {

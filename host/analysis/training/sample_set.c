@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "encoding_guess.h"
-#include "number_table.h"
-#include "packed_input.h"
-#include "power_of_ten.h"
-#include "sample_set.h"
-#include "source_format.h"
+#include "analysis_loader.h"
+#include "analysis_training_private.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "text_encoding.h"
+#include "text_number.h"
 
 /* ---- the sensor's own width --------------------------------------------- */
 

@@ -3,14 +3,13 @@
  *
  * Module: analysis/training. Spec: spec/store.md 3.
  */
-#include "store_folder.h"
+#include "analysis_training.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "folder.h"
-#include "state_file.h"
+#include "base_io.h"
 
 #define NAME_MAX_SIZE 200
 

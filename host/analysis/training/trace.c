@@ -3,15 +3,15 @@
  *
  * Module: analysis/training.
  */
-#include "trace.h"
+#include "analysis_training.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "describe.h"
-#include "native_only.h"
+#include "base_io.h"
+#include "file_container.h"
 #include "qres/residual.h"
 #include "qres/trend.h"
 

@@ -3,17 +3,16 @@
  *
  * Module: analysis/training.
  */
-#include "vector_file.h"
+#include "analysis_training_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "dialect_line.h"
-#include "json_text.h"
-#include "json_token.h"
-#include "scalar_text.h"
-#include "source_format.h"
+#include "base_collections.h"
+#include "base_json.h"
+#include "file_container.h"
+#include "text_csv.h"
 
 /* What may be between the numbers of a text. */
 enum list_syntax {

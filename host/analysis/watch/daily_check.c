@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fault.h"
-#include "watcher_parts.h"
+#include "analysis_watch_private.h"
+#include "base_io.h"
 
 #define REFERENCE_MAX 4
 #define TEST_DAYS     3

@@ -10,7 +10,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "watcher_parts.h"
+#include "analysis_watch_private.h"
 
 #define CANDIDATE_MAX   256 /* adjacent columns that are searched */
 #define CORRELATION_MIN 0.1

@@ -3,7 +3,7 @@
  *
  * Module: analysis/watch.
  */
-#include "event_words.h"
+#include "analysis_watch.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  */
 #include <math.h>
 
-#include "watcher_parts.h"
+#include "analysis_watch_private.h"
 
 struct sums {
     double by;

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "watcher_parts.h"
+#include "analysis_watch_private.h"
 
 /*
  * A gap is told from six hours on, and six times as long as usual. Who is

@@ -4,12 +4,11 @@
  * Module: analysis/watch. Label columns are added one at a time, for as long as
  * one of them splits the series so far into series that run side by side.
  */
-#include "long_table.h"
+#include "analysis_watch_private.h"
 
 #include <string.h>
 
-#include "name_hint.h"
-#include "label_pattern.h"
+#include "analysis_loader.h"
 
 #define CANDIDATES_MAX 16 /* each costs a pass over its column */
 

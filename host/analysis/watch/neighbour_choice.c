@@ -6,9 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analysis_watch_private.h"
 #include "qres/kernels.h"
-#include "shortlist.h"
-#include "watcher_parts.h"
 
 #define HOURS      672 /* that are compared: four weeks */
 #define LEAST      72  /* hours in common */

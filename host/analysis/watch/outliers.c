@@ -7,7 +7,7 @@
  * reach the hourly means. The core check bounds their influence only with three
  * or more neighbours, and only after three weeks of learning.
  */
-#include "watcher_parts.h"
+#include "analysis_watch_private.h"
 
 /* A sensor with a smaller range, in 1/16 steps, mostly rests at one value. */
 #define RANGE_MIN 256

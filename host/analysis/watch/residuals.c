@@ -12,7 +12,7 @@
  */
 #include <math.h>
 
-#include "watcher_parts.h"
+#include "analysis_watch_private.h"
 
 /* Hours before an alarm that may contain the fault and are not fitted. */
 #define GUARD_HOURS (5 * WATCH_DAY)

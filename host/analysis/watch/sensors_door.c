@@ -9,10 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "c_locale.h"
-#include "event_words.h"
-#include "watch_layout.h"
-#include "watch_tables.h"
+#include "analysis_watch.h"
+#include "base_io.h"
 
 struct qres_sensors {
     struct watch_tables tables;

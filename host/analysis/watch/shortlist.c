@@ -3,7 +3,7 @@
  *
  * Module: analysis/watch.
  */
-#include "shortlist.h"
+#include "analysis_watch_private.h"
 
 #include <float.h>
 #include <math.h>

@@ -8,8 +8,8 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "fault.h"
-#include "watcher_parts.h"
+#include "analysis_watch_private.h"
+#include "base_io.h"
 
 #define LEAST_S      (6 * 3600)  /* beside neighbours that move */
 #define LEAST_LONE_S (24 * 3600) /* without */

@@ -10,7 +10,7 @@
  */
 #include <math.h>
 
-#include "watcher_parts.h"
+#include "analysis_watch_private.h"
 
 #define BEFORE (3 * WATCH_WEEK) /* hours that are searched for the beginning */
 #define AFTER  (3 * WATCH_DAY)  /* hours after the alarm that show the slope */

@@ -3,7 +3,7 @@
  *
  * Module: analysis/watch.
  */
-#include "watch_absent.h"
+#include "analysis_watch.h"
 
 #include <math.h>
 

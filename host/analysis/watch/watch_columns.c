@@ -3,15 +3,14 @@
  *
  * Module: analysis/watch.
  */
-#include "watch_columns.h"
+#include "analysis_watch_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "name_hint.h"
-#include "files_door.h"
-#include "long_table.h"
+#include "analysis_loader.h"
+#include "file_library.h"
 
 /* ---- fields ------------------------------------------------------------- */
 

@@ -3,13 +3,13 @@
  *
  * Module: analysis/watch. Cells that are there stay as they are spelled.
  */
-#include "watch_fill.h"
+#include "analysis_watch.h"
 
 #include <math.h>
 #include <stdio.h>
 
-#include "cell_text.h"
-#include "files_door.h"
+#include "base_collections.h"
+#include "file_library.h"
 
 #define ESTIMATE_SIZE 64
 

@@ -3,7 +3,7 @@
  *
  * Module: analysis/watch.
  */
-#include "watch_layout.h"
+#include "analysis_watch.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -4,13 +4,13 @@
  * Module: analysis/watch. A sorted table is streamed. Any other is loaded a few
  * columns at a time.
  */
-#include "watch_readings.h"
+#include "analysis_watch_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "native_only.h"
+#include "base_io.h"
 
 #define LOADED_MAX ((size_t)1 << 25) /* values, unless one column has more */
 #define HOLD_MIN_S 300               /* between repetitions of a held value */

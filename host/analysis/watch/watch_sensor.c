@@ -3,13 +3,11 @@
  *
  * Module: analysis/watch.
  */
-#include "watch_sensor.h"
+#include "analysis_watch_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "watch_absent.h"
 
 #define DECIMALS_MAX 6
 #define STEPS_MAX    4503599627370496.0 /* 2^52: a double has them all */

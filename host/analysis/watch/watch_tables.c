@@ -3,18 +3,14 @@
  *
  * Module: analysis/watch.
  */
-#include "watch_tables.h"
+#include "analysis_watch_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "files_dates.h"
-#include "files_door.h"
-#include "long_table.h"
-#include "native_only.h"
-#include "watch_columns.h"
-#include "watch_readings.h"
+#include "base_io.h"
+#include "file_library.h"
 
 #define HOUR_S    3600
 #define QUARTER_S 900

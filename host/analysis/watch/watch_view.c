@@ -3,7 +3,7 @@
  *
  * Module: analysis/watch. Spec: spec/arithmetic.md 8.
  */
-#include "watch_view.h"
+#include "analysis_watch_private.h"
 
 #include <math.h>
 

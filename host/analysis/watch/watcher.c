@@ -3,13 +3,11 @@
  *
  * Module: analysis/watch. Spec: spec/arithmetic.md 8.
  */
-#include "watcher.h"
+#include "analysis_watch_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "watcher_parts.h"
 
 /* ---- swaps --------------------------------------------------------------- */
 

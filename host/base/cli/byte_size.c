@@ -3,7 +3,7 @@
  *
  * Module: base/cli.
  */
-#include "byte_size.h"
+#include "base_cli.h"
 
 #include <errno.h>
 #include <stdlib.h>

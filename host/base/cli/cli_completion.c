@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 
-#include "cli_help.h"
+#include "base_cli_private.h"
 
 static void print_function_name(const struct cli_program *program) {
     (void)putchar('_');

@@ -3,7 +3,7 @@
  *
  * Module: base/cli.
  */
-#include "cli_help.h"
+#include "base_cli_private.h"
 
 #include <stdio.h>
 

@@ -6,7 +6,7 @@
 #include <ctype.h>
 #include <stdio.h>
 
-#include "cli_help.h"
+#include "base_cli_private.h"
 
 #define ROFF_WIDTH 68
 

@@ -3,15 +3,14 @@
  *
  * Module: base/cli.
  */
-#include "cli_parse.h"
+#include "base_cli_private.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "fault.h"
-#include "near_word.h"
+#include "base_io.h"
 
 struct cli_parser {
     struct cli_line *line;

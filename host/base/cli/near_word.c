@@ -3,7 +3,7 @@
  *
  * Module: base/cli.
  */
-#include "near_word.h"
+#include "base_cli.h"
 
 #include <ctype.h>
 #include <stdio.h>

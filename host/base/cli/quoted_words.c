@@ -3,7 +3,7 @@
  *
  * Module: base/cli.
  */
-#include "quoted_words.h"
+#include "base_cli.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

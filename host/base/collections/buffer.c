@@ -3,7 +3,7 @@
  *
  * Module: base/collections.
  */
-#include "buffer.h"
+#include "base_collections.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,9 +3,7 @@
  *
  * Module: base/collections.
  */
-#include "cell_text.h"
-
-#include "scalar_text.h"
+#include "base_collections.h"
 
 struct qres_cell qres_cell_trim(struct qres_cell cell, const char *leading,
                                 const char *trailing) {

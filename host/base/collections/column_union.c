@@ -3,9 +3,7 @@
  *
  * Module: base/collections.
  */
-#include "column_union.h"
-
-#include "cell_text.h"
+#include "base_collections.h"
 
 struct union_entry {
     uint32_t name;

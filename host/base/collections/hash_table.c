@@ -3,7 +3,7 @@
  *
  * Module: base/collections.
  */
-#include "hash_table.h"
+#include "base_collections.h"
 
 #define SLOT_COUNT_MIN 16
 #define KEY_COUNT_MAX  ((size_t)1 << 30)

@@ -7,7 +7,7 @@
  * This fills one tile of rows at a time, which stays in the first-level cache.
  * Memory limits the speed, so vectors of 16 bytes suffice.
  */
-#include "interleave.h"
+#include "base_collections.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Module: base/collections.
  */
-#include "name_table.h"
+#include "base_collections.h"
 
 #define TEXT_SIZE_MAX ((size_t)1 << 30)
 

@@ -3,7 +3,7 @@
  *
  * Module: base/collections.
  */
-#include "scalar_text.h"
+#include "base_collections.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  *
  * Module: base/collections.
  */
-#include "typed_array.h"
+#include "base_collections.h"
 
 #define FIRST_ALLOCATION_SIZE 64
 

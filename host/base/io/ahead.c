@@ -3,11 +3,9 @@
  *
  * Module: base/io.
  */
-#include "ahead.h"
+#include "base_io.h"
 
 #include <stdlib.h>
-
-#include "c_locale.h"
 
 struct qres_ahead {
     struct platform_thread thread;

@@ -3,7 +3,7 @@
  *
  * Module: base/io.
  */
-#include "base64.h"
+#include "base_io.h"
 
 static const char alphabet[] =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";

@@ -3,7 +3,7 @@
  *
  * Module: base/io.
  */
-#include "c_locale.h"
+#include "base_io.h"
 
 #include <stddef.h>
 

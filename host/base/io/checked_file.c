@@ -3,7 +3,7 @@
  *
  * Module: base/io. Spec: spec/database_catalog.md.
  */
-#include "checked_file.h"
+#include "base_io.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,12 +3,11 @@
  *
  * Module: base/io. Spec: spec/damage.md 1.
  */
-#include "checked_lines.h"
+#include "base_io.h"
 
 #include <errno.h>
 #include <inttypes.h>
 
-#include "folder.h"
 #include "qres/hash.h"
 
 #define LINE_PREFIX_SIZE 9 /* the checksum and a space */

@@ -3,7 +3,7 @@
  *
  * Module: base/io.
  */
-#include "dir_list.h"
+#include "base_io.h"
 
 #include <errno.h>
 #include <stdio.h>

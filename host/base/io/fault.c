@@ -3,14 +3,13 @@
  *
  * Module: base/io.
  */
-#include "fault.h"
+#include "base_io.h"
 
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "native_only.h"
 #include "qres/file.h"
 
 static int write_down(struct fault *fault, int result, const char *format,

@@ -3,13 +3,13 @@
  *
  * Module: base/io.
  */
-#include "folder.h"
+#include "base_io.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "platform.h"
+#include "base_platform.h"
 
 /* To be freed; "." for a bare name. */
 static char *folder_of(const char *path) {

@@ -3,13 +3,11 @@
  *
  * Module: base/io.
  */
-#include "foreign_format.h"
+#include "base_io.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-
-#include "native_only.h"
 
 #define SIGNATURE_SIZE  16
 #define ZIP_NAME_OFFSET 30    /* of the first member's name */

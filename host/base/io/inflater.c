@@ -5,7 +5,7 @@
  * follow the last one, as tapes and `tar` leave them; anything else behind it
  * is refused, since whoever deletes the file would lose it.
  */
-#include "inflater.h"
+#include "base_io_private.h"
 
 #ifdef QRES_HAVE_ZLIB
 

@@ -3,14 +3,13 @@
  *
  * Module: base/io.
  */
-#include "input.h"
+#include "base_io.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "native_only.h"
-#include "typed_array.h"
+#include "base_collections.h"
 
 int input_open(struct input *input, const char *path, struct fault *fault) {
     struct platform_status status;

@@ -8,7 +8,7 @@
  * temporary file away; a kill leaves one, never under the final name.
  * output_commit.c ends an output.
  */
-#include "output.h"
+#include "base_io_private.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -16,11 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "c_locale.h"
-#include "native_only.h"
-#include "output_inner.h"
-#include "utf8.h"
-#include "platform.h"
+#include "base_platform.h"
 
 #define HELD_SIZE ((size_t)1 << 16)
 #define SEND_SIZE ((uint64_t)8 << 20)

@@ -11,9 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "folder.h"
-#include "native_only.h"
-#include "output_inner.h"
+#include "base_io_private.h"
 
 /* ---- reverting ---------------------------------------------------------- */
 

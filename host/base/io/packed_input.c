@@ -3,12 +3,9 @@
  *
  * Module: base/io. Format of gzip: RFC 1952.
  */
-#include "packed_input.h"
+#include "base_io_private.h"
 
 #include <string.h>
-
-#include "foreign_format.h"
-#include "inflater.h"
 
 int input_unpack(struct input *input, struct fault *fault) {
     uint8_t first[INPUT_PEEK_MAX];

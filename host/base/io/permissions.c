@@ -3,7 +3,7 @@
  *
  * Module: base/io.
  */
-#include "permissions.h"
+#include "base_io.h"
 
 #include <string.h>
 

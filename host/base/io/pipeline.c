@@ -5,9 +5,9 @@
  * free slots next, and else works as the others do. Pieces are numbered from
  * 0; number n is in slot n % slots.
  */
-#include "pipeline.h"
+#include "base_io.h"
 
-#include "platform.h"
+#include "base_platform.h"
 
 struct line {
     const struct qres_pipeline *how;

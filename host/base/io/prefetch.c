@@ -3,12 +3,12 @@
  *
  * Module: base/io.
  */
-#include "prefetch.h"
+#include "base_io.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
 
-#include "platform.h"
+#include "base_platform.h"
 
 struct prefetch {
     struct prefetch_job job;

@@ -3,9 +3,7 @@
  *
  * Module: base/io.
  */
-#include "progress.h"
-
-#include "c_locale.h"
+#include "base_io.h"
 
 int progress_tell(const struct progress *progress, uint64_t done,
                   uint64_t total, struct fault *fault) {

@@ -3,7 +3,7 @@
  *
  * Module: base/io.
  */
-#include "row_queue.h"
+#include "base_io.h"
 
 #include <string.h>
 

@@ -3,14 +3,11 @@
  *
  * Module: base/io.
  */
-#include "state_file.h"
+#include "base_io.h"
 
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
-
-#include "folder.h"
-#include "output.h"
 
 #define STATE_LEVELS 3 /* as in STATE/archive/STREAM */
 #define PARENT_OF(path)                                                        \

@@ -4,11 +4,9 @@
  * Module: base/io. Tasks are pages, a millisecond and more: one lock that
  * all take for the next one costs nothing beside them.
  */
-#include "threads.h"
+#include "base_io.h"
 
 #include <stdlib.h>
-
-#include "c_locale.h"
 
 struct worker {
     struct qres_threads *threads;

@@ -3,13 +3,11 @@
  *
  * Module: base/io.
  */
-#include "unique_names.h"
+#include "base_io.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "windows_1252.h"
 
 bool unique_names_add(struct unique_names *list, const void *text,
                       size_t size) {

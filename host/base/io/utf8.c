@@ -3,13 +3,11 @@
  *
  * Module: base/io.
  */
-#include "utf8.h"
+#include "base_io.h"
 
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-
-#include "windows_1252.h"
 
 size_t utf8_sequence_size(const uint8_t *at, size_t rest) {
     size_t size = at[0] < 0x80                    ? 1

@@ -3,13 +3,12 @@
  *
  * Module: base/io.
  */
-#include "visible.h"
+#include "base_io.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "scalar_text.h"
-#include "utf8.h"
+#include "base_collections.h"
 
 #define LINE_SIZE   1024
 #define ESCAPE_SIZE 4

@@ -3,13 +3,13 @@
  *
  * Module: base/io.
  */
-#include "wall_clock.h"
+#include "base_io.h"
 
 #include <stdio.h>
 #include <time.h>
 
-#include "platform.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "base_platform.h"
 
 #define SECOND_US  1000000
 #define LATEST_S   INT64_C(253402300799) /* of the year 9999 */

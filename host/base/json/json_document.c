@@ -3,9 +3,7 @@
  *
  * Module: base/json.
  */
-#include "json_document.h"
-
-#include "json_token.h"
+#include "base_json.h"
 
 #define LEVEL_COUNT (QRES_JSON_SEARCH_DEPTH + 2)
 #define BOM_SIZE    3

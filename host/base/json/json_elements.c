@@ -3,7 +3,7 @@
  *
  * Module: base/json. Spec: spec/table.md 8.5.
  */
-#include "json_elements.h"
+#include "base_json.h"
 
 /* The number of bytes that belong to the current piece. */
 static size_t scan_piece(struct qres_json_elements *elements,

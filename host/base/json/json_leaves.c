@@ -3,7 +3,7 @@
  *
  * Module: base/json.
  */
-#include "json_leaves.h"
+#include "base_json_private.h"
 
 #include <stdio.h>
 

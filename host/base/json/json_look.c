@@ -3,12 +3,10 @@
  *
  * Module: base/json.
  */
-#include "json_look.h"
+#include "base_json.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "json_token.h"
 
 static struct json_scanner scan_string(const char *text) {
     return (struct json_scanner){

@@ -3,11 +3,11 @@
  *
  * Module: base/json.
  */
-#include "json_text.h"
+#include "base_json_private.h"
 
 #include <string.h>
 
-#include "utf8.h"
+#include "base_io.h"
 
 size_t json_escape_next(const uint8_t *text, size_t rest, char *out,
                         size_t *written) {

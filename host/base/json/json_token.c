@@ -3,11 +3,11 @@
  *
  * Module: base/json. Syntax: RFC 8259.
  */
-#include "json_token.h"
+#include "base_json_private.h"
 
 #include <string.h>
 
-#include "utf8.h"
+#include "base_io.h"
 
 #define UNICODE_ESCAPE_SIZE 6 /* \u and four digits */
 

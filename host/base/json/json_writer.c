@@ -3,7 +3,7 @@
  *
  * Module: base/json.
  */
-#include "json_writer.h"
+#include "base_json_private.h"
 
 #include <float.h>
 #include <inttypes.h>
@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_collections.h"
 #include "qres/base.h"
-#include "scalar_text.h"
 
 #define JSON_DECIMALS_MAX 400 /* more than the smallest double needs */
 

@@ -3,7 +3,7 @@
  *
  * Module: base/os.
  */
-#include "child_process.h"
+#include "base_os.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <uv.h>
 #ifdef __linux__
 #include <sys/prctl.h>
 #endif

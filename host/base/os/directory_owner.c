@@ -6,7 +6,7 @@
 /* NOLINTNEXTLINE(bugprone-reserved-identifier): declares setgroups() */
 #define _DEFAULT_SOURCE
 
-#include "directory_owner.h"
+#include "base_os.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
  *
  * Module: base/os.
  */
-#include "heap.h"
+#include "base_os.h"
 
 #include <stdlib.h>
 

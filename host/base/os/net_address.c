@@ -3,7 +3,7 @@
  *
  * Module: base/os.
  */
-#include "net_address.h"
+#include "base_os.h"
 
 #include <arpa/inet.h>
 #include <net/if.h>

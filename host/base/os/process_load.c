@@ -3,7 +3,7 @@
  *
  * Module: base/os.
  */
-#include "process_load.h"
+#include "base_os.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define SPAN_US UINT64_C(10000000) /* that a share of the processor is of */
 

@@ -3,7 +3,7 @@
  *
  * Module: base/os.
  */
-#include "status_socket.h"
+#include "base_os.h"
 
 #include <errno.h>
 #include <fcntl.h>

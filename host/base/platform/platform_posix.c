@@ -1,5 +1,5 @@
 /*
- * platform_posix.c: platform.h for Linux, macOS, the BSDs and WebAssembly.
+ * platform_posix.c: base_platform.h for Linux, macOS, the BSDs and WebAssembly.
  *
  * Module: base/platform.
  */
@@ -8,7 +8,7 @@
 #define _GNU_SOURCE
 #endif
 
-#include "platform.h"
+#include "base_platform.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 /*
- * platform_windows.c: the paths, files and directories of platform.h.
+ * platform_windows.c: the paths, files and directories of base_platform.h.
  *
  * Module: base/platform. A descriptor is a kernel handle, which has 32
  * significant bits and is never 0, 1 or 2. This avoids the C runtime's text

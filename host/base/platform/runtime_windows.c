@@ -1,5 +1,6 @@
 /*
- * runtime_windows.c: the threads, process and character sets of platform.h.
+ * runtime_windows.c: the threads, process and character sets of
+ * base_platform.h.
  *
  * Module: base/platform.
  */

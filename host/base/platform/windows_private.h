@@ -17,7 +17,7 @@
 #include <wchar.h>
 #include <windows.h>
 
-#include "platform.h"
+#include "base_platform.h"
 
 #define PATH_SIZE 4096
 

@@ -3,7 +3,7 @@
  *
  * Module: file/container.
  */
-#include "chunks.h"
+#include "file_container_private.h"
 
 #include <stdlib.h>
 

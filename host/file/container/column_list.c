@@ -3,10 +3,10 @@
  *
  * Module: file/container.
  */
-#include "column_list.h"
+#include "file_container_private.h"
 
-#include "cell_text.h"
-#include "near_word.h"
+#include "base_cli.h"
+#include "base_collections.h"
 
 static const char *listed_name(const struct column_list *list, uint32_t column,
                                char room[COLUMN_NAME_SIZE]) {

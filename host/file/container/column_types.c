@@ -3,16 +3,13 @@
  *
  * Module: file/container. Spec: spec/table.md 7.3.
  */
-#include "column_types.h"
+#include "file_container_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "chunks.h"
-#include "group_index.h"
-#include "meaning_counts.h"
-#include "source_format.h"
+#include "text_codec.h"
 
 #define TYPES_TAG_SIZE (sizeof COLUMN_TYPES_TAG - 1)
 

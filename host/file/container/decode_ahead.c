@@ -3,7 +3,7 @@
  *
  * Module: file/container.
  */
-#include "decode_ahead.h"
+#include "file_container.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,14 +3,13 @@
  *
  * Module: file/container.
  */
-#include "describe.h"
+#include "file_container.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "power_of_ten.h"
-#include "table.h"
+#include "text_number.h"
 
 const char *method_name(enum qres_method method) {
     static const char *const names[QRES_METHOD_COUNT] = {

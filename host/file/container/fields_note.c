@@ -3,13 +3,12 @@
  *
  * Module: file/container. Spec: spec/table.md 7.1.
  */
-#include "fields_note.h"
+#include "file_container_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "chunks.h"
-#include "table.h"
+#include "text_number.h"
 
 #define TAG      "fields\n"
 #define TAG_SIZE (sizeof TAG - 1)

@@ -4,13 +4,11 @@
  * Module: file/container. Shapes and side data mostly tell enough, so that few
  * pages of numbers are decoded.
  */
-#include "file_meanings.h"
+#include "file_container.h"
 
 #include <string.h>
 
-#include "group_index.h"
-#include "meaning_counts.h"
-#include "header_cache.h"
+#include "text_codec.h"
 
 static int take_schema(struct file_meanings *meanings,
                        const struct file_reader *reader, struct fault *fault) {

@@ -3,17 +3,13 @@
  *
  * Module: file/container.
  */
-#include "prior_file.h"
-#include "file_reader.h"
-#include "json_token.h"
-#include "source_format.h"
+#include "base_json.h"
+#include "file_container_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "native_only.h"
-#include "page_directory.h"
-#include "header_cache.h"
+#include "base_io.h"
 
 #define STEP_SIZE ((size_t)1 << 16)
 #define STEP_MIN  ((size_t)1 << 12) /* opening a file needs only its head */
@@ -110,7 +106,7 @@ static int fill(struct file_reader *reader, size_t size, struct fault *fault) {
 }
 
 static int read_magic(struct file_reader *reader, struct fault *fault) {
-    bool is_tail; /* see row_tail.h */
+    bool is_tail; /* see row_tail.c */
     int result = fill(reader, QRES_MAGIC_SIZE, fault);
 
     if (result != QRES_OK) {

@@ -3,16 +3,12 @@
  *
  * Module: file/container.
  */
-#include "group_index.h"
+#include "file_container_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "chunks.h"
-#include "column_types.h"
-#include "fields_note.h"
-#include "native_only.h"
-#include "time_key.h"
+#include "base_io.h"
 
 static int add(struct group_index *index, const struct group_place *place,
                struct fault *fault) {

@@ -3,7 +3,7 @@
  *
  * Module: file/container.
  */
-#include "header_cache.h"
+#include "file_container.h"
 
 void header_cache_free(struct header_cache *cache) {
     qres_buffer_free(&cache->packed);

@@ -3,12 +3,10 @@
  *
  * Module: file/container. Spec: spec/format.md 3.5, spec/table.md 11.
  */
-#include "page_directory.h"
+#include "file_container_private.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "chunks.h"
 
 static int compare_indexed(const void *a, const void *b) {
     uint64_t left = ((const struct indexed_group *)a)->group.offset;

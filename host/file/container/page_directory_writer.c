@@ -3,8 +3,7 @@
  *
  * Module: file/container. Spec: spec/table.md 11.
  */
-#include "chunks.h"
-#include "page_directory.h"
+#include "file_container_private.h"
 #include "qres/hash.h"
 
 #define LISTED_BYTES_MIN 32768

@@ -9,9 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "page_directory.h"
+#include "file_container_private.h"
 #include "qres/hash.h"
-#include "source_format.h"
 
 #define FETCH_GAP_MAX 256 /* unneeded bytes that are read to save a call */
 #define NO_OWNER      UINT32_MAX

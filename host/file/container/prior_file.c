@@ -3,15 +3,14 @@
  *
  * Module: file/container. Spec: spec/format.md 3.3.
  */
-#include "prior_file.h"
+#include "file_container.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "native_only.h"
+#include "base_collections.h"
+#include "base_io.h"
 #include "qres/hash.h"
-#include "input.h"
-#include "scalar_text.h"
 
 static int refuse(struct fault *fault) {
     return fault_set(fault, QRES_E_DATA,

@@ -3,12 +3,12 @@
  *
  * Module: file/container.
  */
-#include "file_reader.h"
+#include "file_container_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "native_only.h"
+#include "base_io.h"
 
 #define MARK_REFERRED 1 /* another page reads its signal */
 #define MARK_KNOWN    2 /* its signal of this group is there */

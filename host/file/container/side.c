@@ -3,9 +3,9 @@
  *
  * Module: file/container. Spec: spec/table.md 6.
  */
-#include "side.h"
+#include "file_container.h"
 
-#include "fault.h"
+#include "base_io.h"
 #include "qres/bits.h"
 
 /* Key 0: odd rows; 2 * column + 1: its text; 2 * column + 2: its escapes. */

@@ -3,18 +3,17 @@
  *
  * Module: file/container.
  */
-#include "source_format.h"
+#include "file_container.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "cell_text.h"
-#include "format_table.h"
+#include "base_collections.h"
 #include "qres/bits.h"
-#include "rewrite.h"
-#include "scalar_text.h"
+#include "table_format.h"
+#include "text_codec.h"
 
 static const char *const suffixes[] = {".raw", ".npy", ".csv"};
 

@@ -3,19 +3,16 @@
  *
  * Module: file/container. Spec: spec/table.md 6.1.
  */
-#include "table_encoding.h"
+#include "file_container.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "column_cells.h"
-#include "dialect_line.h"
-#include "group_index.h"
-#include "native_only.h"
-#include "rewrite.h"
-#include "text_layer.h"
-#include "utf8.h"
-#include "header_cache.h"
+#include "base_io.h"
+#include "text_codec.h"
+#include "text_csv.h"
+#include "text_encoding.h"
+#include "text_shape.h"
 
 #define FIELD_MAX ((size_t)1 << 22) /* longer ones are converted in parts */
 

@@ -3,7 +3,7 @@
  *
  * Module: file/container.
  */
-#include "table_groups.h"
+#include "file_container.h"
 
 #include <string.h>
 

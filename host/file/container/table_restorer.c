@@ -3,12 +3,10 @@
  *
  * Module: file/container. Spec: spec/table.md 6.
  */
-#include "table_restorer.h"
+#include "file_container.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "header_cache.h"
 
 static int read_dialect(struct table_restorer *table,
                         const struct file_reader *reader, struct fault *fault) {

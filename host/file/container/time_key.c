@@ -3,15 +3,13 @@
  *
  * Module: file/container. Spec: spec/table.md 7.
  */
-#include "time_key.h"
+#include "file_container_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "chunks.h"
-#include "column_list.h"
-#include "native_only.h"
+#include "base_io.h"
 
 /* ---- names -------------------------------------------------------------- */
 

@@ -3,18 +3,16 @@
  *
  * Module: file/container. Spec: spec/table.md 7.
  */
-#include "time_rows.h"
+#include "file_container.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_form.h"
-#include "cell_text.h"
-#include "column_cells.h"
-#include "date_order.h"
-#include "layout_tracker.h"
-#include "survey.h"
-#include "table_restorer.h"
+#include "base_collections.h"
+#include "text_csv.h"
+#include "text_layout.h"
+#include "text_shape.h"
+#include "text_time.h"
 
 #define HALF_DAY_NS INT64_C(43200000000000)
 

@@ -4,11 +4,9 @@
  * Module: file/dataset. Some statistics are only bounds. Their row groups are
  * decoded from the most promising on, as long as they can improve the result.
  */
-#include "dataset_aggregate.h"
+#include "file_dataset_private.h"
 
 #include <stdlib.h>
-
-#include "dataset.h"
 
 struct bounded_group {
     uint64_t index;

@@ -3,9 +3,9 @@
  *
  * Module: file/dataset.
  */
-#include "dataset_export.h"
+#include "file_dataset_private.h"
 
-#include "column_list.h"
+#include "file_container.h"
 
 struct scan_export {
     struct u32_array chosen;

@@ -8,15 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "batch_cast.h"
-#include "column_types.h"
-#include "dataset.h"
-#include "dataset_times.h"
-#include "date_order.h"
-#include "files_dates.h"
+#include "file_container.h"
+#include "file_dataset_private.h"
+#include "file_library.h"
+#include "file_wal.h"
 #include "qres/hash.h"
-#include "recorded_names.h"
-#include "header_cache.h"
+#include "table_batch.h"
+#include "text_time.h"
 
 #define DATASET_OPEN_MAX 8 /* file descriptors */
 /* Small files are read once and kept, in this fraction of memory_max. */

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "batch_cast.h"
-#include "cell_text.h"
-#include "dataset.h"
+#include "base_collections.h"
+#include "file_dataset_private.h"
+#include "table_batch.h"
 #include "text_encoding.h"
 
 #define PARTITION_NULL "__HIVE_DEFAULT_PARTITION__"

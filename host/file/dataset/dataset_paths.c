@@ -1,17 +1,16 @@
 /*
  * dataset_paths.c: expands directories and glob patterns.
  *
- * Module: file/dataset. Write-ahead logs and the order follow recorded_names.h.
- * Local paths are stored with '/' as the separator, like URLs.
+ * Module: file/dataset. Write-ahead logs and the order follow "Recorded names"
+ * in file_wal.h. Local paths are stored with '/' as the separator, like URLs.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataset.h"
-#include "dataset_select.h"
-#include "dir_list.h"
-#include "recorded_names.h"
+#include "base_io.h"
+#include "file_dataset_private.h"
+#include "file_wal.h"
 
 #define PATTERN_SIZE  8192
 #define SERIES_REMEDY "read rows with tags with `qres query` or qres.read_dask"

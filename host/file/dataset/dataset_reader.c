@@ -3,11 +3,10 @@
  *
  * Module: file/dataset.
  */
-#include "dataset_reader.h"
+#include "file_dataset_private.h"
 
 #include <string.h>
 
-#include "dataset.h"
 #include "qres/hash.h"
 
 static struct qres_query to_scan_query(const struct qres_selection *selection) {

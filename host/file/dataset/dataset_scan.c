@@ -7,8 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataset.h"
-#include "dataset_times.h"
+#include "file_dataset_private.h"
 
 /* `chosen` has room for all fields. */
 static int resolve_query_names(const struct scan_table *table,

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "dataset.h"
-#include "meaning_counts.h"
-#include "number_text.h"
+#include "file_dataset_private.h"
+#include "text_codec.h"
+#include "text_number.h"
 
 #define LARGER(a, b) ((a) > (b) ? (a) : (b))
 

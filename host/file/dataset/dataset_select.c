@@ -4,15 +4,14 @@
  *
  * Module: file/dataset. The rules are in docs/reference/datasets.md.
  */
-#include "dataset_select.h"
+#include "file_dataset_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "dir_list.h"
-#include "packed_input.h"
+#include "base_io.h"
 #include "qres-files.h"
 
 #define NAMES_SHOWN_MAX 3

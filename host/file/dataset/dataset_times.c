@@ -3,15 +3,15 @@
  *
  * Module: file/dataset.
  */
-#include "dataset_times.h"
+#include "file_dataset.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "column_role.h"
-#include "files_door.h"
+#include "file_library.h"
+#include "text_codec.h"
 
 /* ---- appended rows ------------------------------------------------------ */
 

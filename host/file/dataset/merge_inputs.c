@@ -8,11 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "batch_text.h"
-#include "dataset.h"
-#include "dataset_select.h"
-#include "dir_list.h"
-#include "merge_state.h"
+#include "base_io.h"
+#include "file_dataset_private.h"
+#include "table_batch.h"
 
 struct input_lister {
     struct merge_job *merge;

@@ -9,14 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "append_job.h"
-#include "chunks.h"
-#include "compress_job.h"
-#include "dataset_times.h"
-#include "fold.h"
-#include "merge_state.h"
-#include "recorded_names.h"
-#include "typed_append.h"
+#include "file_container.h"
+#include "file_dataset_private.h"
+#include "file_wal.h"
+#include "file_write.h"
 
 #define MERGE_SORT_SIZE     ((size_t)32 << 20)
 #define MERGE_SORT_SIZE_MIN ((size_t)1 << 16)

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_rows.h"
-#include "layout_tracker.h"
-#include "merge_state.h"
-#include "text_line.h"
+#include "file_dataset_private.h"
+#include "text_codec.h"
+#include "text_csv.h"
+#include "text_layout.h"
 
 /* ---- stored lines ------------------------------------------------------- */
 

@@ -8,8 +8,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "merge_state.h"
-#include "name_table.h"
+#include "base_collections.h"
+#include "file_dataset_private.h"
 #include "qres/hash.h"
 
 #define MERGE_PROGRESS_ROWS 65536

@@ -8,12 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_text.h"
-#include "column_types.h"
-#include "column_union.h"
-#include "date_order.h"
-#include "fields_note.h"
-#include "merge_state.h"
+#include "base_collections.h"
+#include "file_container.h"
+#include "file_dataset_private.h"
+#include "text_time.h"
 
 struct text_merge {
     struct merge_job *merge;

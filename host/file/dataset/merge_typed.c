@@ -8,14 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_text.h"
-#include "column_union.h"
-#include "dataset_times.h"
-#include "files_rows.h"
-#include "merge_state.h"
-#include "survey.h"
-#include "typed_append.h"
-#include "typed_packer.h"
+#include "base_collections.h"
+#include "file_dataset_private.h"
+#include "file_library.h"
+#include "file_write.h"
+#include "text_shape.h"
 
 /* Bytes of queued rows that are written as one batch. */
 #define MERGE_BATCH_SIZE ((size_t)1 << 20)

@@ -3,11 +3,10 @@
  *
  * Module: file/library; door: qres-files.h.
  */
-#include "appender.h"
-#include "append_job.h"
-#include "chunks.h"
-#include "compress_job.h"
-#include "fold.h"
+#include "file_container.h"
+#include "file_library_private.h"
+#include "file_wal.h"
+#include "file_write.h"
 
 #include <stdio.h>
 #include <stdlib.h>

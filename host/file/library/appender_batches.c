@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "appender.h"
-#include "chunks.h"
-#include "typed_append.h"
-#include "wal_batches.h"
+#include "file_container.h"
+#include "file_library_private.h"
+#include "file_wal.h"
+#include "file_write.h"
 
 /* ---- the target --------------------------------------------------------- */
 

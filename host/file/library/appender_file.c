@@ -8,8 +8,7 @@
  */
 #include <string.h>
 
-#include "appender.h"
-#include "files_rows.h"
+#include "file_library_private.h"
 
 /* What is held back of a file at most. */
 #define HELD_MOST ((size_t)1 << 22)

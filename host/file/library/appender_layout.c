@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "appender.h"
-#include "field_names.h"
-#include "number_guard.h"
-#include "table_groups.h"
+#include "file_container.h"
+#include "file_library_private.h"
+#include "file_read.h"
+#include "file_write.h"
 
 /* The join adds a separator and a null for each column that a row lacks. */
 #define JOINED_ROW_MAX                                                         \

@@ -8,17 +8,15 @@
  * leading batches are merged first; and only a single push is atomic, so rows
  * for an existing file are collected to the end of the stream.
  */
-#include "arrow_import.h"
+#include "file_library.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "arrow_plan.h"
-#include "compress_job.h"
-#include "files_door.h"
-#include "recorded_names.h"
-#include "typed_packer.h"
+#include "file_wal.h"
+#include "file_write.h"
+#include "table_format.h"
 
 #define ARROW_PUSH_ROWS ((uint64_t)1 << 16)
 /* Assumed bytes of a value in a batch that is held back. */

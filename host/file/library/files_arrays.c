@@ -3,12 +3,11 @@
  *
  * Module: file/library.
  */
-#include "files_arrays.h"
+#include "file_library.h"
 
-#include "compress_job.h"
-#include "files_door.h"
-#include "unpacker.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "file_read.h"
+#include "file_write.h"
 
 #define REPORT_INTERVAL_US 50000
 #define NPY_PREFIX_SIZE    10 /* magic, version and header length */

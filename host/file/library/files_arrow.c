@@ -3,18 +3,15 @@
  *
  * Module: file/library; public header: qres-files.h.
  */
-#include "files_arrow.h"
+#include "file_library_private.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "arrow_array.h"
-#include "arrow_origin.h"
-#include "arrow_schema.h"
-#include "group_scan.h"
-#include "windows_1252.h"
+#include "base_io.h"
+#include "table_format.h"
 
 struct arrow_export {
     const struct qres_file *file; /* the source's reporter */

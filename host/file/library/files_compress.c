@@ -6,12 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "compress_job.h"
-#include "files_door.h"
-#include "files_types.h"
-#include "preamble_look.h"
-#include "fold.h"
-#include "table_head.h"
+#include "file_library_private.h"
+#include "file_wal.h"
+#include "file_write.h"
 
 struct making {
     struct qres_file *from;

@@ -3,14 +3,13 @@
  *
  * Module: file/library. Rules: docs/reference/text-tables.md.
  */
-#include "files_dates.h"
+#include "file_library_private.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "column_role.h"
-#include "files_door.h"
-#include "native_only.h"
+#include "base_io.h"
+#include "text_codec.h"
 
 static void describe_file(const struct qres_file *file,
                           const struct time_key *key,

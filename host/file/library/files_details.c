@@ -9,15 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bound.h"
-#include "column_types.h"
-#include "describe.h"
-#include "files_door.h"
-#include "native_only.h"
-#include "pattern_page.h"
-#include "rewrite.h"
-#include "table_remix.h"
-#include "time_span.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "file_library_private.h"
+#include "file_read.h"
+#include "file_write.h"
+#include "text_codec.h"
+#include "text_number.h"
 
 /* A column as it is added up, and the texts of its public half. */
 struct stored {
@@ -57,7 +55,7 @@ struct walk {
     struct file_reader reader;
     enum source_kind kind;
     struct file_meanings meanings;
-    char *types; /* see column_types.h; or NULL */
+    char *types; /* see column_types.c; or NULL */
     struct table_encoding encoding;
 };
 

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "files_door.h"
-#include "foreign_format.h"
+#include "base_io.h"
+#include "file_library.h"
 
 void files_enter(struct files_locale *locale) {
     c_locale_enter(&locale->scope);

@@ -7,12 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "field_names.h"
-#include "files_dates.h"
-#include "files_rows.h"
-#include "native_only.h"
-#include "text_export.h"
-#include "unpacker.h"
+#include "base_io.h"
+#include "file_library_private.h"
+#include "file_read.h"
 
 struct export {
     const struct qres_file *file;

@@ -7,13 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "describe.h"
-#include "field_names.h"
-#include "fields_note.h"
-#include "files_door.h"
-#include "files_types.h"
-#include "native_only.h"
-#include "time_span.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "file_library_private.h"
+#include "file_read.h"
 
 uint64_t files_kind(const struct qres_field *field, uint64_t as) {
     return as == QRES_AS_F64    ? QRES_F64

@@ -7,12 +7,11 @@
  */
 #include <math.h>
 
-#include "batch_cast.h"
-#include "column_numbers.h"
-#include "files_rows.h"
-#include "files_types.h"
-#include "native_only.h"
-#include "number_text.h"
+#include "base_io.h"
+#include "file_library_private.h"
+#include "file_read.h"
+#include "table_batch.h"
+#include "text_number.h"
 
 /* ---- single cells ------------------------------------------------------- */
 

@@ -7,20 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chunks.h"
-#include "column_types.h"
-#include "compress_job.h"
-#include "files_door.h"
-#include "files_hints.h"
-#include "foreign_format.h"
-#include "native_only.h"
-#include "preamble_look.h"
-#include "recorded.h"
-#include "table_head.h"
-#include "text_line.h"
-#include "threads.h"
-#include "unpacker.h"
-#include "header_cache.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "file_library_private.h"
+#include "file_read.h"
+#include "file_wal.h"
+#include "file_write.h"
+#include "text_csv.h"
 
 /* Bytes that an open file keeps besides its struct, as measured. */
 #define FILE_STATE_SIZE   16384

@@ -3,18 +3,15 @@
  *
  * Module: file/library. Spec: spec/table.md 2.
  */
-#include "files_preamble.h"
+#include "file_library_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "data_run.h"
-#include "files_door.h"
-#include "header.h"
-#include "native_only.h"
-#include "preamble_parts.h"
-#include "rewrite.h"
-#include "header_cache.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "text_codec.h"
+#include "text_csv.h"
 
 struct preamble_source {
     struct qres_dialect dialect;

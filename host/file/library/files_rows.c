@@ -9,10 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "files_dates.h"
-#include "files_rows.h"
-#include "meaning.h"
-#include "native_only.h"
+#include "base_io.h"
+#include "file_library_private.h"
+#include "text_codec.h"
 
 /* ---- batches ------------------------------------------------------------ */
 

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "group_scan.h"
+#include "file_library_private.h"
 
 struct files_scan {
     struct group_scan scan;

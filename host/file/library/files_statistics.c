@@ -6,13 +6,13 @@
  */
 #include <string.h>
 
-#include "batch_filter.h"
-#include "column_numbers.h"
-#include "files_rows.h"
+#include "file_library_private.h"
+#include "file_read.h"
 #include "qres/fix.h"
 #include "qres/hash.h"
 #include "qres/nudge.h"
-#include "text_coder.h"
+#include "table_batch.h"
+#include "text_csv.h"
 
 #define ESCAPES_SIZE_MAX 2048 /* more are not worth reading just to prune */
 

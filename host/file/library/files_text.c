@@ -3,13 +3,12 @@
  *
  * Module: file/library.
  */
-#include "files_text.h"
+#include "file_library.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "files_door.h"
-#include "native_only.h"
+#include "base_io.h"
 
 static bool is_made_from_text(const struct qres_file *file) {
     return file->has_printer && file->printer.source.kind == SOURCE_CSV;

@@ -3,12 +3,10 @@
  *
  * Module: file/library.
  */
-#include "files_types.h"
+#include "file_library_private.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "files_door.h"
 
 #define CLOCK_DAY_NS INT64_C(86400000000000)
 

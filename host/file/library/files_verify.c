@@ -5,9 +5,8 @@
  */
 #include <stdlib.h>
 
-#include "files_door.h"
-#include "schema_record.h"
-#include "verify.h"
+#include "file_library_private.h"
+#include "file_read.h"
 
 /* The first fault in `error`, each of them to the program. */
 static int tell(const struct qres_file *file, const struct check *check,

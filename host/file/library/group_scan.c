@@ -3,12 +3,12 @@
  *
  * Module: file/library.
  */
-#include "group_scan.h"
+#include "file_library_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "prefetch.h"
+#include "base_io.h"
 
 #define WORKER_CELLS_MIN 32768 /* fewer do not repay starting a thread */
 #define WORKER_CELL_SIZE 64 /* bytes: two batches, the decoder, and a margin */

@@ -9,9 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "batch_cast.h"
-#include "batch_kernels.h"
-#include "group_scan.h"
+#include "file_library_private.h"
+#include "table_batch.h"
 
 #define NOT_DECODED UINT32_MAX
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "group_scan.h"
+#include "file_library_private.h"
 
 #define SCAN_FILTERS_MAX 65536
 

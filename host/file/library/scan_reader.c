@@ -3,13 +3,12 @@
  *
  * Module: file/library.
  */
-#include "scan_reader.h"
+#include "file_library.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "arrow_values.h"
-#include "files_rows.h"
+#include "table_format.h"
 
 #define SMALL_BATCH_ROWS  8192 /* larger batches are not worth copying */
 #define JOINED_BATCH_ROWS 32768

@@ -8,9 +8,9 @@
  */
 #include <stdio.h>
 
-#include "files_door.h"
-#include "table_head.h"
-#include "text_export.h"
+#include "file_library.h"
+#include "file_read.h"
+#include "file_write.h"
 
 /* The first rows are examined, up to so many cells. */
 #define SAMPLE_CELLS_MAX ((uint32_t)1 << 20)

@@ -5,18 +5,17 @@
  *
  * What two shapes of a column could read otherwise takes the long way.
  */
-#include "column_numbers.h"
+#include "file_read.h"
 
 #include <math.h>
 #include <string.h>
 
-#include "batch_kernels.h"
-#include "native_only.h"
+#include "base_io.h"
 #include "qres/cells.h"
 #include "qres/fix.h"
-#include "text_coder.h"
-#include "time_span.h"
-#include "ulp_offsets.h"
+#include "table_batch.h"
+#include "text_csv.h"
+#include "text_shape.h"
 
 #define MINUTE_NS INT64_C(60000000000)
 

@@ -3,15 +3,14 @@
  *
  * Module: file/read.
  */
-#include "field_names.h"
+#include "file_read.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "unique_names.h"
-#include "utf8.h"
-#include "row_reader.h"
+#include "base_io.h"
+#include "text_csv.h"
 
 /*
  * Appends a name up to its first zero byte, with doubled quotes made single.

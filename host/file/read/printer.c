@@ -3,17 +3,17 @@
  *
  * Module: file/read.
  */
-#include "printer.h"
+#include "file_read_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "batch_kernels.h"
-#include "cell_quotes.h"
-#include "column_types.h"
-#include "json_token.h"
-#include "layout_tracker.h"
-#include "native_only.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "file_container.h"
+#include "table_batch.h"
+#include "text_csv.h"
+#include "text_layout.h"
 
 /* ---- rows --------------------------------------------------------------- */
 

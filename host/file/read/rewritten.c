@@ -3,9 +3,9 @@
  *
  * Module: file/read. Spec: spec/table.md 8.
  */
-#include "rewritten.h"
+#include "file_read_private.h"
 
-#include "table_encoding.h"
+#include "file_container.h"
 
 static int tell(int result, struct fault *fault) {
     return result == QRES_OK || fault->result != QRES_OK

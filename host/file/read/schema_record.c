@@ -3,15 +3,15 @@
  *
  * Module: file/read. Spec: spec/table.md 7.2.
  */
-#include "schema_record.h"
+#include "file_read_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "chunks.h"
-#include "meaning_counts.h"
-#include "native_only.h"
-#include "number_text.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "text_codec.h"
+#include "text_number.h"
 
 #define RECORD_TAG      "schema\n"
 #define RECORD_TAG_SIZE (sizeof RECORD_TAG - 1)

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "schema_record.h"
+#include "file_read.h"
 
 struct schema_check {
     struct schema_record record;

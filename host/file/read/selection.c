@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "column_list.h"
-#include "native_only.h"
-#include "printer.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "file_read_private.h"
 
 /* ---- columns ------------------------------------------------------------ */
 

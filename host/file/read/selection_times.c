@@ -9,10 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "column_types.h"
-#include "native_only.h"
-#include "printer.h"
-#include "time_span.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "file_read_private.h"
 
 #define DAY_NS INT64_C(86400000000000)
 

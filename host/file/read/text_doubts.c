@@ -3,16 +3,16 @@
  *
  * Module: file/read. Rules: docs/reference/text-tables.md.
  */
-#include "text_doubts.h"
+#include "file_read_private.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "column_role.h"
-#include "number_text.h"
-#include "scalar_text.h"
-#include "text_line.h"
-#include "utf8.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "text_codec.h"
+#include "text_csv.h"
+#include "text_number.h"
 
 #define SETTLED_CELLS 64 /* of ordinary text, after which a column is text */
 #define SUFFIX_MAX    16 /* bytes of an unknown unit */

@@ -3,13 +3,12 @@
  *
  * Module: file/read.
  */
-#include "text_export.h"
+#include "file_read_private.h"
 
-#include "cell_form.h"
-#include "csv_format.h"
-#include "field_names.h"
-#include "json_text.h"
-#include "native_only.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "table_format.h"
+#include "text_csv.h"
 
 /* ---- cells of a text table ---------------------------------------------- */
 

@@ -6,13 +6,13 @@
  * The calling thread reads chunks and hands out text. Decoding and writing a
  * group is one piece of work: what the next one needs is only in the schema.
  */
-#include "text_pipeline.h"
+#include "file_read_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "pipeline.h"
-#include "table_restorer.h"
+#include "base_io.h"
+#include "file_container.h"
 
 /* One that others wait for, and one that is being handed out. */
 #define SPARE_SLOTS 2

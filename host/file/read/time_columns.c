@@ -3,13 +3,13 @@
  *
  * Module: file/read. Spec: spec/table.md 7.
  */
-#include "time_columns.h"
+#include "file_read_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "column_role.h"
-#include "native_only.h"
+#include "base_io.h"
+#include "text_codec.h"
 
 /* ---- the verdict -------------------------------------------------------- */
 

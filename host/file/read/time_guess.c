@@ -9,11 +9,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "column_cells.h"
-#include "column_role.h"
-#include "native_only.h"
-#include "survey.h"
-#include "time_columns.h"
+#include "base_io.h"
+#include "file_read_private.h"
+#include "text_codec.h"
+#include "text_shape.h"
 
 #define TIME_FORMATS 8
 #define TIME_TRIES   32 /* cells of a column whose format is looked for */

@@ -3,7 +3,7 @@
  *
  * Module: file/read. Spec: spec/table.md 7.
  */
-#include "time_span.h"
+#include "file_read_private.h"
 
 #include <stdlib.h>
 #include <string.h>

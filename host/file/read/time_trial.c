@@ -3,13 +3,13 @@
  *
  * Module: file/read. Spec: spec/table.md 7.
  */
-#include "time_trial.h"
+#include "file_read_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "number.h"
+#include "text_number.h"
 
 #define LONG_GAP_NS  (20 * (uint64_t)TIME_DAY_NS)
 #define CST_OFFSET_S (-6 * 3600)

@@ -3,12 +3,10 @@
  *
  * Module: file/read. Rules: docs/reference/text-tables.md.
  */
-#include "time_warning.h"
+#include "file_read_private.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#include "schema_record.h"
 
 #define SAMPLE_SIZE 64 /* bytes of a text page */
 

@@ -4,7 +4,7 @@
  *
  * Module: file/read.
  */
-#include "typed_export.h"
+#include "file_read_private.h"
 
 #include <stdlib.h>
 

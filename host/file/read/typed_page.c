@@ -4,11 +4,11 @@
  *
  * Module: file/read. Spec: spec/table.md 10.2.
  */
-#include "typed_page.h"
+#include "file_read_private.h"
 
 #include <string.h>
 
-#include "pattern_encoder.h"
+#include "text_shape.h"
 
 /* A smaller dictionary costs little. */
 #define SHAPE_WORDS_MIN 16

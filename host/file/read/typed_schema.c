@@ -3,12 +3,12 @@
  *
  * Module: file/read. Spec: spec/table.md 10.
  */
-#include "typed_schema.h"
+#include "file_read.h"
 
 #include <math.h>
 #include <string.h>
 
-#include "batch_cast.h"
+#include "table_batch.h"
 
 #define EXTRAS_TAG "fields\n\n"
 

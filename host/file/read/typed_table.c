@@ -4,16 +4,15 @@
  *
  * Module: file/read. Spec: spec/table.md 5 and 10.
  */
-#include "typed_table.h"
+#include "file_read_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "batch_cast.h"
-#include "batch_kernels.h"
-#include "chunks.h"
-#include "native_only.h"
-#include "text_coder.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "table_batch.h"
+#include "text_csv.h"
 
 /* ---- schemas ------------------------------------------------------------ */
 

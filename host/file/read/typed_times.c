@@ -3,11 +3,11 @@
  *
  * Module: file/read. Spec: spec/table.md 10.5.
  */
-#include "typed_times.h"
+#include "file_read_private.h"
 
 #include <string.h>
 
-#include "batch_text.h"
+#include "table_batch.h"
 
 int typed_times_choose(struct typed_times *times,
                        const struct typed_table *table,

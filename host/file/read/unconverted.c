@@ -3,17 +3,15 @@
  *
  * Module: file/read.
  */
-#include "unconverted.h"
+#include "file_read_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_form.h"
-#include "native_only.h"
-#include "number_text.h"
-#include "printer.h"
-#include "text_doubts.h"
+#include "base_io.h"
+#include "text_csv.h"
+#include "text_number.h"
 
 #define REPORTS_MAX 20 /* columns; the others are summed up */
 

@@ -3,19 +3,18 @@
  *
  * Module: file/read.
  */
-#include "unpacker.h"
+#include "file_read_private.h"
 
-#include "array.h"
-#include "group_index.h"
-#include "platform.h"
-#include "interleave.h"
-#include "text_pipeline.h"
+#include "base_collections.h"
+#include "base_platform.h"
+#include "file_container.h"
+#include "text_codec.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "native_only.h"
+#include "base_io.h"
 
 /* Interleaving holds a row group twice, so larger ones are decoded in place. */
 #define INTERLEAVED_SIZE_MAX ((size_t)8 << 20)

@@ -4,15 +4,15 @@
  * Module: file/read. Goes on behind what is damaged as far as chunks can be
  * found, so that all damage is named at once.
  */
-#include "verify.h"
+#include "file_read.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "native_only.h"
-#include "source_format.h"
+#include "base_io.h"
+#include "file_container.h"
 
 void check_note(struct check *check, const struct fault *fault) {
     if (check->fault_count < FAULTS_MAX) {

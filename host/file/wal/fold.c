@@ -3,15 +3,15 @@
  *
  * Module: file/wal.
  */
-#include "fold.h"
-#include "folder.h"
+#include "base_io.h"
+#include "file_wal.h"
 
 #include <stdlib.h>
 
-#include "append_job.h"
-#include "chunks.h"
+#include "base_platform.h"
+#include "file_container.h"
+#include "file_write.h"
 #include "qres/hash.h"
-#include "platform.h"
 
 static const struct pack_job default_wish = {.level = QRES_LEVEL_DEFAULT};
 

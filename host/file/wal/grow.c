@@ -3,14 +3,12 @@
  *
  * Module: file/wal.
  */
-#include "grow.h"
+#include "file_wal_private.h"
 
 #include <string.h>
 
-#include "append_job.h"
-#include "joined.h"
-#include "text_line.h"
-#include "wal_batches.h"
+#include "file_write.h"
+#include "text_csv.h"
 
 size_t rows_end(const uint8_t *text, size_t size) {
     size_t whole = 0; /* behind a line ending that no quotes hold */

@@ -3,12 +3,10 @@
  *
  * Module: file/wal. Spec: spec/table.md 9.
  */
-#include "recorded.h"
+#include "file_wal.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "fold.h"
 
 /* Recorders put rows into the file now and then, and hardly ever twice. */
 #define TRIES 100

@@ -3,13 +3,11 @@
  *
  * Module: file/wal. Spec: spec/table.md 9.
  */
-#include "recorded_names.h"
+#include "file_wal.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "row_tail.h"
 
 #define EXTENSION   ".qres"
 #define LOG_SUFFIX  "-tail"

@@ -7,8 +7,8 @@
  * into the file, with the place and the checksum of what is written there, so
  * that whoever comes after a power cut knows whether they are in.
  */
-#include "row_tail.h"
-#include "folder.h"
+#include "base_io.h"
+#include "file_wal_private.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -17,8 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tail_link.h"
-#include "platform.h"
+#include "base_platform.h"
 
 #define LINE_SIZE 64
 

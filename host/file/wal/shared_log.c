@@ -4,17 +4,15 @@
  * Module: file/wal. Spec: spec/wal.md 4. A reader searches the ring for
  * records and orders them by number, so damage hides only the records it hits.
  */
-#include "shared_log.h"
+#include "file_wal_private.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "dir_list.h"
-#include "input.h"
+#include "base_io.h"
 #include "qres/hash.h"
-#include "shared_log_format.h"
 
 #define WINDOW_SIZE (2 * SHARED_LOG_RECORD_MAX)
 

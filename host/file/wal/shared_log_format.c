@@ -3,7 +3,7 @@
  *
  * Module: file/wal. Spec: spec/wal.md 2 and 3.
  */
-#include "shared_log_format.h"
+#include "file_wal_private.h"
 
 #include <string.h>
 

@@ -4,18 +4,15 @@
  * Module: file/wal. Spec: spec/wal.md 5. Commits overwrite blocks that are
  * already on the disk, so a sync does not write file system metadata.
  */
-#include "shared_log_writer.h"
+#include "file_wal_private.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "folder.h"
-#include "shared_log_format.h"
-#include "platform.h"
-#include "shared_log_image.h"
-#include "tail_link.h"
+#include "base_io.h"
+#include "base_platform.h"
 
 #define PAGE           SHARED_LOG_PAGE_SIZE
 #define RING           SHARED_LOG_RING_OFFSET

@@ -3,7 +3,7 @@
  *
  * Module: file/wal. Spec: spec/wal.md 7.
  */
-#include "tail_link.h"
+#include "file_wal_private.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -4,12 +4,12 @@
  * Module: file/wal. Spec: spec/table.md 10.4. The log holds whole lines without
  * zero bytes, so binary records are in base64.
  */
-#include "wal_batches.h"
+#include "file_wal_private.h"
 
 #include <string.h>
 
-#include "base64.h"
-#include "typed_packer.h"
+#include "base_io.h"
+#include "file_write.h"
 
 /* A line has at most this many rows. */
 #define LINE_ROWS_MAX QRES_ROWS_MAX

@@ -3,9 +3,9 @@
  *
  * Module: file/write.
  */
-#include "append_encoding.h"
+#include "file_write_private.h"
 
-#include "text_layer.h"
+#include "text_encoding.h"
 
 int append_encoding_open(struct append_job *job, struct fault *fault) {
     struct table_encoding *stored = &job->stored;

@@ -3,17 +3,13 @@
  *
  * Module: file/write.
  */
-#include "append_job.h"
+#include "file_write_private.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "append_encoding.h"
-#include "compress_job.h"
-#include "chunks.h"
-#include "repeat.h"
-#include "typed_import.h"
+#include "file_container.h"
 
 /* ---- the file so far ---------------------------------------------------- */
 

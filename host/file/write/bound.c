@@ -3,14 +3,14 @@
  *
  * Module: file/write.
  */
-#include "bound.h"
+#include "file_write_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "native_only.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "base_io.h"
 
 #define VALUES_MAX ((size_t)1 << 20)
 #define PIECE_SIZE ((size_t)1 << 16)

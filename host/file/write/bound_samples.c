@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bound_samples.h"
+#include "file_write_private.h"
 
 #define PEEK_SIZE     ((size_t)1 << 20)
 #define ROUNDING_ROWS 256

@@ -5,18 +5,17 @@
  * names with numbers in them are kept, and so is every cell that its shape
  * could not spell within the bound once it is rounded.
  */
-#include "bound_table.h"
+#include "file_write_private.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "bound_roles.h"
-#include "column_role.h"
-#include "dress.h"
-#include "native_only.h"
-#include "ulp_offsets.h"
+#include "base_io.h"
+#include "text_codec.h"
+#include "text_number.h"
+#include "text_shape.h"
 
 #define READBACK_BITS 9
 

@@ -3,13 +3,13 @@
  *
  * Module: file/write.
  */
-#include "compress_job.h"
+#include "file_write.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "column_types.h"
-#include "native_only.h"
+#include "base_io.h"
+#include "file_container.h"
 
 /* The rewrite record has the layer, even if the lines stay as they are. */
 static void record_layer(struct compress_job *job) {

@@ -3,7 +3,7 @@
  *
  * Module: file/write. Evenly spaced timestamps take one byte per row.
  */
-#include "group_spool.h"
+#include "file_write_private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,15 +3,13 @@
  *
  * Module: file/write.
  */
-#include "joined.h"
+#include "file_write_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_text.h"
-#include "foreign_format.h"
-#include "packed_input.h"
-#include "packer.h"
+#include "base_collections.h"
+#include "base_io.h"
 #include "qres/hash.h"
 
 /* ---- one file at a time ------------------------------------------------- */

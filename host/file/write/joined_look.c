@@ -3,17 +3,14 @@
  *
  * Module: file/write.
  */
-#include "joined.h"
+#include "file_write_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_form.h"
-#include "data_run.h"
-#include "json_columns.h"
+#include "file_container.h"
 #include "qres/file.h"
-#include "table_encoding.h"
-#include "text_line.h"
+#include "text_csv.h"
 
 #define START_SIZE ((size_t)1 << 16)
 
@@ -417,7 +414,10 @@ int joined_follow(struct joined *joined, const struct source_format *source,
     int result;
 
     if (source->kind == SOURCE_TYPED || source_has_layouts(source)) {
-        /* The joined text has its own header row; see typed_import.h. */
+        /*
+         * The joined text has its own header row; see "Typed import" in
+         * file_write_private.h.
+         */
         if (source_has_layouts(source) && source->detail_size > 1) {
             joined->table.separator = source->detail[1]; /* of the dialect */
         }

@@ -3,15 +3,13 @@
  *
  * Module: file/write.
  */
-#include "json_columns.h"
+#include "file_write_private.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "cell_form.h"
-#include "data_run.h"
-#include "dialect_line.h"
-#include "json_document.h"
+#include "base_json.h"
+#include "text_csv.h"
 
 #define KEY_SHOWN_MAX 60
 

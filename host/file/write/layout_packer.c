@@ -3,15 +3,14 @@
  *
  * Module: file/write. Spec: spec/table.md 8.4.
  */
-#include "layout_packer.h"
+#include "file_write_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "layout_converter.h"
-#include "native_only.h"
-#include "rewritten_input.h"
+#include "base_io.h"
+#include "text_layout.h"
 
 /* Of a pipe, if the output can be rewound; otherwise the first row group. */
 #define PIPE_COPY_SIZE ((size_t)4 << 20)

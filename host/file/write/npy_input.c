@@ -3,12 +3,12 @@
  *
  * Module: file/write. Spec: spec/table.md 5.
  */
-#include "npy_input.h"
+#include "file_write_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "interleave.h"
+#include "base_collections.h"
 
 /* Large enough to read 1 KiB at a time from each of 4,096 columns. */
 #define NPY_BLOCK_SIZE ((size_t)4 << 20)

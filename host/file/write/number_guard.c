@@ -3,14 +3,14 @@
  *
  * Module: file/write.
  */
-#include "number_guard.h"
+#include "file_write_private.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "meaning_counts.h"
-#include "native_only.h"
-#include "number_text.h"
+#include "base_io.h"
+#include "text_codec.h"
+#include "text_number.h"
 
 /* The end of the file is sampled until either limit is reached. */
 #define SAMPLE_ROWS   4096

@@ -3,19 +3,13 @@
  *
  * Module: file/write.
  */
-#include "packer.h"
+#include "file_write_private.h"
 
-#include "array.h"
-#include "bound_compare.h"
-#include "layout_packer.h"
-#include "bound_samples.h"
-#include "npy_input.h"
-#include "packed_input.h"
+#include "base_io.h"
+#include "text_codec.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "native_only.h"
 
 #define PIECE_SIZE ((size_t)1 << 18)
 #define PULL_SIZE  16384

@@ -3,9 +3,9 @@
  *
  * Module: file/write.
  */
-#include "repeat.h"
+#include "file_write_private.h"
 
-#include "cell_text.h"
+#include "base_collections.h"
 
 struct qres_cell repeat_last(const struct qres_buffer *text) {
     struct qres_cell rest = {text->data, text->size};

@@ -3,9 +3,9 @@
  *
  * Module: file/write. Spec: spec/table.md 8.
  */
-#include "rewritten_input.h"
+#include "file_write_private.h"
 
-#include "cell_text.h"
+#include "base_collections.h"
 
 static int read_original(void *context, uint8_t *out, size_t size,
                          size_t *got) {

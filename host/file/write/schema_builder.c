@@ -7,12 +7,12 @@
  * row group. If that is ambiguous (06/01/2025), later row groups decide, so the
  * timestamp columns are spooled.
  */
-#include "schema_builder.h"
+#include "file_write_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "meaning_counts.h"
+#include "text_codec.h"
 
 struct column_guess {
     struct time_columns times; /* if the format does not follow from the key */

@@ -3,14 +3,14 @@
  *
  * Module: file/write. Spec: spec/table.md 1, 6.
  */
-#include "table_check.h"
+#include "file_write_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "column_cells.h"
-#include "fault.h"
-#include "side.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "text_shape.h"
 
 static int compare(void *context, const uint8_t *text, size_t size) {
     struct table_check *check = context;

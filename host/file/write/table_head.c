@@ -3,18 +3,16 @@
  *
  * Module: file/write.
  */
-#include "table_head.h"
+#include "file_write_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "data_run.h"
-#include "dialect_line.h"
-#include "native_only.h"
-#include "preamble_look.h"
-#include "table_restorer.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "text_csv.h"
 
 #define LAST_SIZE ((size_t)1 << 15) /* bytes of the last rows */
 

@@ -3,7 +3,7 @@
  *
  * Module: file/write.
  */
-#include "table_head.h"
+#include "file_write.h"
 
 #include <stdio.h>
 #include <string.h>

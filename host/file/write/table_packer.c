@@ -6,22 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ahead.h"
-#include "bound_table.h"
-#include "chunks.h"
-#include "column_types.h"
-#include "native_only.h"
-#include "number_guard.h"
-#include "packer.h"
-#include "preamble_look.h"
-#include "repeat.h"
-#include "rewritten_input.h"
-#include "schema_builder.h"
-#include "side.h"
-#include "small_table.h"
-#include "table_check.h"
-#include "table_names.h"
-#include "time_warning.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "file_read.h"
+#include "file_write_private.h"
+#include "text_codec.h"
+#include "text_csv.h"
 
 /* Text that does not repeat gets a little longer when coded. */
 #define BLOB_MAX (QRES_TABLE_TEXT_MAX + QRES_TABLE_TEXT_MAX / 4)

@@ -3,15 +3,14 @@
  *
  * Module: file/write. Spec: spec/table.md 10.3.
  */
-#include "typed_append.h"
+#include "file_write_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "batch_text.h"
-#include "native_only.h"
-#include "typed_stored.h"
-#include "typed_table.h"
+#include "base_io.h"
+#include "file_read.h"
+#include "table_batch.h"
 
 int typed_append_schema(const struct append_job *job,
                         struct batch_schema *schema, struct fault *fault) {

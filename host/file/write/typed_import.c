@@ -3,17 +3,15 @@
  *
  * Module: file/write. Spec: spec/table.md 10.3.
  */
-#include "typed_import.h"
+#include "file_write_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_text.h"
-#include "format_table.h"
-#include "native_only.h"
-#include "text_line.h"
-#include "typed_append.h"
-#include "typed_packer.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "table_format.h"
+#include "text_csv.h"
 
 #define IMPORT_PIECE_SIZE ((size_t)1 << 18)
 

@@ -3,13 +3,12 @@
  *
  * Module: file/write. Spec: spec/table.md 10.
  */
-#include "typed_packer.h"
+#include "file_write_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "bound_roles.h"
-#include "chunks.h"
+#include "file_container.h"
 /* A row group ends early when its strings reach this size. */
 #define GROUP_STRINGS_SIZE ((size_t)1 << 23)
 /* So that the pages of a row group fit into a chunk. */

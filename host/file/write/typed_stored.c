@@ -3,12 +3,12 @@
  *
  * Module: file/write. Spec: spec/table.md 10.3.
  */
-#include "typed_stored.h"
+#include "file_write_private.h"
 
 #include <string.h>
 
-#include "batch_cast.h"
-#include "typed_table.h"
+#include "file_read.h"
+#include "table_batch.h"
 
 /* Walks the row groups. */
 struct stored_cursor {

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "http_guard.h"
+#include "protocol_http_private.h"
 
 #define REJECTED_PER_S 100
 #define BURST_MS       2000

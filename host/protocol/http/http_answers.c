@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "json_writer.h"
+#include "base_json.h"
 
 static const char *name_status(unsigned status) {
     static const struct {

@@ -12,7 +12,7 @@
 #include <strings.h>
 #include <zlib.h>
 
-#include "snappy_block.h"
+#include "protocol_http_private.h"
 
 #define MEMORY_MIN     ((size_t)1 << 20) /* for all bodies of a class */
 #define INFLATER_SIZE  40960             /* zlib's window and state */

@@ -3,7 +3,7 @@
  *
  * Module: protocol/http.
  */
-#include "http_client.h"
+#include "protocol_http_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define CONNECT_S 10.0 /* for each of the host's addresses */
 

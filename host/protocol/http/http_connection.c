@@ -11,6 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "protocol_http_private.h"
+
 #define READ_SIZE 16384 /* also the most that waits in `in` */
 
 static bool is_transient(int error) {

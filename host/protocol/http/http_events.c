@@ -11,7 +11,7 @@
 #include <string.h>
 #include <wslay/wslay.h>
 
-#include "json_writer.h"
+#include "base_json.h"
 
 #define EVENT_MOST  4096 /* bytes */
 #define KEY_SIZE    24   /* 16 bytes in base64 */

@@ -9,9 +9,9 @@
 
 #include <uv.h>
 
-#include "buffer.h"
-#include "http_server.h"
+#include "base_collections.h"
 #include "http_syntax.h"
+#include "protocol_http.h"
 
 /* Timeouts. */
 #define IDLE_S     30  /* between requests */

@@ -3,7 +3,7 @@
  *
  * Module: protocol/http.
  */
-#include "http_guard.h"
+#include "protocol_http_private.h"
 
 #include <arpa/inet.h>
 #include <stddef.h>

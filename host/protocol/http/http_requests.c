@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "http_target.h"
+#include "protocol_http.h"
 
 static void release_input(struct http_exchange *exchange) {
     http_body_free(exchange);

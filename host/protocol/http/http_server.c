@@ -3,7 +3,7 @@
  *
  * Module: protocol/http.
  */
-#include "http_server.h"
+#include "protocol_http.h"
 
 #include <errno.h>
 #include <fcntl.h>

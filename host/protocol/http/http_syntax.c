@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "buffer.h"
+#include "base_collections.h"
 
 #ifdef QRES_HAVE_LLHTTP
 #include <llhttp.h>

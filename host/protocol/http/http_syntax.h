@@ -2,7 +2,8 @@
  * http_syntax.h: parses one HTTP/1 request as its bytes arrive.
  *
  * Module: protocol/http. Hides which of llhttp and its predecessor http-parser
- * does the work, and their names, which collide with those of http_server.h.
+ * does the work, and their names, which collide with those of "HTTP server" in
+ * protocol_http.h.
  */
 #ifndef HTTP_SYNTAX_H
 #define HTTP_SYNTAX_H

@@ -3,12 +3,12 @@
  *
  * Module: protocol/http. RFC 9112 3.2, RFC 3986 2.1 and 5.2.4.
  */
-#include "http_target.h"
+#include "protocol_http.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_text.h"
+#include "base_collections.h"
 
 /* `path` begins with a slash. */
 static void remove_dot_segments(char *path) {

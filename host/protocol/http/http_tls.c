@@ -3,7 +3,7 @@
  *
  * Module: protocol/http.
  */
-#include "http_tls.h"
+#include "protocol_http_private.h"
 
 #ifdef QRES_HAVE_OPENSSL
 
@@ -14,8 +14,8 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-#include "shared_library.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "base_os.h"
 
 #ifdef __APPLE__
 #define st_ctim     st_ctimespec

@@ -3,7 +3,7 @@
  *
  * Module: protocol/http.
  */
-#include "metrics_text.h"
+#include "protocol_http.h"
 
 void metric_begin(FILE *out, const char *name, const char *type,
                   const char *help) {

@@ -4,7 +4,7 @@
  * Module: protocol/http. A varint size is followed by literals and by copies of
  * earlier output. The two low bits of an element's first byte give its kind.
  */
-#include "snappy_block.h"
+#include "protocol_http_private.h"
 
 #include <string.h>
 

@@ -8,9 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cell_form.h"
-#include "csv_output.h"
-#include "line_parsers.h"
+#include "protocol_ingest_private.h"
+#include "text_csv.h"
 
 #define STATE_SIZE_MAX 40
 #define ROW_TEXT_MAX   32768 /* bytes of the lines of a row */

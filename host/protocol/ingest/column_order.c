@@ -8,9 +8,8 @@
  */
 #include <string.h>
 
-#include "column_union.h"
-#include "csv_output.h"
-#include "line_parsers.h"
+#include "base_collections.h"
+#include "protocol_ingest_private.h"
 
 /* Sets order->cells to the cells of a row. */
 static int split(struct column_order *order, struct qres_cell row) {

@@ -6,8 +6,8 @@
  * row either way, so the choice does not affect the count on which the replay
  * of a followed file relies.
  */
-#include "cell_form.h"
-#include "line_parsers.h"
+#include "protocol_ingest_private.h"
+#include "text_csv.h"
 
 #define DAY_S           86400
 #define WIDENED_MAX     4 /* files of a day, after which names widen no table */

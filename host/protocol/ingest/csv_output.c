@@ -3,13 +3,13 @@
  *
  * Module: protocol/ingest.
  */
-#include "csv_output.h"
+#include "protocol_ingest_private.h"
 
 #include <string.h>
 
-#include "cell_form.h"
-#include "meaning.h"
-#include "number_text.h"
+#include "text_codec.h"
+#include "text_csv.h"
+#include "text_number.h"
 
 int csv_output_plain(struct qres_buffer *out, const char *text) {
     return qres_buffer_put(out, text, strlen(text));

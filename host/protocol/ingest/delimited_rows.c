@@ -8,10 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cell_form.h"
-#include "csv_output.h"
-#include "header.h"
-#include "line_parsers.h"
+#include "protocol_ingest_private.h"
+#include "text_csv.h"
 
 bool delimited_fits(struct qres_cell line, uint8_t separator, size_t columns) {
     if (qres_row_count_cells(line, separator) != columns) {

@@ -3,13 +3,12 @@
  *
  * Module: protocol/ingest. Rules: docs/reference/device-messages.md.
  */
-#include "device_message.h"
+#include "protocol_ingest_private.h"
 
 #include <string.h>
 
-#include "cell_text.h"
-#include "message_time.h"
-#include "utf8.h"
+#include "base_collections.h"
+#include "base_io.h"
 
 #define STATE_SIZE_MAX 80
 #define STATE_WORD_MAX 4

@@ -5,8 +5,7 @@
  */
 #include <string.h>
 
-#include "csv_output.h"
-#include "line_parsers.h"
+#include "protocol_ingest_private.h"
 
 struct qres_cell header_lines_get(const struct lines *lines, size_t index,
                                   uint8_t separator) {

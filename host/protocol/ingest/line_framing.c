@@ -8,12 +8,9 @@
  */
 #include <string.h>
 
-#include "cell_form.h"
-#include "csv_output.h"
-#include "header.h"
-#include "json_extent.h"
-#include "json_token.h"
-#include "line_parsers.h"
+#include "base_json.h"
+#include "protocol_ingest_private.h"
+#include "text_csv.h"
 
 #define BREAKS_MAX 256 /* inside the cells of one row */
 #define GAP_SIZE   4   /* zero bytes that stand for lost data, not for noise */

@@ -9,17 +9,16 @@
  * backslash escapes a comma, space or equals sign, outside tags also a
  * quote, and is literal otherwise.
  */
-#include "line_protocol.h"
+#include "protocol_ingest_private.h"
 
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "c_locale.h"
-#include "cell_text.h"
-#include "number.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "text_number.h"
 
 #define QUOTED_SIZE_MAX 40 /* bytes of input in an error message */
 /* Bounds how far an unbalanced quote makes the scanner look ahead. */

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cell_form.h"
-#include "line_parsers.h"
+#include "protocol_ingest_private.h"
+#include "text_csv.h"
 
 static const char *time_setting(const struct lines *lines) {
     return lines->options != NULL ? lines->options->time : NULL;

@@ -5,9 +5,8 @@
  */
 #include <string.h>
 
-#include "csv_output.h"
-#include "json_token.h"
-#include "line_parsers.h"
+#include "base_json.h"
+#include "protocol_ingest_private.h"
 
 int lines_keep_text(struct lines *lines, struct qres_cell line,
                     const char *time) {

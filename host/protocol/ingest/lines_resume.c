@@ -9,9 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "csv_output.h"
-#include "header.h"
-#include "line_parsers.h"
+#include "protocol_ingest_private.h"
+#include "text_csv.h"
 
 #define STATE_MARK "\x1f"
 #define STATE_SIZE 64

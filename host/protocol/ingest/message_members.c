@@ -3,14 +3,13 @@
  *
  * Module: protocol/ingest.
  */
-#include "message_members.h"
+#include "protocol_ingest_private.h"
 
 #include <string.h>
 
-#include "cell_quotes.h"
-#include "cell_text.h"
-#include "json_leaves.h"
-#include "row_reader.h"
+#include "base_collections.h"
+#include "base_json.h"
+#include "text_csv.h"
 
 #define ESCAPE_SIZE_MAX 6 /* bytes of JSON per decoded byte */
 

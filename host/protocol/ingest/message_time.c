@@ -5,14 +5,13 @@
  * that does not change with each message, such as last_seen or a boot time,
  * would overwrite readings. A doubtful member therefore remains a field.
  */
-#include "message_time.h"
+#include "protocol_ingest_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "date_order.h"
-#include "number.h"
-#include "row_time.h"
+#include "text_number.h"
+#include "text_time.h"
 
 #define LATEST_S  INT64_C(4102444800) /* 2100 */
 #define HOUR_S    3600

@@ -5,11 +5,11 @@
  */
 #include <math.h>
 
-#include "device_message.h"
-#include "json_text.h"
-#include "meaning.h"
-#include "number.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "base_json.h"
+#include "protocol_ingest.h"
+#include "text_codec.h"
+#include "text_number.h"
 
 #define EXACT_MAX   (UINT64_C(1) << 53) /* doubles are exact up to here */
 #define DIGITS_SIZE 128

@@ -5,10 +5,8 @@
  * allows. Rows with further names become untagged series rows.
  */
 
-#include "csv_output.h"
-#include "json_token.h"
-#include "line_parsers.h"
-#include "pairs.h"
+#include "base_json.h"
+#include "protocol_ingest_private.h"
 
 bool named_row_column(const struct named_row *row, size_t index,
                       struct qres_cell *name) {

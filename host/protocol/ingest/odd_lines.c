@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cell_form.h"
-#include "line_parsers.h"
+#include "protocol_ingest_private.h"
+#include "text_csv.h"
 
 #define BANNER_WORDS_MIN 4
 

@@ -3,15 +3,13 @@
  *
  * Module: protocol/ingest.
  */
-#include "pairs.h"
+#include "protocol_ingest_private.h"
 
 #include <ctype.h>
 #include <string.h>
 
-#include "cell_form.h"
-#include "csv_output.h"
-#include "json_leaves.h"
-#include "line_parsers.h"
+#include "base_json.h"
+#include "text_csv.h"
 
 #define ELEMENTS_MAX   256 /* a longer array, such as a spectrum, is one cell */
 #define FILTER_BITS    16384
@@ -78,7 +76,7 @@ static bool put_name(struct scan *scan, struct qres_cell name) {
            !is_repeated(scan, before);
 }
 
-/* `put` is one of the functions of csv_output.h. */
+/* `put` is one of the functions of "CSV output" in protocol_ingest.h. */
 static bool put_value(struct scan *scan, struct qres_cell value,
                       int (*put)(struct qres_buffer *, struct qres_cell)) {
     size_t sign = value.size > 1 && value.text[0] == '-';

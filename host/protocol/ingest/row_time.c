@@ -3,14 +3,14 @@
  *
  * Module: protocol/ingest.
  */
-#include "row_time.h"
+#include "protocol_ingest_private.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "column_role.h"
-#include "time_ranges.h"
+#include "store_row.h"
+#include "text_codec.h"
 
 #define SECOND_NS INT64_C(1000000000)
 #define DAY_S     INT64_C(86400)

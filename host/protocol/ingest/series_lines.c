@@ -6,10 +6,9 @@
  */
 #include <string.h>
 
-#include "json_token.h"
-#include "line_parsers.h"
-#include "statsd.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "protocol_ingest_private.h"
 
 static int64_t arrival_ns(const struct lines *lines, const char *time) {
     struct qres_moment moment;

@@ -3,13 +3,11 @@
  *
  * Module: protocol/ingest.
  */
-#include "statsd.h"
+#include "protocol_ingest_private.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-
-#include "line_parsers.h"
 
 #define SHOWN_MAX 60  /* bytes of a value in a message */
 #define LATEST_S  4e9 /* the year 2096 */

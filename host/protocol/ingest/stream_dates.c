@@ -4,7 +4,7 @@
  * Module: protocol/ingest. Sets of orders are bit masks, which each piece of
  * evidence narrows unless it would leave none.
  */
-#include "stream_dates.h"
+#include "protocol_ingest_private.h"
 
 #include <string.h>
 

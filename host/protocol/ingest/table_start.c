@@ -9,9 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "csv_output.h"
-#include "header.h"
-#include "line_parsers.h"
+#include "protocol_ingest_private.h"
+#include "text_csv.h"
 
 #define RELEASED_SEPARATORS ";\t,"
 #define NAMES_SHOWN_MAX     160 /* bytes in a message */

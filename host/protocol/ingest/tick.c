@@ -3,12 +3,11 @@
  *
  * Module: protocol/ingest.
  */
-#include "tick.h"
+#include "protocol_ingest_private.h"
 
 #include <stdio.h>
 
-#include "csv_output.h"
-#include "row_reader.h"
+#include "text_csv.h"
 
 /* Adds the column if it is new. NULL without memory. */
 static struct qres_buffer *find_cell(struct tick *tick, struct qres_cell name) {

@@ -4,7 +4,7 @@
  * Module: protocol/ingest. Format: TZif, RFC 8536. The C library converts only
  * in the zone of the process, whereas each stream has its own.
  */
-#include "time_zone.h"
+#include "protocol_ingest_private.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -13,9 +13,8 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#include "input.h"
-#include "moment.h"
-#include "zone_rule.h"
+#include "base_io.h"
+#include "text_time.h"
 
 #define DATABASE      "/usr/share/zoneinfo"
 #define LOCAL_FILE    "/etc/localtime"

@@ -3,10 +3,10 @@
  *
  * Module: protocol/ingest.
  */
-#include "zone_rule.h"
+#include "protocol_ingest_private.h"
 
-#include "number.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "text_number.h"
 
 #define HOUR_S   3600
 #define DAY_S    86400

@@ -3,15 +3,13 @@
  *
  * Module: protocol/mqtt.
  */
-#include "mqtt_broker.h"
+#include "protocol_mqtt.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
-
-#include "mqtt_topic.h"
 
 static bool parse_authority(struct mqtt_url *url, const char *text) {
     char address[NET_TEXT_SIZE + 8];

@@ -10,7 +10,7 @@
  * asks for a sync. Each connection has a new library object, so a queued
  * acknowledgement never outlives its connection.
  */
-#include "mqtt_client.h"
+#include "protocol_mqtt.h"
 
 #ifdef QRES_HAVE_MOSQUITTO
 

@@ -10,8 +10,8 @@
 
 #include <uv.h>
 
-#include "mqtt_client.h"
 #include "mqtt_library.h"
+#include "protocol_mqtt.h"
 
 #define MQTT_RECEIVE_COUNT_MAX 10000 /* unacknowledged messages in MQTT 5 */
 #define MQTT_REASON_SIZE       240

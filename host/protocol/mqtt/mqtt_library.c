@@ -5,7 +5,7 @@
  */
 #include "mqtt_library.h"
 
-#include "shared_library.h"
+#include "base_os.h"
 
 #define LIBRARY_NAME           "libmosquitto.so.1"
 #define OPENSSL_INIT_NO_ATEXIT 0x00080000 /* as in openssl/crypto.h */

@@ -9,7 +9,7 @@
 #include <mosquitto.h>
 #include <mqtt_protocol.h>
 
-#include "fault.h"
+#include "base_io.h"
 
 /* The functions that are used, without their prefix "mosquitto_". */
 #define MQTT_LIBRARY_CALLS(CALL)                                               \

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mqtt_state.h"
+#include "protocol_mqtt_private.h"
 
 static void count_unpublished(struct mqtt_client *client, const char *topic,
                               const char *problem) {

@@ -3,12 +3,12 @@
  *
  * Module: protocol/mqtt.
  */
-#include "mqtt_topic.h"
+#include "protocol_mqtt.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "utf8.h"
+#include "base_io.h"
 
 static const char name_characters[] = "abcdefghijklmnopqrstuvwxyz"
                                       "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.";

@@ -5,15 +5,14 @@
  * they come in time order. All other rows pass through a priority queue: series
  * rows at once, and table rows when the merge reaches their row group.
  */
-#include "archive_query.h"
+#include "query_engine_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "files_door.h"
-#include "query_state.h"
-#include "row_reader.h"
-#include "row_set.h"
+#include "file_library.h"
+#include "store_row.h"
+#include "text_csv.h"
 
 /* In the origin of a table row: its time is that of the row before it. */
 #define DAY_ROW_TIMELESS (UINT32_C(1) << 31)

@@ -4,26 +4,18 @@
  * Module: query/engine. Spec: spec/deletion.md 3. Other programs read these
  * files directly, so they are rewritten at once instead of getting a tombstone.
  */
-#include "day_delete.h"
+#include "query_engine_private.h"
 
 #include <errno.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "day_cuts.h"
-#include "day_manifest.h"
-#include "day_reader.h"
-#include "deletion_notice.h"
-#include "dir_list.h"
-#include "fold.h"
-#include "folder.h"
+#include "base_io.h"
+#include "file_wal.h"
 #include "qres/hash.h"
-#include "rollup_list.h"
-#include "segment_purge.h"
-#include "state_file.h"
-#include "stream_name.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define RELEASE_STEP_NS   20000000
 #define RELEASE_STEPS_MAX 1000

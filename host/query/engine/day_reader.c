@@ -4,15 +4,14 @@
  * Module: query/engine. A value is what its text says. Where the stored numbers
  * of a row group say the same, a typed reader uses them instead.
  */
-#include "day_reader.h"
+#include "query_engine_private.h"
 
-#include "batch_kernels.h"
-#include "column_numbers.h"
-#include "csv_format.h"
-#include "csv_output.h"
-#include "recorded.h"
-#include "row_reader.h"
-#include "time_span.h"
+#include "file_read.h"
+#include "file_wal.h"
+#include "protocol_ingest.h"
+#include "table_batch.h"
+#include "table_format.h"
+#include "text_csv.h"
 
 /* The bits of 2^53, from where a double no longer holds every integer. */
 #define INEXACT_BITS INT64_C(0x4340000000000000)

@@ -3,15 +3,12 @@
  *
  * Module: query/engine.
  */
-#include "day_scan.h"
+#include "query_engine_private.h"
 
 #include <unistd.h>
 
-#include "day_reader.h"
-#include "query_columns.h"
-#include "rollup_list.h"
-#include "row_queue.h"
-#include "value_math.h"
+#include "base_io.h"
+#include "store_archive.h"
 
 struct scanned_day {
     struct day_file file;

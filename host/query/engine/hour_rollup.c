@@ -3,7 +3,7 @@
  *
  * Module: query/engine. Spec: spec/rollups.md 2.
  */
-#include "hour_rollup.h"
+#include "query_engine_private.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -3,16 +3,14 @@
  *
  * Module: query/engine.
  */
-#include "query_array.h"
+#include "query_engine_private.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
-#include "format_table.h"
-#include "number.h"
-#include "number_text.h"
-#include "query_clock.h"
-#include "row_queue.h"
+#include "base_io.h"
+#include "table_format.h"
+#include "text_number.h"
 
 #define BATCH_CELL_COUNT ((size_t)1 << 17)
 

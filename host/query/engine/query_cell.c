@@ -3,15 +3,14 @@
  *
  * Module: query/engine.
  */
-#include "query_cell.h"
+#include "query_engine_private.h"
 
 #include <math.h>
 #include <stdio.h>
 
-#include "device_message.h"
-#include "json_text.h"
-#include "number_text.h"
-#include "query_columns.h"
+#include "base_json.h"
+#include "protocol_ingest.h"
+#include "text_number.h"
 
 size_t query_print_time(int64_t time_ns, unsigned digits, char *out) {
     const struct batch_type type = {.kind = QRES_TIME, .has_zone = true};

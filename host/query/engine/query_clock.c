@@ -3,12 +3,12 @@
  *
  * Module: query/engine.
  */
-#include "query_clock.h"
+#include "query_engine_private.h"
 
 #include <string.h>
 
-#include "row_time.h"
-#include "series_row.h"
+#include "protocol_ingest.h"
+#include "store_row.h"
 
 #define MINUTE_AT   14 /* in 2026-12-20T10:00:00 */
 #define FRACTION_AT 19

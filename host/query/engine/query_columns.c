@@ -3,14 +3,13 @@
  *
  * Module: query/engine.
  */
-#include "query_columns.h"
+#include "query_engine_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "column_list.h"
-#include "day_reader.h"
-#include "utf8.h"
+#include "base_io.h"
+#include "file_container.h"
 
 static bool append(struct query_columns *columns, struct qres_cell heading) {
     struct query_column column = {.position = QUERY_NO_COLUMN};

@@ -3,8 +3,8 @@
  *
  * Module: query/engine.
  */
-#include "near_word.h"
-#include "query_state.h"
+#include "base_cli.h"
+#include "query_engine_private.h"
 
 int query_conditions_parse(struct archive_query *query) {
     const struct query_request *request = &query->request;

@@ -5,11 +5,10 @@
  */
 #include <stdio.h>
 
-#include "databases.h"
-#include "query_state.h"
-#include "series_store.h"
-#include "state_file.h"
-#include "stream_losses.h"
+#include "base_io.h"
+#include "query_engine_private.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define FIRST_DAY "0000-00-00"
 #define LAST_DAY  "9999-99-99"

@@ -5,10 +5,10 @@
  */
 #include <stdio.h>
 
-#include "row_reader.h"
-#include "query_state.h"
-#include "series_hours.h"
-#include "series_store.h"
+#include "analysis_hourly.h"
+#include "query_engine_private.h"
+#include "store_series.h"
+#include "text_csv.h"
 
 static bool note_damage(void *context, const char *reason) {
     struct qres_error error = {.code = QRES_E_DATA};

@@ -3,16 +3,15 @@
  *
  * Module: query/engine.
  */
-#include "query_time.h"
+#include "query_engine_private.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive.h"
-#include "series_row.h"
-#include "state_file.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "store_archive.h"
+#include "store_row.h"
 
 #define EPOCH_DIGITS_MIN 9 /* shorter numbers are more likely years or dates */
 

@@ -3,16 +3,15 @@
  *
  * Module: query/engine.
  */
-#include "query_writer.h"
+#include "query_engine_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "buffer.h"
-#include "csv_format.h"
-#include "fault.h"
-#include "json_text.h"
-#include "query_array.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "table_format.h"
 
 /* ---- formula escape ------------------------------------------------------ */
 

@@ -3,18 +3,14 @@
  *
  * Module: query/engine. Spec: spec/rollups.md 1.
  */
-#include "rollup_update.h"
+#include "query_engine_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "dir_list.h"
-#include "folder.h"
-#include "query_time.h"
-#include "rollup_writer.h"
-#include "state_file.h"
-#include "stream_catalog.h"
+#include "base_io.h"
+#include "store_archive.h"
 
 struct rollup_pass {
     struct stream_catalog catalog;

@@ -3,16 +3,13 @@
  *
  * Module: query/engine. Spec: spec/rollups.md 2.
  */
-#include "rollup_writer.h"
+#include "query_engine_private.h"
 
 #include <stdlib.h>
 
-#include "day_scan.h"
-#include "hour_rollup.h"
-#include "output.h"
-#include "query_time.h"
-#include "rollup_list.h"
-#include "segment_writer.h"
+#include "base_io.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 /* With fewer rows per key and hour, a rollup costs more than it saves. */
 #define ROWS_PER_HOUR_MIN 30

@@ -3,9 +3,9 @@
  *
  * Module: query/engine.
  */
-#include "row_sink.h"
+#include "query_engine_private.h"
 
-#include "wall_clock.h"
+#include "base_io.h"
 
 void query_control_start(struct query_control *control, unsigned timeout_s) {
     *control = (struct query_control){.timeout_s = timeout_s,

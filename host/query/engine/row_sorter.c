@@ -3,12 +3,10 @@
  *
  * Module: query/engine.
  */
-#include "row_sorter.h"
+#include "query_engine.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "value_math.h"
 
 static int select_key(struct row_sink *sink, struct qres_cell key,
                       bool *is_wanted) {

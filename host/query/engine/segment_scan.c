@@ -3,7 +3,7 @@
  *
  * Module: query/engine.
  */
-#include "segment_scan.h"
+#include "query_engine_private.h"
 
 #define STEP_GROWTH 4
 

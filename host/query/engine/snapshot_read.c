@@ -5,10 +5,7 @@
  * Module: query/engine. An ordered read sorts one period at a time, and adapts
  * the length of the periods so that their rows fit in memory.
  */
-#include "day_scan.h"
-#include "hour_rollup.h"
-#include "row_sorter.h"
-#include "stream_snapshot.h"
+#include "query_engine_private.h"
 
 #define PERIOD_SIZE       ((double)ROW_QUEUE_BUDGET * 0.75) /* bytes of rows */
 #define PERIOD_GROWTH_MAX 8.0

@@ -3,21 +3,15 @@
  *
  * Module: query/engine. Spec: spec/deletion.md.
  */
-#include "stream_delete.h"
+#include "query_engine_private.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "day_delete.h"
-#include "deletion_notice.h"
-#include "folder.h"
-#include "segment_purge.h"
-#include "series_snapshot.h"
-#include "series_store.h"
-#include "stream_catalog.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 struct deletion_work {
     const struct stream_deletion *request;

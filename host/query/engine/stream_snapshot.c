@@ -3,13 +3,9 @@
  *
  * Module: query/engine.
  */
-#include "stream_snapshot.h"
+#include "query_engine_private.h"
 
-#include "day_scan.h"
-#include "hour_rollup.h"
-#include "query_time.h"
-#include "rollup_list.h"
-#include "stream_losses.h"
+#include "store_archive.h"
 
 /* Reading a rollup takes about as long as reading so many rows per hour. */
 #define ROWS_PER_HOUR_MIN 4

@@ -3,7 +3,7 @@
  *
  * Module: query/engine.
  */
-#include "value_math.h"
+#include "query_engine.h"
 
 #include <math.h>
 #include <string.h>

@@ -4,17 +4,14 @@
  * Module: query/influxql. Spec: spec/continuous.md 3. A run is recorded after
  * its rows are durable. Repeating it after a crash writes the same rows again.
  */
-#include "continuous_run.h"
+#include "query_influxql_private.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#include "continuous_list.h"
-#include "iql_continuous.h"
-#include "iql_into.h"
-#include "state_file.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "store_archive.h"
 
 #define CATCH_UP_STEPS  1000
 #define CLOCK_IS_SET_NS (INT64_C(1577836800) * SERIES_SECOND_NS) /* 2020 */

@@ -3,16 +3,8 @@
  *
  * Module: query/influxql.
  */
-#include "iql_catalog.h"
-#include "iql_continuous.h"
-#include "iql_database.h"
-#include "iql_delete.h"
-#include "iql_into.h"
-#include "iql_output.h"
-#include "iql_parser.h"
-#include "iql_select.h"
-#include "iql_show.h"
-#include "row_delivery.h"
+#include "query_influxql_private.h"
+#include "store_archive.h"
 
 static void run_select(struct iql_query *query, struct iql_statement *statement,
                        struct iql_output *output) {

@@ -3,7 +3,7 @@
  *
  * Module: query/influxql.
  */
-#include "iql_aggregate.h"
+#include "query_influxql_private.h"
 
 #include <math.h>
 #include <stdlib.h>

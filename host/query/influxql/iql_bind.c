@@ -3,8 +3,7 @@
  *
  * Module: query/influxql.
  */
-#include "iql_evaluate.h"
-#include "iql_plan.h"
+#include "query_influxql_private.h"
 
 /* What an expression refers to. */
 enum { USES_TAG = 1, USES_FIELD = 2, USES_RESULT = 4 };

@@ -4,12 +4,12 @@
  * Module: query/influxql. The last snapshots stay open, because planning and
  * execution both need them.
  */
-#include "iql_catalog.h"
+#include "query_influxql_private.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "state_file.h"
+#include "base_io.h"
 
 #define PINNING_STREAM_MAX   4  /* of a measurement; bounds the open files */
 #define WHOLE_LOG_STREAM_MIN 16 /* for which the log is read only once */

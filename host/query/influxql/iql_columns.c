@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 
-#include "iql_plan.h"
+#include "query_influxql_private.h"
 
 struct select_list {
     struct iql_plan *plan;

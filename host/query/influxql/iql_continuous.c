@@ -3,15 +3,12 @@
  *
  * Module: query/influxql. Spec: spec/continuous.md 2.
  */
-#include "iql_continuous.h"
+#include "query_influxql_private.h"
 
 #include <unistd.h>
 
-#include "continuous_list.h"
-#include "iql_catalog.h"
-#include "iql_into.h"
-#include "iql_print.h"
-#include "state_file.h"
+#include "base_io.h"
+#include "store_archive.h"
 
 /* ---- parsing ------------------------------------------------------------ */
 

@@ -1,13 +1,11 @@
 /*
  * iql_database.c: the statements that change databases and retention policies.
  *
- * Module: query/influxql. databases.h has the rules.
+ * Module: query/influxql. "Databases" in store_archive.h has the rules.
  */
-#include "iql_database.h"
+#include "query_influxql_private.h"
 
-#include "iql_catalog.h"
-#include "iql_continuous.h"
-#include "stream_delete.h"
+#include "query_engine.h"
 
 /* INF is 0. */
 static int64_t parse_policy_duration(struct iql_lexer *lexer) {

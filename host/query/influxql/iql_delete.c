@@ -6,16 +6,12 @@
  * accept only comparisons of tags and time, and check all streams before they
  * change one.
  */
-#include "iql_delete.h"
+#include "query_influxql_private.h"
 
-#include "deletion_notice.h"
-#include "iql_catalog.h"
-#include "iql_time.h"
-#include "segment_purge.h"
-#include "state_file.h"
-#include "stream_delete.h"
-#include "stream_snapshot.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "query_engine.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define FIELD_CONDITION "fields not supported in WHERE clause during deletion"
 

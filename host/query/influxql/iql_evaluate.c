@@ -3,11 +3,9 @@
  *
  * Module: query/influxql.
  */
-#include "iql_evaluate.h"
+#include "query_influxql_private.h"
 
 #include <math.h>
-
-#include "iql_functions.h"
 
 struct series_value iql_convert(struct series_value value,
                                 enum series_type type) {

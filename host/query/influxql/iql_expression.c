@@ -3,7 +3,7 @@
  *
  * Module: query/influxql.
  */
-#include "iql_expression.h"
+#include "iql_syntax.h"
 
 static const struct binary_operator {
     const char *text;

@@ -3,12 +3,12 @@
  *
  * Module: query/influxql.
  */
-#include "iql_functions.h"
+#include "query_influxql_private.h"
 
 #include <math.h>
 
-#include "hour_rollup.h"
-#include "near_word.h"
+#include "base_cli.h"
+#include "query_engine.h"
 
 #define BOOLEANS   .other_types = 1u << SERIES_BOOLEAN
 #define ANY_TYPE   .other_types = (1u << SERIES_BOOLEAN | 1u << SERIES_STRING)

@@ -3,7 +3,7 @@
  *
  * Module: query/influxql.
  */
-#include "iql_groups.h"
+#include "query_influxql_private.h"
 
 #include <stdlib.h>
 

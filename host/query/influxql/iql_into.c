@@ -5,15 +5,12 @@
  * unsorted and leave in batches, so a copy needs the same memory whatever its
  * size.
  */
-#include "iql_into.h"
+#include "query_influxql_private.h"
 
 #include <math.h>
 
-#include "iql_catalog.h"
-#include "iql_parser.h"
-#include "iql_select.h"
-#include "row_delivery.h"
-#include "series_builder.h"
+#include "store_archive.h"
+#include "store_row.h"
 
 /* ---- databases and policies --------------------------------------------- */
 

@@ -3,11 +3,9 @@
  *
  * Module: query/influxql.
  */
-#include "iql_lexer.h"
+#include "iql_syntax.h"
 
 #include <stdlib.h>
-
-#include "iql_parameters.h"
 
 int64_t influxql_unit(struct qres_cell name) {
     static const struct {

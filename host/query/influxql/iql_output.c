@@ -3,17 +3,16 @@
  *
  * Module: query/influxql.
  */
-#include "iql_output.h"
+#include "query_influxql_private.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "csv_format.h"
-#include "iql_groups.h"
-#include "json_text.h"
-#include "moment.h"
-#include "query_cell.h"
+#include "base_json.h"
+#include "query_engine.h"
+#include "table_format.h"
+#include "text_time.h"
 
 #define FLUSH_SIZE ((size_t)256 << 10)
 

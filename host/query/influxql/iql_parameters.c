@@ -3,13 +3,12 @@
  *
  * Module: query/influxql.
  */
-#include "iql_parameters.h"
+#include "iql_syntax.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "json_text.h"
-#include "json_token.h"
+#include "base_json.h"
 
 struct iql_parameters {
     struct name_table names;

@@ -3,7 +3,7 @@
  *
  * Module: query/influxql.
  */
-#include "iql_parser.h"
+#include "iql_syntax.h"
 
 static void release_statement(void *memory) {
     time_zone_close(((struct iql_statement *)memory)->zone);

@@ -4,10 +4,7 @@
  *
  * Module: query/influxql.
  */
-#include "iql_plan.h"
-
-#include "iql_aggregate.h"
-#include "iql_catalog.h"
+#include "query_influxql_private.h"
 
 static void release_plan(void *memory) {
     struct iql_plan *plan = memory;

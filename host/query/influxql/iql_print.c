@@ -4,15 +4,13 @@
  * Module: query/influxql. The text is parsed again for each run of a continuous
  * query, so it departs from that form where InfluxDB changes the meaning.
  */
-#include "iql_print.h"
+#include "query_influxql_private.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 
-#include "iql_expression.h"
-#include "iql_functions.h"
-#include "state_file.h"
+#include "base_io.h"
 
 #define FLOAT_DECIMALS_MAX 340 /* suffice for the smallest number */
 

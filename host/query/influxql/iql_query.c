@@ -3,7 +3,7 @@
  *
  * Module: query/influxql.
  */
-#include "iql_query.h"
+#include "iql_syntax.h"
 
 #include <stdarg.h>
 #include <stdio.h>

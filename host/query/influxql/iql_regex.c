@@ -4,7 +4,7 @@
  * Module: query/influxql. PCRE2 accepts the syntax of Go that dashboards use,
  * such as (?i) and \d.
  */
-#include "iql_regex.h"
+#include "iql_syntax.h"
 
 #ifdef QRES_HAVE_PCRE2
 

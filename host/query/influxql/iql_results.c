@@ -4,7 +4,7 @@
  * Module: query/influxql. Each call yields a list of points, which is filled,
  * transformed and limited. The lists are then joined by time.
  */
-#include "iql_stage.h"
+#include "query_influxql_private.h"
 
 struct result_list {
     struct iql_points points;

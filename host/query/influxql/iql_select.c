@@ -4,11 +4,9 @@
  * Module: query/influxql. Each stage asks for the weakest order that it needs,
  * and a sorter is inserted only where its source cannot provide that order.
  */
-#include "iql_select.h"
+#include "query_influxql_private.h"
 
-#include "iql_catalog.h"
-#include "iql_stage.h"
-#include "row_sorter.h"
+#include "query_engine.h"
 
 /* What a stage asks of its sources. */
 struct demand {

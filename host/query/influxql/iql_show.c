@@ -3,12 +3,9 @@
  *
  * Module: query/influxql.
  */
-#include "iql_show.h"
+#include "query_influxql_private.h"
 
 #include <stdio.h>
-
-#include "iql_catalog.h"
-#include "iql_groups.h"
 
 #define DATABASE_DEFAULT "qres"
 #define COLUMN_COUNT_MAX 5

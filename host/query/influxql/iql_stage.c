@@ -4,7 +4,7 @@
  *
  * Module: query/influxql.
  */
-#include "iql_stage.h"
+#include "query_influxql_private.h"
 
 static int select_key(struct row_sink *sink, struct qres_cell key,
                       bool *is_wanted) {

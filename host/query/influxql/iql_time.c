@@ -3,12 +3,11 @@
  *
  * Module: query/influxql.
  */
-#include "iql_time.h"
+#include "query_influxql_private.h"
 
 #include <math.h>
 
-#include "iql_evaluate.h"
-#include "row_time.h"
+#include "protocol_ingest.h"
 
 static int64_t offset_ns(const struct time_zone *zone, int64_t time_ns) {
     return zone == NULL ? 0

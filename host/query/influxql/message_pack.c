@@ -6,14 +6,13 @@
  * the libraries for it need that length in advance. Here it is filled in
  * afterwards, and a long response waits in a temporary file.
  */
-#include "message_pack.h"
+#include "query_influxql.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "folder.h"
-#include "json_token.h"
-#include "row_queue.h"
+#include "base_io.h"
+#include "base_json.h"
 
 #define PACKED_DEPTH_MAX   8
 #define PACKED_MEMORY_SIZE ((size_t)1 << 20)

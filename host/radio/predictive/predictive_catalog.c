@@ -3,14 +3,14 @@
  *
  * Module: radio/predictive.
  */
-#include "predictive_catalog.h"
+#include "radio_predictive_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "dir_list.h"
+#include "base_io.h"
 
 #define LINK_EXTENSION ".link"
 #define PATH_SIZE      4096

@@ -4,12 +4,12 @@
  * Module: radio/predictive. Spec: spec/predictive.md 3 and 4. The receiver's
  * clock is never advanced, so it produces no provisional rows.
  */
-#include "predictive_device.h"
+#include "radio_predictive_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "row_batch.h"
+#include "store_series.h"
 
 #define SILENCE_MIN_US INT64_C(60000000)
 #define PERIOD_MAX_US  (INT64_C(1) << 44) /* 200 days; keeps products small */

@@ -3,17 +3,17 @@
  *
  * Module: radio/predictive. Spec: spec/predictive.md 2.
  */
-#include "predictive_link.h"
+#include "radio_predictive_private.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "row_time.h"
-#include "scalar_text.h"
-#include "series_run.h"
-#include "unique_names.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "protocol_ingest.h"
+#include "store_series.h"
 
 #define STATUS_SUFFIX ".status"
 #define NAME_SIZE_MAX 240 /* leaves room for the suffixes */

@@ -3,14 +3,14 @@
  *
  * Module: radio/predictive. Spec: spec/predictive.md 1.
  */
-#include "predictive_router.h"
+#include "radio_predictive_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "qres/hash.h"
-#include "uplink_message.h"
+#include "radio_uplink.h"
 
 #define STALL_US          1000000 /* without a valid frame */
 #define DIGEST_ASK_US     60000000

@@ -4,7 +4,7 @@
  * Module: radio/predictive. Spec: spec/predictive.md 5. The shared model has no
  * portable form, so it is copied from memory under a stamp of its layout.
  */
-#include "predictive_state.h"
+#include "radio_predictive_private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Module: radio/telemetry.
  */
-#include "packet_file.h"
+#include "radio_telemetry_private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "input.h"
-#include "packets.h"
+#include "base_io.h"
+#include "radio_telemetry.h"
 
 #define ROWS_DEFAULT 256
 #define LINK_ROWS    16384 /* from which references are found */

@@ -10,12 +10,11 @@
 #include <string.h>
 #include <time.h>
 
-#include "describe.h"
-#include "native_only.h"
-#include "power_of_ten.h"
-#include "quantum.h"
-#include "scalar_text.h"
-#include "telemetry.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "radio_telemetry_private.h"
+#include "text_number.h"
 
 #define HEARTBEAT_DEFAULT 64
 #define HEARTBEAT_MAX     (1 << 20)

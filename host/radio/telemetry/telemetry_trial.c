@@ -3,7 +3,7 @@
  *
  * Module: radio/telemetry.
  */
-#include "telemetry_trial.h"
+#include "radio_telemetry.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -9,10 +9,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base_io.h"
 #include "qres_uplink.h"
-#include "telemetry.h"
-#include "udp_peer.h"
-#include "wall_clock.h"
+#include "radio_telemetry_private.h"
 
 #define LINGER_MS   1000   /* after the last row or frame */
 #define BEAT_MS     100    /* between heartbeats then */

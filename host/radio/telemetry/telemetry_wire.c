@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "scalar_text.h"
-#include "telemetry.h"
+#include "base_collections.h"
+#include "radio_telemetry_private.h"
 
 #define LINK_MAX (1u << 20)
 

@@ -3,7 +3,7 @@
  *
  * Module: radio/telemetry.
  */
-#include "udp_peer.h"
+#include "radio_telemetry_private.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -12,8 +12,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "net_address.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "base_os.h"
 
 #define START_MS 2000 /* for a receiver that begins a little later */
 #define TAKEN_MS 200  /* without refusal: somebody seems to listen */

@@ -3,7 +3,7 @@
  *
  * Module: radio/uplink. Spec: spec/uplink_journal.md 2, 3 and 5.
  */
-#include "journal_record.h"
+#include "radio_uplink.h"
 
 #include <string.h>
 

@@ -3,13 +3,10 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md.
  */
-#include "planner.h"
+#include "radio_uplink_private.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "planner_prior.h"
-#include "planner_schema.h"
 
 #define MEASURED_ROWS_MAX 20000
 #define TRIAL_FRAMES      20000   /* in all trials, by default */

@@ -3,13 +3,13 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 6 and 7.
  */
-#include "planner_capture.h"
+#include "radio_uplink.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "input.h"
+#include "base_io.h"
 
 static size_t row_size(const struct planner_capture *capture) {
     return sizeof(struct planner_row) +

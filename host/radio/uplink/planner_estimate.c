@@ -3,12 +3,10 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 3.3.
  */
-#include "planner_estimate.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
 #include <stdlib.h>
-
-#include "planner_schema.h"
 
 #define TERM_COUNT      3 /* two earlier changes, and that of another column */
 #define ITERATION_COUNT 8

@@ -7,14 +7,11 @@
  * writes fewer bytes. Columns are independent, so each is encoded alone, in the
  * row ranges that the frames of the whole schema have.
  */
-#include "planner_prior.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "planner_estimate.h"
-#include "planner_schema.h"
 
 #define SAMPLE_ROWS   8192
 #define BLOCK_ROWS    256 /* consecutive rows in the sample of a longer table */

@@ -3,14 +3,11 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 5 and 7.
  */
-#include "planner_replay.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "planner_radio.h"
-#include "uplink_receiver.h"
 
 #define FRAME_COUNT_MIN                                                        \
     64 /* so that the marked frames of a boot weigh little */

@@ -3,7 +3,7 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 1.1.
  */
-#include "planner_schema.h"
+#include "radio_uplink_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>

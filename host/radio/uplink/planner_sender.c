@@ -4,7 +4,7 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 5.
  */
-#include "planner_sender.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -3,13 +3,11 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 5.
  */
-#include "planner_sensor.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "planner_schema.h"
 
 #define PERIOD_TOLERANCE 0.05
 #define TIME_MAX_NS      INT64_C(9200000000000000000) /* in the year 2261 */

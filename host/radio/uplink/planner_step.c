@@ -3,7 +3,7 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 1.1.
  */
-#include "planner_step.h"
+#include "radio_uplink_private.h"
 
 #include <float.h>
 #include <math.h>

@@ -4,14 +4,12 @@
  *
  * Module: radio/uplink.
  */
-#include "planner_table.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "planner_schema.h"
 
 #define INTERVAL_COUNT 1001 /* that are sampled for their median */
 

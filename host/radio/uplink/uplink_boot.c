@@ -3,7 +3,7 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 7.1.
  */
-#include "uplink_boot.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
 #include <stdlib.h>

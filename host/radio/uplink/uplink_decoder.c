@@ -3,10 +3,9 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 2 to 4.
  */
-#include "uplink_decoder.h"
+#include "radio_uplink_private.h"
 
 #include "qres_uplink.h"
-#include "uplink_hash.h"
 
 #define MARK              255
 #define MARK_SIZE         3

@@ -3,12 +3,10 @@
  *
  * Module: radio/uplink.
  */
-#include "uplink_device.h"
+#include "radio_uplink_private.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "uplink_row_times.h"
 
 #define LIST_CAPACITY_MIN 4
 

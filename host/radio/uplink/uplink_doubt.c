@@ -6,12 +6,9 @@
  * A timeline is the most likely explanation of the arrivals. The bounds also
  * cover the less likely one, that a frame which contradicts it was prompt.
  */
-#include "uplink_doubt.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
-
-#include "uplink_arrival.h"
-#include "uplink_notice.h"
 
 #define YOUNG_FRAMES 4     /* which one wrong clock may have stamped */
 #define MARGIN_NS    3e9   /* for the jitter of a timeline, and rounding */

@@ -7,17 +7,16 @@
  * so a field that is absent or null is zero. Fields are found by their exact
  * path, because a payload formatter may produce keys of the same names.
  */
-#include "uplink_event.h"
+#include "radio_uplink_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "base64.h"
-#include "cell_form.h"
-#include "json_token.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
 #include "qres/hash.h"
-#include "scalar_text.h"
-#include "uplink_field.h"
+#include "text_csv.h"
 
 #define APPLICATION_PORT_MAX 223
 #define EUI_DIGIT_COUNT      16

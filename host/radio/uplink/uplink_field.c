@@ -3,12 +3,12 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 6.
  */
-#include "uplink_field.h"
+#include "radio_uplink_private.h"
 
 #include <string.h>
 
-#include "moment.h"
 #include "qres/hash.h"
+#include "text_time.h"
 
 #define EXCERPT_MAX 40 /* bytes of a value in a message */
 

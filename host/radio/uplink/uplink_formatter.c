@@ -3,14 +3,14 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 1 to 4.
  */
-#include "uplink_formatter.h"
+#include "radio_uplink_private.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "fault.h"
+#include "base_io.h"
 #include "qres_uplink.h"
 
 #define TABLE_ROW_COUNT    20

@@ -3,18 +3,15 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 6.
  */
-#include "uplink_message.h"
+#include "radio_uplink_private.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "base64.h"
-#include "cell_text.h"
-#include "json_text.h"
-#include "moment.h"
-#include "scalar_text.h"
-#include "uplink_event.h"
-#include "uplink_field.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "text_time.h"
 
 #define SEALED_MAX (UPLINK_FRAME_MAX + UPLINK_CRC_SIZE)
 

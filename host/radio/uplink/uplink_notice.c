@@ -3,15 +3,14 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 7.
  */
-#include "uplink_notice.h"
+#include "radio_uplink_private.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "fault.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define TEXT_SIZE     400
 #define DURATION_SIZE 32

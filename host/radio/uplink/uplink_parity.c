@@ -6,7 +6,7 @@
  */
 #include <stdlib.h>
 
-#include "uplink_boot.h"
+#include "radio_uplink_private.h"
 
 #define LOOSE_COUNT_MAX 16
 #define SUM_COUNT_MAX   40

@@ -6,7 +6,7 @@
  */
 #include <math.h>
 
-#include "uplink_arrival.h"
+#include "radio_uplink_private.h"
 
 #define HELD_COUNT_MAX   16
 #define HELD_AGE_MAX     64 /* valid frames of the device that arrive later */

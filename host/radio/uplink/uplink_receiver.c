@@ -3,16 +3,13 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 7.
  */
-#include "uplink_receiver.h"
+#include "radio_uplink_private.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "uplink_boot.h"
-#include "uplink_notice.h"
 
 #define DOUBTS        64 /* after a frame that may be foreign */
 #define NAME_KEPT_MAX (UPLINK_DEVICE_NAME_MAX - 17) /* before "@" and an EUI */

@@ -7,8 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "uplink_boot.h"
-#include "uplink_hash.h"
+#include "radio_uplink_private.h"
 
 #define EQUATION_COUNT_MAX 64 /* bits of a set */
 #define UNKNOWN_COUNT_MAX  128

@@ -3,7 +3,7 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 7.4 and 7.5.
  */
-#include "uplink_row_times.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
 

@@ -3,12 +3,11 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 1.
  */
-#include "uplink_schema.h"
+#include "radio_uplink_private.h"
 
 #include <string.h>
 
-#include "scalar_text.h"
-#include "uplink_hash.h"
+#include "base_collections.h"
 
 #define FACTOR_MAX    1000000000
 #define WEIGHT_MAX    1000000

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "qres/bits.h"
-#include "uplink_timeline.h"
+#include "radio_uplink_private.h"
 
 #define VERSION        2
 #define POSITION_MAX   (INT64_C(1) << 60)

@@ -7,7 +7,7 @@
  * add any delay and its clock may be wrong. So one arrival can confirm a
  * timeline, and only several that agree with each other can change it.
  */
-#include "uplink_timeline.h"
+#include "radio_uplink_private.h"
 
 #include <math.h>
 

@@ -6,10 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "uplink_arrival.h"
-#include "uplink_doubt.h"
-#include "uplink_notice.h"
-#include "uplink_row_times.h"
+#include "radio_uplink_private.h"
 
 #define WINDOW_FRAMES 48 /* that are remembered, besides those of one parity */
 #define PENDING_MAX   4096 /* frames of a boot that wait for their times */

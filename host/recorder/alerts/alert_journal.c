@@ -3,7 +3,7 @@
  *
  * Module: recorder/alerts. Spec: spec/alerts.md.
  */
-#include "alert_journal.h"
+#include "recorder_alerts_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
-#include "state_file.h"
-#include "platform.h"
+#include "base_io.h"
+#include "base_platform.h"
+#include "store_archive.h"
 
 #define JOURNAL_PATH    "%s/alerts/journal"
 #define COMPACTION_SIZE 131072

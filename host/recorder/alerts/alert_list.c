@@ -3,14 +3,14 @@
  *
  * Module: recorder/alerts. Spec: spec/alerts.md.
  */
-#include "alert_list.h"
+#include "recorder_alerts_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "scalar_text.h"
+#include "base_collections.h"
 
 #define FIELD_COUNT          8
 #define INCIDENT_FIELD_COUNT 15

@@ -3,15 +3,14 @@
  *
  * Module: recorder/alerts. Spec: spec/alerts.md 8.
  */
-#include "alert_marks.h"
+#include "recorder_alerts_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#include "incidents.h"
-#include "scalar_text.h"
-#include "state_file.h"
+#include "base_collections.h"
+#include "base_io.h"
 
 #define MARKS_PATH "%s/alerts/marks"
 

@@ -3,12 +3,11 @@
  *
  * Module: recorder/alerts. Spec: spec/alerts.md.
  */
-#include "alert_store.h"
+#include "recorder_alerts_private.h"
 
 #include <string.h>
 
-#include "incidents.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define DAY_S        INT64_C(86400)
 #define EXPIRY_TICKS 600

@@ -3,15 +3,14 @@
  *
  * Module: recorder/alerts. Spec: spec/alerts.md 5.
  */
-#include "incidents.h"
+#include "recorder_alerts_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "utf8.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define HOUR_S     INT64_C(3600)
 #define DAY_S      (24 * HOUR_S)

@@ -3,17 +3,17 @@
  *
  * Module: recorder/config.
  */
-#include "hook.h"
+#include "recorder_config.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <uv.h>
 
-#include "child_process.h"
-#include "quoted_words.h"
-#include "visible.h"
-#include "wall_clock.h"
+#include "base_cli.h"
+#include "base_io.h"
+#include "base_os.h"
 
 #define LINE_SIZE 4096 /* a longer line is logged in pieces */
 

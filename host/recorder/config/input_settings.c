@@ -3,13 +3,12 @@
  *
  * Module: recorder/config.
  */
-#include "input_settings.h"
+#include "recorder_config_private.h"
 
 #include <string.h>
 
-#include "date_order.h"
-#include "device_message.h"
-#include "setting_keys.h"
+#include "protocol_ingest.h"
+#include "text_time.h"
 
 bool input_settings_check_key(const char *value, char reason[REASON_SIZE]) {
     struct qres_cell name;

@@ -3,7 +3,7 @@
  *
  * Module: recorder/config.
  */
-#include "listening.h"
+#include "recorder_config.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,8 +17,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "settings_address.h"
-#include "status_socket.h"
+#include "base_os.h"
 
 #define WAITING_SIZE (1 << 20)       /* bytes; the system may allow less */
 #define WAITING_MOST 512             /* connections */

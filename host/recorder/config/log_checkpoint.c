@@ -3,7 +3,7 @@
  *
  * Module: recorder/config. Spec: spec/wal.md 6.
  */
-#include "log_checkpoint.h"
+#include "recorder_config.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,18 +11,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "forward_receipts.h"
-#include "hook.h"
-#include "log_gaps.h"
-#include "name_table.h"
-#include "own_program.h"
-#include "recorded_names.h"
-#include "row_tail.h"
-#include "series_log.h"
-#include "series_store.h"
-#include "state_file.h"
-#include "tail_link.h"
-#include "wall_clock.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "file_wal.h"
+#include "replica_forward.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define LOGS_OPTION "--checkpoint-logs" /* STATE */
 #define CODE_OPTION "--code" /* PATH SIZE NAMES; the tail is standard input */

@@ -3,7 +3,7 @@
  *
  * Module: recorder/config.
  */
-#include "own_program.h"
+#include "recorder_config.h"
 
 #include <errno.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Module: recorder/config.
  */
-#include "predictor_settings.h"
+#include "recorder_config_private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * Module: recorder/config. docs/concepts/security-and-privacy.md says what each
  * of them protects.
  */
-#include "presets.h"
+#include "recorder_config_private.h"
 
 #include <string.h>
 

@@ -3,11 +3,11 @@
  *
  * Module: recorder/config. Spec: spec/alerts.md 7.
  */
-#include "rule_settings.h"
+#include "recorder_config_private.h"
 
-#include "alert_list.h"
-#include "device_message.h"
-#include "series_name.h"
+#include "analysis_hourly.h"
+#include "protocol_ingest.h"
+#include "recorder_alerts.h"
 
 #define BLANKS          " \t"
 #define NO_BREAK_SPACE  "\xc2\xa0"

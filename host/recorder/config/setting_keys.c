@@ -3,24 +3,16 @@
  *
  * Module: recorder/config.
  */
-#include "setting_keys.h"
+#include "recorder_config_private.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "anomaly_value.h"
-#include "byte_size.h"
-#include "cli_table.h"
-#include "input_settings.h"
-#include "predictor_settings.h"
-#include "presets.h"
-#include "rule_settings.h"
-#include "scalar_text.h"
-#include "settings_address.h"
-#include "settings_forward.h"
-#include "settings_mqtt.h"
-#include "uplink_receiver.h"
+#include "analysis_anomalies.h"
+#include "base_cli.h"
+#include "base_collections.h"
+#include "radio_uplink.h"
 
 #define DAYS_MOST   100000
 #define SYNC_MAX_MS 3600000

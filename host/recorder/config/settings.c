@@ -3,20 +3,14 @@
  *
  * Module: recorder/config.
  */
-#include "settings.h"
+#include "recorder_config_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "databases.h"
-#include "state_folder.h"
-#include "archive.h"
-#include "near_word.h"
-#include "predictor_settings.h"
-#include "rule_settings.h"
-#include "setting_keys.h"
-#include "settings_forward.h"
+#include "base_cli.h"
+#include "store_archive.h"
 
 /* ---- keys ---------------------------------------------------------------- */
 

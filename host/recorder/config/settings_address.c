@@ -3,7 +3,7 @@
  *
  * Module: recorder/config.
  */
-#include "settings_address.h"
+#include "recorder_config.h"
 
 #include <string.h>
 

@@ -5,11 +5,7 @@
  */
 #include <stdio.h>
 
-#include "input_settings.h"
-#include "predictor_settings.h"
-#include "settings.h"
-#include "settings_forward.h"
-#include "settings_mqtt.h"
+#include "recorder_config_private.h"
 
 static bool refuse(char reason[REASON_SIZE], const char *text) {
     (void)snprintf(reason, REASON_SIZE, "%s", text);

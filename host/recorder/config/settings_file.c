@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "quoted_words.h"
-#include "setting_keys.h"
+#include "base_cli.h"
+#include "recorder_config_private.h"
 
 #define LINE_SIZE_MAX  (1 << 20)
 #define NAME_SHOWN_MAX 400 /* bytes of the file's name in a message */

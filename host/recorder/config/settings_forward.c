@@ -3,12 +3,12 @@
  *
  * Module: recorder/config.
  */
-#include "settings_forward.h"
+#include "recorder_config_private.h"
 
 #include <stdlib.h>
 
-#include "forward_rows.h"
-#include "mqtt_topic.h"
+#include "protocol_mqtt.h"
+#include "replica_forward.h"
 
 static bool refuse(char reason[REASON_SIZE], const char *subject,
                    const char *problem) {

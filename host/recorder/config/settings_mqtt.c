@@ -3,12 +3,11 @@
  *
  * Module: recorder/config.
  */
-#include "settings_mqtt.h"
+#include "recorder_config_private.h"
 
 #include <string.h>
 
-#include "mqtt_client.h"
-#include "setting_keys.h"
+#include "protocol_mqtt.h"
 
 bool settings_mqtt_check_url(const char *value, char reason[REASON_SIZE]) {
     struct fault fault = {0};

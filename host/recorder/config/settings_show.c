@@ -3,14 +3,13 @@
  *
  * Module: recorder/config.
  */
-#include "settings_show.h"
+#include "recorder_config_private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mqtt_topic.h"
-#include "settings_forward.h"
+#include "protocol_mqtt.h"
 
 #define NUMBER_SIZE 32 /* of a number as text */
 

@@ -3,7 +3,7 @@
  *
  * Module: recorder/config.
  */
-#include "terms.h"
+#include "recorder_config_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

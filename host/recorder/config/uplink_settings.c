@@ -3,14 +3,13 @@
  *
  * Module: recorder/config.
  */
-#include "uplink_settings.h"
+#include "recorder_config_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "scalar_text.h"
-#include "setting_keys.h"
-#include "uplink_receiver.h"
+#include "base_collections.h"
+#include "radio_uplink.h"
 
 #define PORT_MAX 223 /* of LoRaWAN applications */
 

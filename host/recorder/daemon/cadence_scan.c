@@ -4,16 +4,16 @@
  * Module: recorder/daemon. Spec: spec/alerts.md 4. It decodes only timestamps
  * and tags, and only of the latest rows.
  */
-#include "cadence_scan.h"
+#include "recorder_daemon.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive.h"
-#include "day_reader.h"
-#include "device_silence.h"
-#include "series_scan.h"
+#include "query_engine.h"
+#include "recorder_monitor.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define ALL_ROW_COUNT        20000000 /* shared by the streams with series */
 #define STREAM_ROW_COUNT_MIN 20000

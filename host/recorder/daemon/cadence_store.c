@@ -4,19 +4,16 @@
  * Module: recorder/daemon. Spec: spec/alerts.md 4. The files are not synced:
  * the scan recovers everything from the archive except the pauses.
  */
-#include "cadence_store.h"
+#include "recorder_daemon_private.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cadence_scan.h"
-#include "dir_list.h"
-#include "measurement_input.h"
-#include "own_program.h"
-#include "state_file.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_config.h"
+#include "recorder_source.h"
 
 #define SAVED_PREFIX     "saved\t"
 #define SCAN_TICK        3 /* a short run does not need the scan */

@@ -3,14 +3,14 @@
  *
  * Module: recorder/daemon.
  */
-#include "life_cycle.h"
+#include "recorder_daemon_private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "heap.h"
-#include "settings_mqtt.h"
+#include "base_os.h"
+#include "recorder_config.h"
 
 #define TICK_MS    1000
 #define LAST_TICKS 5 /* for a disk that is full when all is over */

@@ -4,16 +4,16 @@
  * Module: recorder/daemon. Spec: spec/continuous.md 1. A sender waits for the
  * reply to each batch, which bounds the memory and leaves room for live input.
  */
-#include "row_inbox.h"
+#include "recorder_daemon_private.h"
 
 #include <unistd.h>
 
-#include "group_commit.h"
-#include "listening.h"
+#include "base_io.h"
 #include "qres/fix.h"
-#include "row_delivery.h"
-#include "source_deletes.h"
-#include "state_file.h"
+#include "recorder_config.h"
+#include "recorder_source.h"
+#include "recorder_stream.h"
+#include "store_archive.h"
 
 #define INBOX_BACKLOG 64
 #define OWN_INBOX_PATH(inbox)                                                  \

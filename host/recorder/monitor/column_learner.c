@@ -3,12 +3,12 @@
  *
  * Module: recorder/monitor. Spec: spec/mind.md 10.
  */
-#include "column_learner.h"
+#include "recorder_monitor_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "hour_summary.h"
+#include "analysis_hourly.h"
 
 #define SAVED_VERSION 1
 /* A pause costs a sample, so a sparse column must not pause at every gap. */

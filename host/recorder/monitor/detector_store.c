@@ -7,7 +7,7 @@
  * thousands of streams, and a record that a power failure damages only costs
  * its series a new warm-up.
  */
-#include "detector_store.h"
+#include "recorder_monitor_private.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -15,9 +15,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "hook.h"
+#include "base_io.h"
 #include "qres/hash.h"
-#include "state_file.h"
+#include "recorder_config.h"
 
 enum {
     RECORD_TIME_AT = DETECTOR_ID_SIZE,

@@ -3,12 +3,12 @@
  *
  * Module: recorder/monitor. Spec: spec/alerts.md 4.
  */
-#include "device_silence.h"
+#include "recorder_monitor_private.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "byte_view.h"
+#include "base_collections.h"
 
 static struct alert_key key_of(const struct device_silence *silence,
                                uint32_t number) {

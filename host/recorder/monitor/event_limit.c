@@ -3,13 +3,13 @@
  *
  * Module: recorder/monitor.
  */
-#include "event_limit.h"
+#include "recorder_monitor_private.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "incidents.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_alerts.h"
 
 #define MINUTE_S 60
 

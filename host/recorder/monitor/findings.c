@@ -3,13 +3,13 @@
  *
  * Module: recorder/monitor.
  */
-#include "findings.h"
+#include "recorder_monitor_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "event_words.h"
-#include "fault.h"
+#include "analysis_watch.h"
+#include "base_io.h"
 
 /* `first` is the hour of the findings at which the sensor's clock starts. */
 static int note_hours(struct findings *findings, const struct sensor *sensor,

@@ -3,10 +3,9 @@
  *
  * Module: recorder/monitor.
  */
-#include "gauge.h"
+#include "recorder_monitor_private.h"
 
-#include "gauge_names.h"
-#include "row_reader.h"
+#include "text_csv.h"
 
 struct gauge_view gauge_view(const struct gauge *gauge) {
     static const struct qres_neuron none;

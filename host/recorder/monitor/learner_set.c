@@ -3,14 +3,14 @@
  *
  * Module: recorder/monitor.
  */
-#include "learner_set.h"
+#include "recorder_monitor_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "hook.h"
-#include "lines.h"
-#include "series_name.h"
+#include "analysis_hourly.h"
+#include "protocol_ingest.h"
+#include "recorder_config.h"
 
 #define SERIES_PATIENCE_S 600 /* other devices may report first */
 #define SAVE_INTERVAL_MS  900000

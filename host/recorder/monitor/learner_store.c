@@ -3,17 +3,15 @@
  *
  * Module: recorder/monitor. Spec: spec/mind.md 10.
  */
-#include "learner_store.h"
+#include "recorder_monitor_private.h"
 
 #include <string.h>
 #include <unistd.h>
 
-#include "folder.h"
-#include "gene_shelf.h"
-#include "hook.h"
-#include "scalar_text.h"
-#include "state_file.h"
-#include "wall_clock.h"
+#include "analysis_training.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "recorder_config.h"
 
 static void name_files(struct learner_snapshot *snapshot,
                        const struct learner *learner) {

@@ -3,18 +3,16 @@
  *
  * Module: recorder/monitor.
  */
-#include "neighbour_estimates.h"
+#include "recorder_monitor_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "dir_list.h"
-#include "hour_summary.h"
-#include "sensor_review.h"
-#include "series_store.h"
-#include "verdicts.h"
+#include "analysis_hourly.h"
+#include "base_io.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define DAY_S        86400
 #define HISTORY_DAYS 56 /* before the period, to learn the relationships */

@@ -3,7 +3,7 @@
  *
  * Module: recorder/monitor.
  */
-#include "predictor_file.h"
+#include "recorder_monitor_private.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -16,7 +16,7 @@
 #include <link.h>
 #endif
 
-#include "gene_shelf.h"
+#include "analysis_training.h"
 
 #define NEURON_STATE_MAX ((size_t)64 << 20) /* bytes */
 

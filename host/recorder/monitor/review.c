@@ -3,23 +3,18 @@
  *
  * Module: recorder/monitor.
  */
-#include "review.h"
+#include "recorder_monitor_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "dir_list.h"
-#include "hook.h"
-#include "hour_summary.h"
-#include "sensor_checks.h"
-#include "sensor_review.h"
-#include "series_store.h"
-#include "state_file.h"
-#include "verdicts.h"
-#include "wall_clock.h"
+#include "analysis_hourly.h"
+#include "base_io.h"
+#include "recorder_config.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define DAY_S 86400
 

@@ -3,17 +3,16 @@
  *
  * Module: recorder/monitor. For series, it is a stage of the query engine.
  */
-#include "review_input.h"
+#include "recorder_monitor_private.h"
 
 #include <math.h>
 
-#include "hook.h"
-#include "hour_rollup.h"
-#include "lines.h"
+#include "base_io.h"
+#include "protocol_ingest.h"
 #include "qres/hash.h"
-#include "rollup_list.h"
-#include "state_file.h"
-#include "stream_name.h"
+#include "query_engine.h"
+#include "recorder_config.h"
+#include "store_archive.h"
 
 #define GOLDEN_RATIO 1.618033988749895 /* its multiples spread evenly */
 

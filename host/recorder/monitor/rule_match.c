@@ -5,13 +5,12 @@
  */
 #include <strings.h>
 
-#include "cell_quotes.h"
-#include "databases.h"
-#include "device_message.h"
-#include "row_reader.h"
-#include "rule_set.h"
-#include "series_name.h"
-#include "value_math.h"
+#include "analysis_hourly.h"
+#include "protocol_ingest.h"
+#include "query_engine.h"
+#include "recorder_monitor_private.h"
+#include "store_archive.h"
+#include "text_csv.h"
 
 #define NEAR_TRIES_MAX 2000 /* names, so that a typo does not slow ingestion */
 

@@ -5,12 +5,10 @@
  */
 #include <inttypes.h>
 
-#include "event_limit.h"
-#include "rule_set.h"
-#include "scalar_text.h"
-#include "series_name.h"
-#include "utf8.h"
-#include "wall_clock.h"
+#include "analysis_hourly.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "recorder_monitor_private.h"
 
 #define GAP_FACTOR      5
 #define CLOCK_SLACK_S   60

@@ -3,12 +3,11 @@
  *
  * Module: recorder/monitor. Spec: spec/alerts.md 7.3.
  */
-#include "rule_set.h"
+#include "recorder_monitor_private.h"
 
 #include <unistd.h>
 
-#include "state_file.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define RUNNING_MAX     (HOOK_RUNNING_MAX * 2 / 3) /* other events need room */
 #define HANG_MS         60000

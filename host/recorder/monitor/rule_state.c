@@ -3,15 +3,15 @@
  *
  * Module: recorder/monitor. Spec: spec/alerts.md 7.3.
  */
-#include "rule_state.h"
+#include "recorder_monitor_private.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#include "scalar_text.h"
-#include "state_file.h"
+#include "base_collections.h"
+#include "base_io.h"
 
 #define COMPACTION_SIZE 262144
 #define TIME_MAX_MS     (1000 * ALERT_TIME_MAX_S)

@@ -9,14 +9,11 @@
  * sensor. In later ones, the first pass reads only the current day, and further
  * passes read only the groups in which a fault may have begun or ended.
  */
-#include "sensor_review.h"
+#include "recorder_monitor_private.h"
 
-#include "hook.h"
+#include "analysis_hourly.h"
 #include "qres/hash.h"
-#include "review_input.h"
-#include "sensor_checks.h"
-#include "series_name.h"
-#include "verdicts.h"
+#include "recorder_config.h"
 
 #define SERIES_HOURS_MIN 24    /* with readings; fewer: a passing device */
 #define SAVED_VALUES_MIN 10000 /* fewer are compared again in no time */

@@ -3,21 +3,19 @@
  *
  * Module: recorder/monitor. Without memory, a value is not checked.
  */
-#include "stream_monitor.h"
+#include "recorder_monitor_private.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 
-#include "anomaly_value.h"
-#include "csv_format.h"
-#include "gauge_names.h"
-#include "incidents.h"
-#include "lines.h"
-#include "number.h"
-#include "series_run.h"
-#include "utf8.h"
-#include "wall_clock.h"
+#include "analysis_anomalies.h"
+#include "base_io.h"
+#include "protocol_ingest.h"
+#include "recorder_alerts.h"
+#include "store_series.h"
+#include "table_format.h"
+#include "text_number.h"
 
 #define FUTURE_S       86400 /* a later timestamp comes from a wrong clock */
 #define EVENT_NAME_MAX 200   /* bytes, so that the reason fits */

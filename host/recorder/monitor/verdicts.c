@@ -3,16 +3,15 @@
  *
  * Module: recorder/monitor.
  */
-#include "verdicts.h"
+#include "recorder_monitor_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "event_words.h"
-#include "hook.h"
-#include "sensor_checks.h"
-#include "wall_clock.h"
+#include "analysis_watch.h"
+#include "base_io.h"
+#include "recorder_config.h"
 
 /* A stored line that starts with a space is not a fault. */
 #define UNCHECKED " unchecked "

@@ -8,7 +8,7 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
-#include "blurring.h"
+#include "recorder_node_private.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -16,10 +16,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "link_udp.h"
-#include "hook.h"
-#include "swarm_founding.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_config.h"
+#include "swarm_fleet.h"
 
 /* ---- terms --------------------------------------------------------------- */
 

@@ -3,7 +3,7 @@
  *
  * Module: recorder/node. Spec: spec/committee.md.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node_host.h"
+#include "recorder_node_private.h"
 
 #define CONVERGED_ERROR 0.01
 

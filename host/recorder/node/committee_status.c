@@ -3,14 +3,14 @@
  *
  * Module: recorder/node.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <inttypes.h>
 
-#include "node_host.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_node_private.h"
 
 static struct qres_committee_status read_status(const struct node_host *host) {
     struct qres_committee_status status;

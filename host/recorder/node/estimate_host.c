@@ -3,7 +3,7 @@
  *
  * Module: recorder/node. Spec: spec/first_estimate.md.
  */
-#include "membership_model.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -12,10 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bottleneck_blocks.h"
-#include "input.h"
-#include "node_host.h"
-#include "wall_clock.h"
+#include "analysis_training.h"
+#include "base_io.h"
+#include "recorder_node_private.h"
 
 enum { RETRY_MAX_MS = 8000 }; /* or one round, if that is longer */
 

@@ -8,10 +8,10 @@
 
 #include <uv.h>
 
-#include "first_estimate.h"
-#include "gene_shelf.h"
-#include "link_config.h"
-#include "settings.h"
+#include "analysis_training.h"
+#include "recorder_config.h"
+#include "swarm_crypto.h"
+#include "swarm_model.h"
 
 struct node_host;
 

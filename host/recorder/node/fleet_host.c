@@ -5,18 +5,17 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
-#include "fleet_host.h"
+#include "recorder_node_private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive_paths.h"
-#include "link_address.h"
-#include "member_words.h"
-#include "membership.h"
-#include "node_host.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_node.h"
+#include "store_archive.h"
+#include "swarm_fleet.h"
+#include "swarm_member.h"
 
 static uint64_t seconds_since(uint64_t then_us) {
     uint64_t now_us = link_udp_now();

@@ -3,11 +3,11 @@
  *
  * Module: recorder/node. Spec: spec/census.md 6.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "node_host.h"
+#include "recorder_node_private.h"
 
 #define SECOND_US UINT64_C(1000000)
 

@@ -3,7 +3,7 @@
  *
  * Module: recorder/node. Spec: spec/forecasting.md 6 and 7.
  */
-#include "forecast_sharing.h"
+#include "recorder_node.h"
 
 #include <math.h>
 #include <signal.h>
@@ -11,11 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fit_child.h"
-#include "fleet_weights.h"
-#include "own_program.h"
-#include "scalar_text.h"
-#include "wall_clock.h"
+#include "analysis_hourly.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "recorder_config.h"
 
 #define FIT_RETRY_S   3600
 #define STORE_RETRY_S 60

@@ -5,14 +5,14 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
-#include "masked_rounds.h"
+#include "recorder_node_private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
-#include "hook.h"
+#include "recorder_config.h"
+#include "store_archive.h"
 
 static const char *const reasons[MASKED_REASONS] = {
     [MASK_FEW_KEYS] = "few keys",     [MASK_FEW_UPLOADS] = "few updates",

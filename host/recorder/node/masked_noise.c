@@ -8,12 +8,12 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
-#include "masked_rounds.h"
+#include "recorder_node_private.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "hook.h"
+#include "recorder_config.h"
 
 bool masked_shares_noise(const struct masked_rounds *masked) {
     return noise_is_shared(&masked->round.rules.noise);

@@ -5,17 +5,16 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
-#include "masked_rounds.h"
+#include "recorder_node_private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive_paths.h"
-#include "link_address.h"
-#include "hook.h"
-#include "node_host.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_config.h"
+#include "store_archive.h"
+#include "swarm_fleet.h"
 
 #define STEP_MAX_US UINT64_C(100000000)
 

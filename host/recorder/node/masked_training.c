@@ -9,11 +9,9 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
-#include "masked_rounds.h"
+#include "recorder_node_private.h"
 
 #include <string.h>
-
-#include "committee_host.h"
 
 enum { CHARGED_ABORTS_MAX = 3 };
 

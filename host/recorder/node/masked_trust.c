@@ -6,13 +6,12 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
-#include "masked_rounds.h"
+#include "recorder_node_private.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "node_host.h"
-#include "scalar_text.h"
+#include "base_collections.h"
 
 enum { WINDOW_ROUNDS = 8 }; /* distrust lasts QRES_POINTS_TERM windows */
 

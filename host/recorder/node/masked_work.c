@@ -6,7 +6,7 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
-#include "masked_rounds.h"
+#include "recorder_node_private.h"
 
 #include <stdlib.h>
 #include <string.h>

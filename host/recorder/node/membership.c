@@ -3,7 +3,7 @@
  *
  * Module: recorder/node.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "link_address.h"
-#include "node_host.h"
-#include "settings_address.h"
+#include "recorder_config.h"
+#include "recorder_node_private.h"
+#include "swarm_fleet.h"
 
 _Static_assert(MEMBERSHIP_STATES == FLEET_REGIMES + 2, "and two more");
 

@@ -3,7 +3,7 @@
  *
  * Module: recorder/node. Spec: spec/vector.md.
  */
-#include "membership_model.h"
+#include "recorder_node.h"
 
 static int refuse_submission(struct fault *fault) {
     return fault_set(
@@ -19,8 +19,8 @@ static int refuse_submission(struct fault *fault) {
 #include <stdlib.h>
 #include <string.h>
 
-#include "member_words.h"
-#include "node_host.h"
+#include "recorder_node_private.h"
+#include "swarm_member.h"
 
 uint32_t model_host_length(const struct node_host *host) {
     return qres_policy_is_committee(&host->policy)

@@ -3,11 +3,11 @@
  *
  * Module: recorder/node.
  */
-#include "hook.h"
+#include "recorder_config.h"
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "neighbour_news.h"
+#include "recorder_node_private.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -15,8 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "log_checkpoint.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 enum { TEXT = 200 };
 

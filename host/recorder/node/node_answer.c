@@ -3,15 +3,15 @@
  *
  * Module: recorder/node.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <string.h>
 
-#include "link_address.h"
-#include "member_words.h"
-#include "node_host.h"
+#include "recorder_node_private.h"
+#include "swarm_fleet.h"
+#include "swarm_member.h"
 
 static const char *regime_name(uint8_t regime) {
     return qres_regime_policy((enum qres_regime)regime)->name;

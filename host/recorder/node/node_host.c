@@ -3,11 +3,11 @@
  *
  * Module: recorder/node.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "node_host.h"
+#include "recorder_node_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,16 +18,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
-#include "folder.h"
-#include "lines.h"
-#include "link_address.h"
-#include "member_renewals.h"
-#include "member_search.h"
-#include "member_words.h"
-#include "reputation_file.h"
-#include "revocation_file.h"
-#include "wall_clock.h"
+#include "analysis_training.h"
+#include "base_io.h"
+#include "protocol_ingest.h"
+#include "store_archive.h"
+#include "swarm_fleet.h"
+#include "swarm_member.h"
 
 #define SAVE_MS  900000 /* between two saves of what it holds */
 #define ALONE_MS 60000  /* before the log says why */

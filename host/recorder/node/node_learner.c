@@ -3,11 +3,11 @@
  *
  * Module: recorder/node.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "node_host.h"
+#include "recorder_node_private.h"
 
 static void restore_learner(void *context, const uint8_t *packed, size_t size) {
     const struct node_host *host = context;

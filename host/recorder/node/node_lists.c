@@ -3,13 +3,13 @@
  *
  * Module: recorder/node.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <string.h>
 
-#include "node_host.h"
+#include "recorder_node_private.h"
 
 static void open_list_item(const struct node_host *host, struct json *json) {
     json_open(json, NULL, '{');

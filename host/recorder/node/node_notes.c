@@ -3,13 +3,13 @@
  *
  * Module: recorder/node.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <inttypes.h>
 
-#include "node_host.h"
+#include "recorder_node_private.h"
 
 /* Nobody can change that but by founding the swarm anew. */
 static void tell_losses(struct node_host *host, uint32_t wanted) {

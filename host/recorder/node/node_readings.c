@@ -3,15 +3,15 @@
  *
  * Module: recorder/node.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <string.h>
 
-#include "lines.h"
-#include "node_host.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "protocol_ingest.h"
+#include "recorder_node_private.h"
 
 /* The column of a name, and its cell; SIZE_MAX: there is none. */
 static size_t find_cell(struct qres_cell head, struct qres_cell row,

@@ -3,17 +3,16 @@
  *
  * Module: recorder/node. Spec: spec/certificates.md.
  */
-#include "membership.h"
+#include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "member_renewals.h"
-#include "member_search.h"
-#include "node_host.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_node_private.h"
+#include "swarm_member.h"
 
 #define SECOND_US  UINT64_C(1000000)
 #define DAY_US     (86400 * SECOND_US)

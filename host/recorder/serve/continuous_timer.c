@@ -3,15 +3,15 @@
  *
  * Module: recorder/serve. Spec: spec/continuous.md 3.
  */
-#include "continuous_timer.h"
+#include "recorder_serve.h"
 
 #include <inttypes.h>
 #include <signal.h>
 
-#include "continuous_list.h"
-#include "metrics_text.h"
-#include "own_program.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "protocol_http.h"
+#include "recorder_config.h"
+#include "store_archive.h"
 
 #define SYNC_MARGIN_MS 1000
 

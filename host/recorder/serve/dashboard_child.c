@@ -3,16 +3,15 @@
  *
  * Module: recorder/serve.
  */
-#include "dashboard_child.h"
+#include "recorder_serve_private.h"
 
 #include <math.h>
 
-#include "backup.h"
-#include "json_writer.h"
-#include "metrics_text.h"
-#include "pin_list.h"
-#include "storage_survey.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "protocol_http.h"
+#include "replica_backup.h"
+#include "store_archive.h"
 
 int pins_print(char **words) {
     struct pin_list list = {0};

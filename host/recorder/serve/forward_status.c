@@ -3,10 +3,10 @@
  *
  * Module: recorder/serve.
  */
-#include "forward_status.h"
+#include "recorder_serve_private.h"
 
-#include "metrics_text.h"
-#include "settings_forward.h"
+#include "protocol_http.h"
+#include "recorder_config.h"
 
 /* In the order of read_target(). */
 static const struct described_metric target_metrics[] = {

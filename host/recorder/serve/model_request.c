@@ -3,16 +3,14 @@
  *
  * Module: recorder/serve.
  */
-#include "model_request.h"
+#include "recorder_serve_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_text.h"
-#include "json_text.h"
-#include "json_token.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "base_json.h"
 
 #define NUMBER_SIZE_MAX 400 /* "%f" prints up to 317 characters */
 #define QUOTED_MAX      24  /* bytes of the input that a message repeats */

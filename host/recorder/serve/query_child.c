@@ -3,7 +3,7 @@
  *
  * Module: recorder/serve.
  */
-#include "query_child.h"
+#include "recorder_serve_private.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -12,17 +12,15 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "archive_query.h"
-#include "event_words.h"
-#include "forecast_report.h"
-#include "heap.h"
-#include "influxql.h"
-#include "json_writer.h"
-#include "message_pack.h"
-#include "neighbour_estimates.h"
-#include "scalar_text.h"
-#include "sensor_checks.h"
-#include "wall_clock.h"
+#include "analysis_hourly.h"
+#include "analysis_watch.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "base_os.h"
+#include "query_engine.h"
+#include "query_influxql.h"
+#include "recorder_monitor.h"
 
 #define PIECE_SIZE  65536
 #define DAY_MS      INT64_C(86400000)

@@ -3,7 +3,7 @@
  *
  * Module: recorder/serve.
  */
-#include "series_listing.h"
+#include "recorder_serve_private.h"
 
 #include <string.h>
 

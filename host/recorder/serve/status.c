@@ -3,7 +3,7 @@
  *
  * Module: recorder/serve.
  */
-#include "status.h"
+#include "recorder_serve_private.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -13,13 +13,11 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "forward_status.h"
-#include "archive_paths.h"
-#include "listening.h"
-#include "predictive_status.h"
-#include "status_socket.h"
-#include "uplink_status.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "base_os.h"
+#include "recorder_config.h"
+#include "recorder_source.h"
+#include "store_archive.h"
 
 #define WAITING 8 /* who may ask at a time */
 

@@ -3,19 +3,15 @@
  *
  * Module: recorder/serve.
  */
-#include "storage_survey.h"
+#include "recorder_serve_private.h"
 
 #include <math.h>
 #include <sys/statvfs.h>
 
-#include "archive.h"
-#include "databases.h"
-#include "dir_list.h"
-#include "file_reader.h"
-#include "group_index.h"
-#include "segment_reader.h"
-#include "state_file.h"
-#include "stream_catalog.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define DAY_S            86400.0
 #define RAW_VALUE_SIZE   8

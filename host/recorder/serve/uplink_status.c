@@ -3,13 +3,13 @@
  *
  * Module: recorder/serve.
  */
-#include "uplink_status.h"
+#include "recorder_serve_private.h"
 
 #include <string.h>
 
-#include "metrics_text.h"
-#include "uplink_input.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "protocol_http.h"
+#include "recorder_source.h"
 
 enum { FIGURE_COUNT = 12 };
 

@@ -3,7 +3,7 @@
  *
  * Module: recorder/serve.
  */
-#include "web.h"
+#include "recorder_serve_private.h"
 
 #ifdef QRES_HAVE_HTTP
 
@@ -12,12 +12,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "listening.h"
-#include "secret_file.h"
-#include "settings_address.h"
-#include "web_parts.h"
-#include "stream_name.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_config.h"
+#include "store_archive.h"
+#include "swarm_crypto.h"
 
 #define TOKEN_LEAST 16
 

@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "databases.h"
-#include "incidents.h"
-#include "metrics_text.h"
-#include "rule_set.h"
-#include "scalar_text.h"
-#include "web_parts.h"
+#include "base_collections.h"
+#include "protocol_http.h"
+#include "recorder_alerts.h"
+#include "recorder_monitor.h"
+#include "recorder_serve_private.h"
+#include "store_archive.h"
 
 #define ALERT_METRICS_MAX 1000
 

@@ -10,9 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "own_program.h"
-#include "query_child.h"
-#include "web_parts.h"
+#include "recorder_config.h"
+#include "recorder_serve_private.h"
 
 #define WAITING_MAX    128 /* a dashboard queries all of its panels at once */
 #define WORD_COUNT_MAX (HTTP_WORDS_MOST + 4)

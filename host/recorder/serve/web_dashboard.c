@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "own_program.h"
-#include "web_parts.h"
+#include "recorder_config.h"
+#include "recorder_serve_private.h"
 
 #define PATH_MOST 256
 

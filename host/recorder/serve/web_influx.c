@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "web_parts.h"
+#include "recorder_serve_private.h"
 
 /* InfluxDB 1.8 is the version that serves both write routes. */
 #define INFLUX_VERSION "1.8.0-qres"

@@ -11,12 +11,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "group_commit.h"
-#include "influxql.h"
-#include "line_protocol.h"
-#include "remote_write.h"
-#include "wall_clock.h"
-#include "web_parts.h"
+#include "base_io.h"
+#include "protocol_ingest.h"
+#include "query_influxql.h"
+#include "recorder_serve_private.h"
+#include "recorder_stream.h"
 
 #define SLICE_SIZE        ((size_t)512 << 10)
 #define SLICE_LINE_COUNT  10000
@@ -48,7 +47,7 @@ struct web_write {
     struct remote_write samples;
     int64_t now_ns;
     int64_t precision_ns;
-    uint32_t writer;     /* see database_routes.h */
+    uint32_t writer;     /* see database_routes.c */
     uint64_t line_count; /* without comments and empty lines */
     uint64_t rejected_count;
     uint64_t first_rejected; /* counted from 1 */

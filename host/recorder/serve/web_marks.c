@@ -3,9 +3,9 @@
  *
  * Module: recorder/serve. Spec: spec/alerts.md 8.
  */
-#include "setting_keys.h"
-#include "wall_clock.h"
-#include "web_parts.h"
+#include "base_io.h"
+#include "recorder_config.h"
+#include "recorder_serve_private.h"
 
 #define SILENCE_MAX_S (UINT64_C(365) * 86400)
 

@@ -6,10 +6,8 @@
 #include <math.h>
 #include <string.h>
 
-#include "forward_status.h"
-#include "metrics_text.h"
-#include "uplink_status.h"
-#include "web_parts.h"
+#include "protocol_http.h"
+#include "recorder_serve_private.h"
 
 static struct metric_label
 label_of(const char *name, const struct unique_names *list, size_t index) {

@@ -8,12 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_text.h"
-#include "membership_model.h"
-#include "model_request.h"
-#include "scalar_text.h"
-#include "wall_clock.h"
-#include "web_parts.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "recorder_node.h"
+#include "recorder_serve_private.h"
 
 #define WAITERS_MAX       16 /* half of the server's connections */
 #define TIMEOUT_STEPS     8  /* the default, but at least: */

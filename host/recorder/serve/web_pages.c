@@ -8,10 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "forward_status.h"
-#include "setting_keys.h"
-#include "series_listing.h"
-#include "web_parts.h"
+#include "recorder_config.h"
+#include "recorder_serve_private.h"
 
 /* The status stays "ok", because a restart by a watchdog would not help. */
 static void write_health_damage(struct status *status, struct json *json) {

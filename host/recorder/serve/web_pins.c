@@ -3,9 +3,8 @@
  *
  * Module: recorder/serve.
  */
-#include "dashboard_child.h"
-#include "pin_list.h"
-#include "web_parts.h"
+#include "recorder_serve_private.h"
+#include "store_archive.h"
 
 static void run_pins_child(const struct web_call *call, struct pin pin) {
     const char *const words[] = {PINS_OPTION, call->web->config.status->state,

@@ -5,9 +5,9 @@
  */
 #include <string.h>
 
-#include "metrics_text.h"
-#include "predictive_input.h"
-#include "web_parts.h"
+#include "protocol_http.h"
+#include "recorder_serve_private.h"
+#include "recorder_source.h"
 
 typedef void device_writer(const struct predictive_device *device,
                            struct metric_label stream, FILE *out);

@@ -7,13 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "databases.h"
-#include "http_target.h"
-#include "influxql.h"
-#include "message_pack.h"
-#include "query_child.h"
-#include "stream_name.h"
-#include "web_parts.h"
+#include "protocol_http.h"
+#include "query_influxql.h"
+#include "recorder_serve_private.h"
+#include "store_archive.h"
 
 #define FORM_TYPE "application/x-www-form-urlencoded"
 

@@ -7,9 +7,8 @@
 #include <inttypes.h>
 #include <signal.h>
 
-#include "dashboard_child.h"
-#include "own_program.h"
-#include "web_parts.h"
+#include "recorder_config.h"
+#include "recorder_serve_private.h"
 
 #define SURVEY_FIRST_MS    2000
 #define SURVEY_PERIOD_MS   60000

@@ -6,9 +6,8 @@
 #include <math.h>
 #include <string.h>
 
-#include "metrics_text.h"
-#include "series_listing.h"
-#include "web_parts.h"
+#include "protocol_http.h"
+#include "recorder_serve_private.h"
 
 /* In the order of read_stream_metric(). */
 static const struct described_metric stream_metrics[] = {

@@ -3,14 +3,12 @@
  *
  * Module: recorder/source. Spec: spec/database_catalog.md 1 and 2.
  */
-#include "database_routes.h"
+#include "recorder_source_private.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "folder.h"
-#include "source_set.h"
-#include "state_file.h"
+#include "base_io.h"
 
 #define ROUTE_KEY_SIZE (sizeof(uint32_t) + STREAM_NAME_SIZE)
 

@@ -12,7 +12,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "follow.h"
+#include "recorder_source_private.h"
 
 /* A line that is being sent continues within this time, also at 300 baud. */
 #define LINE_PAUSE_NS UINT64_C(50000000)

@@ -1,20 +1,20 @@
 /*
  * follow_checkpoint.c: saves and restores the position in a followed file.
  *
- * Module: recorder/source. position.h explains why no row is lost or repeated.
+ * Module: recorder/source. "Position" in recorder_source_private.h explains why
+ * no row is lost or repeated.
  */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive_paths.h"
-#include "fold.h"
-#include "follow.h"
-#include "log_checkpoint.h"
-#include "parts.h"
-#include "uplink_journal.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "file_wal.h"
+#include "recorder_config.h"
+#include "recorder_source_private.h"
+#include "recorder_stream.h"
+#include "store_archive.h"
 
 /* An old position costs only the time to parse the lines after it again. */
 #define SAVE_INTERVAL_S     3600

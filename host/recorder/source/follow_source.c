@@ -6,8 +6,7 @@
  */
 #include <unistd.h>
 
-#include "follow.h"
-#include "source_table.h"
+#include "recorder_source_private.h"
 
 static int open_follow(struct source *source) {
     struct follow *follow = source->state;

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "follow.h"
+#include "recorder_source_private.h"
 
 #define ROTATED_SIZE 4096
 

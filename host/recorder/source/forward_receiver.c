@@ -3,13 +3,13 @@
  *
  * Module: recorder/source. Spec: spec/forwarding.md 2 and 4.
  */
-#include "forward_receiver.h"
+#include "recorder_source_private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "forward_batch.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "replica_forward.h"
 
 #define LOG_INTERVAL_S  60
 #define WARN_INTERVAL_S 3600

@@ -6,8 +6,8 @@
  */
 #include <inttypes.h>
 
-#include "forwarders.h"
-#include "series_cursor.h"
+#include "recorder_source.h"
+#include "store_series.h"
 
 /* Zeroed for a queue of which nothing is known to be sent. */
 static struct queue_mark find_mark(struct forwarder *forwarder,

@@ -3,7 +3,7 @@
  *
  * Module: recorder/source.
  */
-#include "forwarders.h"
+#include "recorder_source.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -12,13 +12,9 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "forward_child.h"
-#include "forward_rows.h"
-#include "forward_sender.h"
-#include "input.h"
-#include "own_program.h"
-#include "setting_keys.h"
-#include "settings_forward.h"
+#include "base_io.h"
+#include "recorder_config.h"
+#include "replica_forward.h"
 
 #define SEAL_TIMEOUT_MS 30000
 #define STOP_TIMEOUT_MS 3000 /* it may be waiting for a name server */

@@ -3,7 +3,7 @@
  *
  * Module: recorder/source.
  */
-#include "line_marks.h"
+#include "recorder_source_private.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -3,10 +3,9 @@
  *
  * Module: recorder/source.
  */
-#include "measurement_input.h"
+#include "recorder_source_private.h"
 
-#include "source_set.h"
-#include "state_file.h"
+#include "base_io.h"
 
 #define LIST_PATH(config)                                                      \
     STATE_PATH("%s/archive/%s/measurements", (config)->state, (config)->name)

@@ -3,16 +3,13 @@
  *
  * Module: recorder/source.
  */
-#include "mqtt_link.h"
+#include "recorder_source_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "forward_message.h"
-#include "mqtt_session.h"
-#include "source_table.h"
-#include "topic_source.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "replica_forward.h"
 
 #define KEEP_ALIVE_MIN_S 60
 #define KEEP_ALIVE_MAX_S 600

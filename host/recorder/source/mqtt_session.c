@@ -3,7 +3,7 @@
  *
  * Module: recorder/source.
  */
-#include "mqtt_session.h"
+#include "recorder_source_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,11 +13,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
-#include "hook.h"
-#include "output.h"
-#include "state_file.h"
-#include "stream_name.h"
+#include "base_io.h"
+#include "recorder_config.h"
+#include "store_archive.h"
 
 #define SESSION_PATH(session, extension)                                       \
     STATE_PATH("%s." extension, (session)->prefix)

@@ -3,13 +3,12 @@
  *
  * Module: recorder/source.
  */
-#include "parts.h"
+#include "recorder_source_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "csv_output.h"
-#include "source_table.h"
+#include "protocol_ingest.h"
 
 #define SECOND_NS  INT64_C(1000000000)
 #define LOOKS_MOST 2 /* seconds for which a row waits */
@@ -17,7 +16,7 @@
 struct parts_row {
     struct parts_row *next;
     int64_t time_ns;
-    uint64_t line_at; /* where its line began, see lines.h */
+    uint64_t line_at; /* where its line began, see lines.c */
     uint64_t texts;   /* that its part had put before */
     unsigned look;    /* when it came */
     bool has_time;    /* of its own: others are of the same time or not */

@@ -11,7 +11,7 @@
  *
  * Module: recorder/source.
  */
-#include "position.h"
+#include "recorder_source_private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -19,9 +19,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "hook.h"
+#include "base_io.h"
 #include "qres/hash.h"
-#include "state_file.h"
+#include "recorder_config.h"
 
 #define POSITION_PATH "%s/follow/%.152s"
 #define SUMMED        64   /* bytes */

@@ -7,11 +7,9 @@
  */
 #include <string.h>
 
-#include "row_reader.h"
-#include "source.h"
-#include "source_table.h"
-#include "uplink_input.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_source_private.h"
+#include "text_csv.h"
 
 struct request {
     struct source *source;

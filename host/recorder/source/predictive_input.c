@@ -3,15 +3,14 @@
  *
  * Module: recorder/source. Spec: spec/predictive.md.
  */
-#include "predictive_input.h"
+#include "recorder_source_private.h"
 
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "incidents.h"
-#include "predictive_status.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_alerts.h"
 
 #define STORM_GROUP_S 3600 /* closer storms are one incident */
 

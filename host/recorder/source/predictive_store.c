@@ -3,15 +3,14 @@
  *
  * Module: recorder/source. Spec: spec/predictive.md 5.
  */
-#include "predictive_store.h"
+#include "recorder_source_private.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "dir_list.h"
-#include "predictive_state.h"
-#include "state_file.h"
+#include "base_io.h"
+#include "radio_predictive.h"
 
 #define SLOT_DIRECTORY(store)                                                  \
     STATE_PATH("%s/predictive/%s", (store)->stream->config.state,              \

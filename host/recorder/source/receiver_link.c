@@ -3,13 +3,13 @@
  *
  * Module: recorder/source. Spec: spec/forwarding.md 2.1.
  */
-#include "receiver_link.h"
+#include "recorder_source.h"
 
 #include <inttypes.h>
 #include <sys/stat.h>
 
-#include "forward_files.h"
-#include "settings_mqtt.h"
+#include "recorder_config.h"
+#include "replica_forward.h"
 
 #define KEEP_ALIVE_S 60
 

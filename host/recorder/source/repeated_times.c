@@ -5,10 +5,10 @@
  * 2.3) with a row for each series. Its integer is twice the checksum, plus 1 if
  * the timestamp is stale.
  */
-#include "repeated_times.h"
+#include "recorder_source_private.h"
 
 #include "qres/hash.h"
-#include "row_batch.h"
+#include "store_series.h"
 
 /* Readings within so long can share a tick of a running clock. */
 #define TICK_NS (2 * SERIES_SECOND_NS)

@@ -3,16 +3,10 @@
  *
  * Module: recorder/source.
  */
-#include "source.h"
+#include "recorder_source_private.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "parts.h"
-#include "predictive_input.h"
-#include "source_table.h"
-#include "text_input.h"
-#include "uplink_input.h"
 
 char source_buffer[SOURCE_READ_SIZE];
 

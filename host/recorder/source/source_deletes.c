@@ -3,16 +3,14 @@
  *
  * Module: recorder/source. Spec: spec/deletion.md 3.1 and 5.
  */
-#include "source_deletes.h"
+#include "recorder_source_private.h"
 
 #include <unistd.h>
 
-#include "deletion_notice.h"
-#include "dir_list.h"
-#include "state_file.h"
-#include "tombstones.h"
-#include "rule_set.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_monitor.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 /* Only configured sources have day files. */
 static void follow_pause_request(struct source_set *set) {

@@ -3,15 +3,12 @@
  *
  * Module: recorder/source.
  */
-#include "source_set.h"
+#include "recorder_source_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "parts.h"
-#include "state_file.h"
-#include "source_deletes.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define SWEEP_INTERVAL_S 86400
 #define WAITING_SIZE_MAX ((size_t)32 << 20)

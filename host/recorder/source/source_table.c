@@ -3,7 +3,7 @@
  *
  * Module: recorder/source.
  */
-#include "source_table.h"
+#include "recorder_source_private.h"
 
 const struct source_type *const source_table[] = {
     &stdin_source,  /* a pipe, terminal or file on standard input */

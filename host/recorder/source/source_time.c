@@ -3,18 +3,14 @@
  *
  * Module: recorder/source.
  */
-#include "source_time.h"
+#include "recorder_source_private.h"
 
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "folder.h"
-#include "source.h"
-#include "source_table.h"
-#include "state_file.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 /* A few messages, such as a device's status, may well lack the timestamp. */
 #define ROWS_WITHOUT_TIME_MIN 10

@@ -6,8 +6,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "source.h"
-#include "source_table.h"
+#include "recorder_source_private.h"
 
 struct stdin_reader {
     union {

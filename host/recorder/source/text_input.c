@@ -3,16 +3,12 @@
  *
  * Module: recorder/source.
  */
-#include "text_input.h"
+#include "recorder_source_private.h"
 
 #include <string.h>
 
-#include "parts.h"
-#include "source_set.h"
-#include "source_table.h"
-#include "uplink_input.h"
-#include "uplink_message.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "radio_uplink.h"
 
 #define RECALLED_FILES 8 /* in which a column may have been numeric */
 #define PROBED_READS   8 /* so that a boot banner does not hide envelopes */

@@ -3,18 +3,14 @@
  *
  * Module: recorder/source.
  */
-#include "topic_source.h"
+#include "recorder_source_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "line_protocol.h"
-#include "setting_keys.h"
-#include "settings_mqtt.h"
-#include "source_set.h"
-#include "source_table.h"
-#include "uplink_input.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "protocol_ingest.h"
+#include "recorder_config.h"
 
 #define PAYLOAD_SIZE_MAX ((size_t)1 << 20)
 

@@ -10,11 +10,8 @@
 #include <linux/sock_diag.h>
 #endif
 
-#include "listening.h"
-#include "predictive_input.h"
-#include "settings_address.h"
-#include "source.h"
-#include "source_table.h"
+#include "recorder_config.h"
+#include "recorder_source_private.h"
 
 #define REPORT_INTERVAL_MS 60000
 

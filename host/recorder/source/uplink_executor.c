@@ -3,13 +3,13 @@
  *
  * Module: recorder/source. Spec: spec/uplink_journal.md 3.
  */
-#include "uplink_executor.h"
+#include "recorder_source_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "uplink_message.h"
+#include "radio_uplink.h"
 
 /* ---- output ------------------------------------------------------------- */
 

@@ -3,16 +3,14 @@
  *
  * Module: recorder/source. Spec: spec/uplink_journal.md 4 and 5.
  */
-#include "uplink_input.h"
+#include "recorder_source_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "uplink_executor.h"
-#include "uplink_journal.h"
-#include "uplink_log.h"
-#include "uplink_message.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "radio_uplink.h"
+#include "recorder_stream.h"
 
 #define PAUSE_MS        200  /* without a frame, which ends a burst */
 #define BURST_MS_MAX    3000 /* after which even a burst is flushed */

@@ -3,12 +3,12 @@
  *
  * Module: recorder/source.
  */
-#include "uplink_log.h"
+#include "recorder_source_private.h"
 
 #include <stdlib.h>
 
-#include "hook.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_config.h"
 
 #define LINE_COUNT_MAX 20 /* per minute */
 

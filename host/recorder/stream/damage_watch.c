@@ -3,10 +3,10 @@
  *
  * Module: recorder/stream. Spec: spec/damage.md 4.
  */
-#include "damage_watch.h"
+#include "recorder_stream_private.h"
 
-#include "hook.h"
-#include "state_check.h"
+#include "recorder_config.h"
+#include "replica_backup.h"
 
 #define DAMAGE_SUMMARY_S 86400
 #define DAMAGE_LINES_MAX 10 /* between two summaries */

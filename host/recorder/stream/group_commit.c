@@ -4,12 +4,10 @@
  * Module: recorder/stream. Everything here but the on_*_work functions runs on
  * the event loop. Each change of state ends with schedule().
  */
-#include "group_commit.h"
+#include "recorder_stream_private.h"
 
-#include "row_buffer.h"
-#include "rule_set.h"
-#include "stream_writer.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_monitor.h"
 
 #define PENDING_SIZE_MAX ((size_t)1 << 20) /* waits for the sync interval */
 #define TICK_JITTER_MS   50

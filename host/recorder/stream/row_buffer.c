@@ -3,12 +3,10 @@
  *
  * Module: recorder/stream.
  */
-#include "row_buffer.h"
+#include "recorder_stream_private.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "group_commit.h"
 
 #define SPARE_SIZE_MAX       16384
 #define UNUSED_KEY_COUNT_MAX 4096

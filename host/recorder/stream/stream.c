@@ -3,20 +3,17 @@
  *
  * Module: recorder/stream.
  */
-#include "stream.h"
+#include "recorder_stream_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "csv_output.h"
-#include "membership.h"
-#include "moment.h"
-#include "row_buffer.h"
-#include "rule_set.h"
-#include "utf8.h"
-#include "visible.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "protocol_ingest.h"
+#include "recorder_monitor.h"
+#include "recorder_node.h"
+#include "text_time.h"
 
 #define BUFFER_SIZE         ((size_t)1 << 20)
 #define FAILING_BUFFER_SIZE ((size_t)32 << 20) /* while the disk is full */

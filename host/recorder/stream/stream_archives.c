@@ -8,11 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "retention.h"
-#include "row_buffer.h"
-#include "stream_writer.h"
-#include "uplink_journal.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_stream_private.h"
+#include "store_archive.h"
 
 #define IDLE_MS 60000 /* after which another day's file is closed */
 

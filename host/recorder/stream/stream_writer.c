@@ -5,14 +5,12 @@
  * queue, and the log is committed before any rows are written elsewhere. So a
  * crash always leaves the first rows of a queue, which read positions rely on.
  */
-#include "stream_writer.h"
+#include "recorder_stream_private.h"
 
 #include <string.h>
 
-#include "databases.h"
-#include "row_buffer.h"
-#include "uplink_journal.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "store_archive.h"
 
 /* ---- the source's checkpoint -------------------------------------------- */
 

@@ -3,7 +3,7 @@
  *
  * Module: recorder/stream.
  */
-#include "tending.h"
+#include "recorder_stream_private.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -11,21 +11,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "damage_watch.h"
-#include "deletion_notice.h"
-#include "dir_list.h"
-#include "log_checkpoint.h"
-#include "own_program.h"
-#include "retention.h"
-#include "review.h"
-#include "rollup_update.h"
-#include "segment_purge.h"
-#include "series_store.h"
-#include "state_file.h"
-#include "stream.h"
-#include "verdicts.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "query_engine.h"
+#include "recorder_config.h"
+#include "recorder_monitor.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define FIRST_MS  3000
 #define HOUR_MS   3600000

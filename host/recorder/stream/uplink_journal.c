@@ -3,7 +3,7 @@
  *
  * Module: recorder/stream. Spec: spec/uplink_journal.md 1, 4 and 5.
  */
-#include "uplink_journal.h"
+#include "recorder_stream.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -12,12 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "dir_list.h"
-#include "folder.h"
-#include "hook.h"
-#include "input.h"
-#include "state_file.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "recorder_config.h"
 
 #define JOURNAL_NAME        "journal"
 #define JOURNAL_OF(journal) STATE_PATH("%s/" JOURNAL_NAME, (journal)->directory)

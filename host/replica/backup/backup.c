@@ -12,12 +12,11 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "backup_job.h"
-#include "folder.h"
-#include "scalar_text.h"
-#include "segment_list.h"
-#include "tail_link.h"
-#include "wall_clock.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "file_wal.h"
+#include "replica_backup_private.h"
+#include "store_series.h"
 
 #define SOURCE_ID_FILE "backup-id"
 #define LAST_TIME_PATH "%s/backup-time"

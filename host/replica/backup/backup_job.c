@@ -3,13 +3,13 @@
  *
  * Module: replica/backup.
  */
-#include "backup_job.h"
+#include "replica_backup_private.h"
 
 #include <fnmatch.h>
 #include <unistd.h>
 
-#include "chunks.h"
-#include "rollup_list.h"
+#include "file_container.h"
+#include "store_archive.h"
 
 bool backup_path_is(const char *path, const char *pattern) {
     return fnmatch(pattern, path, 0) == 0;

@@ -3,11 +3,11 @@
  *
  * Module: replica/backup. Spec: spec/backup_format.md 2.
  */
-#include "backup_list.h"
+#include "replica_backup_private.h"
 
 #include <inttypes.h>
 
-#include "checked_file.h"
+#include "base_io.h"
 
 #define LIST_HEADER "qres backup 1 "
 #define LIST_NUMBER "%" PRIx64 " "

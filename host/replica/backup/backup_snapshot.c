@@ -12,13 +12,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "backup_job.h"
-#include "chunks.h"
-#include "dir_list.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "file_wal.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
-#include "recorded_names.h"
-#include "shared_log_image.h"
+#include "replica_backup_private.h"
 
 #ifdef __APPLE__
 #define st_ctim st_ctimespec

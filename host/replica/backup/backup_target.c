@@ -5,18 +5,17 @@
  * It requires only renames and syncs:
  * the list keeps the modes and times that a file system may lack.
  */
-#include "backup_target.h"
+#include "replica_backup_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#include "dir_list.h"
-#include "folder.h"
+#include "base_io.h"
+#include "base_platform.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
-#include "platform.h"
 
 #ifdef __APPLE__
 #define st_mtim st_mtimespec

@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "file_kinds.h"
-#include "folder.h"
+#include "base_io.h"
+#include "replica_backup_private.h"
 
 #define ASIDE_LEVELS 5 /* as in damage/files/archive/STREAM/series */
 

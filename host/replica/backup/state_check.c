@@ -3,26 +3,16 @@
  *
  * Module: replica/backup. Spec: spec/damage.md.
  */
-#include "state_check.h"
+#include "replica_backup_private.h"
 
 #include <errno.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "backup.h"
-#include "continuous_list.h"
-#include "databases.h"
-#include "day_manifest.h"
-#include "dir_list.h"
-#include "file_kinds.h"
-#include "log_gaps.h"
-#include "pin_list.h"
+#include "base_io.h"
 #include "qres/hash.h"
-#include "rollup_update.h"
-#include "stream_catalog.h"
-#include "stream_losses.h"
-#include "wall_clock.h"
+#include "query_engine.h"
+#include "store_archive.h"
 
 /* An audit reads each file once a week, and further ones up to these limits. */
 #define AUDIT_PERIOD_HOURS 168

@@ -5,14 +5,11 @@
  */
 #include <unistd.h>
 
-#include "checked_file.h"
-#include "continuous_list.h"
-#include "databases.h"
-#include "file_kinds.h"
-#include "pin_list.h"
-#include "segment_list.h"
-#include "shared_log_format.h"
-#include "shared_log_writer.h"
+#include "base_io.h"
+#include "file_wal.h"
+#include "replica_backup_private.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 /* A file that its reader rejects is not damaged if its checksum is correct. */
 static int recognise_newer_file(const struct examined_file *file,

@@ -6,14 +6,13 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-#include "day_delete.h"
-#include "file_kinds.h"
-#include "folder.h"
-#include "recorded.h"
-#include "rollup_list.h"
-#include "row_tail.h"
-#include "segment_writer.h"
-#include "verify.h"
+#include "base_io.h"
+#include "file_read.h"
+#include "file_wal.h"
+#include "query_engine.h"
+#include "replica_backup_private.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 #define NO_ROW_SAVED "none of its rows were readable"
 

@@ -5,7 +5,7 @@
  */
 #include "curl_library.h"
 
-#include "shared_library.h"
+#include "base_os.h"
 
 #ifdef __APPLE__
 #define LIBRARY_NAME "libcurl.4.dylib"

@@ -8,7 +8,7 @@
 
 #include <curl/curl.h>
 
-#include "fault.h"
+#include "base_io.h"
 
 /* The functions that are used, without their prefix "curl_". */
 #define CURL_LIBRARY_CALLS(CALL)                                               \

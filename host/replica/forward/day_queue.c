@@ -7,11 +7,11 @@
  */
 #include <stdio.h>
 
-#include "day_cuts.h"
-#include "day_reader.h"
+#include "base_io.h"
 #include "qres/hash.h"
-#include "queue_kinds.h"
-#include "unique_names.h"
+#include "query_engine.h"
+#include "replica_forward_private.h"
+#include "store_archive.h"
 
 /* A row without a timestamp has that of the row before it. */
 #define CONTEXT_ROW_COUNT 256

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "forward_transport.h"
+#include "replica_forward_private.h"
 
 void forward_answer_set(struct forward_answer *answer,
                         enum forward_outcome outcome, const char *format, ...) {

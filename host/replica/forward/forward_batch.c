@@ -3,13 +3,12 @@
  *
  * Module: replica/forward. Spec: spec/forwarding.md 3.
  */
-#include "forward_batch.h"
+#include "replica_forward_private.h"
 
 #include <math.h>
 
-#include "forward_group.h"
-#include "shared_log.h"
-#include "text_coder.h"
+#include "file_wal.h"
+#include "text_csv.h"
 
 #define CELL_COUNT_MAX ((size_t)1 << 18) /* part of the format */
 

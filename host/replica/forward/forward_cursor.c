@@ -4,7 +4,7 @@
  * Module: replica/forward. Spec: spec/forwarding.md 5. Changes are appended,
  * so that years of finished day files are not written again and again.
  */
-#include "forward_cursor.h"
+#include "replica_forward_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "forward_files.h"
 #include "qres/hash.h"
 
 #define MAGIC             "qres cursor "

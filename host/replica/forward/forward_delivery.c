@@ -3,16 +3,12 @@
  *
  * Module: replica/forward. Spec: spec/forwarding.md 1.2, 2 and 4.
  */
-#include "forward_delivery.h"
+#include "replica_forward_private.h"
 
 #include <stdio.h>
 
-#include "forward_batch.h"
-#include "forward_line.h"
-#include "forward_receipts.h"
-#include "forward_rejects.h"
-#include "shared_log.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "file_wal.h"
 
 #define ROW_COUNT_MAX    5000 /* the batch size that InfluxDB recommends */
 #define GROWTH_SUCCESSES 16   /* after which a lowered limit is doubled */

@@ -3,12 +3,12 @@
  *
  * Module: replica/forward. Spec: spec/forwarding.md 3.
  */
-#include "forward_group.h"
+#include "replica_forward_private.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
 
-#include "fault.h"
+#include "base_io.h"
 
 /* A receiver decodes on its event loop, so slower levels are excluded. */
 #define LEVEL           QRES_LEVEL_EDGE

@@ -10,9 +10,9 @@
 #define ZLIB_CONST
 #include <zlib.h>
 
-#include "base64.h"
+#include "base_io.h"
 #include "curl_library.h"
-#include "forward_transport.h"
+#include "replica_forward_private.h"
 
 #define CONNECT_TIMEOUT_S 30L
 #define STALL_TIMEOUT_S   60L

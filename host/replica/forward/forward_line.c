@@ -5,13 +5,12 @@
  * the same line differently, so nothing is written that the target could take
  * for another line, series or value.
  */
-#include "forward_line.h"
+#include "replica_forward_private.h"
 
 #include <math.h>
 
-#include "batch_text.h"
-#include "forward_message.h"
-#include "series_run.h"
+#include "store_series.h"
+#include "table_batch.h"
 
 #define INFLUXDB_SEPARATOR "#!~#" /* between a series and a field on its disk */
 

@@ -3,14 +3,13 @@
  *
  * Module: replica/forward. Spec: spec/forwarding.md 2.
  */
-#include "forward_message.h"
+#include "replica_forward_private.h"
 
 #include <errno.h>
 
-#include "forward_group.h"
 #include "qres/hash.h"
-#include "secret_file.h"
-#include "stream_name.h"
+#include "store_archive.h"
+#include "swarm_crypto.h"
 
 #define SECRET_SIZE_MIN 16
 #define SECRET_SIZE_MAX 1024

@@ -8,9 +8,8 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#include "forward_files.h"
-#include "forward_transport.h"
-#include "mqtt_client.h"
+#include "protocol_mqtt.h"
+#include "replica_forward_private.h"
 
 #define KEEP_ALIVE_S       240 /* pings cost money on a metered link */
 #define POLL_MS            100

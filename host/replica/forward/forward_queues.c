@@ -3,7 +3,7 @@
  *
  * Module: replica/forward. Spec: spec/forwarding.md 1.
  */
-#include "forward_queues.h"
+#include "replica_forward_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,13 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "dir_list.h"
-#include "queue_kinds.h"
-#include "segment_list.h"
-#include "series_store.h"
-#include "shared_log.h"
-#include "platform.h"
+#include "base_io.h"
+#include "base_platform.h"
+#include "file_wal.h"
+#include "store_archive.h"
+#include "store_series.h"
 
 struct queue_paths {
     char stream[STREAM_NAME_SIZE];

@@ -3,15 +3,15 @@
  *
  * Module: replica/forward. Spec: spec/forwarding.md 4.
  */
-#include "forward_receipts.h"
+#include "replica_forward_private.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base_io.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
-#include "series_log.h"
-#include "state_file.h"
+#include "store_series.h"
 
 #define RECEIPTS_PATH   "%s/forward/receipts"
 #define RECEIPT_SIZE    sizeof(struct forward_receipt)

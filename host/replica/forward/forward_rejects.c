@@ -3,16 +3,12 @@
  *
  * Module: replica/forward.
  */
-#include "forward_rejects.h"
+#include "replica_forward_private.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
-
-#include "forward_files.h"
-#include "forward_line.h"
-#include "forward_message.h"
 
 /* Then it replaces FILE.old. Each fits the default max-body of a recorder. */
 #define FILE_SIZE_MAX ((uint64_t)15 << 20)

@@ -3,11 +3,11 @@
  *
  * Module: replica/forward. Spec: spec/forwarding.md 1.2.
  */
-#include "forward_rows.h"
+#include "replica_forward_private.h"
 
-#include "archive.h"
+#include "file_wal.h"
 #include "qres/fix.h"
-#include "shared_log.h"
+#include "store_archive.h"
 
 #define SITE_TAG           "site"
 #define PLAIN_RECEIPT_SIZE 34

@@ -4,13 +4,12 @@
  * Module: replica/forward. Spec: spec/forwarding.md 1.1 and 5. A round sends
  * each queue up to the end that its survey found.
  */
-#include "forward_sender.h"
+#include "replica_forward_private.h"
 
 #include <stdio.h>
 #include <unistd.h>
 
-#include "forward_delivery.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 #define TICK_MS        1000
 #define SURVEY_MAX_MS  60000 /* keeps the backlog current between rounds */

@@ -3,13 +3,13 @@
  *
  * Module: replica/forward.
  */
-#include "forward_target.h"
+#include "replica_forward.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-#include "mqtt_topic.h"
+#include "protocol_mqtt.h"
 
 const char *const forward_kind_names[FORWARD_KIND_COUNT] = {
     "auto", "influxdb", "victoriametrics", "qresd", "generic"};

@@ -3,15 +3,13 @@
  *
  * Module: replica/forward. Spec: spec/forwarding.md 6.
  */
-#include "forward_types.h"
+#include "replica_forward_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "forward_line.h"
-#include "forward_words.h"
-#include "line_protocol.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "protocol_ingest.h"
 
 #define TYPES_FILE "types.lp"
 #define HELD_FILE  "held.lp"

@@ -3,7 +3,7 @@
  *
  * Module: replica/forward.
  */
-#include "forward_words.h"
+#include "replica_forward_private.h"
 
 #include <string.h>
 

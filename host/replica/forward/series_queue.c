@@ -9,8 +9,8 @@
  * within this window, and a restart in between would skip them.
  */
 
-#include "queue_kinds.h"
-#include "row_window.h"
+#include "replica_forward_private.h"
+#include "store_series.h"
 
 #define READ_TRIES 20 /* while compaction replaces segments */
 

@@ -3,7 +3,7 @@
  *
  * Module: store/archive.
  */
-#include "archive.h"
+#include "store_archive_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,15 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive_paths.h"
-#include "day_manifest.h"
-#include "fold.h"
+#include "file_wal.h"
 
-#include "state_file.h"
-#include "stream_catalog.h"
-#include "stream_name.h"
-#include "tail_link.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 /* Tables of other columns on one day, and damaged files. */
 #define FILES_A_DAY 1000

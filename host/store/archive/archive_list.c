@@ -7,17 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive.h"
-#include "archive_paths.h"
-#include "dir_list.h"
-#include "state_file.h"
-#include "stream_name.h"
-#include "row_reader.h"
-#include "files_door.h"
-#include "folder.h"
+#include "base_io.h"
+#include "file_library.h"
+#include "file_wal.h"
 #include "qres-files.h"
-#include "recorded_names.h"
-#include "wall_clock.h"
+#include "store_archive_private.h"
+#include "text_csv.h"
 
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
 

@@ -9,13 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "append_job.h"
-#include "archive.h"
-#include "dir_list.h"
-#include "fold.h"
-#include "folder.h"
-#include "group_index.h"
-#include "state_file.h"
+#include "base_io.h"
+#include "file_container.h"
+#include "file_wal.h"
+#include "file_write.h"
+#include "store_archive.h"
 
 /* Cells of a group at least, where a file was coded at once: 16 MB of text. */
 #define CELLS_LEAST ((uint64_t)1 << 19)

@@ -3,7 +3,7 @@
  *
  * Module: store/archive. Spec: spec/continuous.md 2.
  */
-#include "continuous_list.h"
+#include "store_archive_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,8 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "checked_file.h"
-#include "state_file.h"
+#include "base_io.h"
 
 #ifdef __APPLE__
 #define st_mtim st_mtimespec

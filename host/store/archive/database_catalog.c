@@ -8,12 +8,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "database_files.h"
-#include "dir_list.h"
-#include "scalar_text.h"
-#include "state_file.h"
-#include "time_ranges.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "store_archive_private.h"
+#include "store_row.h"
 
 #define CATALOG_COPY_PATH DATABASES_PATH ".copy"
 #define CATALOG_SEPARATE  "qres databases 1 separate"

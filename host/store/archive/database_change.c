@@ -6,12 +6,9 @@
  */
 #include <unistd.h>
 
-#include "archive.h"
-#include "database_files.h"
-#include "dir_list.h"
-#include "folder.h"
-#include "state_file.h"
-#include "time_ranges.h"
+#include "base_io.h"
+#include "store_archive_private.h"
+#include "store_row.h"
 
 /* ---- rules -------------------------------------------------------------- */
 

@@ -3,11 +3,11 @@
  *
  * Module: store/archive. Spec: spec/deletion.md 3.2.
  */
-#include "day_cuts.h"
+#include "store_archive.h"
 
 #include <unistd.h>
 
-#include "checked_file.h"
+#include "base_io.h"
 #include "qres/bits.h"
 
 #define DAY_CUTS_MAGIC "QRESCUT\1"

@@ -3,14 +3,13 @@
  *
  * Module: store/archive. Spec: spec/damage.md 2.
  */
-#include "day_manifest.h"
+#include "store_archive_private.h"
 
 #include <errno.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "folder.h"
-#include "row_tail.h"
+#include "base_io.h"
+#include "file_wal.h"
 
 /* A tail that has the header row will create its file. */
 static bool is_day_missing(const char *path) {

@@ -3,16 +3,15 @@
  *
  * Module: store/archive. Spec: spec/deletion.md 3.1 and 5.
  */
-#include "deletion_notice.h"
+#include "store_archive.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "checked_file.h"
-#include "folder.h"
-#include "tail_link.h"
-#include "tombstones.h"
+#include "base_io.h"
+#include "file_wal.h"
+#include "store_series.h"
 
 #define DROP_NOTICE_MAGIC  "QRESDRP\1"
 #define PAUSE_REQUEST_PATH "%s/deletes/.pause"

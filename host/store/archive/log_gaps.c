@@ -3,11 +3,11 @@
  *
  * Module: store/archive. Spec: spec/damage.md 3.
  */
-#include "log_gaps.h"
+#include "store_archive.h"
 
-#include "name_table.h"
-#include "segment_list.h"
-#include "shared_log.h"
+#include "base_collections.h"
+#include "file_wal.h"
+#include "store_series.h"
 
 /* The rows below either sequence should be stored. */
 struct stored_proof {

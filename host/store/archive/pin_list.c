@@ -3,12 +3,11 @@
  *
  * Module: store/archive. Spec: spec/pin_list.md.
  */
-#include "pin_list.h"
+#include "store_archive.h"
 
 #include <unistd.h>
 
-#include "checked_file.h"
-#include "utf8.h"
+#include "base_io.h"
 
 #define PINS_MAGIC "qres pins 1\n"
 

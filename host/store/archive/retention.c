@@ -3,19 +3,16 @@
  *
  * Module: store/archive.
  */
-#include "retention.h"
+#include "store_archive_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "day_cuts.h"
-#include "day_manifest.h"
-#include "dir_list.h"
-#include "row_tail.h"
-#include "series_log.h"
-#include "state_file.h"
+#include "base_io.h"
+#include "file_wal.h"
+#include "store_series.h"
 
 #define DAY_S INT64_C(86400)
 

@@ -3,16 +3,13 @@
  *
  * Module: store/archive.
  */
-#include "retention_clock.h"
+#include "store_archive.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive.h"
-#include "dir_list.h"
-#include "state_file.h"
-#include "stream_catalog.h"
+#include "base_io.h"
 
 #define CLOCK_PATH "%s/retention-clock"
 #define DAY_S      INT64_C(86400)

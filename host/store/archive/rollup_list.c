@@ -3,7 +3,7 @@
  *
  * Module: store/archive. Spec: spec/rollups.md 1.
  */
-#include "rollup_list.h"
+#include "store_archive_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,13 +14,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "chunks.h"
-#include "dir_list.h"
-#include "folder.h"
+#include "base_io.h"
+#include "file_container.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
-#include "state_file.h"
 
 #define HASHED_SIZE 4096 /* at the end of a file; part of the format */
 

@@ -3,7 +3,7 @@
  *
  * Module: store/archive. Spec: spec/continuous.md 1.
  */
-#include "row_delivery.h"
+#include "store_archive.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,12 +13,10 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "dir_list.h"
+#include "base_io.h"
+#include "base_os.h"
 #include "qres/fix.h"
-#include "series_log.h"
-#include "state_file.h"
-#include "status_socket.h"
+#include "store_series.h"
 
 #define DELIVERY_BATCH_SIZE ((size_t)64 << 10)
 #define OWN_LOG_SIZE        ((size_t)3 << 20) /* starts a checkpoint */

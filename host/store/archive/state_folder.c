@@ -3,13 +3,11 @@
  *
  * Module: store/archive.
  */
-#include "state_folder.h"
+#include "store_archive.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include "archive_paths.h"
 
 char *state_folder(const char *given) {
     const char *home = getenv("HOME");

@@ -3,17 +3,12 @@
  *
  * Module: store/archive.
  */
-#include "stream_catalog.h"
+#include "store_archive_private.h"
 
 #include <errno.h>
 #include <sys/stat.h>
 
-#include "archive.h"
-#include "day_manifest.h"
-#include "dir_list.h"
-#include "state_file.h"
-#include "stream_losses.h"
-#include "stream_name.h"
+#include "base_io.h"
 
 #define DATE_LENGTH (ARCHIVE_DAY_SIZE - 1)
 

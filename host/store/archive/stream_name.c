@@ -3,14 +3,13 @@
  *
  * Module: store/archive. Spec: spec/series.md 5.
  */
-#include "stream_name.h"
+#include "store_archive_private.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "state_file.h"
-#include "utf8.h"
+#include "base_io.h"
 
 static const char hex_digits[] = "0123456789ABCDEF";
 

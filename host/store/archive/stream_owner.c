@@ -10,13 +10,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "database_files.h"
-#include "dir_list.h"
-#include "folder.h"
-#include "series_store.h"
-#include "state_file.h"
-#include "time_ranges.h"
+#include "base_io.h"
+#include "store_archive_private.h"
+#include "store_row.h"
+#include "store_series.h"
 
 #define OWNER_HEADER "qres owner 1 "
 #define OWNED_DIRECTORY(state, stream)                                         \

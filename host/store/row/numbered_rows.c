@@ -3,7 +3,7 @@
  *
  * Module: store/row. Spec: spec/series.md 2.1.
  */
-#include "numbered_rows.h"
+#include "store_row.h"
 
 #include <float.h>
 #include <inttypes.h>

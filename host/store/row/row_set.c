@@ -3,7 +3,7 @@
  *
  * Module: store/row.
  */
-#include "row_set.h"
+#include "store_row.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Module: store/row. Spec: spec/series.md 1.
  */
-#include "series_builder.h"
+#include "store_row.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  *
  * Module: store/row.
  */
-#include "series_index.h"
+#include "store_row.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Module: store/row. Spec: spec/series.md 1.
  */
-#include "series_row.h"
+#include "store_row.h"
 
 /* Consumes `rest` through the first unescaped `end`. */
 static struct qres_cell unescape_until(struct qres_cell *rest, uint8_t end,

@@ -3,7 +3,7 @@
  *
  * Module: store/row.
  */
-#include "time_ranges.h"
+#include "store_row.h"
 
 #include <string.h>
 

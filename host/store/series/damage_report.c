@@ -3,13 +3,12 @@
  *
  * Module: store/series. Spec: spec/damage.md 4.
  */
-#include "damage_report.h"
+#include "store_series_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "checked_lines.h"
-#include "segment_list.h"
+#include "base_io.h"
 
 /* Every query reads the list. A check finds the omitted files again. */
 #define DAMAGE_REPORTS_MAX 1000

@@ -3,7 +3,7 @@
  *
  * Module: store/series. Spec: spec/series.md 3.3.
  */
-#include "key_table.h"
+#include "store_series_private.h"
 
 int key_table_add(struct key_table *table, struct qres_cell key) {
     const struct qres_cell last = {table->last.data, table->last.size};

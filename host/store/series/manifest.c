@@ -3,7 +3,7 @@
  *
  * Module: store/series. Spec: spec/damage.md 2.
  */
-#include "manifest.h"
+#include "store_series.h"
 
 #include <errno.h>
 

@@ -3,10 +3,9 @@
  *
  * Module: store/series. Spec: spec/series.md 2.2 and 2.3.
  */
-#include "row_batch.h"
+#include "store_series_private.h"
 
 #include "qres/fix.h"
-#include "series_log.h"
 
 /* Part of the format. */
 #define PLAIN_HAS_OWN_TIME 1u

@@ -3,7 +3,7 @@
  *
  * Module: store/series.
  */
-#include "row_window.h"
+#include "store_series.h"
 
 #define WINDOW_SAMPLE_COUNT 128
 

@@ -3,18 +3,15 @@
  *
  * Module: store/series. Spec: spec/series.md 3.1.
  */
-#include "segment_list.h"
+#include "store_series_private.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "dir_list.h"
-#include "folder.h"
-#include "manifest.h"
-#include "number.h"
-#include "state_file.h"
+#include "base_io.h"
+#include "text_number.h"
 
 #define DAY_S         86400
 #define MARKER        "sequence-"

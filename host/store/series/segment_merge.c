@@ -4,16 +4,12 @@
  * Module: store/series. Spec: spec/series.md 3.4. Large segments compress and
  * query better, but each merge writes their rows to the flash again.
  */
-#include "segment_merge.h"
+#include "store_series_private.h"
 
 #include <unistd.h>
 
-#include "damage_report.h"
-#include "segment_writer.h"
-#include "series_snapshot.h"
-#include "series_store.h"
-#include "typed_schema.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "file_read.h"
 
 #define DAY_S 86400
 

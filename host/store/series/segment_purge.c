@@ -3,16 +3,13 @@
  *
  * Module: store/series. Spec: spec/deletion.md 2.2.
  */
-#include "segment_purge.h"
+#include "store_series_private.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "folder.h"
-#include "segment_writer.h"
-#include "state_file.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 /* ---- one file ----------------------------------------------------------- */
 

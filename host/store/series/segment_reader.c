@@ -3,9 +3,9 @@
  *
  * Module: store/series. Spec: spec/series.md 3.
  */
-#include "segment_reader.h"
+#include "store_series_private.h"
 
-#include "typed_table.h"
+#include "file_read.h"
 
 #define DAMAGED_INDEX                                                          \
     "its series index is missing or damaged; `qres cat` recovers the intact "  \

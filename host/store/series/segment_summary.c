@@ -3,13 +3,12 @@
  *
  * Module: store/series. Spec: spec/series.md 3.3.
  */
-#include "segment_summary.h"
+#include "store_series_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "byte_view.h"
-#include "scalar_text.h"
+#include "base_collections.h"
 
 #define NOTE_NAME  "qres series "
 #define DIGITS_MAX 9

@@ -3,14 +3,14 @@
  *
  * Module: store/series. Spec: spec/series.md 3.
  */
-#include "segment_writer.h"
+#include "store_series_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "typed_packer.h"
-#include "utf8.h"
+#include "base_io.h"
+#include "file_write.h"
 
 /* A field gets a column if one in so many rows has it, or if fields are few. */
 #define DENSE_RATIO      32

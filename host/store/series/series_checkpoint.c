@@ -3,12 +3,8 @@
  *
  * Module: store/series. Spec: spec/series.md 3.
  */
-#include "damage_report.h"
-#include "logged_rows.h"
-#include "segment_merge.h"
-#include "segment_writer.h"
-#include "series_store.h"
-#include "wall_clock.h"
+#include "base_io.h"
+#include "store_series_private.h"
 
 #define SPARSE_CELLS_MAX 16384 /* of a month that shares a segment */
 

@@ -4,10 +4,9 @@
  * Module: store/series. Spec: spec/series.md 2. Plain records are converted to
  * numbered ones as they are read.
  */
-#include "series_log.h"
+#include "store_series_private.h"
 
 #include "qres/fix.h"
-#include "row_batch.h"
 
 struct logged_scope {
     uint64_t first_sequence;

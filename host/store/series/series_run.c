@@ -3,11 +3,11 @@
  *
  * Module: store/series.
  */
-#include "series_run.h"
+#include "store_series_private.h"
 
 #include <math.h>
 
-#include "batch_text.h"
+#include "table_batch.h"
 
 #define RUN_ROWS_MAX  1024
 #define RUN_CELLS_MAX 65536 /* were every field to occur */

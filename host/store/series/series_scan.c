@@ -3,9 +3,7 @@
  *
  * Module: store/series. Spec: spec/series.md 4.
  */
-#include "series_scan.h"
-
-#include "row_window.h"
+#include "store_series_private.h"
 
 #define WINDOW_SIZE ((size_t)24 << 20)
 

@@ -3,12 +3,12 @@
  *
  * Module: store/series.
  */
-#include "series_table.h"
+#include "store_series_private.h"
 
 #include <stdlib.h>
 
-#include "batch_text.h"
-#include "files_door.h"
+#include "file_library.h"
+#include "table_batch.h"
 
 #define PARTITION_SIZE ((uint64_t)1 << 20) /* compressed bytes */
 

@@ -3,11 +3,11 @@
  *
  * Module: store/series. Spec: spec/deletion.md 2.
  */
-#include "tombstones.h"
+#include "store_series_private.h"
 
-#include "checked_file.h"
-#include "numbered_rows.h"
+#include "base_io.h"
 #include "qres/fix.h"
+#include "store_row.h"
 
 #define TOMBSTONES_MAGIC "QRESDEL\1"
 

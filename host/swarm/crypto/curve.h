@@ -6,7 +6,7 @@
 #ifndef CURVE_H
 #define CURVE_H
 
-#include "public_sum.h"
+#include "swarm_crypto.h"
 
 #ifdef __SIZEOF_INT128__
 #define CURVE_IS_THERE 1

@@ -3,7 +3,7 @@
  *
  * Module: swarm/crypto. Spec: RFC 8032, 5.1.7.
  */
-#include "known_keys.h"
+#include "swarm_crypto.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -3,10 +3,7 @@
  *
  * Module: swarm/crypto. Spec: spec/link.md 8 and 11.
  */
-#include "link_config.h"
-
-#include "node_keys.h"
-#include "sodium_crypto.h"
+#include "swarm_crypto.h"
 
 static void on_random(void *context, void *out, size_t size) {
     (void)context;

@@ -3,7 +3,7 @@
  *
  * Module: swarm/crypto.
  */
-#include "modelled_signer.h"
+#include "swarm_crypto.h"
 
 #include <string.h>
 

@@ -3,13 +3,10 @@
  *
  * Module: swarm/crypto. The file: "QRK1", 32 secret bytes, CRC-32C of both.
  */
-#include "node_keys.h"
+#include "swarm_crypto.h"
 
 #include <sodium.h>
 #include <string.h>
-
-#include "secret_file.h"
-#include "sodium_crypto.h"
 
 enum { SECRET_SIZE = 32, FILE_SIZE = 4 + SECRET_SIZE + 4 };
 

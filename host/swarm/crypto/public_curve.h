@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#include "public_sum.h"
+#include "swarm_crypto.h"
 
 typedef struct public_number number;
 

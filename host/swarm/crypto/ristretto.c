@@ -5,7 +5,7 @@
  * scalar, takes scalars above the order, and returns an error where a product
  * is the identity.
  */
-#include "ristretto.h"
+#include "swarm_crypto.h"
 
 #include <sodium.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Module: swarm/crypto.
  */
-#include "secret_file.h"
+#include "swarm_crypto.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,9 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "folder.h"
-#include "output.h"
-#include "platform.h"
+#include "base_io.h"
+#include "base_platform.h"
 
 static int write_file(int file, const uint8_t *bytes, size_t size) {
     int is_written =

@@ -4,7 +4,7 @@
  * Module: swarm/crypto. Spec: spec/link.md 12. Firmware compiles this file too,
  * so it must not use the heap or the operating system.
  */
-#include "sodium_crypto.h"
+#include "swarm_crypto.h"
 
 #include <sodium.h>
 

@@ -3,7 +3,7 @@
  *
  * Module: swarm/fleet. Spec: spec/certificates.md 4.
  */
-#include "authority_ledger.h"
+#include "swarm_fleet_private.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -11,8 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "node_number.h"
-#include "output.h"
+#include "base_io.h"
 
 enum {
     HEAD_SIZE = 16,

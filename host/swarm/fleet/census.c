@@ -3,12 +3,10 @@
  *
  * Module: swarm/fleet. Spec: spec/census.md.
  */
-#include "census.h"
+#include "swarm_fleet_private.h"
 
 #include <string.h>
 
-#include "link_address.h"
-#include "node_number.h"
 #include "qres/link.h"
 
 enum census_kind {

@@ -3,11 +3,9 @@
  *
  * Module: swarm/fleet. Spec: spec/census.md 6.
  */
-#include "census.h"
+#include "swarm_fleet_private.h"
 
 #include <string.h>
-
-#include "node_number.h"
 
 #define SECOND_US   UINT64_C(1000000)
 #define SPACING_US  (4 * SECOND_US)

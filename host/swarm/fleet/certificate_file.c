@@ -3,13 +3,13 @@
  *
  * Module: swarm/fleet. Spec: spec/certificates.md 3.
  */
-#include "certificate_file.h"
+#include "swarm_fleet.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "output.h"
+#include "base_io.h"
 
 #define YEAR_9999_US UINT64_C(253370764800000000)
 

@@ -3,16 +3,14 @@
  *
  * Module: swarm/fleet.
  */
-#include "fleet_view.h"
+#include "swarm_fleet_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "fleet_roll.h"
-#include "node_number.h"
-#include "output.h"
+#include "base_io.h"
 #include "qres/training.h"
 
 enum {

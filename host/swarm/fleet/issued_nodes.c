@@ -3,16 +3,14 @@
  *
  * Module: swarm/fleet.
  */
-#include "issued_nodes.h"
+#include "swarm_fleet_private.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "node_number.h"
-#include "output.h"
-#include "swarm_founding.h"
+#include "base_io.h"
 
 enum { PATH_SIZE = 4096 };
 

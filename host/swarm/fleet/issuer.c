@@ -3,7 +3,7 @@
  *
  * Module: swarm/fleet. Spec: spec/certificates.md, spec/join_file.md.
  */
-#include "issuer.h"
+#include "swarm_fleet_private.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -13,11 +13,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "certificate_file.h"
-#include "dir_list.h"
-#include "node_number.h"
-#include "revocation_file.h"
-#include "swarm_founding.h"
+#include "base_io.h"
 
 void issuer_path(const struct issuer *issuer, uint32_t number, char *out) {
     if (number == 0) {

@@ -3,15 +3,15 @@
  *
  * Module: swarm/fleet. Spec: spec/join_file.md.
  */
-#include "join_file.h"
+#include "swarm_fleet_private.h"
 
 #include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "dir_list.h"
-#include "secret_file.h"
+#include "base_io.h"
+#include "swarm_crypto.h"
 
 /* Files of later versions may be larger, and must be recognised as such. */
 enum { READ_SIZE_MAX = 8192 };

@@ -3,14 +3,14 @@
  *
  * Module: swarm/fleet. Spec: spec/protocol.md 8.1.
  */
-#include "link_address.h"
+#include "swarm_fleet_private.h"
 
 #include <arpa/inet.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "net_address.h"
+#include "base_os.h"
 
 static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 

@@ -3,13 +3,12 @@
  *
  * Module: swarm/fleet.
  */
-#include "link_udp.h"
+#include "swarm_fleet_private.h"
 
 #include <sodium.h>
 #include <string.h>
 
-#include "link_address.h"
-#include "wall_clock.h"
+#include "base_io.h"
 
 enum { BURST_SIZE = 2 << 20 }; /* the updates that reach one aggregator */
 

@@ -3,7 +3,7 @@
  *
  * Module: swarm/fleet. Spec: spec/link.md 10.
  */
-#include "revocation_file.h"
+#include "swarm_fleet.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -12,10 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "dir_list.h"
-#include "folder.h"
-#include "node_keys.h"
-#include "output.h"
+#include "base_io.h"
+#include "swarm_crypto.h"
 
 enum {
     HEAD = 8,

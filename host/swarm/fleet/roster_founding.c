@@ -5,7 +5,7 @@
  * machine has. It may be taken away once that is in a roster: the next one has
  * the keys from there.
  */
-#include "roster_founding.h"
+#include "swarm_fleet_private.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -14,15 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "authority_ledger.h"
-#include "dir_list.h"
-#include "join_file.h"
-#include "norm_proof.h"
-#include "output.h"
-#include "revocation_file.h"
-#include "sealing.h"
-#include "wall_clock.h"
-#include "swarm_founding.h"
+#include "base_io.h"
+#include "swarm_masking.h"
+#include "swarm_proof.h"
 
 enum { PATH_SIZE = 4096, PARTIES_MAX = 1998 /* machines, and replacements */ };
 

@@ -3,11 +3,9 @@
  *
  * Module: swarm/fleet.
  */
-#include "swarm_budget.h"
+#include "swarm_fleet.h"
 
 #include <math.h>
-
-#include "traffic_model.h"
 
 enum { DAY_S = 24 * SWARM_HOUR_S };
 

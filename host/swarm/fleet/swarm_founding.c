@@ -5,7 +5,7 @@
  * when it is complete: a fleet with half of its files cannot be completed
  * later.
  */
-#include "swarm_founding.h"
+#include "swarm_fleet_private.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -14,8 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "folder.h"
-#include "issuer.h"
+#include "base_io.h"
 
 int swarm_founding_digits(uint32_t nodes) {
     return nodes > 99 ? 3 : 2;

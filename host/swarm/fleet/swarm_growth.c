@@ -5,15 +5,11 @@
  * ledger before it is in any other file, so a crash can waste a serial but
  * cannot cause one to be used twice.
  */
-#include "swarm_growth.h"
+#include "swarm_fleet_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-#include "certificate_file.h"
-#include "node_number.h"
-#include "swarm_founding.h"
 
 static uint64_t validity_us(const struct issuer *issuer,
                             const struct swarm_issuance *issuance) {

@@ -3,10 +3,9 @@
  *
  * Module: swarm/fleet. Spec: spec/protocol.md 1.
  */
-#include "swarm_founding.h"
+#include "swarm_fleet_private.h"
 
 #include "qres/neighbourhood.h"
-#include "traffic_model.h"
 
 /*
  * All speak in each round, and what is two rounds old does not change any more:

@@ -17,17 +17,17 @@
  * Sizes and intervals come from the protocol. The members of struct gossip and
  * the SEARCH constants are fitted to tests/daemon/test_traffic.py `sweep`.
  */
-#include "traffic_model.h"
+#include "swarm_fleet_private.h"
 
 #include <math.h>
 #include <stdbool.h>
 
-#include "change_lanes.h"
-#include "qres/link.h"
-#include "mask_traffic.h"
-#include "norm_proof.h"
 #include "qres/change.h"
+#include "qres/link.h"
 #include "qres/swarm.h"
+#include "swarm_masking.h"
+#include "swarm_privacy.h"
+#include "swarm_proof.h"
 
 #define DAY_S  86400.0
 #define HOUR_S 3600.0

@@ -3,12 +3,9 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 4 to 6.
  */
-#include "mask_aggregator.h"
+#include "swarm_masking_private.h"
 
 #include <string.h>
-
-#include "mask_complaint.h"
-#include "mask_opening.h"
 
 static unsigned count_members(uint32_t members) {
     unsigned count = 0;

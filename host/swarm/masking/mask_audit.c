@@ -3,12 +3,11 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 8.
  */
-#include "mask_audit.h"
+#include "swarm_masking_private.h"
 
 #include <string.h>
 
-#include "commitment.h"
-#include "mask_update.h"
+#include "swarm_proof.h"
 
 static unsigned is_in(uint32_t members, unsigned position) {
     return members >> position & 1u;

@@ -3,7 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 6.
  */
-#include "mask_complaint.h"
+#include "swarm_masking_private.h"
 
 /* Whether the dealer has sealed something else than it said. */
 static int is_right(const uint8_t *bytes, const struct mask_round *round,

@@ -3,11 +3,11 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 1.
  */
-#include "mask_hash.h"
+#include "swarm_masking.h"
 
 #include <string.h>
 
-#include "ristretto.h"
+#include "swarm_crypto.h"
 
 void mask_hash(const char *purpose, const struct qres_part *parts, size_t count,
                void *out, size_t size) {

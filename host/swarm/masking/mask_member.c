@@ -3,11 +3,10 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 4.
  */
-#include "mask_member.h"
+#include "swarm_masking_private.h"
 
 #include <string.h>
 
-#include "mask_complaint.h"
 #include "shamir.h"
 
 /* ---- what is said -------------------------------------------------------- */

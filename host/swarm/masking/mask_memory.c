@@ -3,13 +3,13 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 9.
  */
-#include "mask_memory.h"
+#include "swarm_masking.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "output.h"
+#include "base_io.h"
 
 enum {
     VERSION = 4,

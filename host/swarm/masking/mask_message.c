@@ -3,12 +3,11 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 3.
  */
-#include "mask_message.h"
+#include "swarm_masking_private.h"
 
 #include <string.h>
 
-#include "norm_proof.h"
-#include "pads.h"
+#include "swarm_proof.h"
 
 enum { PURPOSE_SIZE = 14 };
 

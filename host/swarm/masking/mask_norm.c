@@ -3,11 +3,11 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 3, spec/proof.md.
  */
-#include "mask_norm.h"
+#include "swarm_masking.h"
 
 #include <string.h>
 
-#include "proof_context.h"
+#include "swarm_proof.h"
 
 enum { PROFILE_MASKED = 1, PROFILE_ON_DEMAND = 2 };
 

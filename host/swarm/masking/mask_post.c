@@ -4,12 +4,10 @@
  * Module: swarm/masking. Spec: spec/masking.md 9. To each member one message is
  * under way, so that a receiver has one place for each sender.
  */
-#include "mask_post.h"
+#include "swarm_masking_private.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "mask_traffic.h"
 
 #define WAIT_US     UINT64_C(300000) /* before what is missing goes again */
 #define WAIT_MAX_US UINT64_C(3000000)

@@ -3,7 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 2.
  */
-#include "mask_roster_file.h"
+#include "swarm_masking.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,12 +3,12 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 2.
  */
-#include "mask_round.h"
+#include "swarm_masking_private.h"
 
 #include <string.h>
 
-#include "change_lanes.h"
-#include "norm_proof.h"
+#include "swarm_privacy.h"
+#include "swarm_proof.h"
 
 static const uint8_t magic[4] = {'Q', 'R', 'M', '1'};
 

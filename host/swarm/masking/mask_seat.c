@@ -3,13 +3,10 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 4 and 9.
  */
-#include "mask_seat.h"
+#include "swarm_masking_private.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "mask_debts.h"
-#include "mask_norm.h"
 
 /* On demand alone: without proofs. Summaries are shorter. */
 #define MANIFEST_MAX                                                           \

@@ -3,7 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 4.
  */
-#include "mask_update.h"
+#include "swarm_masking_private.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 1, 4.
  */
-#include "pads.h"
+#include "swarm_masking_private.h"
 
 #include <sodium.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 4, 6.
  */
-#include "sealing.h"
+#include "swarm_masking_private.h"
 
 #include <string.h>
 

@@ -10,7 +10,7 @@
 #ifndef SHAMIR_H
 #define SHAMIR_H
 
-#include "ristretto.h"
+#include "swarm_crypto.h"
 
 /*
  * The share of one position.

@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/event_log.md.
  */
-#include "event_log.h"
+#include "swarm_member_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "event_memory.h"
 #include "qres/roster.h"
 
 /* Offset in the body of a NODE record: spec 2. */

@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/event_log.md.
  */
-#include "event_record.h"
+#include "swarm_member_private.h"
 
 #include <string.h>
 

@@ -3,13 +3,12 @@
  *
  * Module: swarm/member. Spec: spec/event_log.md.
  */
-#include "event_replay.h"
+#include "swarm_member_private.h"
 
 #include <string.h>
 
-#include "node_keys.h"
 #include "qres/roster.h"
-#include "reputation_pack.h"
+#include "swarm_crypto.h"
 
 static int verify(void *context, const uint8_t key[QRES_KEY_SIZE],
                   const uint8_t *message, size_t size,

@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/event_log.md 4.
  */
-#include "event_tap.h"
+#include "swarm_member_private.h"
 
 #include <string.h>
 

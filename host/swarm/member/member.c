@@ -3,17 +3,13 @@
  *
  * Module: swarm/member. Spec: spec/protocol.md 7 to 10.
  */
-#include "host_member.h"
+#include "swarm_member_private.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "delivery.h"
-#include "event_log.h"
-#include "member_state.h"
-#include "node_number.h"
-#include "reputation_pack.h"
+#include "swarm_fleet.h"
 
 /* ---- member diagnosis ---------------------------------------------------- */
 

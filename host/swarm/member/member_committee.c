@@ -3,12 +3,10 @@
  *
  * Module: swarm/member. Spec: spec/committee.md.
  */
-#include "member_committee.h"
+#include "swarm_member_private.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#include "member_state.h"
 
 enum { VOTE_RECORD_SIZE = 4 }; /* next_vote, in the journal */
 

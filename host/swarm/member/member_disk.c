@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/store.md 3 and 6.
  */
-#include "member_disk.h"
+#include "swarm_member_private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,8 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/mind.md 10, spec/event_log.md 2.
  */
-#include "event_log.h"
-#include "member_state.h"
+#include "swarm_member_private.h"
 
 const struct qres_mind *member_learner(const struct member *member) {
     return &member->mind;

@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/certificates.md 3 and 5.
  */
-#include "member_renewals.h"
+#include "swarm_member.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,9 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "dir_list.h"
-#include "node_number.h"
-#include "output.h"
+#include "base_io.h"
+#include "swarm_fleet.h"
 
 #define BAN_PREFIX "banned-"
 

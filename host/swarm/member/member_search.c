@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/link.md 10.
  */
-#include "member_search.h"
+#include "swarm_member.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,11 +13,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "dir_list.h"
-#include "join_file.h"
-#include "node_number.h"
-#include "output.h"
-#include "revocation_file.h"
+#include "base_io.h"
+#include "swarm_fleet.h"
 
 enum { PATH_SIZE = 4096, ID_DIGITS = 8 };
 enum verdict { UNKNOWN, MATCHING, FOREIGN };

@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/vector.md.
  */
-#include "member_vector.h"
+#include "swarm_member_private.h"
 
 #include <inttypes.h>
 #include <math.h>

@@ -3,14 +3,13 @@
  *
  * Module: swarm/member.
  */
-#include "member_words.h"
+#include "swarm_member.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "fleet_view.h"
-#include "link_address.h"
+#include "swarm_fleet.h"
 
 static void name_contacts(const struct member_status *status,
                           const struct join_file *file, char *out) {

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node_number.h"
+#include "swarm_fleet.h"
 
-#include "neighbouring_parts.h"
+#include "swarm_member_private.h"
 
 #define MILLION      1000000
 #define READING_MOST INT64_C(1000000000000) /* in its own unit */

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "neighbouring_parts.h"
+#include "swarm_member_private.h"
 
 enum {
     VERSION = 1,

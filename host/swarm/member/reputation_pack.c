@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/store.md 7.1.
  */
-#include "reputation_pack.h"
+#include "swarm_member_private.h"
 
 #include <string.h>
 

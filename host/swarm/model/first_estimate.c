@@ -3,11 +3,11 @@
  *
  * Module: swarm/model. Spec: spec/first_estimate.md.
  */
-#include "first_estimate.h"
+#include "swarm_model.h"
 
 #include <string.h>
 
-#include "bottleneck_blocks.h"
+#include "analysis_training.h"
 
 /* Offsets in a datagram. A request ends after AT_PAGE. */
 enum {

@@ -3,13 +3,13 @@
  *
  * Module: swarm/model. Spec: spec/projection.md.
  */
-#include "model_file.h"
+#include "swarm_model_private.h"
 
 #include <sodium.h>
 #include <stdio.h>
 
-#include "buffer.h"
-#include "npy_header.h"
+#include "base_collections.h"
+#include "text_codec.h"
 
 #define DIGEST_PREFIX "qres weights 1"
 #define KEY_DIGITS    20

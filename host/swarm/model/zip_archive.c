@@ -3,7 +3,7 @@
  *
  * Module: swarm/model. zlib provides decompression and the checksum.
  */
-#include "zip_archive.h"
+#include "swarm_model_private.h"
 
 void zip_archive_free(struct zip_archive *archive) {
     for (size_t i = 0; i < archive->count; i++) {
@@ -18,7 +18,7 @@ void zip_archive_free(struct zip_archive *archive) {
 #define ZLIB_CONST
 #include <zlib.h>
 
-#include "buffer.h"
+#include "base_collections.h"
 
 /* The signature and fixed size of each kind of record. */
 #define LOCAL_MAGIC   0x04034b50u

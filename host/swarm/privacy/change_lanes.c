@@ -3,7 +3,7 @@
  *
  * Module: swarm/privacy. Spec: spec/privacy.md 8.
  */
-#include "change_lanes.h"
+#include "swarm_privacy_private.h"
 
 enum { TAIL_EXPONENT = 72 }; /* the noise exceeds its room once in e^72 */
 

@@ -3,7 +3,7 @@
  *
  * Module: swarm/privacy. Spec: spec/privacy.md 7.
  */
-#include "noise_share.h"
+#include "swarm_privacy_private.h"
 
 #include <math.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Module: swarm/privacy. Spec: spec/privacy.md 4 and 5.
  */
-#include "privacy_budget.h"
+#include "swarm_privacy.h"
 
 #include <errno.h>
 #include <math.h>
@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "output.h"
+#include "base_io.h"
 #include "qres/hash.h"
 
 enum {

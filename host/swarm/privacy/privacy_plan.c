@@ -3,7 +3,7 @@
  *
  * Module: swarm/privacy. Spec: spec/privacy.md 6.
  */
-#include "privacy_plan.h"
+#include "swarm_privacy.h"
 
 #include <math.h>
 #include <stdio.h>

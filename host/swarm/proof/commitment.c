@@ -3,7 +3,7 @@
  *
  * Module: swarm/proof. Spec: spec/proof.md.
  */
-#include "commitment.h"
+#include "swarm_proof.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Module: swarm/proof. Spec: spec/proof.md. All here is public.
  */
-#include "norm_equation.h"
+#include "swarm_proof_private.h"
 
 #include <stdlib.h>
 #include <string.h>

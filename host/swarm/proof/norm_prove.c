@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "norm_relation.h"
+#include "swarm_proof_private.h"
 
 /* What the prover has; wiped before it is freed. */
 struct prover {

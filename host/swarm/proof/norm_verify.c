@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "norm_equation.h"
+#include "swarm_proof_private.h"
 
 struct batch {
     const struct norm_claim *claims;

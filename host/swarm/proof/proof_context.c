@@ -3,7 +3,7 @@
  *
  * Module: swarm/proof. Spec: spec/proof.md.
  */
-#include "proof_context.h"
+#include "swarm_proof.h"
 
 static void push_number(struct qres_blake3 *hash, uint64_t value, size_t size) {
     uint8_t bytes[8];

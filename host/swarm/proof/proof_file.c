@@ -3,17 +3,16 @@
  *
  * Module: swarm/proof.
  */
-#include "proof_file.h"
+#include "swarm_proof.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_look.h"
-#include "output.h"
-#include "scalar_text.h"
-#include "secret_file.h"
-#include "json_writer.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "swarm_crypto.h"
 
 enum { TEXT_MAX = 8192 }; /* an opening takes up to 13 bytes per value */
 

@@ -4,7 +4,7 @@
  * Module: swarm/proof. Spec: spec/proof.md. A message is the size of its label,
  * the label, the size of the data, the data; sizes have 8 bytes.
  */
-#include "transcript.h"
+#include "swarm_proof_private.h"
 
 #include <string.h>
 

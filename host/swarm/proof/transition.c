@@ -3,11 +3,10 @@
  *
  * Module: swarm/proof. Spec: spec/proof.md.
  */
-#include "transition.h"
+#include "swarm_proof.h"
 
 #include <string.h>
 
-#include "learned_step.h"
 #include "qres/hash.h"
 #include "qres/neuron.h"
 

@@ -3,13 +3,12 @@
  *
  * Module: table/batch.
  */
-#include "batch_cast.h"
+#include "table_batch_private.h"
 
 #include <float.h>
 #include <math.h>
 
-#include "batch_text.h"
-#include "number.h"
+#include "text_number.h"
 
 #define TWO_TO_63 9223372036854775808.0
 

@@ -3,7 +3,7 @@
  *
  * Module: table/batch.
  */
-#include "batch_column.h"
+#include "table_batch.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -7,12 +7,11 @@
  * with scalar_compare turns a filter into a range of keys, so rows and
  * statistics are judged by one exact rule, whatever the kinds.
  */
-#include "batch_filter.h"
+#include "table_batch_private.h"
 
 #include <math.h>
 #include <string.h>
 
-#include "batch_kernels.h"
 #include "qres/fix.h"
 
 #define THREE_WAY(left, right) (((left) > (right)) - ((left) < (right)))

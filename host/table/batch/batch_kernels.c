@@ -5,7 +5,7 @@
  * vectors, so each loop is compiled a second time for AVX2. AArch64 needs no
  * second form.
  */
-#include "batch_kernels.h"
+#include "table_batch_private.h"
 
 #include "qres/kernels.h"
 

@@ -3,7 +3,7 @@
  *
  * Module: table/batch.
  */
-#include "batch_schema.h"
+#include "table_batch.h"
 
 #include <stdlib.h>
 #include <string.h>

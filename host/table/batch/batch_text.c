@@ -3,7 +3,7 @@
  *
  * Module: table/batch.
  */
-#include "batch_text.h"
+#include "table_batch_private.h"
 
 #include <errno.h>
 #include <math.h>
@@ -12,11 +12,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "moment.h"
-#include "native_only.h"
-#include "number.h"
-#include "scalar_text.h"
-#include "shortest.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "text_number.h"
+#include "text_time.h"
 
 #define DAY_S       86400
 #define CYCLE_DAYS  146097 /* the Gregorian calendar repeats after 400 years */

@@ -3,7 +3,7 @@
  *
  * Module: table/batch.
  */
-#include "batch_type.h"
+#include "table_batch_private.h"
 
 #include <math.h>
 #include <stdio.h>

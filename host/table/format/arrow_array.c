@@ -3,14 +3,13 @@
  *
  * Module: table/format.
  */
-#include "arrow_array.h"
+#include "table_format_private.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "arrow_values.h"
-#include "windows_1252.h"
+#include "base_io.h"
 
 #define ARROW_BUFFER_MAX 4 /* of views: validity, views, data, its size */
 

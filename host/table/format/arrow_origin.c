@@ -3,7 +3,7 @@
  *
  * Module: table/format.
  */
-#include "arrow_origin.h"
+#include "table_format_private.h"
 
 #include <string.h>
 

@@ -3,13 +3,11 @@
  *
  * Module: table/format.
  */
-#include "arrow_plan.h"
+#include "table_format_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "arrow_origin.h"
 
 #define ARROW_ENUM_ORIGIN_MAX 8192
 #define ARROW_UNIT_MAX        64

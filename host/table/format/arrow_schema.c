@@ -4,13 +4,11 @@
  * Module: table/format. Each child and dictionary owns its strings, so that it
  * can be moved out and released alone.
  */
-#include "arrow_schema.h"
+#include "table_format.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "arrow_origin.h"
 
 struct arrow_strings {
     struct qres_buffer metadata;

@@ -5,7 +5,7 @@
  * arbitrary. The interface does not state the sizes of buffers, so offsets are
  * trusted once they are in order.
  */
-#include "arrow_source.h"
+#include "table_format_private.h"
 
 #include <string.h>
 

@@ -3,14 +3,11 @@
  *
  * Module: table/format.
  */
-#include "arrow_target.h"
+#include "table_format_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "arrow_array.h"
-#include "arrow_origin.h"
 
 /* ---- the type ----------------------------------------------------------- */
 

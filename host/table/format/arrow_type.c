@@ -3,7 +3,7 @@
  *
  * Module: table/format.
  */
-#include "arrow_type.h"
+#include "table_format_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,9 +3,9 @@
  *
  * Module: table/format.
  */
-#include "arrow_values.h"
+#include "table_format_private.h"
 
-#include "fault.h"
+#include "base_io.h"
 
 struct qres_cell arrow_value_at(const struct qres_cells *cells, unsigned width,
                                 uint64_t row) {

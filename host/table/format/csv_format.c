@@ -3,16 +3,15 @@
  *
  * Module: table/format.
  */
-#include "csv_format.h"
+#include "table_format_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_quotes.h"
-#include "cell_text.h"
-#include "meaning.h"
-#include "native_only.h"
-#include "row_reader.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "text_codec.h"
+#include "text_csv.h"
 
 #define CSV_DETECT_SIZE 65536
 

@@ -3,12 +3,12 @@
  *
  * Module: table/format.
  */
-#include "format_table.h"
+#include "table_format.h"
 
 #include <string.h>
 #include <strings.h>
 
-#include "json_text.h"
+#include "base_json.h"
 
 /* Content is matched from the last entry to the first: CSV accepts any text. */
 static const struct format_entry *const format_entries[] = {

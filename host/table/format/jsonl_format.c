@@ -5,9 +5,9 @@
  */
 #include <math.h>
 
-#include "json_text.h"
-#include "native_only.h"
-#include "value_printer.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "table_format_private.h"
 
 static int put_json_value(struct format_writer *writer, uint32_t index,
                           const struct series_value *value) {
@@ -34,7 +34,10 @@ static int put_json_value(struct format_writer *writer, uint32_t index,
     return result == QRES_OK ? qres_buffer_put(out, "\"", quotes) : result;
 }
 
-/* As input, JSON Lines is one layout of a text table (rewrite.h). */
+/*
+ * As input, JSON Lines is one layout of a text table ("Rewriting as rows" in
+ * text_codec.h).
+ */
 const struct format_entry jsonl_format = {.name = "jsonl",
                                           .extensions = ".jsonl .ndjson ",
                                           .row_end = "}\n",

@@ -3,10 +3,10 @@
  *
  * Module: table/format.
  */
-#include "value_printer.h"
+#include "table_format_private.h"
 
-#include "batch_text.h"
-#include "scalar_text.h"
+#include "base_collections.h"
+#include "table_batch.h"
 
 void value_printer_prepare(const struct format_writer *writer,
                            const struct qres_batch *batch,

@@ -3,13 +3,12 @@
  *
  * Module: text/codec. Spec: spec/table.md 5.
  */
-#include "array.h"
+#include "text_codec.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "npy_header.h"
-#include "scalar_text.h"
+#include "base_collections.h"
 
 #define MAGIC_SIZE        6
 #define WRITTEN_HEAD_SIZE 128 /* 67 to 98 bytes, padded to a multiple of 64 */

@@ -3,12 +3,11 @@
  *
  * Module: text/codec. Spec: spec/table.md 8.2.
  */
-#include "json_layout.h"
+#include "text_codec_private.h"
 
 #include <string.h>
 
-#include "json_leaves.h"
-#include "rewrite.h"
+#include "base_json.h"
 
 #define OFFERS_PER_ADOPTION 32
 

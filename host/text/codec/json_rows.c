@@ -3,12 +3,12 @@
  *
  * Module: text/codec. Spec: spec/table.md 8.6.
  */
-#include "json_rows.h"
+#include "text_codec_private.h"
 
 #include <string.h>
 
-#include "cell_text.h"
-#include "json_leaves.h"
+#include "base_collections.h"
+#include "base_json.h"
 
 int qres_json_line_unescape(struct qres_cell line, struct qres_buffer *out) {
     size_t end = out->size;

@@ -6,16 +6,14 @@
  * Objects may lack some keys. Those whose keys can stand in one list without
  * changing places share an order.
  */
-#include "json_survey.h"
+#include "text_codec_private.h"
 
 #include <string.h>
 
-#include "cell_text.h"
-#include "column_union.h"
-#include "dialect_line.h"
-#include "fault.h"
-#include "json_document.h"
-#include "json_rows.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "text_csv.h"
 
 #define PIECE_SIZE 16384
 
@@ -189,7 +187,10 @@ static bool has_order(const struct u32_array *order,
     return true;
 }
 
-/* An object that fits no order is stored verbatim; see json_rows.h. */
+/*
+ * An object that fits no order is stored verbatim; see "JSON rows" in
+ * text_codec.h.
+ */
 static int take_order(struct qres_json_keys *keys) {
     for (uint32_t i = 0; i <= QRES_JSON_ORDERS; i++) {
         if (has_order(&keys->orders[i], &keys->own)) {

@@ -3,15 +3,14 @@
  *
  * Module: text/codec.
  */
-#include "meaning.h"
+#include "text_codec_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "native_only.h"
-#include "number_text.h"
-#include "number.h"
+#include "base_io.h"
+#include "text_number.h"
 
 #define DAY_NS   INT64_C(86400000000000)
 #define WORD_MAX 16

@@ -5,13 +5,12 @@
  * of all tell the answer: it is the same whatever the order of the rows and
  * wherever groups end. A slip of a logger in a long column changes nothing.
  */
-#include "meaning_counts.h"
+#include "text_codec_private.h"
 
 #include <string.h>
 
-#include "meaning.h"
-#include "native_only.h"
-#include "number_text.h"
+#include "base_io.h"
+#include "text_number.h"
 
 /* One in so many is a slip. */
 #define SLIP 250

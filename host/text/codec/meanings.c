@@ -6,14 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_class.h"
-#include "column_cells.h"
-#include "column_role.h"
-#include "json_rows.h"
-#include "meaning_counts.h"
-#include "meaning.h"
-#include "number_text.h"
-#include "text_coder.h"
+#include "text_codec_private.h"
+#include "text_csv.h"
+#include "text_number.h"
+#include "text_shape.h"
 
 #define PRINTED_COUNT 128 /* cells at a time */
 

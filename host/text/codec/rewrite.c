@@ -10,16 +10,16 @@
  *           or varint 4 * edge + 2 * is_end + 1
  *   per order a varint a column
  */
-#include "rewrite.h"
+#include "text_codec_private.h"
 
 #include <string.h>
 
-#include "cell_text.h"
-#include "dialect_line.h"
-#include "fault.h"
+#include "base_collections.h"
+#include "base_io.h"
 #include "qres/bits.h"
 #include "qres/file.h"
-#include "text_layer.h"
+#include "text_csv.h"
+#include "text_encoding.h"
 
 /* Before a line that is as it was but would be taken for a row. */
 static const uint8_t plain_mark[2] = {0x1b, '\t'};

@@ -5,10 +5,8 @@
  */
 #include <string.h>
 
-#include "cell_form.h"
-#include "json_rows.h"
-#include "rewrite.h"
-#include "text_coder.h"
+#include "text_codec_private.h"
+#include "text_csv.h"
 
 /* ---- the envelope ---------------------------------------------------- */
 

@@ -7,10 +7,9 @@
  * Values keep their bytes, except that quotes in strings are doubled as in CSV.
  * Where members come in several orders one more column says which.
  */
-#include "fault.h"
-#include "header.h"
-#include "json_rows.h"
-#include "rewrite.h"
+#include "base_io.h"
+#include "text_codec_private.h"
+#include "text_csv.h"
 
 #include <stdlib.h>
 #include <string.h>

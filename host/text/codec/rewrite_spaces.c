@@ -9,10 +9,9 @@
  */
 #include <string.h>
 
-#include "cell_form.h"
-#include "data_run.h"
-#include "fault.h"
-#include "rewrite.h"
+#include "base_io.h"
+#include "text_codec_private.h"
+#include "text_csv.h"
 
 #define LINES_MAX 64 /* of a text that are looked at */
 

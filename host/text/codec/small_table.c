@@ -3,15 +3,13 @@
  *
  * Module: text/codec. Spec: spec/table.md 4.1 and 6.
  */
-#include "small_table.h"
+#include "text_codec_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "qres/bits.h"
-#include "table_remix.h"
-#include "text_coder.h"
-#include "text_mixer.h"
+#include "text_csv.h"
 
 #define SMALL_TEXT_MAX ((size_t)256 << 10)
 #define SMALL_BUDGET   ((size_t)64 << 10) /* an eighth of a second */

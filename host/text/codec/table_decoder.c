@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "column_cells.h"
-#include "fault.h"
-#include "json_rows.h"
+#include "base_io.h"
+#include "text_codec_private.h"
+#include "text_shape.h"
 
 #define OUT_SIZE ((size_t)1 << 16)
 /* The slots of a block of rows should fit the first-level cache. */

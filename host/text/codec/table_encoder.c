@@ -6,21 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "header.h"
-#include "meaning_counts.h"
-#include "pattern_encoder.h"
+#include "base_io.h"
 #include "qres/file.h"
-#include "cell_run.h"
-#include "fault.h"
-#include "row_reader.h"
-#include "table.h"
-#include "text_coder.h"
-#include "ulp_offsets.h"
-#include "number.h"
-#include "shape_detect.h"
-#include "table_remix.h"
-#include "words.h"
-#include "zone_groups.h"
+#include "text_codec_private.h"
+#include "text_csv.h"
+#include "text_number.h"
+#include "text_shape.h"
 
 /* ---- text column --------------------------------------------------------- */
 
@@ -130,7 +121,7 @@ struct qres_table_encoder {
     struct qres_row_reader rows_in;
     struct qres_table_start start; /* for its `inspect` */
     uint32_t group_rows;
-    uint32_t look_ahead; /* see zone_groups.h */
+    uint32_t look_ahead; /* see zone_groups.c */
     struct qres_table_group group;
     struct column_parser *parsers; /* [group.columns] */
     struct cell_array cells;       /* [rows] of one column */

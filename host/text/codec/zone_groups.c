@@ -3,7 +3,7 @@
  *
  * Module: text/codec. Spec: spec/table.md 3.6.
  */
-#include "zone_groups.h"
+#include "text_codec_private.h"
 
 #include <string.h>
 

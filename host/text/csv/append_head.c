@@ -5,15 +5,9 @@
  * names in other quotes, below another title, or no head. What its first line
  * is can be told from the table's own rows: they are put below it.
  */
-#include "append_head.h"
+#include "text_csv_private.h"
 
 #include <string.h>
-
-#include "header.h"
-#include "cell_form.h"
-#include "data_run.h"
-#include "dialect_line.h"
-#include "name_list.h"
 
 #define TOP_LINES  40 /* of the text that are looked at */
 #define LAST_LINES 60 /* rows of the table below them */

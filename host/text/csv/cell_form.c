@@ -3,7 +3,7 @@
  *
  * Module: text/csv. Lists are in lower case, with a space around each word.
  */
-#include "cell_form.h"
+#include "text_csv_private.h"
 
 #include <string.h>
 

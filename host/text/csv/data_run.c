@@ -3,13 +3,9 @@
  *
  * Module: text/csv. Rules: docs/reference/text-tables.md.
  */
-#include "data_run.h"
+#include "text_csv_private.h"
 
 #include <string.h>
-
-#include "cell_form.h"
-#include "dialect_line.h"
-#include "header.h"
 
 #define SHAPE_CELLS    32   /* leading cells that describe a line */
 #define KEY_COUNT      32   /* leading rows in which a key may repeat */

@@ -9,13 +9,10 @@
  */
 #include <string.h>
 
-#include "cell_text.h"
-#include "header.h"
-#include "cell_form.h"
-#include "data_run.h"
-#include "table.h"
-#include "text_coder.h"
+#include "base_collections.h"
 #include "qres/bits.h"
+#include "text_csv_private.h"
+#include "text_number.h"
 
 #define PROBE_ROWS       100
 #define SECTION_ROWS_MIN 25

@@ -3,13 +3,9 @@
  *
  * Module: text/csv.
  */
-#include "dialect_line.h"
+#include "text_csv.h"
 
 #include <string.h>
-
-#include "cell_form.h"
-#include "header.h"
-#include "text_line.h"
 
 static bool begins_with_number(struct qres_cell cell) {
     size_t at = 0;

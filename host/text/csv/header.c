@@ -7,12 +7,9 @@
  * are taken as rows, and the search goes down to the first line that votes for
  * a row. The last line before it that is not units has the names.
  */
-#include "header.h"
+#include "text_csv_private.h"
 
-#include "data_run.h"
-#include "dialect_line.h"
-#include "head_lines.h"
-#include "native_only.h"
+#include "base_io.h"
 
 static bool has_all_columns(const struct head_lines *lines, uint32_t index) {
     return lines->all.items[index].cells == lines->columns;

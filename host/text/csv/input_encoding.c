@@ -3,14 +3,13 @@
  *
  * Module: text/csv. Spec: spec/table.md 6.1 and 8.9.
  */
-#include "input_encoding.h"
+#include "text_csv.h"
 
 #include <string.h>
 
-#include "encoding_guess.h"
 #include "qres/file.h"
-#include "table.h"
-#include "text_layer.h"
+#include "text_encoding.h"
+#include "text_number.h"
 
 /* Of the encodings of iconv, these have ASCII among their second bytes. */
 static uint8_t double_byte_layer(const struct text_encoding *encoding) {

@@ -3,10 +3,7 @@
  *
  * Module: text/csv. Spec: spec/table.md 6.
  */
-#include "name_list.h"
-
-#include "cell_form.h"
-#include "text_line.h"
+#include "text_csv_private.h"
 
 #define NUMBER_MAX 9999
 

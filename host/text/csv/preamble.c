@@ -7,9 +7,8 @@
  * with words nearest above it contains the header row, along with any rows of
  * groups, types and units.
  */
-#include "head_lines.h"
-#include "header.h"
-#include "native_only.h"
+#include "base_io.h"
+#include "text_csv_private.h"
 
 #define BLOCK_LINES 24 /* above the last line of words that may be the header */
 #define REMARKS_MAX 8  /* between the rows and a header row of unusual names */

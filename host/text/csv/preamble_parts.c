@@ -3,12 +3,9 @@
  *
  * Module: text/csv. Rules: docs/reference/text-tables.md.
  */
-#include "preamble_parts.h"
+#include "text_csv_private.h"
 
 #include <string.h>
-
-#include "cell_form.h"
-#include "data_run.h"
 
 #define KEY_SIZE_MAX   80
 #define KEY_SPACES_MAX 6 /* more make a sentence */

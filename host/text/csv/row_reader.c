@@ -7,9 +7,9 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "buffer.h"
+#include "base_collections.h"
 #include "qres/kernels.h"
-#include "row_reader.h"
+#include "text_csv_private.h"
 
 #define CHUNK_SIZE   ((size_t)1 << 16)
 #define RUN_ROWS     256

@@ -6,8 +6,7 @@
  * Bit masks mark the delimiters of a block. Every delimiter yields a span, and
  * a row is accepted if its line feed ends the expected span.
  */
-#include "byte_mask.h"
-#include "row_reader.h"
+#include "text_csv_private.h"
 
 #if defined(QRES_AVX2)
 #include <immintrin.h>

@@ -3,13 +3,12 @@
  *
  * Module: text/csv. Spec: spec/table.md 6.
  */
-#include "table_names.h"
+#include "text_csv_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "name_list.h"
-#include "utf8.h"
+#include "base_io.h"
 
 /* Copies the listed names, with one space for each run of white space. */
 static int copy_listed(const struct qres_dialect *dialect,

@@ -6,16 +6,15 @@
  *   raw:    u8 0, per text: varint size, bytes
  *   model:  u8 1, varint size of the stuffed text, range coder bytes
  *   mixed:  u8 2, and the same with the model of text_mixer.c
- *   pattern: u8 3, see pattern_page.h
+ *   pattern: u8 3, see pattern_page.c
  *
  * Stuffed: each text ends with 00; a 00 or 01 in it becomes 01 01, 01 02.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_coder.h"
-#include "pattern_page.h"
-#include "text_mixer.h"
+#include "text_csv_private.h"
+#include "text_number.h"
 
 #define PAGE_RAW   0
 #define PAGE_MODEL 1

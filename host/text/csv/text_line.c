@@ -3,13 +3,9 @@
  *
  * Module: text/csv.
  */
-#include "text_line.h"
+#include "text_csv_private.h"
 
 #include <string.h>
-
-#include "cell_form.h"
-#include "dialect_line.h"
-#include "header.h"
 
 #define SHARED_NAMES_MAX 64 /* that are compared */
 

@@ -8,7 +8,7 @@
  * for a bit: its frequency in that context, and its frequency after the same
  * recent bits in any context of that kind. A linear mixer adds their logits.
  */
-#include "text_mixer.h"
+#include "text_csv_private.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

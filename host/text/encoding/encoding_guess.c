@@ -4,11 +4,11 @@
  * Module: text/encoding. Tables have few words, so the guess rests on the
  * structure of single fields instead of on the statistics of a language.
  */
-#include "encoding_guess.h"
+#include "text_encoding.h"
 
 #include <string.h>
 
-#include "native_only.h"
+#include "base_io.h"
 
 #define FIELDS_ENOUGH 32
 
@@ -121,7 +121,10 @@ static enum reading read_pair(struct qres_cell field, size_t at, bool in_word) {
     uint8_t first = field.text[at];
     uint8_t second = qres_cell_byte(field, at + 1);
 
-    /* A second byte 7f or ff may come from a layer; see text_layer.h. */
+    /*
+     * A second byte 7f or ff may come from a layer; see "Text layer" in
+     * text_encoding.h.
+     */
     if (second < 0x40 || second == 0xfd || second == 0xfe || first > 0xfc ||
         is_byte_in(first, "\x80\x85\x86\xa0\xeb\xec") ||
         (first >= 0xef && first <= 0xf9)) {

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "native_only.h"
-#include "system_iconv.h"
+#include "base_io.h"
+#include "text_encoding_private.h"
 
 /* In upper case, without punctuation. */
 static const struct {

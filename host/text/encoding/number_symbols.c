@@ -3,7 +3,7 @@
  *
  * Module: text/encoding.
  */
-#include "number_symbols.h"
+#include "text_encoding.h"
 
 /* No first byte here can begin a character of UTF-8. */
 static const struct {

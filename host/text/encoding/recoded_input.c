@@ -3,16 +3,14 @@
  *
  * Module: text/encoding.
  */
-#include "recoded_input.h"
+#include "text_encoding_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_text.h"
-#include "encoding_guess.h"
-#include "native_only.h"
-#include "text_layer.h"
+#include "base_collections.h"
+#include "base_io.h"
 
 #define PIECE_SIZE 65536
 #define FIELD_MAX  ((size_t)1 << 22) /* longer ones are converted in parts */

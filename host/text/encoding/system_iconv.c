@@ -3,9 +3,9 @@
  *
  * Module: text/encoding.
  */
-#include "system_iconv.h"
+#include "text_encoding_private.h"
 
-#include "platform.h"
+#include "base_platform.h"
 
 #define STEP_SIZE 4096
 

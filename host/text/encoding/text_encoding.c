@@ -3,15 +3,12 @@
  *
  * Module: text/encoding.
  */
-#include "text_encoding.h"
+#include "text_encoding_private.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "system_iconv.h"
-#include "text_layer.h"
-#include "utf8.h"
-#include "windows_1252.h"
+#include "base_io.h"
 
 /* ---- scanning ----------------------------------------------------------- */
 

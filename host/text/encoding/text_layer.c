@@ -3,11 +3,11 @@
  *
  * Module: text/encoding. Spec: spec/table.md 8.9.
  */
-#include "text_layer.h"
+#include "text_encoding.h"
 
 #include <string.h>
 
-#include "utf8.h"
+#include "base_io.h"
 
 #define ODD_BYTE 0xf8 /* begins the stored form of an odd last byte */
 

@@ -3,14 +3,14 @@
  *
  * Module: text/layout.
  */
-#include "layout_columns.h"
+#include "text_layout_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_text.h"
-#include "header.h"
-#include "native_only.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "text_csv.h"
 
 #define SAMPLE_ROWS       64
 #define SAMPLE_CELLS      4096 /* wide tables need fewer rows */

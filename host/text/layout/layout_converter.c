@@ -3,11 +3,11 @@
  *
  * Module: text/layout. Spec: spec/table.md 8.4.
  */
-#include "layout_converter.h"
+#include "text_layout_private.h"
 
 #include <string.h>
 
-#include "text_line.h"
+#include "text_csv.h"
 
 #define GROUP_ROWS 256
 /* Escaping triples a text at most, and a stored line has at most 1 MiB. */

@@ -6,7 +6,7 @@
  * Numbers are written as letters, so that no reader mistakes the layout column
  * for values or timestamps, and --max-error leaves it alone.
  */
-#include "layout_format.h"
+#include "text_layout_private.h"
 
 #include <string.h>
 

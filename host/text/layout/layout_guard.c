@@ -3,7 +3,7 @@
  *
  * Module: text/layout.
  */
-#include "layout_guard.h"
+#include "text_layout_private.h"
 
 #include <string.h>
 

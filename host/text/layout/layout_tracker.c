@@ -3,13 +3,13 @@
  *
  * Module: text/layout. The rules are in docs/reference/text-tables.md.
  */
-#include "layout_tracker.h"
+#include "text_layout_private.h"
 
 #include <string.h>
 #include <strings.h>
 
-#include "fault.h"
-#include "text_line.h"
+#include "base_io.h"
+#include "text_csv.h"
 
 #define HELD_SIZE_MAX ((size_t)1 << 20)
 #define JUDGED_CELLS  64 /* of a line that may be a header row */

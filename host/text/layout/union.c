@@ -5,12 +5,9 @@
  */
 #include <stdio.h>
 
-#include "append_head.h"
-#include "data_run.h"
-#include "header.h"
-#include "name_list.h"
-#include "number_text.h"
-#include "union_parts.h"
+#include "text_csv.h"
+#include "text_layout_private.h"
+#include "text_number.h"
 
 #define NAMES_LINES_MAX 40 /* of a table, among which known names are sought */
 #define TITLES_MAX      5  /* lines above the names of a short one */

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "row_reader.h"
-#include "union.h"
+#include "text_csv.h"
+#include "text_layout.h"
 
 #define COLUMNS_TRIED 8
 

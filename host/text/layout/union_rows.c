@@ -6,10 +6,9 @@
  */
 #include <inttypes.h>
 
-#include "number.h"
-#include "number_text.h"
-#include "text_line.h"
-#include "union_parts.h"
+#include "text_csv.h"
+#include "text_layout_private.h"
+#include "text_number.h"
 
 #define ROWS_AT_ONCE 1024
 /* Units are sampled in the first so many rows, and then in one of so many. */

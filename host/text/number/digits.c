@@ -9,16 +9,14 @@
  * how far the decimal is from the float. Other magnitudes go through printf
  * and strtod, which give the same digits.
  */
-#include "digits.h"
+#include "text_number_private.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "number.h"
 #include "qres/fix.h"
-#include "shortest.h"
 
 #define PLACES_MAX QRES_DECIMAL_PLACES_MAX
 

@@ -3,7 +3,7 @@
  *
  * Module: text/number. Spec: spec/table.md 3.4.
  */
-#include "dress.h"
+#include "text_number.h"
 
 #include <string.h>
 

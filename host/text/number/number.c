@@ -3,14 +3,12 @@
  *
  * Module: text/number. Spec: spec/table.md 3.
  */
-#include "number.h"
+#include "text_number_private.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "dress.h"
 
 uint64_t qres_number_power(unsigned n) {
     return qres_figures_powers[n];

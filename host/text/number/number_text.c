@@ -3,11 +3,11 @@
  *
  * Module: text/number.
  */
-#include "number_text.h"
+#include "text_number.h"
 
 #include <string.h>
 
-#include "number_symbols.h"
+#include "text_encoding.h"
 
 #define FIGURE_MAX 64 /* bytes; longer cells are no numbers */
 

@@ -3,7 +3,7 @@
  *
  * Module: text/number. Spec: spec/table.md 4.4.
  */
-#include "pattern_page.h"
+#include "text_number.h"
 
 #include <stdlib.h>
 

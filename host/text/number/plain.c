@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "number.h"
+#include "text_number.h"
 
 int qres_plain_read(const struct qres_shape *shape,
                     const struct qres_number *number, uint64_t *bits) {

@@ -5,14 +5,13 @@
  * writer's choice, so floating point may find it; that it is within the
  * bound is asked of the cell itself, in float64.
  */
-#include "quantum.h"
+#include "text_number.h"
 
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "power_of_ten.h"
 #include "qres/cells.h"
 #include "qres/fix.h"
 

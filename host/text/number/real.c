@@ -4,15 +4,15 @@
  * Module: text/number. Spec: spec/table.md 3.2.
  *
  * Relies on correctly rounded strtod, strtof and printf, and on the C
- * locale, which the library selects in each of its threads (c_locale.h).
+ * locale, which the library selects in each of its threads ("C locale" in
+ * base_io.h).
  */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "digits.h"
-#include "number.h"
 #include "qres/fix.h"
+#include "text_number_private.h"
 
 static void trim_digits(struct qres_digits *digits,
                         const struct qres_shape *shape) {

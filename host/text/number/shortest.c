@@ -7,11 +7,10 @@
  * need. Fewer digits are a rounding of that number, and they name the float if
  * they are not further from it than half the gap to its neighbours.
  */
-#include "shortest.h"
+#include "text_number_private.h"
 
 #include <string.h>
 
-#include "number.h"
 #include "qres/fix.h"
 
 struct qres_binary qres_binary_split(double value, bool narrow) {

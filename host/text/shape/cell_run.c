@@ -7,18 +7,14 @@
  * its highest byte, and zeros fill it in front. A byte of the word is the
  * digit's value, so that everything above 9 is no digit.
  */
-#include "cell_run.h"
+#include "text_shape_private.h"
 
 #include <float.h>
 #include <string.h>
 
-#include "byte_mask.h"
-#include "decimal_vector.h"
-#include "digits.h"
-#include "dress.h"
-#include "number.h"
 #include "qres/fix.h"
-#include "shortest.h"
+#include "text_csv.h"
+#include "text_number.h"
 
 #define DAY_SECONDS    86400
 #define WORD_SIZE      8u

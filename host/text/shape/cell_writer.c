@@ -7,18 +7,14 @@
  * unusual, in the shape or in a cell, is left to qres_shape_write(), whose text
  * is the truth.
  */
-#include "cell_writer.h"
+#include "text_shape_private.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "byte_mask.h"
-#include "decimal_vector.h"
-#include "digits.h"
-#include "dress.h"
-#include "number.h"
-#include "shortest.h"
+#include "text_csv.h"
+#include "text_number.h"
 
 #define DIGITS       16 /* that are made of a magnitude */
 #define HALF         8  /* of them are in a word */

@@ -3,11 +3,10 @@
  *
  * Module: text/shape. Spec: spec/table.md 3, 4.
  */
-#include "column_cells.h"
+#include "text_shape_private.h"
 
-#include "fault.h"
+#include "base_io.h"
 #include "qres/bits.h"
-#include "ulp_offsets.h"
 
 int qres_odd_rows_open(struct qres_roll *odd,
                        const struct qres_table_group *group,

@@ -8,7 +8,7 @@
  * format are byte comparisons, and one shuffle aligns the digits. Lanes are
  * narrow until a cell does not fit.
  */
-#include "decimal_vector.h"
+#include "text_shape_private.h"
 
 #include <string.h>
 

@@ -5,9 +5,8 @@
  */
 #include <string.h>
 
-#include "cell_class.h"
-#include "dress.h"
-#include "shape_detect.h"
+#include "text_number.h"
+#include "text_shape_private.h"
 
 static void cut(struct qres_cell *cell, size_t before, size_t after) {
     cell->text += before;

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "pattern_encoder.h"
-#include "pattern_page.h"
+#include "text_number.h"
+#include "text_shape_private.h"
 
 int qres_escapes_add(struct qres_escapes *escapes, uint32_t row,
                      struct qres_cell cell) {

@@ -6,13 +6,12 @@
  * Strings have the same pattern if they are equal apart from their fields. The
  * strings of a pattern are consumed together, one field at a time.
  */
-#include "pattern_encoder.h"
+#include "text_shape_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "pattern_page.h"
-#include "words.h"
+#include "text_number.h"
 
 #define STRINGS_MIN        16
 #define QUICK_RAW_MAX      512 /* bytes that are not worth a model */

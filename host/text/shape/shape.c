@@ -6,11 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "dress.h"
-#include "number.h"
 #include "qres/file.h"
 #include "qres/fix.h"
-#include "written.h"
+#include "text_number.h"
+#include "text_time.h"
 
 static bool is_real(const struct qres_shape *shape) {
     return shape->kind >= QRES_SHAPE_SIGNIFICANT &&

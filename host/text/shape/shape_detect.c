@@ -9,13 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cell_run.h"
-#include "dress.h"
-#include "number_text.h"
 #include "qres/file.h"
-#include "shape_detect.h"
-#include "survey.h"
-#include "words.h"
+#include "text_number.h"
+#include "text_shape_private.h"
 
 #define SAMPLE_RUNS 16
 #define SAMPLE_RUN  QRES_CELL_RUN_LIST_MAX

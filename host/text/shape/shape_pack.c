@@ -13,10 +13,9 @@
 #include <float.h>
 #include <string.h>
 
-#include "dress.h"
-#include "number.h"
 #include "qres/bits.h"
-#include "written.h"
+#include "text_number.h"
+#include "text_time.h"
 
 #define EXPONENT_LIMIT 40 /* of the plain notation: 0.00...01 */
 #define LAYOUT_WRITTEN 4  /* one field of a time, which there never is */

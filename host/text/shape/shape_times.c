@@ -5,12 +5,10 @@
  */
 #include <string.h>
 
-#include "cell_run.h"
-#include "moment.h"
-#include "number.h"
 #include "qres/file.h"
-#include "shape_detect.h"
-#include "written.h"
+#include "text_number.h"
+#include "text_shape_private.h"
+#include "text_time.h"
 
 struct clock {
     uint32_t fits;

@@ -5,9 +5,8 @@
  */
 #include <string.h>
 
-#include "cell_class.h"
-#include "dress.h"
-#include "survey.h"
+#include "text_number.h"
+#include "text_shape_private.h"
 
 #define RIVALS 8 /* texts that may be the missing one */
 

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "digits.h"
-#include "survey.h"
+#include "text_number.h"
+#include "text_shape_private.h"
 
 static uint8_t highest(const uint32_t counts[QRES_SURVEY_DIGITS]) {
     uint8_t found = 0;

@@ -3,7 +3,7 @@
  *
  * Module: text/shape. Spec: spec/table.md 4.3.
  */
-#include "ulp_offsets.h"
+#include "text_shape.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fault.h"
+#include "base_io.h"
 #include "qres/fix.h"
-#include "words.h"
+#include "text_shape.h"
 
 #define SHORT_WORD_BITS 10
 #define SORTED_MIN      16 /* the order of fewer words does not matter */

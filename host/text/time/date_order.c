@@ -3,11 +3,11 @@
  *
  * Module: text/time. Rules: docs/reference/text-tables.md.
  */
-#include "date_order.h"
+#include "text_time.h"
 
 #include <string.h>
 
-#include "number.h"
+#include "text_number.h"
 
 #define DATE_FORMAT_SIZE 8 /* "%d/%m/%y" */
 

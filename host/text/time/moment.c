@@ -3,13 +3,12 @@
  *
  * Module: text/time. Spec: spec/table.md 7.
  */
-#include "moment.h"
+#include "text_time_private.h"
 
 #include <string.h>
 
-#include "number.h"
-#include "scalar_text.h"
-#include "table.h"
+#include "base_collections.h"
+#include "text_number.h"
 
 #define SECOND_NS   INT64_C(1000000000)
 #define DAY_SECONDS 86400

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "moment.h"
-#include "number.h"
+#include "text_number.h"
+#include "text_time_private.h"
 
 #define YEAR_1990_S INT64_C(631152000)
 #define YEAR_2100_S INT64_C(4102444800)

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "number.h"
+#include "text_number.h"
 
 #define DAY_SECONDS 86400
 

@@ -7,13 +7,13 @@
  * them. Reading fills the parts in, makes a time of them and writes it again:
  * only a text that comes back the same has been read.
  */
-#include "written.h"
+#include "text_time.h"
 
 #include <string.h>
 
-#include "number.h"
+#include "base_collections.h"
 #include "qres/fix.h"
-#include "scalar_text.h"
+#include "text_number.h"
 
 #define DAY_SECONDS 86400
 

@@ -9,8 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "moment.h"
-#include "written.h"
+#include "text_time.h"
 
 /* The two texts side by side, and the format that grows. */
 struct walk {
@@ -86,7 +85,10 @@ static void spell_number(struct walk *walk, char letter) {
     skip(walk, size);
 }
 
-/* Decimals of the second, which the formats of moment.h do not show. */
+/*
+ * Decimals of the second, which the formats of "Timestamp parsing" in
+ * text_time.h do not show.
+ */
 static void spell_fraction(struct walk *walk) {
     uint8_t mark = qres_cell_byte(walk->cell, 0);
     uint8_t size = 0;
@@ -106,8 +108,9 @@ static void spell_fraction(struct walk *walk) {
 }
 
 /*
- * Formats of moment.h take any number of spaces for one, and "1:30PM" for
- * "%I:%M %p". One of several belongs to a single digit: "Jun  1".
+ * Formats of "Timestamp parsing" in text_time.h take any number of spaces for
+ * one, and "1:30PM" for "%I:%M %p". One of several belongs to a single digit:
+ * "Jun  1".
  */
 static void spell_mark(struct walk *walk) {
     size_t spaces = 0;

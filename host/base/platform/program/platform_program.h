@@ -7,7 +7,7 @@
 #ifndef QRES_PLATFORM_PROGRAM_H
 #define QRES_PLATFORM_PROGRAM_H
 
-#include "platform.h"
+#include "base_platform.h"
 
 /*
  * Call this first in main(). Afterwards the standard streams are binary and

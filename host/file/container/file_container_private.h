@@ -1,0 +1,66 @@
+/*
+ * file_container_private.h: declarations that only this module uses.
+ *
+ * Module: file/container. Other modules include file_container.h.
+ */
+#ifndef QRES_HOST_FILE_CONTAINER_PRIVATE_H
+#define QRES_HOST_FILE_CONTAINER_PRIVATE_H
+
+#include "file_container.h"
+
+/* ==== Chunks (chunks.c) =================================================== */
+
+/* Whether the payload of the chunk begins with a tag of at most 8 bytes. */
+bool chunk_has_tag(const struct input *in, uint64_t offset, const char *tag);
+/*
+ * Whether whole groups stand behind an offset where no chunk begins: a cut
+ * chunk is the last of its file, so that is damage.
+ */
+bool chunk_group_behind(const struct input *in, uint64_t offset,
+                        struct fault *fault);
+
+/* ==== File reader (file_reader.c) ========================================= */
+
+#define FILE_CHUNK_MAX ((size_t)32 << 20)
+
+/* For file_reader_close: the cells that nobody asked for. */
+void file_reader_drop_early(struct file_reader *reader);
+
+const char *chunk_name(unsigned type);
+
+/* ==== Column list (column_list.c) ========================================= */
+
+/* Consumes one item. Returns its column, or UINT32_MAX and consumes nothing. */
+uint32_t column_list_next(struct column_list *list);
+
+/* ==== Column types (column_types.c) ======================================= */
+
+#define COLUMN_TYPES_TAG "types\n"
+
+/* ==== Fields note (fields_note.c) ========================================= */
+
+/* Whether a META chunk is such a note. */
+bool fields_note_is_own(const struct input *in, uint64_t offset);
+
+/* ==== Page directory (page_directory.c) =================================== */
+
+#define PAGE_DIRECTORY_TAG      "pages\n"
+#define PAGE_DIRECTORY_TAG_SIZE 6
+
+/* ---- page_fetch.c ------------------------------------------------------- */
+
+/*
+ * For a GROUP chunk whose checksum is wrong: sets a fault that names the
+ * damaged column, if one can be identified.
+ */
+void page_report_damage(struct file_reader *reader,
+                        const struct file_chunk *chunk, struct fault *fault);
+
+/* ==== Time key (time_key.c) =============================================== */
+
+/* ---- in the file -------------------------------------------------------- */
+
+/* Whether a META chunk is one of qres, and not of another host. */
+bool time_note_is_own(const struct input *in, uint64_t offset);
+
+#endif

@@ -1,0 +1,388 @@
+/*
+ * file_dataset.h: reads many files as one table, and merges them.
+ *
+ * Module: file/dataset. It implements qres-scan.h and qres-merge.h.
+ */
+#ifndef QRES_HOST_FILE_DATASET_H
+#define QRES_HOST_FILE_DATASET_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base_collections.h"
+#include "base_io.h"
+#include "file_library.h"
+#include "file_write.h"
+#include "qres-files.h"
+#include "qres-merge.h"
+#include "qres-scan.h"
+#include "table_batch.h"
+#include "table_format.h"
+#include "text_codec.h"
+
+/* ==== Dataset reader (dataset_reader.c) =================================== */
+
+/* What the language bindings need beyond qres-scan.h. */
+
+/* Of a selection, only the members that struct qres_query also has apply. */
+struct scan_source dataset_scan_source(const struct qres_dataset *dataset);
+
+struct dataset_member {
+    void *context; /* of its qres_input */
+    uint64_t row_count;
+    uint64_t field_count;
+    uint32_t names_checksum;
+    uint32_t layout; /* see dataset_checksum_layout */
+};
+
+struct dataset_member dataset_member_at(const struct qres_dataset *dataset,
+                                        size_t index);
+
+/* Whether rows may have been appended after the categories were stored. */
+bool dataset_may_have_grown(const struct qres_file *file);
+
+/*
+ * Like qres_file_groups, but ignores the row range.
+ *
+ *   statistics  out  [group_count] for each listed row group, of the column of
+ *                    the first filter; or NULL
+ */
+int dataset_list_groups(const struct qres_dataset *dataset,
+                        const struct qres_selection *selection,
+                        struct qres_row_group *groups,
+                        struct qres_statistics *statistics, uint64_t *count,
+                        struct qres_error *error);
+
+/* ==== Dataset ============================================================= */
+
+/*
+ * Many files as one table. public header: qres-scan.h. The rules are in
+ * docs/reference/datasets.md.
+ */
+
+#define DATASET_PATH_SIZE 4096
+
+/* The statistics of one column over a whole file. */
+struct column_summary {
+    struct qres_statistics statistics;
+    struct batch_type type;
+};
+
+struct dataset_file {
+    char *path;
+    struct qres_input input; /* without `path` and `listed_in` */
+    bool is_listed;          /* by a directory or a pattern */
+    bool is_dropped;
+    bool is_text; /* not a .qres file */
+    bool has_ambiguous_dates;
+    uint64_t field_count;
+    uint32_t names_checksum; /* to notice that it has been replaced */
+    uint32_t layout;         /* see dataset_checksum_layout */
+    struct qres_file *open;  /* NULL: scans open it again */
+    /* By field of the dataset: 1 + its position in the file; 0: absent. */
+    struct u32_array columns;
+    struct column_summary *summaries; /* by position; NULL: unknown */
+    uint64_t first_group;
+    uint64_t end_group;
+};
+
+/* A difference between a file and the earlier ones. */
+struct column_conflict {
+    const char *path;
+    const char *name; /* of the column in that file */
+    const char *text; /* NULL: none */
+};
+
+/* The least that a type needs to hold the values of all files. 0: none. */
+struct column_needs {
+    uint8_t integer_bits; /* without the sign */
+    bool is_signed;
+    uint8_t float_bits;   /* of the significand */
+    uint8_t whole_digits; /* of decimals */
+    uint8_t scale;
+    uint8_t time_unit; /* of timestamps; UINT8_MAX: some have none */
+};
+
+/* What the files so far have shown of a column. */
+struct column_traits {
+    const char *values; /* such as "numbers"; NULL: all were null */
+    bool has_type;      /* otherwise its type is only a placeholder */
+    bool has_words;     /* they made it text in some file */
+    bool has_cell_unit; /* a text table has set `cell_unit` */
+    uint8_t cell_unit;  /* written in the cells; 0: none */
+    char decimal_mark;  /* of the first text table with fractions; or 0 */
+    struct qres_meaning_counts cells; /* only numbers, words and others */
+    struct column_needs needs;
+    struct column_conflict type;
+    struct column_conflict spelling;
+    struct column_conflict format; /* unit, decimal mark or time zone */
+};
+
+/* The union of the columns of all files. Zeroed: empty. */
+struct dataset_schema {
+    struct column_union names;
+    ARRAY(struct qres_field) fields; /* these three: [names.count] */
+    ARRAY(struct qres_logical) types;
+    ARRAY(struct column_traits) traits;
+    struct column_union distinct; /* names that one file has in two cases */
+    bool has_typed_table;
+    bool finds_nulls; /* in typed tables, which may require decoding them */
+    /* `distinct` or `finds_nulls` came too late: clear it and add all again. */
+    bool is_stale;
+    bool is_fixed; /* by a preset */
+    struct batch_schema strings;
+};
+
+/* A partition key or the file name. */
+struct path_column {
+    uint32_t field;
+    struct batch_column values; /* one row for each file */
+    struct qres_cells *rows;    /* [files] each of these rows by itself */
+};
+
+struct qres_dataset {
+    atomic_uint users;
+    struct qres_dataset *self;
+    /* Holds only the name and the options, for errors and notices. */
+    struct qres_file reporter;
+    struct qres_text_hints hints;
+    bool selects_types; /* see struct files_access */
+    uint8_t date_order;
+    /* The first timestamp column with a zone other than UTC; or NULL. */
+    const char *zoned_column;
+    const char *zone;
+    atomic_bool has_reported_zone;
+    bool is_reopened;                  /* with a preset */
+    char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
+    char root[DATASET_PATH_SIZE];      /* common to all inputs and files */
+    ARRAY(struct dataset_file) files;
+    ARRAY(const char *) paths;
+    ARRAY(struct qres_row_group) groups;
+    ARRAY(struct path_column) path_columns;
+    struct dataset_schema schema;
+    uint32_t stored_count; /* fields before those that only paths supply */
+    struct qres_dataset_info info;
+};
+
+/* ---- dataset_paths.c ---------------------------------------------------- */
+
+/* Whether a path names one table, and neither a directory nor a pattern. */
+bool dataset_is_single(const char *path);
+
+/* ---- dataset_schema.c --------------------------------------------------- */
+
+/* Adds the columns of a file, and sets `columns` as in struct dataset_file. */
+int dataset_schema_add(struct dataset_schema *schema,
+                       const struct qres_file *file, bool is_alone,
+                       struct u32_array *columns, struct fault *fault);
+/*
+ * Gives mixed types the narrowest type that holds them instead of 64 bits, as
+ * the Python package promises. Call it before the first scan.
+ */
+void dataset_schema_narrow(struct qres_dataset *dataset);
+void dataset_schema_report(const struct qres_dataset *dataset);
+/* Removes the columns; `distinct` and `strings` stay. */
+void dataset_schema_clear(struct dataset_schema *schema);
+void dataset_schema_free(struct dataset_schema *schema);
+
+/* ---- dataset_open.c ----------------------------------------------------- */
+
+/* What was decided for a dataset, so that another process can read a part. */
+struct dataset_preset {
+    const struct qres_field *fields;
+    const struct qres_logical *types;
+    uint64_t field_count; /* 0: the columns are decided again */
+    uint8_t date_order;
+    const char *root;
+    const char *directory;
+    /* [inputs] limits each file to the rows that it had; or NULL. */
+    const struct dataset_member *members;
+};
+
+/* Valid until the dataset is closed. */
+struct dataset_preset dataset_preset_of(const struct qres_dataset *dataset);
+/*
+ * Like qres_dataset_open_plan. With a preset, which is copied, the inputs must
+ * be among the `paths` of its dataset, and opening reports no notices.
+ */
+int dataset_open_preset(struct qres_dataset **dataset,
+                        const struct qres_dataset_plan *plan,
+                        const struct qres_options *options,
+                        const struct dataset_preset *preset,
+                        struct qres_error *error);
+/* Appends the files that NULL-terminated paths stand for, without opening. */
+int dataset_list_names(const char *const *paths,
+                       const struct qres_options *options,
+                       struct string_array *names, struct qres_error *error);
+struct scan_table dataset_table(const struct qres_dataset *dataset);
+
+/* ==== Dataset aggregate (dataset_aggregate.c) ============================= */
+
+/* The extremes or the count of a column, from statistics. */
+
+enum dataset_aggregate {
+    DATASET_NO_AGGREGATE,
+    DATASET_MIN,
+    DATASET_MAX,
+    DATASET_MIN_MAX, /* two rows */
+    DATASET_COUNT    /* of the values that are not null */
+};
+
+/*
+ * Computes the result of a full scan, but decodes only the row groups whose
+ * statistics leave it open. Values are ordered as in filters.
+ *
+ *   range  in   only `start` and `stop` apply
+ *   out    out  reset to the column's kind, or to QRES_I64 for a count
+ *
+ * Fails like qres_scan_open and qres_scan_next.
+ */
+int dataset_aggregate(const struct qres_dataset *dataset, const char *name,
+                      const struct qres_query *range,
+                      enum dataset_aggregate aggregate,
+                      struct batch_column *out, struct qres_error *error);
+
+/* ==== Dataset export (dataset_export.c) =================================== */
+
+/* Writes the rows of a dataset in a file format. */
+
+/*
+ * Like qres_file_export, but values are written in the dataset's types. Uses
+ * the selection's `columns`, `rows`, `start` and `stop`, and requires `counts`,
+ * which replaces the notices about omitted rows. Errors go to `failure`.
+ */
+int dataset_export(const struct qres_dataset *dataset,
+                   const struct qres_selection *selection,
+                   const struct format_entry *format, output_sink *write,
+                   void *context);
+
+/* ==== Dataset select (dataset_select.c) =================================== */
+
+/*
+ * Which entries of a listing are read, and which get a warning. The rules are
+ * in docs/reference/datasets.md.
+ */
+
+#define DATASET_WARNING_SIZE 400
+
+enum dataset_origin {
+    DATASET_LIST,          /* every entry is read */
+    DATASET_PATTERN,       /* all but other copies of a table */
+    DATASET_DIRECTORY,     /* .qres files */
+    DATASET_DIRECTORY_TEXT /* also text tables and arrays */
+};
+
+struct dataset_listing {
+    const char *const *paths; /* [count] files */
+    size_t count;
+    enum dataset_origin origin;
+    bool is_remote;    /* only the names are examined */
+    const char *prior; /* as in qres_options */
+};
+
+/* Each is a complete warning, or "". */
+struct dataset_omissions {
+    char skipped[DATASET_WARNING_SIZE]; /* other formats */
+    char copies[DATASET_WARNING_SIZE];  /* such as a.csv beside a.qres */
+};
+
+/*
+ * Sets `is_read` [count]. A text file is skipped silently if the .qres file of
+ * the same name contains all of it. Returns 0 or QRES_E_MEMORY.
+ */
+int dataset_select(const struct dataset_listing *listing, bool *is_read,
+                   struct dataset_omissions *omissions);
+
+/* ==== Dataset times (dataset_times.c) ===================================== */
+
+/*
+ * Warnings about appended timestamps and about time ranges. The command,
+ * datasets and the Python package share them.
+ */
+
+#define DATASET_TIMES_TEXT_SIZE 400
+
+/* Each is a complete warning, or "". */
+struct append_warnings {
+    char timeless[DATASET_TIMES_TEXT_SIZE]; /* new rows lack a timestamp */
+    char overlap[DATASET_TIMES_TEXT_SIZE];  /* old rows lie in their range */
+};
+
+/*
+ * Compares the rows from `first_row` on, which were just appended, with the
+ * earlier ones. A file that has no timestamps or cannot be read gives no
+ * warning. `prior` is as in qres_options.
+ */
+void dataset_check_append(const char *path, const char *prior,
+                          uint64_t first_row, struct append_warnings *warnings);
+
+/* The column that a time range applies to in a typed table; otherwise NULL. */
+const struct qres_field *dataset_time_field(const struct qres_file *file);
+
+/* Whether it is neither NULL, UTC nor an offset such as "+02:00". */
+bool dataset_zone_is_named(const char *zone);
+
+/*
+ * A bound without a zone means UTC in a column with a named zone, where pandas
+ * would use local time. Returns false if that cannot matter. `zone`, `start`
+ * and `stop` may be NULL.
+ */
+bool dataset_zone_warning(const char *column, const char *zone,
+                          const char *start, const char *stop,
+                          char out[DATASET_TIMES_TEXT_SIZE]);
+
+/* ==== Merge job (merge_job.c) ============================================= */
+
+/*
+ * Rewrites tables into one file, which appears on commit. public header:
+ * qres-merge.h. An append that adds columns writes to the uncommitted copy, so
+ * that both changes are one atomic step.
+ */
+
+struct merge_job;
+
+/* What it points to must stay valid until merge_close. */
+struct merge_request {
+    const char *const *paths; /* [path_count], at least 1 */
+    size_t path_count;
+    struct qres_merge_plan plan;
+    struct qres_options options;
+    uint32_t group_rows; /* 0: the default */
+    /* Further inputs contribute their columns, but no rows. */
+    bool adds_columns_only;
+    /* With adds_columns_only: [field_count] as for qres_add_columns. */
+    const struct qres_field *fields;
+    const struct qres_logical *types;
+    uint64_t field_count;
+    /*
+     * So many fields, which come first, are new types for columns of a typed
+     * table. QRES_E_RANGE if one of these columns has a value.
+     */
+    uint32_t retyped_count;
+    const char *note; /* of a typed table; NULL keeps that of the file */
+    /* NULL: output_open. */
+    int (*open_output)(struct output *output, const char *path, bool force,
+                       struct fault *fault);
+};
+
+/*
+ * Locks the output until merge_close, and writes the result to a temporary
+ * file. Errors also go to the `failure` callback of the options.
+ */
+int merge_open(struct merge_job **merge, const struct merge_request *request,
+               struct qres_error *error);
+/* The temporary file; NULL if adds_columns_only has nothing to change. */
+const char *merge_copy_path(const struct merge_job *merge);
+const struct qres_merged *merge_result(const struct merge_job *merge);
+/* Gives the temporary file its name, and then reports the notices. */
+int merge_commit(struct merge_job *merge, struct qres_error *error);
+/* Discards a result that was not committed. Accepts NULL. */
+void merge_close(struct merge_job *merge);
+
+/* Whether the path is a .qres file, or has only a write-ahead log so far. */
+bool merge_is_stored(const char *path);
+/* Like joined_add, for the text that a .qres file restores. */
+int merge_join_stored(struct joined *joined, const char *path,
+                      const struct qres_options *options, struct fault *fault);
+
+#endif

@@ -1,0 +1,281 @@
+/*
+ * file_dataset_private.h: declarations that only this module uses.
+ *
+ * Module: file/dataset. Other modules include file_dataset.h.
+ */
+#ifndef QRES_HOST_FILE_DATASET_PRIVATE_H
+#define QRES_HOST_FILE_DATASET_PRIVATE_H
+
+#include "file_dataset.h"
+#include "file_wal.h"
+
+/* ==== Dataset reader (dataset_reader.c) =================================== */
+
+/*
+ * A checksum of the note and the declared columns, so that a binding examines
+ * only one of many similar files.
+ */
+uint32_t dataset_checksum_layout(const struct qres_file *file);
+
+/* ==== Dataset ============================================================= */
+
+struct qres_scan {
+    struct qres_dataset *dataset;
+    struct group_scan groups;
+    /* With a row range: the row groups cut to it, and those within it. */
+    ARRAY(struct qres_row_group) parts;
+    uint64_t first_group;
+    uint64_t end_group;
+    struct qres_counts counts; /* omissions that have not been reported */
+    struct unconverted unconverted;
+    const char *unconverted_path; /* the first file with such cells; or NULL */
+    bool keeps_omissions;         /* the caller reports both */
+    struct fault fault;
+    const char *path; /* of the latest row group */
+    struct qres_batch batch;
+    struct batch_columns *columns; /* the memory of `batch` */
+};
+
+/* ---- dataset_paths.c ---------------------------------------------------- */
+
+/* Sets `files` and `root`, and reporter.blamed after an error. */
+int dataset_list(struct qres_dataset *dataset,
+                 const struct qres_dataset_plan *plan, struct fault *fault);
+/* The file, directory or pattern that an input stands for. */
+const char *dataset_place(const struct qres_input *input);
+
+/* ---- dataset_schema.c --------------------------------------------------- */
+
+/* Adds a copy of a column. Returns 0 or QRES_E_MEMORY. */
+int dataset_schema_append(struct dataset_schema *schema,
+                          const struct qres_field *field,
+                          const struct qres_logical *type);
+/* Decides the types that depend on all files. */
+void dataset_schema_finish(struct dataset_schema *schema);
+/* Makes a file read words as null where the dataset has numbers. */
+void dataset_schema_apply(const struct dataset_schema *schema,
+                          const struct u32_array *columns,
+                          struct qres_file *file);
+
+/* ---- dataset_partitions.c ----------------------------------------------- */
+
+/* Adds the partition keys and the file name to a finished schema. */
+int dataset_add_path_columns(struct qres_dataset *dataset,
+                             const struct qres_dataset_plan *plan,
+                             struct fault *fault);
+/* One row with the value that a file's path gives a column; or NULL. */
+const struct qres_cells *dataset_path_value(const struct qres_dataset *dataset,
+                                            uint64_t file, uint32_t field);
+void dataset_free_path_columns(struct qres_dataset *dataset);
+
+/* ---- dataset_repeats.c -------------------------------------------------- */
+
+/*
+ * Sets `is_dropped` of listed text files whose rows a .qres file also has, and
+ * warns. The first `field_count` columns are compared. Returns 0,
+ * QRES_E_MEMORY or QRES_E_CANCEL; damage is reported when its rows are read.
+ */
+int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count);
+
+/* ---- dataset_open.c ----------------------------------------------------- */
+
+/* Removes the callbacks and threads. */
+void dataset_mute(struct qres_options *options);
+/* Closes and removes the files that have `is_dropped`. Returns their number. */
+size_t dataset_drop_files(struct qres_dataset *dataset);
+/* Reports a fault of the file `path`, and returns its code. */
+int dataset_fail(const struct qres_dataset *dataset, const char *path,
+                 const struct fault *fault, struct qres_error *error);
+/* Passes a notice about `path`, unless the text is empty. */
+void dataset_warn(const struct qres_dataset *dataset, const char *path,
+                  const char *format, ...) PRINTF_LIKE(3, 4);
+
+static inline bool dataset_is_local(const struct qres_input *input) {
+    return input->bytes == NULL && input->read == NULL;
+}
+
+/* ==== Dataset select (dataset_select.c) =================================== */
+
+/* Whether recursion passes over a name. Paths of directories end in '/'. */
+bool dataset_skips_directory(const char *path, enum dataset_origin origin);
+/* Whether it is neither a partition nor always skipped. */
+bool dataset_is_plain_directory(const char *path);
+/* It is local unless `remote_file` is the relative path of a file in it. */
+bool dataset_holds_series(const char *path, const char *remote_file);
+/* For a daily file of a stream, the length of its directory; otherwise 0. */
+size_t dataset_stream_size(const char *remote_file);
+/* Whether a local directory is within a stream's, and may contain tables. */
+bool dataset_is_in_stream(const char *path);
+
+/* ==== Merge state ========================================================= */
+
+/*
+ * What the steps of a merge share. merge_text.c and merge_typed.c each present
+ * the rows of all inputs in common columns, and write the result. Between the
+ * two, merge_rows.c selects and orders the rows as opaque bytes.
+ */
+
+struct merge_input {
+    const char *path;
+    struct platform_status status; /* zeroed if it has only a write-ahead log */
+    bool is_stored;                /* a .qres file */
+    bool is_target;
+    bool was_opened;
+    bool is_muted; /* its notices have been reported */
+    const char *
+        *keys; /* [merge->keys.count] values as text, or NULL for none */
+    uint64_t row_count;
+    bool has_span; /* it replaces the rows from first_key to last_key */
+    int64_t first_key;
+    int64_t last_key;
+    int64_t surplus[2]; /* old minus new rows with each of these keys */
+};
+
+struct merge_job {
+    struct merge_request request;
+    struct merge_input *inputs; /* [input_count] */
+    size_t input_count;
+    bool has_listing;         /* a path is a directory or a pattern */
+    struct batch_schema keys; /* of partitions; owns the strings of `inputs` */
+    struct qres_file *first;
+    struct batch_schema fields; /* of the request: retyped, then new ones */
+    const char *target;
+    const char *blamed; /* the file that an error is about */
+    struct fault fault;
+    struct string_array notices;
+    struct row_tail tail; /* of the target; excludes appenders and recorders */
+    int lock;             /* excludes `qres append` */
+    bool is_in_place;     /* the target is an input */
+    struct output out;
+    struct qres_threads *threads;
+    struct pack_job pack;  /* output, level, threads and progress */
+    struct row_queue rows; /* see merge_select_rows */
+    bool is_reordered;
+    bool ignores_clock; /* a column of times of day is not in the timestamp */
+    /* See merge_note_columns: */
+    uint32_t first_places[QRES_COLUMNS_MAX];
+    const char *partial_path; /* the first input that lacks columns; or NULL */
+    const char *lacked_name;
+    uint32_t lacked_count;
+    struct qres_merged result;
+};
+
+/* ---- merge_inputs.c ----------------------------------------------------- */
+
+/* Sets `inputs` and `keys`, which also become the fields of the request. */
+int merge_list_inputs(struct merge_job *merge);
+/* A path of the request that lists the target among other files; or NULL. */
+const char *merge_find_target_listing(const struct merge_job *merge);
+
+/* ---- merge_job.c -------------------------------------------------------- */
+
+/* Opens an intact table, and blames it for errors. Close *file in any case. */
+int merge_open_input(struct merge_job *merge, size_t index,
+                     struct qres_file **file);
+/* Raises bounds[places[i]] to the error bound of each field i of the file. */
+int merge_raise_bounds(struct merge_job *merge, const struct qres_file *file,
+                       const uint32_t *places, double *bounds);
+/* Keeps a warning until the commit. Returns 0 or QRES_E_MEMORY. */
+int merge_notice(struct merge_job *merge, const char *format, ...)
+    PRINTF_LIKE(2, 3);
+
+static inline bool merge_has_result(const struct merge_job *merge) {
+    return !merge->request.adds_columns_only ||
+           merge->result.added_columns != 0 ||
+           merge->request.retyped_count != 0;
+}
+
+static inline bool merge_needs_times(const struct merge_job *merge) {
+    return merge->request.plan.sorts != 0 ||
+           merge->request.plan.range_action != QRES_RANGE_NONE;
+}
+
+static inline bool merge_edits_rows(const struct merge_job *merge) {
+    return merge_needs_times(merge) ||
+           merge->request.plan.removes_duplicates != 0;
+}
+
+/* ---- merge_rows.c ------------------------------------------------------- */
+
+struct merge_row {
+    struct qres_cell bytes; /* equal for duplicates */
+    size_t input;
+    bool is_malformed;
+    bool has_time;
+    struct qres_moment moment;
+    int64_t key; /* orders instants; +-QRES_MOMENT_FAR if it cannot */
+};
+
+typedef int merge_visit(void *visitor, const struct merge_row *row);
+
+struct merge_source {
+    /* Visits the rows of the inputs from `first_input` on. */
+    int (*walk)(void *context, size_t first_input, merge_visit *visit,
+                void *visitor);
+    void *context;
+    const struct time_columns *times; /* if merge_needs_times */
+};
+
+/* Refuses doubtful timestamps, which would delete or shuffle rows for good. */
+int merge_check_times(const struct time_columns *times, struct fault *fault);
+/*
+ * Notes the columns that a replacement would make null. Call it for each input
+ * in order, with the columns of its fields in the result.
+ */
+void merge_note_columns(struct merge_job *merge, const struct qres_file *file,
+                        const uint32_t *places);
+/* Fills merge->rows with the rows of the result, and counts them. */
+int merge_select_rows(struct merge_job *merge,
+                      const struct merge_source *source);
+
+/* ---- merge_lines.c ------------------------------------------------------ */
+
+/* Receives the stored text of a row, with its line ending. */
+typedef int merge_take_line(void *context, uint32_t row, struct qres_cell line,
+                            bool is_malformed);
+/* Decodes the row group that was read last. */
+int merge_read_lines(const struct table_groups *groups, merge_take_line *take,
+                     void *context);
+
+/* Malformed rows that bypass a join, queued by the number of the next row. */
+struct merge_bypass {
+    struct row_queue rows;
+    uint64_t next_row; /* well-formed rows so far */
+    uint32_t input;
+    bool has_wrapper; /* that input is a JSON array inside an object */
+};
+
+/* The lines above the rows of the text that a known file restores. */
+struct qres_head_choice merge_head_of(const struct qres_file *file);
+/* Writes that text to a scratch file, which is to be closed in any case. */
+int merge_restore_text(const struct qres_file *file, struct output *scratch,
+                       struct fault *fault);
+/* Adds that text to a join. `bypass` may be NULL. */
+int merge_join_file(struct joined *joined, const char *path,
+                    const struct qres_file *file, struct merge_bypass *bypass,
+                    struct fault *fault);
+
+/* ---- merge_stage.c ------------------------------------------------------ */
+
+/* The rows of all inputs as one text table. */
+struct merge_stage {
+    struct output scratch;
+    struct input table; /* the scratch file, or the only input */
+    struct merge_bypass bypass;
+    bool is_joined; /* otherwise it has the format of the first input */
+};
+
+/* Sets the row counts of the inputs. Close the stage in any case. */
+int merge_stage_open(struct merge_stage *stage, struct merge_job *merge);
+void merge_stage_close(struct merge_stage *stage);
+/* Text that is split into rows again must have as many as before. */
+int merge_check_row_count(struct merge_job *merge, uint64_t written,
+                          uint64_t expected);
+
+/* ---- merge_text.c and merge_typed.c ------------------------------------- */
+
+/* Both write merge->out, unless merge_has_result turns out to be false. */
+int merge_text_tables(struct merge_job *merge);
+int merge_typed_tables(struct merge_job *merge);
+
+#endif

@@ -1,0 +1,283 @@
+/*
+ * recorder_alerts.h: the alerts of a recorder and their journal.
+ *
+ * Module: recorder/alerts. Findings with one cause are combined into an
+ * incident.
+ */
+#ifndef QRES_HOST_RECORDER_ALERTS_H
+#define QRES_HOST_RECORDER_ALERTS_H
+
+#include <stdbool.h>
+#include <uv.h>
+
+#include "base_collections.h"
+#include "base_io.h"
+
+/* ==== Alert list (alert_list.c) =========================================== */
+
+/*
+ * Active and past alerts in memory, and their text records. Spec:
+ * spec/alerts.md.
+ */
+
+#define ALERT_ACTIVE       INT64_MAX /* in place of an end */
+#define ALERT_ACTIVE_MAX   10000     /* and as many incidents */
+#define ALERT_PAST_MAX     1000      /* in each queue */
+#define ALERT_TEXT_SIZE    400       /* of each string; more is cut */
+#define ALERT_RECORD_SIZE  (5 * ALERT_TEXT_SIZE + 256)
+#define ALERT_BUCKET_COUNT 256
+#define ALERT_TIME_MAX_S   INT64_C(1000000000000)
+/* After this time, the sensor has probably been removed. */
+#define ALERT_EXPIRY_S (INT64_C(30) * 86400)
+
+/* The first three are those of enum watch_kind. */
+enum alert_kind {
+    ALERT_MISSING,
+    ALERT_FROZEN,
+    ALERT_SUSPECT,
+    ALERT_STILL,
+    ALERT_SILENT,
+    ALERT_UNWRITTEN,
+    ALERT_OVERDUE,
+    ALERT_STORM,
+    ALERT_ANOMALY,
+    ALERT_INCIDENT,
+    ALERT_RULE, /* its text starts with the name of the rule and a colon */
+    ALERT_KIND_COUNT
+};
+
+/* At most one alert is active for each key, but any number of incidents. */
+struct alert_key {
+    enum alert_kind kind;
+    const char *stream; /* or swarm */
+    const char *series; /* column, FIELD{KEY}, {KEY} for a device, or "" */
+    uint64_t node;      /* 0: none; for a rule, alert_hash() of its name */
+};
+
+enum incident_state {
+    INCIDENT_LATE, /* all its findings come from late rows */
+    INCIDENT_PENDING,
+    INCIDENT_REPORTED,
+    INCIDENT_RESOLVED
+};
+
+/* See "Incidents". */
+struct incident {
+    int64_t number;  /* among those of its device */
+    int64_t until_s; /* anomalies with timestamps up to this one join it */
+    int64_t hold_s;  /* without faults, it ends so long after `raised_s` */
+    unsigned kinds;  /* a bit for each enum alert_kind */
+    enum incident_state state;
+    const char *columns;
+    const char *faults; /* that are active */
+};
+
+struct alert {
+    struct alert_key key;
+    int64_t start_s;
+    int64_t end_s;
+    int64_t raised_s; /* when a detector last confirmed it, within a day */
+    const char *text;
+    struct incident incident; /* zeroed for the other kinds */
+    bool is_confirmed;        /* since the last alert_store_end_check() */
+    struct alert *next;
+};
+
+/* Zeroed is empty. */
+struct alert_list {
+    /* Incidents come last, because ending a fault in a visit replaces one. */
+    struct alert *active[2 * ALERT_BUCKET_COUNT];
+    size_t active_count;
+    size_t incident_count; /* of those */
+    /* Frequent anomalies must not displace faults, so each has a queue. */
+    struct alert_queue {
+        struct alert *oldest;
+        struct alert *newest;
+        size_t count;
+    } past[4]; /* anomalies and storms, faults, incidents, rules */
+};
+
+const char *alert_kind_name(enum alert_kind kind);
+static inline bool alert_is_fault(enum alert_kind kind) {
+    return kind < ALERT_STORM;
+}
+
+/* Continues a hash, which is part of the format, with a string. */
+uint64_t alert_hash(uint64_t hash, const char *text);
+/* Identify all alerts with a key, and one of them. */
+uint64_t alert_key_id(const struct alert_key *key);
+uint64_t alert_id(const struct alert *alert);
+/* One allocation holds the copy and its strings. NULL without memory. */
+struct alert *alert_copy(const struct alert *alert);
+
+/* Splits a line at its first tabs. False if it has too few fields. */
+bool alert_split(char *line, char **fields, size_t count);
+/* Writes a line with its line feed and a NUL byte. Returns its length. */
+size_t alert_format(const struct alert *alert, char out[ALERT_RECORD_SIZE]);
+/* Splits a line in place; `alert` points into it. False if it is invalid. */
+bool alert_parse(char *line, struct alert *alert);
+
+/* The active alert, or NULL. */
+struct alert *alert_list_find(struct alert_list *list,
+                              const struct alert_key *key);
+
+typedef void alert_visitor(void *context, struct alert *alert);
+/* The visitor may end the alert that it receives. */
+void alert_list_visit_active(struct alert_list *list, alert_visitor *visit,
+                             void *context);
+void alert_list_visit_past(struct alert_list *list, alert_visitor *visit,
+                           void *context);
+
+/* ==== Alert journal (alert_journal.c) ===================================== */
+
+/* The file STATE/alerts/journal. Spec: spec/alerts.md. */
+
+/* What a writer knows about the file. Zeroed is a start. */
+struct alert_journal {
+    struct name_table phrases;
+    struct u32_array offsets; /* in the file, numbered like the phrases */
+    uint64_t inode;
+    uint64_t size; /* after this writer's last change */
+    uint64_t compacted_size;
+};
+
+/* ==== Alert marks (alert_marks.c) ========================================= */
+
+/*
+ * Acknowledgements and silences, and the file that keeps them. Spec:
+ * spec/alerts.md 8.
+ */
+
+#define ALERT_MARK_MAX 30000 /* more than the listed alerts */
+
+struct alert_mark {
+    uint64_t id; /* alert_key_id() for a silence, or else alert_id() */
+    bool is_silence;
+    bool is_used;        /* while sweeping */
+    int64_t time_s;      /* of the acknowledgement, or the end of the silence */
+    struct alert *alert; /* its own copy */
+};
+
+/* Sorted by `id`. Zeroed is empty. */
+ARRAY_STRUCT(alert_marks, struct alert_mark);
+
+/* Allocated and zeroed. The store frees it after `on_done`. */
+struct mark_change {
+    struct u64_array removed; /* identifiers */
+    struct alert_mark added;  /* unless its alert is NULL */
+    struct fault fault;
+    void (*on_done)(const struct mark_change *change); /* or NULL */
+    void *context;
+    struct mark_change *next;
+};
+
+/* NULL if there is none. */
+struct alert_mark *alert_marks_find(const struct alert_marks *marks,
+                                    uint64_t id);
+/* The longest silence that covers the events of a key, or NULL. */
+const struct alert_mark *alert_marks_cover_key(const struct alert_marks *marks,
+                                               const struct alert_key *key);
+/* The same, but an incident is also covered if all its findings are. */
+const struct alert_mark *alert_marks_cover(const struct alert_marks *marks,
+                                           const struct alert *alert);
+
+/* Adds the valid records of a text from state_file_read(), which it splits. */
+int alert_marks_parse(struct alert_marks *marks,
+                      const struct qres_buffer *text);
+int alert_marks_read(struct alert_marks *marks, const char *state,
+                     struct fault *fault);
+/* Durably applies the change to the file, or sets its fault. Blocks. */
+void alert_marks_save(const char *state, struct mark_change *change);
+void alert_marks_free(struct alert_marks *marks);
+/* Accepts NULL. */
+void mark_change_free(struct mark_change *change);
+
+/* ==== Alert store (alert_store.c) ========================================= */
+
+/*
+ * The alerts of a recorder, which survive restarts. Spec: spec/alerts.md. An
+ * event reports a change and is rate-limited; an alert is the condition of one
+ * sensor, device or node.
+ */
+
+/* Zeroed, it is closed and ignores all alerts. */
+struct alert_store {
+    const char *state; /* directory */
+    struct alert_list list;
+    uint64_t dropped_count;       /* alerts that the list had no room for */
+    uint64_t incident_count;      /* reported in this run */
+    struct qres_buffer pending;   /* records */
+    struct qres_buffer writing;   /* the worker's while `is_busy` */
+    struct alert_journal journal; /* likewise */
+    bool pending_needs_sync;
+    bool writing_needs_sync;
+    bool is_busy;
+    bool is_written; /* the worker's result */
+    bool is_failing;
+    int64_t skipped_s; /* jumps of the clock, which expire no alert */
+    unsigned ticks;
+    uv_work_t work;
+
+    struct alert_marks marks;
+    struct mark_change *changes; /* that are not durable yet, oldest first */
+    struct mark_change *saving;  /* the worker's; or NULL */
+    /* Receives each active alert whose silence ends. If NULL, none ends. */
+    alert_visitor *on_unsilenced;
+    void *context;
+};
+
+/* Loads the journal. `state` must outlive the store. */
+void alert_store_open(struct alert_store *store, const char *state);
+/* Once a second: saves the changes on a worker thread. */
+void alert_store_tick(struct alert_store *store, uv_loop_t *loop);
+/* The same at any other time. */
+void alert_store_flush(struct alert_store *store, uv_loop_t *loop);
+/* Saves the rest and frees all. Call it after the loop has ended. */
+void alert_store_close(struct alert_store *store);
+
+/* Starts an alert. If it is active already, only its text changes. */
+void alert_store_raise(struct alert_store *store, struct alert_key key,
+                       int64_t start_s, const char *text);
+/* Does nothing unless the alert is active. */
+void alert_store_end(struct alert_store *store, struct alert_key key,
+                     int64_t end_s);
+/* Ends the faults of a stream that this hourly check has not raised again. */
+void alert_store_end_check(struct alert_store *store, const char *stream);
+
+/* Queues a change, which takes effect when it is durable. */
+void alert_store_change(struct alert_store *store, struct mark_change *change);
+
+/* ==== Incidents (incidents.c) ============================================= */
+
+/*
+ * Combines the findings of one cause on one device. Spec: spec/alerts.md 5.
+ * "Anomaly events" in analysis_anomalies.h groups the anomalies. An incident
+ * adds the faults that slower detectors find later, and lasts as long as they
+ * do.
+ */
+
+struct incident_finding {
+    struct alert_key key;
+    int64_t onset_s; /* when its cause began */
+    int64_t until_s; /* of an anomaly: the end of its group; or `onset_s` */
+    const char *text;
+    bool is_stuck;    /* an anomaly that reports a constant value */
+    bool is_weak;     /* it can join an incident, but not open or prolong one */
+    bool is_late;     /* it comes from a late row */
+    bool is_restored; /* an earlier run has reported it */
+};
+
+void incident_add(struct alert_store *store,
+                  const struct incident_finding *finding);
+
+/* Reports an `incident` or `resolved` event. False: retry at the next tick. */
+typedef bool incident_reporter(void *context, const char *kind,
+                               const struct alert *alert, const char *text);
+/* Once a second: reports new incidents, and ends those that are over. */
+void incidents_tick(struct alert_store *store, incident_reporter *report,
+                    void *context);
+
+/* Moves the first entry of a list to `entry`. False if there is none. */
+bool incident_next_entry(const char **list, struct qres_cell *entry);
+
+#endif

@@ -1,0 +1,487 @@
+/*
+ * recorder_monitor_private.h: declarations that only this module uses.
+ *
+ * Module: recorder/monitor. Other modules include recorder_monitor.h.
+ */
+#ifndef QRES_HOST_RECORDER_MONITOR_PRIVATE_H
+#define QRES_HOST_RECORDER_MONITOR_PRIVATE_H
+
+#include "query_engine.h"
+#include "recorder_monitor.h"
+
+/* ==== Arrival pace ======================================================== */
+
+#define PACE_PERIOD_MIN_S  10
+#define PACE_BACKLOG_MAX_S (INT64_C(2) * 86400)
+
+/* Call it for every row. `limit_s` is the setting `late-after`. */
+static inline bool arrival_is_late(struct arrival_pace *pace, int64_t time_s,
+                                   int64_t now_s, int64_t limit_s) {
+    int64_t delay_s = now_s - time_s;
+    int64_t period_s = now_s - pace->mark_s;
+
+    if (llabs(period_s) >= PACE_PERIOD_MIN_S) {
+        if (pace->mark_s != 0 &&
+            llabs(delay_s - pace->mark_delay_s) <= period_s / 2) {
+            pace->usual_delay_s = delay_s;
+            pace->period_s = period_s;
+        } else if (pace->mark_s != 0 && period_s > limit_s &&
+                   delay_s <= period_s + limit_s &&
+                   delay_s <= PACE_BACKLOG_MAX_S) {
+            /* The device delivers what it has measured during a pause. */
+            pace->usual_delay_s = pace->period_s = delay_s;
+        }
+        pace->mark_s = now_s;
+        pace->mark_delay_s = delay_s;
+    }
+    return delay_s > limit_s &&
+           (delay_s > pace->usual_delay_s + limit_s ||
+            delay_s < pace->usual_delay_s - pace->period_s - limit_s);
+}
+
+/* ==== Predictor file (predictor_file.c) =================================== */
+
+/*
+ * Reads and validates `path`, which must outlive `file`. Loading a library runs
+ * its initialisers. Returns 0, or an error with its reason in `fault`. Close
+ * `file` in either case.
+ */
+int predictor_file_open(struct predictor_file *file, const char *path,
+                        struct fault *fault);
+void predictor_file_close(struct predictor_file *file);
+
+/* ==== Column learner (column_learner.c) =================================== */
+
+/* Returns 0 or QRES_E_MEMORY. */
+int learner_begin(struct learner *learner, uint64_t seed);
+/* Frees the learner and what it points to, except its desk. */
+void learner_free(struct learner *learner);
+
+/* A blank learner takes only the weights of `other`, which may be NULL. */
+void learner_take_weights(struct learner *learner,
+                          const struct qres_mind *other);
+/* Moves the state into a node, or with NULL out of the one that has it. */
+void learner_move(struct learner *learner, const struct learner_node *node);
+
+/* Adds a sample in units of 10^-decimals. A new unit restarts the learner. */
+void learner_step(struct learner *learner, int64_t sample, uint32_t decimals);
+/* A row has no number for the column. */
+void learner_skip(struct learner *learner);
+/* The column is gone for now. That ends its storm, as for any other column. */
+void learner_unbind(struct learner *learner);
+/* Notes whether the last event of its table or device was `storm`. */
+void learner_note_event(struct learner *learner, bool is_storm);
+
+/* Returns the size. */
+size_t learner_pack(const struct learner *learner,
+                    uint8_t out[LEARNER_SAVED_MAX]);
+/*
+ * Continues from saved state, before the first sample. Returns 0; QRES_E_STATE
+ * if the state is that of another predictor, so that only `is_reported` is
+ * restored; or another error if it is invalid.
+ */
+int learner_unpack(struct learner *learner, const uint8_t *in, size_t size);
+
+/* ==== Detector store (detector_store.c) =================================== */
+
+/* A column shares its detector with the untagged series of the same name. */
+enum detector_claim { CLAIM_COLUMN = 1, CLAIM_SERIES = 2 };
+
+/* The existing detector of that name, or a new one. NULL without memory. */
+struct stored_detector *detector_store_claim(struct detector_store *store,
+                                             struct qres_cell name,
+                                             enum detector_claim claim);
+/* Once a second: saves the detectors on a worker thread when that is due. */
+void detector_store_tick(struct detector_store *store, uv_loop_t *loop);
+/* Saves and frees all. Call it after the loop has ended. */
+void detector_store_close(struct detector_store *store);
+
+/* ==== Event limit (event_limit.c) ========================================= */
+
+/* Per minute. */
+#define STREAM_EVENTS_MAX      10
+#define RECORDER_EVENTS_MAX    60
+#define RECORDER_SUMMARIES_MAX 60
+
+/* Counts an event, unless the current minute has had `max` of them. */
+bool event_limit_take(struct hook_quota *quota, unsigned max, int64_t now_s);
+
+/* ==== Device silence (device_silence.c) =================================== */
+
+/* The number of a device, which is added if new; NAME_NONE without memory. */
+uint32_t device_silence_add(struct device_silence *silence, const char *label);
+/* A row of that device with the timestamp `time_s` has arrived. */
+void device_silence_note(struct device_silence *silence, uint32_t number,
+                         int64_t time_s, int64_t now_s);
+/* Once a second. */
+void device_silence_check(struct device_silence *silence, int64_t now_s);
+/*
+ * Forgets the devices that are silent or cannot become so, unless they are
+ * among `keys`. It renumbers the devices.
+ */
+void device_silence_sweep(struct device_silence *silence,
+                          const struct name_table *keys);
+/* Keeps the first three members. */
+void device_silence_free(struct device_silence *silence);
+
+/* ==== Column detectors (gauge.c) ========================================== */
+
+/* A rain gauge or a solar panel is not stuck at zero. */
+static inline bool gauge_rests_at_zero(const struct gauge *gauge) {
+    int64_t run = gauge->still.run;
+
+    return gauge->still.last == 0 &&
+           (gauge->anomaly == NULL ||
+            gauge->anomaly->history.zeros - run >
+                (gauge->anomaly->history.samples - run) / 16);
+}
+
+/* Replaces the compact model with a learner, unless that is NULL. */
+void gauge_bind(struct gauge *gauge, struct learner *learner);
+/* The gauge is about to be discarded, because its column is gone. */
+void gauge_unbind(struct gauge *gauge, enum detector_claim claim);
+/* Restarts the detectors if the unit of the samples has changed. */
+void gauge_set_decimals(struct gauge *gauge, uint32_t decimals);
+/* Adds a sample. Returns whether the value is stuck. */
+bool gauge_step(struct gauge *gauge, int64_t sample);
+
+/* ==== Learner store (learner_store.c) ===================================== */
+
+void learner_snapshot_take(struct learner_snapshot *snapshot,
+                           const struct learner *learner);
+/* Returns 0 once it is durable, or an error. Creates the directory. */
+int learner_snapshot_write(const struct learner_snapshot *snapshot,
+                           const char *state);
+/* Whether any learner was ever saved. Release 0.3 saved none. */
+bool learner_store_exists(const char *state);
+/* Restores a learner that was saved. Logs why its state is not used. */
+void learner_store_load(struct learner *learner, const char *state);
+
+/* ==== Learner set (learner_set.c) ========================================= */
+
+/*
+ * The learner of a column or series that has its first number, or NULL. It is
+ * not returned again before learner_unbind().
+ */
+struct learner *learner_set_bind(struct learner_set *set, const char *stream,
+                                 struct qres_cell name, bool is_series);
+/*
+ * Logs, once each, the columns that a header row lacks, and ends their storms.
+ * Returns whether an earlier run had reported one, so that `calm` is due.
+ */
+bool learner_set_note_header(struct learner_set *set, const char *stream,
+                             struct qres_cell header);
+/* A series row arrived: logs the configured series that are long overdue. */
+void learner_set_note_series(struct learner_set *set, const char *stream,
+                             int64_t now_s);
+
+/* ==== Findings (findings.c) =============================================== */
+
+/* Compares a group of sensors, and collects their current faults. */
+
+enum finding_scope {
+    FINDING_SENSOR,
+    FINDING_DEVICE, /* all sensors of its device are offline */
+    FINDING_COVERED /* the same, and an earlier finding reports that */
+};
+
+struct finding {
+    uint32_t sensor; /* the caller's number */
+    enum watch_kind kind;
+    int64_t from_s;
+    /* The evidence that a sensor is stuck. */
+    double value;
+    int decimals;
+    bool has_changed;        /* before, in the period of the check */
+    unsigned changing_count; /* neighbours that have changed since */
+    /* The caller sets all of these but `details`. The texts are allocated. */
+    uint32_t device;
+    enum finding_scope scope;
+    char *name;
+    char *device_name;
+    char *details; /* may be empty */
+};
+
+/* Limits a check to the group of one sensor, and receives its results. */
+struct sensor_focus {
+    const char *name;
+    void (*put)(void *context, const struct watcher *watcher, size_t sensor);
+    void *context;
+    bool is_found;
+};
+
+/* Zeroed, with the clock filled in, is empty. */
+struct findings {
+    struct sensor_clock clock;
+    ARRAY(struct finding) list;
+    ARRAY(uint8_t) heard; /* per hour: some sensor has a reading */
+    /*
+     * Per table, or one for series: a list of "Sensor checks" in
+     * recorder_monitor.h.
+     */
+    ARRAY(struct qres_buffer) checks;
+    /* If not NULL, no findings are collected. */
+    struct sensor_focus *focus;
+};
+
+/*
+ * Judges the sensors of a watcher, which the caller frees. `numbers` has the
+ * caller's number of each. With memos, it acts as watcher_resume() instead.
+ */
+int findings_compare(struct findings *findings, struct watcher *watcher,
+                     const uint32_t *numbers,
+                     struct watch_memo *const *resumed);
+int findings_add(struct findings *findings, struct finding finding,
+                 struct qres_cell details);
+/* After the last group: drops uncertain ones, and sorts by sensor and time. */
+void findings_settle(struct findings *findings);
+void findings_free(struct findings *findings);
+
+/* ==== Gauge names (gauge.c) =============================================== */
+
+/* The names of a gauge in events, alerts and silences. */
+
+/* "series" or "column". */
+const char *name_kind(const struct row_check *check);
+/* For events: the label of a series, or the header cell of a column. */
+struct qres_cell name_gauge(const struct row_check *check,
+                            const struct gauge *gauge,
+                            char label[SERIES_LABEL_SIZE]);
+/* For saved state and settings. */
+struct qres_cell name_exactly(const struct row_check *check,
+                              struct qres_cell field,
+                              uint8_t text[SERIES_FULL_NAME_SIZE]);
+void unquote_alert_name(struct qres_cell cell, char out[ALERT_TEXT_SIZE]);
+
+bool gauge_is_silenced(const struct row_check *check, const struct gauge *gauge,
+                       enum alert_kind kind);
+/* Whether all gauges in the group's storm are; or, after it, any gauge. */
+bool storm_is_silenced(const struct row_check *check);
+
+/* ==== Sensor review (sensor_review.c) ===================================== */
+
+/*
+ * The sensor check of all tables, or of one stream's series. A sensor is a
+ * field of a device or a column of a table. Sensors with the same name are
+ * compared with each other, in groups of bounded size, as are those whose name
+ * is unique.
+ */
+
+#define REVIEW_GROUP_MAX   24 /* series that are compared with each other */
+#define REVIEW_MEMORY_SIZE ((size_t)9 << 20)
+#define REVIEW_EXACT_MAX   2000000
+
+struct review_request {
+    const char *state;
+    int64_t now_s;
+    const char *saved_path; /* for the results of completed days; or NULL */
+    /* The rest applies to series. */
+    const struct series_log *log; /* NULL: the check reads the logs */
+    size_t memory_size;  /* for summaries; more are read in several passes */
+    uint64_t exact_max;  /* values; more are read from their rollups */
+    uint64_t series_max; /* further series are not checked */
+};
+
+/*
+ * Both add to findings that have only a clock and a focus so far. The device of
+ * a table's finding is the index of its stream in the settings.
+ */
+int sensor_review_tables(const struct review_request *request,
+                         const struct settings *settings,
+                         struct findings *findings);
+int sensor_review_series(const struct review_request *request,
+                         const char *stream, struct findings *findings,
+                         struct fault *fault);
+
+/* ==== Review input (review_input.c) ======================================= */
+
+/*
+ * The state of a sensor check, and how it is read and saved. Private to
+ * sensor_review.c.
+ */
+
+#define COLUMN_GROUP_MAX 256 /* columns that are compared with each other */
+
+/* A key, or a table. */
+struct reviewed_device {
+    int64_t end_s; /* a sensor is offline if its stream goes on without it */
+    uint32_t checked_count;
+    uint32_t missing_count;
+    unsigned pass; /* that reads it */
+    bool is_reported;
+};
+
+struct saved_sensor {
+    struct watch_memo memo;
+    int64_t end_s;       /* of its device */
+    uint32_t group;      /* checksum of the numbers of its members */
+    uint32_t hour_count; /* before the current day */
+    uint32_t size;       /* of its track */
+};
+
+/* Describes the series rows that a check has read. */
+struct review_input {
+    uint64_t end_sequence;
+    uint64_t row_count;
+    int64_t last_ns;
+};
+
+struct reviewed_sensor {
+    struct saved_sensor saved;
+    struct hour_track track;
+    uint32_t device;
+    uint32_t field;
+    unsigned pass;
+    bool is_current; /* its saved findings still hold */
+};
+
+/* A sensor that is checked. */
+struct review_member {
+    const char *quantity; /* NULL if no other device has it */
+    struct qres_cell key;
+    uint32_t number;
+};
+
+struct sensor_review {
+    struct row_sink sink;
+    const struct review_request *request;
+    const struct settings *tables; /* NULL: it checks series */
+    struct findings *findings;
+    struct fault *fault;
+    const char *stream;
+    struct stream_snapshot snapshot;
+    struct row_request rows;
+    struct ns_range range;
+    struct fault damage;
+    struct u32_array
+        recent; /* the last sensor of each field of `rows`, plus 1 */
+    struct track_budget budget;
+    struct name_table keys;
+    struct name_table fields;
+    struct name_table pairs; /* of a device and a field; numbers the sensors */
+    ARRAY(struct reviewed_device) devices;
+    ARRAY(struct reviewed_sensor) sensors;
+    ARRAY(struct review_member) members;
+    struct sensor group[COLUMN_GROUP_MAX]; /* the next one reuses its memory */
+    uint32_t device;                       /* that is being read */
+    unsigned pass;
+    bool is_over_limit;
+    int64_t today_s;  /* its first second */
+    uint32_t version; /* checksum of what the saved results depend on */
+    struct review_input input;
+    bool is_resumed;   /* from saved results */
+    bool is_unchanged; /* since then */
+};
+
+static inline bool reads_today(const struct sensor_review *review) {
+    return review->is_resumed && review->pass == 0;
+}
+
+/* Makes each table a device. Errors go to the fault. */
+void review_add_tables(struct sensor_review *review);
+/* Resumes from the saved results, if the completed days have not changed. */
+int review_load(struct sensor_review *review);
+/* Fills the tracks of the current pass. `fields` applies to series. */
+int review_read(struct sensor_review *review, const struct name_table *fields);
+/* `out` is an empty buffer, which the caller frees. */
+int review_save(struct sensor_review *review, struct qres_buffer *out);
+
+/* ==== Sensor checks (verdicts.c) ========================================== */
+
+/* Returns 0 or QRES_E_MEMORY. */
+int sensor_checks_add(struct qres_buffer *list, const char *name,
+                      enum watch_method method);
+/* An empty list or an error removes the cache. */
+void sensor_checks_save(const char *state, const char *stream,
+                        struct qres_cell list);
+
+/* ==== Verdicts (verdicts.c) =============================================== */
+
+/* The name of a finding when all columns are offline. */
+#define WHOLE_STREAM "the stream"
+
+#define VERDICT_KIND_COUNT 3 /* of enum watch_kind */
+
+enum verdict_age { VERDICT_NEW, VERDICT_OLD, VERDICT_END, VERDICT_AGE_COUNT };
+
+/* Lines that were printed about single faults. */
+struct verdict_lines {
+    unsigned count[VERDICT_AGE_COUNT];
+};
+
+/* Zeroed, with the first four filled in, is ready to be opened. */
+struct verdicts {
+    const char *stream;
+    const struct alert_marks *marks;
+    /* Of all streams with series, whose lines are limited; otherwise NULL. */
+    struct verdict_lines *all_lines;
+    size_t *alerts_left; /* of all streams; NULL: print no alerts */
+    struct verdict_lines lines;
+    unsigned long omitted[VERDICT_AGE_COUNT][VERDICT_KIND_COUNT];
+    struct name_table known;       /* the stored lines */
+    uint8_t *is_seen;              /* [known.count] */
+    unsigned long unrelated_count; /* at the last check */
+    char path[STATE_PATH_SIZE];
+    FILE *next; /* NULL after an error: nothing is printed */
+};
+
+/* "FIRST:SECOND", allocated; NULL without memory. */
+char *review_join(const char *first, const char *second);
+
+/* verdicts_close() logs any error. */
+void verdicts_open(struct verdicts *verdicts, const char *state);
+void verdicts_add(struct verdicts *verdicts, const struct finding *finding);
+/* Logs the unrelated sensors in a list of checks, if their number changed. */
+void verdicts_add_unrelated(struct verdicts *verdicts, struct qres_cell checks);
+/* Prints the known faults that have ended, and saves the current ones. */
+void verdicts_close(struct verdicts *verdicts);
+
+/* ==== Rule state (rule_state.c) =========================================== */
+
+/* Adds a zeroed series if it is new. NULL beyond the limit or the memory. */
+struct rule_series *rule_state_claim(struct rule_state *state,
+                                     const struct rule_subject *subject);
+/* The next flush saves the series. */
+void rule_state_touch(struct rule_state *state, struct rule_series *series);
+/* Removes the series without a rule, and rewrites the file. */
+void rule_state_sweep(struct rule_state *state);
+
+/* Queues an event. Returns it, or NULL without memory. */
+struct rule_event *rule_state_queue(struct rule_state *state, bool is_firing,
+                                    const char *stream, const char *text);
+/* The oldest unsent event has been sent. */
+void rule_state_note_sent(struct rule_state *state);
+/* Removes the sent events. */
+void rule_state_confirm(struct rule_state *state);
+
+/* Adds the valid records of a text from state_file_read(), which it splits. */
+void rule_state_parse(struct rule_state *state, const struct qres_buffer *text);
+/* Durably replaces the file. Logs a failure. */
+void rule_state_rewrite(struct rule_state *state);
+/* Leaves it empty. */
+void rule_state_free(struct rule_state *state);
+
+/* ==== Rule set (rule_set.c) =============================================== */
+
+/* ---- rule_series.c, for the module -------------------------------------- */
+
+struct rule_sample {
+    const struct rule_row *row;
+    const struct series_value *value;
+    bool is_met;
+};
+
+struct alert_key rule_series_key(const struct rule_set *set,
+                                 const struct rule_series *series);
+void rule_series_step(struct rule_set *set, struct rule_series *series,
+                      const struct rule_sample *sample);
+/* Fires a state that has lasted, and sends an event that was withheld. */
+void rule_series_tick(struct rule_set *set, struct rule_series *series,
+                      int64_t now_s);
+/* Puts the alert of a firing series on the list. */
+void rule_series_list(struct rule_set *set, const struct rule_series *series);
+/* Ends its alert, and leaves it to rule_state_sweep(). */
+void rule_series_retire(struct rule_set *set, struct rule_series *series,
+                        const char *reason);
+
+#endif

@@ -1,0 +1,288 @@
+/*
+ * recorder_node.h: the recorder as a member of a swarm.
+ *
+ * Module: recorder/node. It supplies samples, time and storage to swarm/member,
+ * and shares forecast weights.
+ */
+#ifndef QRES_HOST_RECORDER_NODE_H
+#define QRES_HOST_RECORDER_NODE_H
+
+#include "analysis_hourly.h"
+#include "base_collections.h"
+#include "base_io.h"
+#include "base_json.h"
+#include "qres/averager.h"
+#include "qres/training.h"
+#include "recorder_config.h"
+#include "recorder_monitor.h"
+#include "store_row.h"
+
+/* ==== Membership (membership.c) =========================================== */
+
+/*
+ * The recorder as a member of a swarm, of neighbours, or of both. One column
+ * speaks for the node: what its model has learned is shared. Neighbours are
+ * told what sensors read. Without libsodium there is no membership.
+ */
+
+struct membership;
+
+/*
+ * Joins by the files of the settings; false: it cannot be, which is said. End
+ * and free it in any case. `settings` and `hook` must outlive it.
+ */
+bool membership_open(struct membership **membership,
+                     const struct settings *settings, const char *state,
+                     struct hook *hook);
+/*
+ * Passes a row of the stream that `speaks` names to a neighbourhood, after
+ * `monitor` has seen it.
+ */
+void membership_row(struct membership *membership,
+                    const struct stream_monitor *monitor, struct qres_cell head,
+                    struct qres_cell row, int64_t time_s);
+/* The same for a row of series. */
+void membership_series(struct membership *membership,
+                       const struct series_row *row);
+/* Fills in `node` for learner_set_attach(); false: there is no swarm node. */
+bool membership_learner(struct membership *membership,
+                        struct learner_node *node);
+/*
+ * Adds "node" and "neighbourhood" to the open JSON object. They list the
+ * members of the swarm that changed after `stamp`, and start a census unless it
+ * is MEMBERSHIP_NO_CENSUS.
+ */
+#define MEMBERSHIP_NO_CENSUS UINT64_MAX
+void membership_write(struct membership *membership, uint64_t stamp,
+                      struct json *json);
+
+/* A dashboard is open: see fleet_watch(). `membership` may be NULL. */
+void membership_watch_fleet(struct membership *membership);
+
+/* Adds objects to the open JSON array, each with the name of its swarm. */
+enum membership_list {
+    MEMBERSHIP_ROUNDS,     /* the last ones */
+    MEMBERSHIP_REPUTATION, /* of other members */
+    MEMBERSHIP_GENES       /* in use */
+};
+void membership_write_list(struct membership *membership,
+                           enum membership_list list, struct json *json);
+
+/* Numbers of the node, or of its neighbourhood. */
+struct membership_counts {
+    const char *swarm; /* its name */
+    double round;
+    double bytes[2];  /* sent and received, without what the link adds */
+    double peers;     /* linked now */
+    double expires_s; /* of its certificate, since 1970 */
+    double is_healthy;
+    double is_revoked;
+    double distrusted;
+    double bans;          /* in this run */
+    double epsilon;       /* of all that it said; NAN: it has no budget */
+    double releases_left; /* the same */
+    /* Of masked rounds; NAN: it takes no part. */
+    double masked[2];       /* with a sum, and void */
+    double masked_bytes[2]; /* sent, and sent as aggregator */
+    double proofs[2];       /* that others sent: good, and false */
+    double owing;           /* members that owe one */
+    /* Of the global model; NAN: there is none. */
+    double model_step;
+    double model_members;
+    double model_error; /* also NAN if it is unknown */
+    double model_converged;
+    /* Of a vector swarm; else NAN. The last two require a submission. */
+    double submissions;
+    double scale;
+    double vanished;
+    /* What members said and the node heard, by seconds since its round began:
+     * up to each bound, but not to the one before, and above all. */
+    const double *bounds;
+    const uint64_t *within;
+    unsigned bound_count;
+    double sum_s;
+};
+
+/* False: there are fewer than `number` + 1. */
+bool membership_count(struct membership *membership, size_t number,
+                      struct membership_counts *counts);
+/*
+ * Members of the swarm of a node: calm, prestorm, storm, adapting, those that
+ * do not say, and silent ones. False: there is no such node, or NULL.
+ *
+ *   asks  in  true: all members are asked, for the next time
+ */
+enum { MEMBERSHIP_STATES = 6 };
+bool membership_fleet(struct membership *membership, size_t number, bool asks,
+                      const char **swarm, uint32_t counts[MEMBERSHIP_STATES]);
+/* Says goodbye and closes its handles; NULL: nothing. */
+void membership_end(struct membership *membership);
+/*
+ * Whether nothing of it is at work any more, once it ended and the loop has run
+ * since.
+ */
+bool membership_is_over(const struct membership *membership);
+/* It is over: what it holds is kept. */
+void membership_free(struct membership *membership);
+
+/* ==== Membership model (membership_model.c) =============================== */
+
+/*
+ * Submits weights to a swarm and reads its global model. All functions accept a
+ * NULL membership, and exist in a build without libsodium. Call them on the
+ * recorder's loop only.
+ */
+
+#define MEMBERSHIP_REASON_SIZE 320
+
+/* The swarm whose model the recorder shares. A neighbourhood is not one. */
+struct swarm_info {
+    const char *name;
+    const struct qres_training *training; /* NULL: a gossip swarm */
+    double norm;          /* of a gossip swarm: the limit for weights */
+    uint64_t sent_bytes;  /* with IP, UDP and link headers */
+    bool is_current;      /* it has peers, and knows of no newer model */
+    uint32_t length;      /* weights of a vector swarm; 0: the built-in model */
+    bool binds_parent;    /* a change must start from the newest model */
+    bool is_forecast;     /* the recorder submits the weights itself */
+    uint64_t step_us;     /* duration of a training step, by the wall clock */
+    uint64_t start_us;    /* when step 0 began */
+    uint64_t valid_steps; /* in which a vector counts towards global models */
+    uint64_t submissions; /* accepted in this membership */
+    enum qres_submission submission; /* state of the last one */
+    unsigned scale;                  /* it was multiplied by 2^scale */
+    uint32_t vanished;               /* its weights that were rounded to 0 */
+};
+
+/* Returns false if the recorder is in no such swarm. */
+bool membership_describe(struct membership *membership,
+                         struct swarm_info *info);
+
+/* A committee swarm requires finite values. */
+struct model_submission {
+    const double *values;
+    size_t count;
+    double error;          /* the model's error, 0 or more; NAN if unknown */
+    bool is_change;        /* instead of weights; only in a committee swarm */
+    const uint8_t *parent; /* [32] digest of the starting model; or NULL */
+};
+
+/*
+ * Submits weights to a vector swarm, replacing any earlier submission. They are
+ * published in each step until a global model includes them.
+ *
+ * Returns 0, QRES_E_STATE outside a vector swarm or if privacy forbids it,
+ * QRES_E_ARG for a wrong length or a value that is not finite, or QRES_E_RANGE
+ * for an excessive norm.
+ */
+int membership_submit(struct membership *membership,
+                      const struct model_submission *submission,
+                      struct fault *fault);
+
+/* Explains why no global model includes the submission yet. */
+void membership_explain_wait(struct membership *membership,
+                             char reason[MEMBERSHIP_REASON_SIZE]);
+
+enum swarm_view {
+    SWARM_VIEW_GLOBAL, /* identical on all members */
+    SWARM_VIEW_LOCAL   /* weighted by this node's reputation scores */
+};
+
+struct swarm_model {
+    const char *swarm; /* its name */
+    uint64_t step;
+    uint64_t round;
+    uint8_t digest[QRES_BLAKE3_SIZE]; /* of the global model, in either view */
+    uint32_t members;
+    uint64_t contributors[QRES_TRAINING_MEMBERS_MAX]; /* serials, ascending */
+    double error; /* NAN: unknown, or 1 and above */
+    bool is_converged;
+    bool is_certified; /* by a committee */
+    bool is_estimate;  /* not computed from the members' updates */
+    uint64_t peer;     /* the serial of the node that sent an estimate */
+    size_t length;
+    const double *weights;       /* valid until the next membership_model() */
+    const int32_t *coefficients; /* with a projection, instead of `weights` */
+};
+
+/* Reads the newest model. Returns false if there is none yet. */
+bool membership_model(struct membership *membership, enum swarm_view view,
+                      struct swarm_model *model);
+
+/*
+ * Reads the first estimate (spec/first_estimate.md), which has no digest and no
+ * contributors. Returns false if there is none, or there is a global model.
+ */
+bool membership_estimate(struct membership *membership,
+                         struct swarm_model *model);
+
+/* Receives the new models of a vector swarm. */
+struct model_watcher {
+    /*
+     * `events` is a set of enum qres_averager_event. The callback may read the
+     * model and submit. A last call with 0 reports that the membership has
+     * ended; the watcher is then no longer registered.
+     */
+    void (*on_model)(void *context, unsigned events);
+    /* Optional: the node discarded the submission. Both strings are static. */
+    void (*on_failure)(void *context, const char *code, const char *message);
+    void *context;
+    struct model_watcher *next; /* private */
+};
+
+/*
+ * Registers a watcher, which must stay valid until the membership ends. Does
+ * nothing if it is registered already, or outside a vector swarm.
+ */
+void membership_watch(struct membership *membership,
+                      struct model_watcher *watcher);
+
+/* ==== Fit child (forecast_sharing.c) ====================================== */
+
+/* The child process that fits a recorder's forecast weights. */
+
+#define FIT_OPTION "--forecast-fit" /* STATE STREAM COLUMN; "": the default */
+
+/* The child's output. Both processes run the same executable. */
+struct fit_result {
+    struct fault fault; /* why there is no vector, or 0 */
+    char column[HOURLY_NAME_SIZE];
+    size_t known; /* hours with a value */
+    double vector[FORECAST_VECTOR_LENGTH];
+};
+
+/* Writes a struct fit_result to standard output. Returns the exit code. */
+int fit_child_run(char **words);
+
+/* ==== Forecast sharing (forecast_sharing.c) =============================== */
+
+/*
+ * The recorder's part in a forecast swarm. Spec: spec/forecasting.md 6 and 7. A
+ * child process fits the weights and a worker thread stores the global model,
+ * so neither delays recording.
+ */
+
+struct forecast_sharing;
+
+struct forecast_sharing_config {
+    uv_loop_t *loop;
+    const struct settings *settings;
+    const char *state;
+    struct membership *membership; /* the current one, or NULL */
+    bool is_behind; /* a backlog is being recorded, so a fit would be early */
+};
+
+/*
+ * Call once a second. Submits weights when they are due and stores new global
+ * models. Allocates `*sharing`, which starts as NULL, in a forecast swarm only.
+ */
+void forecast_sharing_tick(struct forecast_sharing **sharing,
+                           const struct forecast_sharing_config *config);
+
+/* Ends a running fit, so that the loop can return. Accepts NULL. */
+void forecast_sharing_stop(struct forecast_sharing *sharing);
+
+/* Call after the loop has returned. Accepts NULL. */
+void forecast_sharing_free(struct forecast_sharing *sharing);
+
+#endif
