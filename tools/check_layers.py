@@ -7,6 +7,7 @@ tools/portable.txt lists the files that may not use the operating system.
 """
 
 import re
+from fnmatch import fnmatchcase
 
 import tree
 
@@ -35,6 +36,9 @@ UNPORTABLE = re.compile(
     r"|\b(_*WIN(32|64)_*|__MINGW\w+|_MSC_VER|__(APPLE|linux|unix|CYGWIN)__)\b")
 PLATFORM = "host/base/platform/"
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]', re.MULTILINE)
+EXTERNAL = re.compile(r"^(?=\w)[\w *]*?\b([a-z]\w*)(?:\([^;{}]*\) \{|[][\w]* =)",
+                      re.MULTILINE)
+NAME = re.compile(r"(?<![\w.>])(?<!struct )(\w+_\w+|\w+(?=\())")
 
 
 def includes(path):
@@ -71,6 +75,54 @@ def check_above(path, own, report):
             report.fault(path, line, f'"{name}" belongs to another room')
 
 
+def interface(directory):
+    """The only header of a host module that other modules may include."""
+    return directory / f"{directory.parent.name}_{directory.name}.h"
+
+
+def check_private(path, private, report):
+    """A private header serves its own directory and the directories in it."""
+    for line, _, name in includes(path):
+        owner = private.get(name.rpartition("/")[2])
+        if owner and (owner not in path.parents or path == interface(path.parent)):
+            report.fault(path, line, f'"{name}" is private; other modules see '
+                         f"only {interface(owner).name}")
+
+
+def host_sources(root, report):
+    """Source of host/ -> the name of its part in tools/host_layers.txt."""
+    sources = {}
+    for name, part in tree.host_parts(root).items():
+        directory = root / "host" / part.module
+        found = sorted(directory.glob("*.c"))
+        if not found:
+            continue
+        if not part.patterns and not interface(directory).exists():
+            report.fault(interface(directory), 0, "the interface header is missing")
+        for pattern in part.patterns or ["*"]:
+            matches = [path for path in found if fnmatchcase(path.stem, pattern)]
+            if not matches:
+                report.fault(directory, 0, f"no source matches {pattern} of {name}")
+            sources.update(dict.fromkeys(matches, name))
+    return sources
+
+
+def check_parts(root, sources, report):
+    """The parts of a module share its headers, so this check follows names."""
+    parts = tree.host_parts(root)
+    divided = {part.module for part in parts.values() if part.patterns}
+    code = {path: tree.bare(tree.text(path)) for path in sources}
+    local = {path: tree.own_names(code[path]) for path in sources}
+    owners = {name: part for path, part in sources.items()
+              if parts[part].module in divided
+              for name in set(EXTERNAL.findall(code[path])) - local[path]}
+    for path, part in sources.items():
+        names = set(NAME.findall(code[path])) - local[path]
+        for name in sorted(names & owners.keys()):
+            if owners[name] not in {part, *parts[part].uses}:
+                report.fault(path, 0, f"{part} may not use {name} of {owners[name]}")
+
+
 def check_client(path, inner, report):
     """Who reads by reading.h is a client of qres-files.h, as others are."""
     found = list(includes(path))
@@ -102,10 +154,17 @@ def main():
     behind_library = {p.name for folder in ("file", "table/format")
                       for p in (root / "host" / folder).rglob("*.h")
                       if p.parent.name != "dataset"}
+    private = {p.name: p.parent for p in (root / "host").rglob("*.h")
+               if p != interface(p.parent)}
+    host_parts = tree.host_parts(root)
+    sources = host_sources(root, report)
+    check_parts(root, sources, report)
     sim = inner_headers(root / "sim")
     compare = inner_headers(root / "bench" / "compare")
     for path in tree.files(root, ".c", ".h"):
         parts = path.relative_to(root).parts
+        if parts[0] != "tests":
+            check_private(path, private, report)
         if parts[0] == "core" or parts[:2] == ("include", "qres"):
             room = parts[1] if parts[0] == "core" else doors[path.stem]
             if room in rooms:
@@ -118,7 +177,11 @@ def main():
                 report.fault(path, 0,
                              f"{module} is not in tools/host_layers.txt")
                 continue
-            own = [module, *host_rooms[module]]
+            # A header serves all parts of its module.
+            users = [host_parts[sources[path]]] if path in sources else [
+                part for part in host_parts.values() if part.module == module]
+            own = {module, *(host_parts[name].module
+                             for part in users for name in part.uses)}
             check_above(path, set().union(*(
                 inner_headers(root / "host" / room) for room in own),
                 inner_headers(root / "include")), report)
