@@ -11,7 +11,7 @@
                                    agree, and 1,000 more iterations of a
                                    two-instruction loop must add 2,000
 
-The tables are published in docs/reference/firmware-footprint.md; --write
+The tables are published in bench/results/firmware-footprint.md; --write
 updates them. QEMU counts instructions (-icount) with the board's own timer, so
 the counts do not depend on the host. Exit status: 0 on success, 1 on failure,
 77 if a tool is missing. Requires only the standard library.
@@ -267,7 +267,7 @@ def packet_lines(options):
                         for way in ("encode", "decode")]))
 
 
-PAGE = os.path.join(TOP, "docs", "reference", "firmware-footprint.md")
+PAGE = os.path.join(TOP, "bench", "results", "firmware-footprint.md")
 PACKET_CPUS = ("Cortex-M0", "Cortex-M3", "RV32IMAC")
 TABLES = {"| CPU |": table_lines, "| Packet CPU |": packet_lines}
 

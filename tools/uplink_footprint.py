@@ -4,7 +4,7 @@
     uplink_footprint.py          print the table as Markdown
     uplink_footprint.py check    check the limits and the documented table (TAP)
 
-The table is published in docs/reference/firmware-footprint.md; --write updates
+The table is published in bench/results/firmware-footprint.md; --write updates
 it. Exit status: 0 on success, 1 on failure, 77 if a tool is missing.
 """
 
@@ -27,7 +27,7 @@ from uplink_targets import (
     weather_rows,
 )
 
-PAGE = TOP / "docs/reference/firmware-footprint.md"
+PAGE = TOP / "bench/results/firmware-footprint.md"
 HEADER = (
     "| Uplink CPU | Flash: `QRES_UPLINK` / `qres_uplink_init` | RAM | Stack "
     "| Instructions per value |\n|---|---|---|---|---|\n"

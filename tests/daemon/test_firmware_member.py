@@ -2,7 +2,7 @@
 """test_firmware_member.py: examples/firmware_member trains with real recorders.
 
 Usage: test_firmware_member.py BUILD [long | CASE...]. The cases print the figures of
-docs/reference/firmware-footprint.md.
+bench/results/firmware-footprint.md.
 """
 
 from __future__ import annotations

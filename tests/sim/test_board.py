@@ -2,7 +2,7 @@
 """test_board.py: qres_node behaves identically on a Cortex-M3 and the host.
 
 Usage: test_board.py PROGRAM: runs board_member with the board in QEMU, and
-compares its RAM use with docs/reference/firmware-footprint.md.
+compares its RAM use with bench/results/firmware-footprint.md.
 """
 
 import os
@@ -23,7 +23,7 @@ FIRMWARE = ("board_arm.c", "memory.c", "stack.c")
 LIMITS = ("-DQRES_SMALL", "-DQRES_DIMENSION_MAX=8", "-DQRES_AUTHORS_MAX=32",
           "-DQRES_ASSEMBLY_SIZE=488", "-DQRES_BLAKE3_DEPTH_MAX=6",
           "-DQRES_PASSIVE_MAX=8", "-DQRES_WINDOW_LEAN")
-PAGE = "docs/reference/firmware-footprint.md"
+PAGE = "bench/results/firmware-footprint.md"
 STACK_MAX = 1280 # bytes, with signatures that are hashes
 
 
