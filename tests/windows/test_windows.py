@@ -382,6 +382,8 @@ def drives_and_backslashes(here):
         ".\\v1.2/..\\V1.2\\",
         "C:v1.2\\",
         f"C:\\{here.name}\\v1.2\\",
+        f"\\{here.name}\\v1.2\\",
+        f"/{here.name}/v1.2/",
         "Q:\\",
         "q:/",
         "Q:",

@@ -170,8 +170,9 @@ static int widen_path(const char *path, wide_path out) {
                             PATH_SIZE) == 0) {
         return fail_with(strlen(path) >= PATH_SIZE ? ENAMETOOLONG : ENOENT);
     }
-    for (const wchar_t *at = given; *at != 0; at++) {
-        size = *at == '/' || *at == '\\' ? 0 : size + 1;
+    for (wchar_t *at = given; *at != 0; at++) {
+        *at = *at == '/' ? L'\\' : *at; /* Wine reads /a as a Unix path */
+        size = *at == '\\' ? 0 : size + 1;
         if (size > NAME_SIZE_MAX) {
             return fail_with(ENAMETOOLONG);
         }
@@ -341,7 +342,9 @@ int platform_open_scratch(void) {
     const char *directory = platform_getenv("TMPDIR");
     wide_path wide;
 
-    if (directory != NULL && *directory != '\0') {
+    /* A value such as /tmp may be inherited from a POSIX environment. */
+    if (directory != NULL && *directory != '\0' &&
+        (*directory != '/' || platform_exists(directory))) {
         char path[PATH_SIZE + 1];
 
         (void)snprintf(path, sizeof path, "%s/", directory);
