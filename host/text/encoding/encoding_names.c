@@ -106,8 +106,8 @@ int text_encoding_choose(struct text_encoding *encoding, const char *name,
     if (table == NULL) {
         return fault_set(fault, QRES_E_ARG,
                          "invalid --encoding value '%.40s': expected utf-8, "
-                         "utf-16, windows-1252, shift-jis or a name that "
-                         "`iconv -l` lists",
+                         "utf-16, windows-1252, shift-jis or another encoding "
+                         "of this system, such as cp1251 or gbk",
                          name);
     }
     is_usable = keeps_ascii(table);
