@@ -1,4 +1,13 @@
 # CMakeLists.txt: qres.duckdb_extension, which contains the libraries it uses.
+if(WIN32) # not windows_amd64_mingw: the C interface also suits builds by MSVC
+  add_compile_definitions(DUCK_SYSTEM="windows"
+                          "DUCK_EXPORT=__declspec(dllexport)")
+elseif(APPLE)
+  add_compile_definitions(DUCK_SYSTEM="osx")
+elseif(CMAKE_SYSTEM_NAME STREQUAL FreeBSD)
+  add_compile_definitions(DUCK_SYSTEM="freebsd")
+endif()
+
 file(GLOB sources CONFIGURE_DEPENDS *.c)
 add_library(qres_duckdb SHARED ${sources}) # Zig cannot link a MODULE for macOS
 set_target_properties(qres_duckdb PROPERTIES

@@ -16,21 +16,15 @@
 #else
 #define DUCK_PROCESSOR "i686"
 #endif
-#if defined(__APPLE__)
-#define DUCK_PLATFORM "osx_" DUCK_PROCESSOR
-#elif defined(_WIN32) /* the C interface also suits builds by MSVC */
-#define DUCK_PLATFORM "windows_" DUCK_PROCESSOR
-#elif defined(__FreeBSD__)
-#define DUCK_PLATFORM "freebsd_" DUCK_PROCESSOR
+#if defined(DUCK_SYSTEM) /* from CMakeLists.txt */
+#define DUCK_PLATFORM DUCK_SYSTEM "_" DUCK_PROCESSOR
 #elif defined(__GLIBC__)
 #define DUCK_PLATFORM "linux_" DUCK_PROCESSOR
 #else
 #define DUCK_PLATFORM "linux_" DUCK_PROCESSOR "_musl"
 #endif
 
-#if defined(_WIN32)
-#define DUCK_EXPORT __declspec(dllexport)
-#else
+#ifndef DUCK_EXPORT
 #define DUCK_EXPORT __attribute__((visibility("default")))
 #endif
 
