@@ -14,13 +14,19 @@ from pathlib import Path
 IDLE_LIMIT_S = 600  # ends the server of a test that was killed
 
 
+def on_termination(number: int, _frame: object) -> None:
+    """timeout(1) sends a second signal, which must not interrupt the cleanup."""
+    signal.signal(number, lambda *_: None)
+    sys.exit(1)
+
+
 @contextmanager
 def session() -> Iterator[dict[str, str]]:
     """Yields the environment for `wine`, and finally ends all of its processes."""
     if shutil.which("wine") is None:
         print("wine not found; ./check windows installs it")
         sys.exit(77)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    signal.signal(signal.SIGTERM, on_termination)
     with tempfile.TemporaryDirectory() as top:
         Path(top, "prefix").mkdir()
         environment = {
