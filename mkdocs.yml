@@ -17,96 +17,60 @@ markdown_extensions:
   - toc:
       permalink: true
 nav:
-  - Home: index.md
+  - Home:
+      - index.md
+      - contents.md
   - Tutorials:
       - tutorials/install.md
       - tutorials/compress-a-csv.md
       - tutorials/record-a-sensor.md
       - tutorials/send-from-a-sensor.md
       - tutorials/use-python.md
-  - Guides:
-      - Files:
-          - guides/compress-files.md
-          - guides/input-formats.md
-          - guides/convert.md
-          - guides/append-and-join.md
-          - guides/query.md
-          - guides/lossy-compression.md
-          - guides/tuning.md
-          - guides/recovery.md
-      - Libraries:
-          - guides/dataframes.md
-          - guides/duckdb.md
-          - guides/polars-and-dask.md
-          - guides/numpy-and-zarr.md
-          - guides/c-tables.md
-          - guides/c-scans.md
-          - guides/c-write-tables.md
-          - guides/c-codec.md
-      - Recorder:
-          - guides/run-the-recorder.md
-          - guides/backup.md
-          - guides/recorder-service.md
-          - guides/home-assistant.md
-          - guides/recorder-input.md
-          - guides/mqtt.md
-          - guides/receive-uplinks.md
-          - guides/line-protocol.md
-          - guides/databases.md
-          - guides/migrate-from-influxdb.md
-          - guides/site-overview.md
-          - guides/explore.md
-          - guides/query-the-recorder.md
-          - guides/grafana.md
-          - guides/deleting.md
-          - guides/downsampling.md
-          - guides/forward.md
-          - guides/many-sites.md
-          - guides/connect-other-systems.md
-          - guides/check-health.md
-          - guides/monitor-the-recorder.md
-          - guides/monitor-devices.md
-          - guides/alert-rules.md
-      - Faults and anomalies:
-          - guides/find-anomalies.md
-          - guides/faulty-sensors.md
-          - guides/animated-views.md
-          - guides/predictors-and-genes.md
-          - guides/custom-predictors.md
-      - Devices:
-          - guides/firmware.md
-          - guides/plan-an-uplink.md
-          - guides/uplink-firmware.md
-          - guides/lorawan-consoles.md
-          - guides/radio-packets.md
-          - guides/predictive-suppression.md
-          - guides/record-predictive-streams.md
-          - guides/firmware-swarm.md
-      - Swarms:
-          - guides/run-a-swarm.md
-          - guides/limit-swarm-traffic.md
-          - guides/train-your-own-model.md
-          - guides/first-estimate.md
-          - guides/forecast.md
-          - guides/neighbour-checks.md
-          - guides/grow-and-renew.md
-          - guides/revoke-a-node.md
-          - guides/swarm-privacy.md
-          - guides/secure-aggregation.md
-          - guides/share-the-noise.md
-          - guides/train-privately.md
-          - guides/norm-proofs.md
-          - guides/debug-a-swarm.md
-          - guides/simulate.md
-      - guides/troubleshooting.md
+  - Files:
+      - guides/compress-files.md
+      - guides/append-and-join.md
+      - guides/query.md
+      - guides/dataframes.md
+      - guides/c-libraries.md
+      - guides/recovery.md
+  - Recorder:
+      - guides/run-the-recorder.md
+      - guides/recorder-input.md
+      - guides/mqtt.md
+      - guides/query-the-recorder.md
+      - guides/migrate-from-influxdb.md
+      - guides/dashboard.md
+      - guides/alerts.md
+      - guides/retention.md
+      - guides/forward.md
+      - guides/backup.md
+  - Detection:
+      - guides/find-anomalies.md
+      - guides/faulty-sensors.md
+      - guides/forecast.md
+  - Devices:
+      - guides/radio-formats.md
+      - guides/uplink-firmware.md
+      - guides/receive-uplinks.md
+      - guides/firmware.md
+  - Federated learning:
+      - guides/train-your-own-model.md
+      - guides/run-a-swarm.md
+      - guides/swarm-privacy.md
+      - guides/predictors-and-genes.md
+      - guides/simulate.md
+  - Concepts:
+      - concepts/architecture.md
+      - concepts/durability.md
+      - concepts/federated-learning.md
+      - concepts/security-and-privacy.md
+      - concepts/benchmarks.md
+      - THEORY.md
   - Reference:
-      - Commands:
-          - reference/qres.md
-          - reference/qresd.md
-          - reference/qres-sim.md
+      - reference/qres.md
+      - reference/qresd.md
+      - reference/qres-sim.md
       - reference/configuration.md
-      - reference/line-formats.md
-      - reference/device-messages.md
       - reference/http-api.md
       - reference/influxql.md
       - reference/metrics-and-events.md
@@ -114,56 +78,19 @@ nav:
       - reference/python-api.md
       - reference/javascript-api.md
       - reference/errors.md
+      - reference/input-formats.md
       - reference/data-types.md
-      - reference/text-tables.md
-      - reference/datasets.md
       - reference/limits.md
       - reference/compatibility.md
-      - reference/firmware-footprint.md
       - reference/scenarios.md
-      - reference/simulation-results.md
       - reference/claims.md
       - reference/glossary.md
-      - reference/file-layout.md
       - reference/specifications.md
       - CHANGELOG.md
-  - Concepts:
-      - concepts/architecture.md
-      - concepts/compression.md
-      - concepts/data-model.md
-      - concepts/durability.md
-      - concepts/federated-learning.md
-      - concepts/security-and-privacy.md
-      - concepts/simulation.md
-      - concepts/benchmarks.md
-      - THEORY.md
   - Contributing:
       - contributing/build-and-test.md
       - contributing/source-layout.md
-      - contributing/code-tour.md
-      - contributing/code-conventions.md
-      - contributing/add-a-format.md
-      - contributing/platforms.md
-      - Design decisions:
-          - DESIGN.md
-          - contributing/design-codec.md
-          - contributing/design-transforms.md
-          - contributing/design-input.md
-          - contributing/design-performance.md
-          - contributing/design-storage.md
-          - contributing/design-queries.md
-          - contributing/design-duckdb.md
-          - contributing/design-series.md
-          - contributing/design-query-engine.md
-          - contributing/design-forwarding.md
-          - contributing/design-uplink.md
-          - contributing/design-nodes.md
-          - contributing/design-swarm.md
-          - contributing/design-learning.md
-          - contributing/design-detection.md
-          - contributing/design-cryptography.md
-          - contributing/design-browser.md
+      - DESIGN.md
+      - SECURITY.md
       - Dashboard: web/README.md
       - Sample data: samples/README.md
-      - contributing/releases.md
-      - SECURITY.md

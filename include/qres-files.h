@@ -2,7 +2,7 @@
  * qres-files.h: reads .qres, text and .npy tables and writes .qres files.
  *
  * Module: file (host/file/library); link libqres-files. Spec: none; see
- * docs/guides/c-tables.md, and examples/read_column.c for a short example.
+ * docs/guides/c-libraries.md, and examples/read_column.c for a short example.
  *
  * Zero-initialise every struct that you pass in: 0 and NULL select the
  * defaults, and the reserved `later` fields must stay 0. Arguments need to stay

@@ -2,7 +2,7 @@
  * qres-scan.h: filters, row-group statistics, and scans of many files.
  *
  * Module: file (host/file/dataset); link libqres-files. Spec: spec/table.md 11.
- * See docs/guides/c-scans.md. The conventions and general error codes of
+ * See docs/guides/c-libraries.md. The conventions and general error codes of
  * qres-files.h apply.
  */
 #ifndef QRES_SCAN_H
@@ -176,7 +176,7 @@ struct qres_dataset_plan {
  *   plan     in   copied
  *   options  in   copied; NULL: defaults; `bytes` and `read` must be NULL
  *
- * docs/reference/datasets.md describes which files are read and how their
+ * spec/inference.md describes which files are read and how their
  * columns are matched. The stored columns come first, then the partition keys.
  * At most eight file descriptors stay open, plus one for each thread of a scan.
  * Rows appended later are not read.

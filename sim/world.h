@@ -1,7 +1,7 @@
 /*
  * world.h: hosts with programs on them, lossy links between, a virtual clock.
  *
- * Simulator. Spec: docs/concepts/simulation.md.
+ * Simulator. Spec: docs/guides/simulate.md.
  *
  * A run is a function of its scenario alone. Events of a host happen in the
  * order (time, sender, sequence number); what chance decides comes from a

@@ -1,7 +1,7 @@
 /*
  * duck_api.h: the part of DuckDB's V2 C interface that the extension uses.
  *
- * Module: duckdb. See docs/contributing/design-duckdb.md. The declarations hold
+ * Module: duckdb. See bindings/duckdb/README.md. The declarations hold
  * only for DUCK_VERSION; tests/check_duck_api.py compares them with DuckDB's.
  */
 #ifndef QRES_DUCK_API_H

@@ -1,7 +1,7 @@
 /*
  * encoder_cost.c: what reading one column of a table costs, and may cost.
  *
- * Module: file. Spec: docs/contributing/design-transforms.md.
+ * Module: file. Spec: spec/transforms.md.
  */
 #include "encoder.h"
 

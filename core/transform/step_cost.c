@@ -1,7 +1,7 @@
 /*
  * step_cost.c: estimates the time that pages take to decode.
  *
- * Module: transform. Spec: docs/contributing/design-transforms.md.
+ * Module: transform. Spec: spec/transforms.md.
  */
 #include "step_decoder.h"
 

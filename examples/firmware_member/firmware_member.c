@@ -4,7 +4,7 @@
  * A linear model predicts the temperature of the next hours from that of the
  * last 24. The device trains it on its own readings, which it never sends.
  * Define GOSSIP for a swarm that was created with `--vector 48`.
- * Guide: docs/guides/firmware-swarm.md.
+ * Guide: docs/guides/firmware.md.
  */
 #include "device.h"
 #include "qres/member.h"

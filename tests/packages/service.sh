@@ -44,7 +44,7 @@ urllib.request.urlopen(urllib.request.Request("http://localhost:7380/health",
     headers={"Authorization": "Bearer " + sys.argv[1]}))' "$1"
 }
 
-# As docs/guides/recorder-service.md has it: the file is root's alone.
+# As docs/guides/run-the-recorder.md has it: the file is root's alone.
 read_a_secret() {
     (umask 077 && echo 0123456789abcdef0123456789abcdef >/etc/qres/token)
     mkdir -p /etc/systemd/system/qresd.service.d

@@ -1,7 +1,7 @@
 /*
  * test_file_read_cost.c: tables use slow methods only where they save enough.
  *
- * Tests: module file. Spec: docs/contributing/design-transforms.md.
+ * Tests: module file. Spec: spec/transforms.md.
  */
 #include "qres/file.h"
 #include "rows.h"

@@ -1,7 +1,7 @@
 /*
  * test_host_dataset_rules.c: which files, columns and types a dataset has.
  *
- * Tests: docs/reference/datasets.md. Each table is read whole, and also file by
+ * Tests: spec/inference.md. Each table is read whole, and also file by
  * file with a preset.
  */
 #define _XOPEN_SOURCE 700 /* NOLINT: the name is reserved for this use */

@@ -22,7 +22,7 @@ const random = (limit) => (seed = (seed * 48271) % 2147483647) % limit;
 const codesIn = (text) => [...text.matchAll(/`([^`]+)`/g)].map(([, code]) => code);
 
 test("the manual lists the states of the pages, with the alerts and events of the API", () => {
-  const [table] = /^\| State \|.*?(?=\n\n)/ms.exec(read("docs/guides/check-health.md"));
+  const [table] = /^\| State \|.*?(?=\n\n)/ms.exec(read("docs/guides/dashboard.md"));
   const rows = table.split("\n").slice(2).map((line) => line.split("|").slice(1).map((cell) => cell.trim()));
   const { Alert } = JSON.parse(read("docs/openapi.json")).components.schemas;
   const events = read("tools/reference/metrics_page.py");

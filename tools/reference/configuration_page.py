@@ -29,7 +29,7 @@ part of the argument, as in `--stdin cpu` or `--udp hut=5140`.""",
     "Forwarding keys": """\
 Each `forward-*` key belongs to the preceding `forward`. See
 [Forward rows to a database](../guides/forward.md) and
-[Collect many sites](../guides/many-sites.md).""",
+[Collect many sites](../guides/forward.md#collect-many-sites).""",
     "Swarm keys": "See [Run a swarm](../guides/run-a-swarm.md).",
     "Privacy keys": """\
 The `privacy-*` keys require `privacy`. With `masked` and a roster that shares the

@@ -19,7 +19,7 @@ HEAD = """\
 
 This page lists the routes that `qresd --http 7380` serves. The same information is in
 [openapi.json](../openapi.json). For examples, see
-[Connect other systems](../guides/connect-other-systems.md).
+[Connect other systems](../guides/recorder-input.md#receive-webhooks).
 
 Later versions may add keys to an object; existing keys keep their name and type.
 
@@ -29,7 +29,7 @@ If [`token-file`](configuration.md) is set, every request must carry the token, 
 as `Authorization: Bearer TOKEN` or as the password of Basic authentication with any
 user name. The token in `read-token-file` permits only GET requests and queries.
 With `tls-cert-file`, the server uses
-[HTTPS](../guides/connect-other-systems.md#serve-https).
+[HTTPS](../guides/run-the-recorder.md#serve-https).
 
 An error response contains an [Error](#error) object. The tables give its `code` in
 brackets. These errors apply to all routes:

@@ -22,7 +22,7 @@ them, and [Federated learning](../concepts/federated-learning.md) defines the te
 
 The files are in [sim/scenarios](../../sim/scenarios). Select one run with
 `--only RUN`. Some scenarios use
-[settings that a real swarm cannot have](../concepts/simulation.md#limits).
+[settings that a real swarm cannot have](../guides/simulate.md#limits).
 """
 
 FORMAT = """\

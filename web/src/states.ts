@@ -1,7 +1,7 @@
 /*
  * states.ts: the name, severity, colour and symbol of every state, worst first.
  * The keys of alerts and regimes are their kinds in the API. The table in
- * docs/guides/check-health.md must agree; tests/web/test_vocabulary.mjs compares them.
+ * docs/guides/dashboard.md must agree; tests/web/test_vocabulary.mjs compares them.
  */
 const COLOURS = { fault: "--fault", warning: "--prestorm", notice: "--adapting", neutral: "--calm", ok: "--ok" };
 export type Severity = keyof typeof COLOURS;

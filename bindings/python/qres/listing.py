@@ -1,4 +1,4 @@
-"""listing.py: the library's rules for paths (docs/reference/datasets.md)."""
+"""listing.py: the library's rules for paths (spec/inference.md)."""
 
 import atexit
 import contextlib

@@ -459,7 +459,7 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
     The columns of a .qres file are decoded only when they are requested. A directory or
     pattern includes rows that are still in a recorder's write-ahead logs. A truncated
     file yields its complete row groups, with a `Notice`. Directories are read
-    recursively. docs/reference/datasets.md describes which files are read and how their
+    recursively. spec/inference.md describes which files are read and how their
     columns are matched.
 
     Args:

@@ -2,7 +2,7 @@
  * base_platform.h: the operating system services of the library and file
  * commands.
  *
- * Module: base/platform. Design: docs/contributing/platforms.md.
+ * Module: base/platform. Design: docs/DESIGN.md.
  *
  * platform_posix.c and the *_windows.c files implement this interface. Unless a
  * comment says otherwise, a function behaves like its POSIX namesake, is

@@ -1,7 +1,7 @@
 /*
  * dataset_partitions.c: columns from the paths of files, such as site=a/.
  *
- * Module: file/dataset. The rules are in docs/reference/datasets.md.
+ * Module: file/dataset. The rules are in spec/inference.md.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * dataset_schema.c: finds a common type for each column of many files.
  *
- * Module: file/dataset. The rules are in docs/reference/datasets.md.
+ * Module: file/dataset. The rules are in spec/inference.md.
  */
 #include <stdarg.h>
 #include <stdio.h>

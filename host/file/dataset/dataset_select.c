@@ -2,7 +2,7 @@
  * dataset_select.c: which entries of a listing are read, and which get a
  * warning.
  *
- * Module: file/dataset. The rules are in docs/reference/datasets.md.
+ * Module: file/dataset. The rules are in spec/inference.md.
  */
 #include "file_dataset_private.h"
 

@@ -57,7 +57,7 @@ int dataset_list_groups(const struct qres_dataset *dataset,
 
 /*
  * Many files as one table. public header: qres-scan.h. The rules are in
- * docs/reference/datasets.md.
+ * spec/inference.md.
  */
 
 #define DATASET_PATH_SIZE 4096
@@ -260,7 +260,7 @@ int dataset_export(const struct qres_dataset *dataset,
 
 /*
  * Which entries of a listing are read, and which get a warning. The rules are
- * in docs/reference/datasets.md.
+ * in spec/inference.md.
  */
 
 #define DATASET_WARNING_SIZE 400

@@ -2,7 +2,7 @@
  * merge_inputs.c: the files and partition keys that a merge's paths stand for.
  *
  * Module: file/dataset. They are those of a dataset
- * (docs/reference/datasets.md).
+ * (spec/inference.md).
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -375,7 +375,7 @@ void files_arrow_on_release(struct ArrowArrayStream *stream,
 
 /*
  * One date order for all the files of a table. Rules:
- * docs/reference/text-tables.md. Open the files, add each in the order of their
+ * spec/inference.md. Open the files, add each in the order of their
  * rows, decide, and apply the result before a file is first used. `option` is
  * as in "Time warning" in file_read.h.
  */
@@ -502,7 +502,7 @@ char files_text_decimal_mark(const struct qres_file *file, uint32_t field);
 
 /*
  * Times of day and declared types in text tables. Rules:
- * docs/reference/text-tables.md.
+ * spec/inference.md.
  */
 
 /*
@@ -522,7 +522,7 @@ void files_types_check(const char *path, const struct qres_options *options);
 /*
  * Reads the row groups of one or more files with filters and threads. Both
  * qres_file_read and qres_scan_open are built on it. Design:
- * docs/contributing/design-queries.md.
+ * docs/DESIGN.md.
  */
 
 /* Where one file has a column of the table. */

@@ -1,7 +1,7 @@
 /*
  * files_dates.c: one date order for all the files of a table.
  *
- * Module: file/library. Rules: docs/reference/text-tables.md.
+ * Module: file/library. Rules: spec/inference.md.
  */
 #include "file_library_private.h"
 

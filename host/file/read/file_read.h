@@ -329,7 +329,7 @@ struct time_trial {
 
 /*
  * Decides the order of day, month and year, by the rules in
- * docs/reference/text-tables.md. Zeroed: no rows.
+ * spec/inference.md. Zeroed: no rows.
  */
 struct date_evidence {
     struct time_trial readings[QRES_DATE_ORDER_COUNT]; /* indexed by order */
@@ -546,7 +546,7 @@ int schema_record_verify(const struct input *in, const struct qres_prior *prior,
 
 /*
  * Warnings about timestamps that may be misread. Rules:
- * docs/reference/text-tables.md. `option` is the caller's name for the time
+ * spec/inference.md. `option` is the caller's name for the time
  * format: "--time-format" or "time_format".
  */
 
@@ -888,7 +888,7 @@ int field_names_unique(struct printer *printer, bool is_verbatim,
 
 /*
  * Finds text columns that were probably meant to be numbers. Rules:
- * docs/reference/text-tables.md. The cells are classified as they are read, so
+ * spec/inference.md. The cells are classified as they are read, so
  * the result never changes a type.
  */
 

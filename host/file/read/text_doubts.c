@@ -1,7 +1,7 @@
 /*
  * text_doubts.c: classifies the cells of a text column, and words the warning.
  *
- * Module: file/read. Rules: docs/reference/text-tables.md.
+ * Module: file/read. Rules: spec/inference.md.
  */
 #include "file_read_private.h"
 

@@ -1,7 +1,7 @@
 /*
  * time_warning.c: warnings about timestamps that may be misread.
  *
- * Module: file/read. Rules: docs/reference/text-tables.md.
+ * Module: file/read. Rules: spec/inference.md.
  */
 #include "file_read_private.h"
 

@@ -217,7 +217,7 @@ void http_tell(struct http_server *server, const char *text, size_t size);
 /*
  * One blocking HTTP request to a recorder. Requests use HTTP/1.0, so responses
  * are not chunked. There is no TLS, proxy or redirect:
- * docs/contributing/design-nodes.md.
+ * docs/DESIGN.md.
  */
 
 struct http_call {

@@ -1,7 +1,7 @@
 /*
  * device_message.c: turns a device's message into rows.
  *
- * Module: protocol/ingest. Rules: docs/reference/device-messages.md.
+ * Module: protocol/ingest. Rules: spec/recorder.md.
  */
 #include "protocol_ingest_private.h"
 

@@ -291,7 +291,7 @@ bool pairs_has_name(struct qres_cell names, struct qres_cell wanted);
 /*
  * The order of day and month in a live stream. A row must be stored at once in
  * the file of its day, so each new date is decided from what has been received
- * so far. The rules are in docs/reference/text-tables.md.
+ * so far. The rules are in spec/inference.md.
  */
 
 /* Zeroed at the start of a stream. */

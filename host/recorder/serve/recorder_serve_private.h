@@ -100,7 +100,7 @@ void series_listing_visit(struct series_listing *listing,
 
 /*
  * Disk use, the compression ratio and the rate of growth.
- * docs/guides/check-health.md defines the figures. All follow from the stored
+ * docs/guides/dashboard.md defines the figures. All follow from the stored
  * files, so no counter has to survive a restart, a delete or an upgrade. It
  * opens every file: call it in a child process.
  */

@@ -421,7 +421,7 @@ QRES_MUST_CHECK int roster_found(const struct roster_founding *founding,
  *
  * The predictions apply when all nodes are running, calm and joined, and the
  * network loses nothing. They include the headers of IPv4, UDP and the link.
- * docs/guides/limit-swarm-traffic.md has their accuracy.
+ * docs/guides/run-a-swarm.md has their accuracy.
  */
 
 /* Bytes that one node sends in a day. */

@@ -1,7 +1,7 @@
 /*
  * data_run.c: locates the data rows of a text below a preamble.
  *
- * Module: text/csv. Rules: docs/reference/text-tables.md.
+ * Module: text/csv. Rules: spec/inference.md.
  */
 #include "text_csv_private.h"
 

@@ -1,7 +1,7 @@
 /*
  * header.c: finds the header row of a file, an appended text or a stream.
  *
- * Module: text/csv. Rules: docs/reference/text-tables.md.
+ * Module: text/csv. Rules: spec/inference.md.
  *
  * Above a run of data, preamble.c searches upwards. Otherwise the last lines
  * are taken as rows, and the search goes down to the first line that votes for

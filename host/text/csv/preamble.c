@@ -1,7 +1,7 @@
 /*
  * preamble.c: finds the header row and the first row above a run of data.
  *
- * Module: text/csv. Rules: docs/reference/text-tables.md.
+ * Module: text/csv. Rules: spec/inference.md.
  *
  * The first line that is written like the data is a row. The block of lines
  * with words nearest above it contains the header row, along with any rows of

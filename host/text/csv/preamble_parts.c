@@ -1,7 +1,7 @@
 /*
  * preamble_parts.c: the settings and units in the preamble of a table.
  *
- * Module: text/csv. Rules: docs/reference/text-tables.md.
+ * Module: text/csv. Rules: spec/inference.md.
  */
 #include "text_csv_private.h"
 

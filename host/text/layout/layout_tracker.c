@@ -1,7 +1,7 @@
 /*
  * layout_tracker.c: classifies the lines below a table's first header row.
  *
- * Module: text/layout. The rules are in docs/reference/text-tables.md.
+ * Module: text/layout. The rules are in spec/inference.md.
  */
 #include "text_layout_private.h"
 

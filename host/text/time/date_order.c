@@ -1,7 +1,7 @@
 /*
  * date_order.c: dates such as 06/11/25, whose order of fields is not evident.
  *
- * Module: text/time. Rules: docs/reference/text-tables.md.
+ * Module: text/time. Rules: spec/inference.md.
  */
 #include "text_time.h"
 

@@ -116,7 +116,7 @@ unsigned qres_moment_parts(const char *format);
 
 /*
  * Dates such as 06/11/25, whose order of fields is not evident. Rules:
- * docs/reference/text-tables.md. An order is QRES_ORDER_DMY, QRES_ORDER_MDY or,
+ * spec/inference.md. An order is QRES_ORDER_DMY, QRES_ORDER_MDY or,
  * for a two-digit year, QRES_ORDER_YMD. QRES_ORDER_NONE stands for a format
  * that has only one reading, such as ISO 8601.
  */

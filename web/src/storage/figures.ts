@@ -1,4 +1,4 @@
-/* figures.ts: the recorder's storage figures. docs/guides/check-health.md defines them. */
+/* figures.ts: the recorder's storage figures. docs/guides/dashboard.md defines them. */
 import { request } from "../explore/influxql";
 import { some } from "../words";
 
