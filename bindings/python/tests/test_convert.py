@@ -99,7 +99,7 @@ def test_arrow_files_and_streams():
         succeeds("a.qres", "a.feather", "-f")
         succeeds(name, "a.arrows", "-f")
         for found in (feather.read_table("a.feather"),
-                      pa.ipc.open_stream("a.arrows").read_all()):
+                      pa.ipc.open_stream(Path("a.arrows").read_bytes()).read_all()):
             assert found.schema == table.schema
             assert found.to_pylist() == table.to_pylist()
 
