@@ -34,17 +34,17 @@ EXE = r"C:\Program Files\QRES\qres.exe"
 HANG_LIMIT_S = 1800
 SYSTEM_DLLS = {"kernel32.dll", "msvcrt.dll"}
 POSIX_COMMANDS = [
-    "uplink",
-    "stream",
     "query",
-    "check",
     "node",
+    "check",
     "backup",
     "restore",
+    "uplink",
+    "stream",
     "swarm",
     "cert",
-    "proof",
     "privacy",
+    "proof",
 ]
 TABLE = (
     "time,Größe,ток\r\n2024-01-01T00:00:00,1.5,7\r\n2024-01-01T00:01:00,2.5,8\r\n"

@@ -112,10 +112,15 @@ def convert(blocks: list[Block]) -> Iterator[str]:
         if is_item:
             pending.append(block)
         elif block.kind == "SH":
-            section = block.lines[0]
-            yield f"## {section.capitalize()}"
-            if section == "COMMANDS":
-                yield command_index(blocks)
+            title = block.lines[0]
+            if title.startswith("COMMANDS") and not section.startswith("COMMANDS"):
+                yield "## Commands"
+                yield from command_index(blocks)
+            if title != "COMMANDS":
+                yield f"## {section_title(block)}"
+            section = title
+        elif block.kind == "SS" and section == "OPTIONS":
+            yield f"### {block.lines[0]}"
         elif block.kind == "SS":
             yield f"### {command_name(block)}"
             yield fenced("text", [block.lines[0].replace("[option", "[OPTION")])
@@ -133,15 +138,24 @@ def command_name(heading: Block) -> str:
     return heading.lines[0].split(" [")[0]
 
 
-def command_index(blocks: list[Block]) -> str:
-    """A table that links to each command and gives its summary."""
-    rows = []
+def section_title(heading: Block) -> str:
+    return heading.lines[0].removeprefix("COMMANDS: ").capitalize()
+
+
+def command_index(blocks: list[Block]) -> Iterator[str]:
+    """Yields a table for each section, with a link and a summary per command."""
+    rows: list[tuple[str, str]] = []
+    heading = ""
     for i, block in enumerate(blocks):
-        if block.kind == "SS":
+        if block.kind == "SH":
+            if rows:
+                yield table(heading, rows)
+            rows = []
+            heading = "Command" if block.lines == ["COMMANDS"] else section_title(block)
+        elif block.kind == "SS":
             name = command_name(block)
             rows.append((f"[`{name}`](#{name.replace(' ', '-')})",
                          prose(blocks[i + 1].lines)))
-    return table("Command", rows)
 
 
 def make_page(program: str, manual: str) -> str:
@@ -152,7 +166,7 @@ def make_page(program: str, manual: str) -> str:
              paragraph([f"Command-line reference for `{program}`, the {summary}.",
                         f"`man {program}` and `{program} --help` contain the same",
                         "information."])]
-    if not any(block.kind == "SS" for block in blocks):
+    if Block("SH", ["OPTIONS"]) in blocks:
         synopsis = [" ".join(block.lines).replace("`", "") for block in blocks[3:start]]
         parts.append(fenced("text", synopsis))
     return "\n\n".join([*parts, *convert(blocks[start:])])
