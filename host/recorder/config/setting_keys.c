@@ -362,7 +362,7 @@ const struct setting_key setting_keys[] = {
      .help = "keep hourly rollups for N days, even after --keep-days or "
              "--keep-size has deleted their rows",
      .unset = "as long as the rows",
-     .details = "See [Rollups](../concepts/data-model.md#rollups)."},
+     .details = "See [Rollups](data-types.md#rollups)."},
     {"keep-size", "BYTES", TOPIC_GENERAL, 5, SIZE(put_size), OF(keep_size),
      .help = "delete the oldest days until the archive fits in BYTES; accepts "
              "the suffixes K, M and G",
@@ -476,32 +476,39 @@ const struct setting_key setting_keys[] = {
      .check = input_settings_check_key,
      .help = "fields that identify a device, such as model,id; they become "
              "tags",
-     .details = "See [Tags](device-messages.md#tags). " NO_PARTS},
+     .details = "See [Tags]"
+                "(../guides/recorder-input.md#tell-devices-apart). " NO_PARTS},
     {"time", "STREAM=FIELD", TOPIC_STREAM, TEXT("field name"), OF_STREAM(time),
      .check = input_settings_check_time, .unset = "detect it",
      .help = "field that contains the timestamp, such as params.ts",
-     .details = "See [Timestamps](device-messages.md#timestamps). " NO_PARTS},
+     .details = "See [Timestamps]"
+                "(../guides/recorder-input.md#set-the-timestamp). " NO_PARTS},
     {"time-zone", "STREAM=ZONE", TOPIC_STREAM,
      TEXT("`UTC`, `local`, offset or IANA name"), OF_STREAM(time_zone),
      .check = input_settings_check_zone, .unset = "UTC",
      .help = "time zone of timestamps that lack one: Europe/Berlin, +02:00 or "
              "local",
-     .details = "See [Time zones](device-messages.md#time-zones). " NO_PARTS},
+     .details = "See [Time zones]"
+                "(../guides/recorder-input.md#set-the-timestamp). " NO_PARTS},
     {"date-order", "STREAM=ORDER", TOPIC_STREAM, TEXT("`dmy`, `mdy` or `ymd`"),
      OF_STREAM(date_order), .check = input_settings_check_dates,
      .help = "order of day, month and year in dates such as 06/11/25: dmy, "
              "mdy or ymd",
      .unset = "detect it",
-     .details = "See [Dates](text-tables.md#dates-in-the-recorder). " NO_PARTS},
+     .details =
+         "See [Dates](input-formats.md#dates-in-the-recorder). " NO_PARTS},
     {"influx", "yes|no", TOPIC_HTTP, 9, BOOLEAN, OF(influx),
      .help = "accept InfluxDB line protocol at /write and /api/v2/write, and "
              "InfluxQL at /query; requires --http, but no other source",
-     .details = "See [Line protocol](../guides/line-protocol.md) and "
+     .details = "See [Line protocol]"
+                "(../guides/recorder-input.md#receive-line-protocol) and "
                 "[InfluxQL](influxql.md)."},
     {"max-streams", "N", TOPIC_GENERAL, 7, INTEGER(put_count), OF(max_streams),
      .initial = "10000",
      .help = "limit on the streams that line protocol creates in one run",
-     .details = "Each [measurement](../guides/line-protocol.md) is a stream."},
+     .details =
+         "Each [measurement]"
+         "(../guides/recorder-input.md#receive-line-protocol) is a stream."},
     {"max-series", "N", TOPIC_GENERAL, 8, INTEGER(put_count), OF(max_series),
      .initial = "100000",
      .help = "limit on the active series of all streams, each one field of "
@@ -597,8 +604,8 @@ const struct setting_key setting_keys[] = {
      .help = "the --udp source of the stream receives predictive streams; "
              "PATH is the link file from `qres stream`, or a directory of "
              "`*.link` files",
-     .details = "See [Predictive "
-                "streams](../guides/record-predictive-streams.md)."},
+     .details = "See [Predictive streams]"
+                "(../guides/radio-formats.md#record-predictive-streams)."},
     {"predictor", "STREAM:COLUMN=FILE", TOPIC_SWARM, 4, .type = "text",
      .put = predictor_settings_put, .get = get_predictor, .can_repeat = true,
      .help = "detect anomalies in COLUMN, or in FIELD{TAG=VALUE}, with the "
@@ -657,9 +664,9 @@ const struct setting_key setting_keys[] = {
      OF_STREAM(arrival_time),
      .help = "give each row of the stream its time of arrival; a timestamp in "
              "the input remains a field",
-     .details = "See [Stale timestamps](device-messages.md#stale-timestamps). "
-                "Cannot be combined with parts, `time`, `by-name`, `uplinks` "
-                "or `link`."},
+     .details = "See [Stale timestamps]"
+                "(../guides/recorder-input.md#set-the-timestamp). Cannot be "
+                "combined with parts, `time`, `by-name`, `uplinks` or `link`."},
     {"tls-cert-file", "FILE", TOPIC_HTTP, TEXT("path"), OF(tls_cert_file),
      .help = "serve HTTPS instead of HTTP, with the PEM certificate chain in "
              "FILE; requires --tls-key-file",
@@ -670,7 +677,8 @@ const struct setting_key setting_keys[] = {
      OF(separate_databases),
      .help = "keep InfluxDB databases apart in a state directory of release "
              "0.4 or earlier, as a new one always does; cannot be undone",
-     .details = "See [Databases](../guides/databases.md)."},
+     .details =
+         "See [Databases](../guides/migrate-from-influxdb.md#use-databases)."},
     {"notify", "EVENTS", TOPIC_GENERAL, TEXT("name"), OF(notify),
      .choices = "all incidents findings", .initial = "findings",
      .is_quiet = true,
@@ -678,7 +686,7 @@ const struct setting_key setting_keys[] = {
              "(one for each cause and device), findings (one for each "
              "detector and column) or all",
      .details = "Other events are always sent. See "
-                "[Incidents](../guides/monitor-devices.md#incidents)."},
+                "[Incidents](../guides/alerts.md#incidents)."},
     {"late-after", "DURATION", TOPIC_GENERAL, TEXT("duration or `off`"),
      OF(late_after), .check = check_late_after, .initial = "1h",
      .is_quiet = true,
@@ -686,18 +694,18 @@ const struct setting_key setting_keys[] = {
              "timestamps, unless that delay is usual for the device; off "
              "sends them",
      .details = "The units are s, m, h and d. See "
-                "[Late rows](../guides/monitor-devices.md#late-rows)."},
+                "[Late rows](../guides/alerts.md#late-rows)."},
     {"anomaly-shape", "yes|no", TOPIC_GENERAL, BOOLEAN, OF(anomaly_shape),
      .is_quiet = true,
      .help = "also detect anomalies of shape and texture, such as a "
              "malformed cycle within the usual range",
      .details = "See [Changes of shape]"
-                "(../guides/monitor-devices.md#changes-of-shape)."},
+                "(../guides/find-anomalies.md)."},
     {"rule", "RULE", TOPIC_GENERAL, .type = "text", .put = rule_settings_put,
      .get = rule_settings_get, .can_repeat = true,
      .help = "raise an alert while a condition holds, as in 'freezer: "
              "kitchen:temp{device=f1} > -15 for 10m'; may be repeated",
-     .details = "See [Alert rules](../guides/alert-rules.md)."},
+     .details = "See [Alert rules](../guides/alerts.md#write-a-rule)."},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,
