@@ -9,6 +9,7 @@
 
 #include "base_cli.h"
 #include "base_io.h"
+#include "full_command.h"
 #include "options.h"
 #include "platform_program.h"
 #include "wildcards.h"
@@ -79,6 +80,12 @@ int main(int argc, const char **argv) {
     if (!cli_find_command(&line, argv[1])) {
         return (int)say_usage(NULL, "%s", line.message);
     }
+#if !defined(QRES_HAVE_SODIUM) && !defined(QRES_PORTABLE_ONLY)
+    if (line.command == COMMAND_SWARM || line.command == COMMAND_CERT ||
+        line.command == COMMAND_PROOF) {
+        full_command_run(argv);
+    }
+#endif
     return (int)close_output(
         run_command((enum command_id)line.command, (size_t)argc - 2, argv + 2));
 }

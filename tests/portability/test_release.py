@@ -9,6 +9,7 @@ import os
 import re
 import shlex
 import shutil
+import subprocess
 import sys
 from functools import partial
 from pathlib import Path
@@ -31,6 +32,26 @@ def install_and_use(work, *source, **options):
     return python
 
 
+def check_handover(work, own):
+    """A qres without libsodium does not hide the commands of a complete one."""
+    def qres(path, *words):
+        done = subprocess.run(["qres", *words], env={"PATH": path}, cwd=work,
+                              capture_output=True, text=True, check=False)
+        return done.returncode, done.stdout
+
+    (work / "full").mkdir()
+    full = work / "full/qres"
+    full.write_text('#!/bin/sh\necho "$1|$3"; exit 7\n')
+    full.chmod(0o755)
+    path = f"{own}:{own}::/absent:{full.parent}"
+    for command in "swarm", "cert", "proof":
+        assert qres(path, command, "init", "a b") == (7, f"{command}|a b\n")
+    assert qres(path, "info", "absent.qres") == (3, "")
+    assert qres(f"{own}:full", "swarm", "init", "a") == (5, "")
+    shutil.copy(own / "qres", full)
+    assert qres(path, "swarm", "init", "a") == (5, "")
+
+
 def checkout(work):
     install_and_use(work, "./bindings/python", cwd=ROOT)
 
@@ -38,7 +59,9 @@ def checkout(work):
 def sdist(work):
     run(sys.executable, "-c", "import sys, scikit_build_core.build as backend; "
         "backend.build_sdist(sys.argv[1])", work, cwd=PACKAGE)
-    install_and_use(work, *work.glob("*.tar.gz"), env=UNOPTIMISED)
+    python = install_and_use(work, *work.glob("*.tar.gz"),
+                             env=dict(UNOPTIMISED, CMAKE_ARGS="-DSODIUM_LIBRARY=OFF"))
+    check_handover(work, python.parent)
 
 
 def git_url(work):
