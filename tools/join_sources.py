@@ -37,6 +37,7 @@ class Source:
         self.path = path
         self.names = own_names(content) | {"main"} & {*FUNCTION.findall(code)}
         self.names |= set(PREFIXED.findall(code))
+        self.names |= set(STRUCT.findall(code))  # nested tags have file scope
         for values in ENUM.findall(code):
             self.names |= set(re.findall(r"(?:^|,)\s*(\w+)", values))
         self.macros = set(MACRO.findall(content))
