@@ -22,8 +22,12 @@ SOURCE, WORK = (Path(name).resolve() for name in sys.argv[1:3])
 IS_LONG = "--long" in sys.argv
 HOME = WORK / "python"
 PIP = (sys.executable, "-m", "pip", "-q", "--disable-pip-version-check")
-# The tests leave files open, and Wine then cannot delete their directory.
-SITE_CUSTOMIZE = """import shutil, tempfile
+# Wine has no I/O counters, and its /proc/self is that of its server.
+WINE = ("sh", "-c", 'QRES_UNIX_PID=$$ exec wine "$@"', "sh")
+# The tests leave files open, and Wine then cannot delete their directory. Dask's
+# scheduler spins until the clock repeats a value, which Wine's finer clock never does.
+SITE_CUSTOMIZE = """import shutil, tempfile, time
+time.time = lambda *_, precise=time.time: precise() * 64 // 1 / 64
 tempfile.TemporaryDirectory._rmtree = staticmethod(
     lambda name, **_: shutil.rmtree(name, ignore_errors=True))
 """
@@ -56,7 +60,6 @@ def install_python():
         "--python-version=3.11", "--target", HOME / "Lib/site-packages", *packages)
     run("x86_64-w64-mingw32-gcc", "-shared", HERE / "process_prng.c",
         "-o", HOME / "bcryptprimitives.dll")
-    (HOME / "Lib/sitecustomize.py").write_text(SITE_CUSTOMIZE)
     stamp.write_text("\n".join(packages))
 
 
@@ -83,6 +86,7 @@ def list_scripts():
 
 def main():
     install_python()
+    (HOME / "Lib/sitecustomize.py").write_text(SITE_CUSTOMIZE)
     failed = False
     with tempfile.TemporaryDirectory() as scratch, wine.session() as environment:
         wheel = SOURCE if SOURCE.is_file() else build_wheel(scratch)
@@ -98,7 +102,7 @@ def main():
             # Only first_use.py names the encodings of its own text files.
             utf8 = {"PYTHONUTF8": str(int(script.stem != "first_use"))}
             return subprocess.run(
-                ["wine", HOME / "python.exe", windows_path(script), *words], input="",
+                [*WINE, HOME / "python.exe", windows_path(script), *words], input="",
                 env=environment | utf8, cwd=scratch, stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT, errors="replace", check=False)
 

@@ -1,6 +1,7 @@
 """frame_checks.py: strict comparisons and a TAP runner for the tests of frames."""
 
 import contextlib
+import glob
 import os
 import tempfile
 import traceback
@@ -58,9 +59,15 @@ def rejected(directory, words):
     assert before == {path: path.read_bytes() for path in directory.iterdir()}
 
 
-def posix_only(case):
-    """Marks a case that requires links, signals, /proc or the recorder."""
-    return case if os.name == "posix" else None
+def posix_only(requirement):
+    """Skips a case on Windows, which lacks the requirement."""
+    return lambda case: case if os.name == "posix" else requirement
+
+
+def parquet_files(pattern):
+    """A list for read_parquet, because DuckDB's own patterns fail under Wine."""
+    return sorted(Path(name).as_posix()
+                  for name in glob.glob(f"{pattern}.parquet", recursive=True))
 
 
 def has_mode(path, mode):
@@ -72,8 +79,8 @@ def run(cases):
     warnings.simplefilter("error", qres.Notice)
     failed = 0
     for number, (name, case) in enumerate(cases, 1):
-        if case is None:
-            print(f"ok {number} - {name} # SKIP not applicable on Windows")
+        if isinstance(case, str):
+            print(f"ok {number} - {name} # SKIP requires {case}")
             continue
         with tempfile.TemporaryDirectory() as directory:
             try:

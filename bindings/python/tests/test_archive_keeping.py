@@ -145,7 +145,7 @@ def test_empty_column_takes_the_new_type(directory):
             assert qres.open("t.qres")["note"].tolist() == [None, 2.5]
 
 
-@posix_only
+@posix_only("POSIX links and modes")
 def test_rewriting_keeps_the_file(directory):
     os.chdir(directory)
     count = 70_000

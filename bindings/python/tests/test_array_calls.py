@@ -96,7 +96,7 @@ def test_progress(folder):
     assert (data == WALKS).all()
 
 
-@posix_only
+@posix_only("setitimer")
 def test_ctrl_c(_):
     array = np.tile(WALKS[:, 0], 60)
     signal.signal(signal.SIGVTALRM, signal.default_int_handler)

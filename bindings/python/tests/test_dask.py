@@ -141,7 +141,7 @@ def wait_for(directory, stream, text):
     raise AssertionError(f"the recorder has not stored {text}")
 
 
-@posix_only
+@posix_only("qresd")
 def test_day_files_of_a_running_recorder(directory):
     jena = Path(sys.argv[1]) / "samples/jena.csv"
     expected = qres.open(jena).to_pandas()
@@ -152,7 +152,7 @@ def test_day_files_of_a_running_recorder(directory):
     same(computed(frame), expected)  # the logs have become files meanwhile
 
 
-@posix_only
+@posix_only("qresd")
 def test_series_of_a_running_recorder(directory):
     def line(i, fields):
         return f"air,room=r{i % 3} {fields} {1735689600 + i * 3600}000000000\n"
@@ -173,7 +173,7 @@ def test_series_of_a_running_recorder(directory):
     assert part.npartitions == 1 and list(computed(part)["n"]) == [*range(768, 792, 3)]
 
 
-@posix_only
+@posix_only("qresd")
 def test_deleted_rows(directory):
     for stream, text in (("table", "time,n\n1735689600,1\n1735689601,2\n"),
                          ("lines", "air,k=a n=1 1735689600\nair,k=a n=2 1735689601\n")):
@@ -188,7 +188,7 @@ def test_deleted_rows(directory):
         assert list(computed(frame)["n"]) == [2]
 
 
-@posix_only
+@posix_only("qresd")
 def test_central_archive_of_several_sites(directory):
     with subprocess.Popen(
             [Path(sys.argv[2]).with_name("qresd"), "--state", directory, "--http", "0",

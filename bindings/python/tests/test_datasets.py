@@ -46,7 +46,7 @@ def test_columns_from_paths(directory):
     same(qres.open(top).to_pandas(), pd.concat([frame.assign(n=0), frame.assign(n=1)]))
     assert qres.open(top, hive_partitioning=False).names == qres.open(single).names
     assert qres.open(single, hive_partitioning=True).names[2:] == ["top", "n"]
-    assert qres.open(single, filename="from")["from"].tolist() == [str(single)]
+    assert qres.open(single, filename="from")["from"].tolist() == [single.as_posix()]
     assert qres.open(single.read_bytes(), filename=True)["filename"][0] == "memory"
     assert qres.read_dask(top, filters=[("n", "==", 1)]).npartitions == 1
     for options in {"filename": "key"}, {"filename": 3}, {"hive_partitioning": "no"}:

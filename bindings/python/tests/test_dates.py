@@ -72,7 +72,7 @@ def test_contradicting_files_give_a_notice(tmp_path):
              + write_days(tmp_path, ["2025-06-14"], "%d/%m/%Y %H:%M"))
     values, [notice] = read(paths)
     assert values == list(hours("2025-06-13", 48))
-    assert all(str(word) in notice for word in (*paths, "time_format"))
+    assert "time_format" in notice and all(path.as_posix() in notice for path in paths)
 
 
 def test_second_column_follows_the_first(tmp_path):

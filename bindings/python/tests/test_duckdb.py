@@ -22,7 +22,7 @@ import pyarrow.parquet as pq
 import qres
 from arrow_samples import pick
 from duckdb_samples import GROUP_ROWS, Conditions, text_table, typed_table
-from frame_checks import noticed, posix_only, run_module
+from frame_checks import noticed, parquet_files, posix_only, run_module
 
 SEEDS = range(int(os.environ.get("QRES_SEEDS", "1")))
 OFFLINE = {"autoinstall_known_extensions": False}
@@ -73,7 +73,8 @@ def write_sensors(groups=12):
 
 
 def bytes_read():
-    return int(Path("/proc/self/io").read_text().split()[1])
+    process = os.environ.get("QRES_UNIX_PID", "self")  # set under Wine
+    return int(Path(f"/proc/{process}/io").read_text().split()[1])
 
 
 def compare(connection, query, ours="'t.qres'", theirs="'t.parquet'"):
@@ -100,7 +101,7 @@ def compare_aggregates(connection, arguments, columns="*"):
 
 def compare_randomly(connection, draw, pattern, count):
     sources = (f"'{pattern}.qres'",
-               f"read_parquet('{pattern}.parquet', union_by_name=true)")
+               f"read_parquet({parquet_files(pattern)}, union_by_name=true)")
     zone = pick(draw, ["Pacific/Kiritimati", "America/Los_Angeles"])
     connection.execute(f"SET TimeZone = '{zone}'")
     compare(connection, "SELECT column_name, column_type FROM (DESCRIBE FROM @)",
@@ -153,7 +154,6 @@ def test_random_queries_on_differing_schemas(directory):
         compare_randomly(connection, draw, "t*", 80)
 
 
-@posix_only
 def test_projection_and_pruning(directory):
     connection = connect(directory)
     write_sensors()
@@ -278,8 +278,10 @@ def test_arguments(directory):
         stop=TIMESTAMPTZ '2024-02-03 00:00:00Z')""") == [("b.qres", 2), ("a.qres", 2)]
     assert rows(connection, "SELECT filename FROM read_qres('.', filename=true) "
                 "WHERE filename > './b'") == [("./b.qres",)] * 5
+    if os.name == "nt":  # DuckDB does not see changes to the environment
+        connection.execute(f"SET home_directory = '{directory}'")
     with mock.patch.dict(os.environ, HOME=str(directory)):
-        for path in "~/a.qres", f"file://{directory}/a.qres":
+        for path in "~/a.qres", (directory / "a.qres").as_uri():
             assert rows(connection, f"SELECT sum(v) FROM '{path}'") == [(15,)]
     for arguments, message in [
             ("'no.qres'", "no.qres: .*No such file"), ("'no*.qres'", "no matching"),
@@ -348,7 +350,6 @@ def test_prepared_statements_notice_new_types(directory):
         rows(connection, "EXECUTE total")
 
 
-@posix_only
 def test_cancelling_a_search_without_matches(directory):
     connection = connect(directory, threads=1)
     write_sensors()
@@ -392,7 +393,7 @@ def test_damaged_page(directory):
     compare(connection, "SELECT sum(id) FROM @")
 
 
-@posix_only
+@posix_only("RLIMIT_NOFILE")
 def test_many_files_with_few_descriptors(directory):
     connection = connect(directory, threads=2)
     for number in range(300):
@@ -463,12 +464,12 @@ def test_choice_of_the_interface(directory):
         duckdb.connect(config=UNSIGNED).load_extension(str(other))
 
 
-@posix_only
 def test_both_builds_load_and_hide_the_library(directory):
     os.chdir(directory)
     qres.write("t.qres", {"v": np.array([1])})
     wheel = qres.duckdb_extension()
-    for path in wheel, Path(sys.argv[2]).with_name(wheel.name):
+    built = Path(sys.argv[2]).with_name(wheel.name)  # Windows has only the wheel's
+    for path in [wheel] if os.name == "nt" else [wheel, built]:
         connection = duckdb.connect(config=UNSIGNED)
         connection.load_extension(str(path))
         assert rows(connection, "FROM 't.qres'") == [(1,)]

@@ -13,7 +13,7 @@ import duckdb
 import numpy as np
 import qres
 from duckdb_samples import typed_table
-from frame_checks import has_mode, posix_only, run_module
+from frame_checks import has_mode, parquet_files, posix_only, run_module
 from qres._native import ffi, lib
 from test_duckdb import compare, connect, raises, rows, unchanged
 
@@ -85,7 +85,8 @@ def test_partitions(directory):
                                f"PARTITION_BY (part, site), {mode})")
         for query in DESCRIBE, ("SELECT site, part, count(*), sum(hash(id, time, temp))"
                                 " FROM @ GROUP BY ALL ORDER BY ALL"):
-            compare(connection, query, "read_qres('qres')", "'parquet/**/*.parquet'")
+            compare(connection, query, "read_qres('qres')",
+                    f"read_parquet({parquet_files('parquet/**/*')})")
     assert len(list(directory.glob("qres/part=*/site=*/*.qres"))) == 12
     for option in "LEVEL 'none'", "MAX_ERROR 'none=1'", "TIME 'none'":
         with unchanged(directory), raises(duckdb.Error, "none"):
@@ -143,7 +144,7 @@ def test_write_ahead_log(directory):
     assert os.listdir() == ["k.qres"]
 
 
-@posix_only
+@posix_only("POSIX links")
 def test_links_and_neighbours(directory):
     connection = connect(directory)
     for name in "k.qres", "tmp_k.qres":

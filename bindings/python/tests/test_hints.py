@@ -101,7 +101,7 @@ def test_notice_as_error(directory):
         assert table["n"].tolist() == list(range(600))
 
 
-@posix_only
+@posix_only("/dev/fd")
 def test_notice_as_error_closes_the_file(directory):
     path = directory / "a.csv"
     path.write_text("time,a,b,c\n" + readings(12, "%m/%d/%Y %H:%M"))

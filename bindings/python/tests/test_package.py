@@ -282,7 +282,7 @@ def test_zarr(folder):
     waves = np.sin(np.arange(30000).reshape(100, 100, 3) / 500) * 1000
     for number, codec in codecs.items():
         for kind in ("f4", ">i2"):
-            path = folder / f"{number}{kind}.zarr"
+            path = folder / f"{number}{kind[-2:]}.zarr"
             array = waves.astype(kind)
             zarr.create_array(path, data=array, chunks=(50, 100, 3),
                               zarr_format=number, compressors=codec)

@@ -28,7 +28,7 @@ import pyarrow as pa
 import pyarrow.dataset
 import qres
 from arrow_samples import pick
-from frame_checks import run
+from frame_checks import parquet_files, run
 from polars.testing import assert_frame_equal
 from qres._native import ffi, lib
 from scan_samples import SEEDS, command
@@ -139,7 +139,8 @@ class Sample:
                       for top in (self.root, self.parquet))
         for one in stem, twin:
             one.parent.mkdir(parents=True, exist_ok=True)
-        values = {**values, "filename": str(write_table(draw, stem, form, written))}
+        values = {**values,
+                  "filename": write_table(draw, stem, form, written).as_posix()}
         frame = frame.select(
             (pl.col(name) if name in frame else pl.lit(values.get(name))).cast(dtype)
             .alias(name) for name, dtype in self.rows.schema.items())
@@ -289,7 +290,7 @@ def duckdb_answers(sample, terms, key):
         f"SELECT {key}, count(*), sum(id), max(temp), count(hum) FROM {source} "
         f"WHERE {where} GROUP BY 1 ORDER BY 1", [term[2] for term in terms]).fetchall()
         for source in (f"read_qres('{sample.root}')",
-                       f"'{sample.parquet}/**/*.parquet'")]
+                       f"read_parquet({parquet_files(sample.parquet / '**/*')})")]
 
 
 def hive_keys(sample):

@@ -112,7 +112,7 @@ def test_files_with_different_types(directory):
 def make_stream(directory):
     """Rows 1 to 6 in the order of the stream, among entries that have none."""
     def log(name, text):
-        (directory / f"{name}.qres-tail").write_text(text)
+        (directory / f"{name}.qres-tail").write_text(text, newline="")
 
     for name, number in (("2026-12-20", 1), ("2026-12-20.2", 3), ("2026-12-20.10", 4),
                          (".2026-12-20", 99)):
@@ -143,8 +143,10 @@ def test_stream_with_logs(directory):
 
 def test_watch_reads_logs(directory):
     rows = "".join(f"2025-01-01T{hour:02}:00Z,{hour},{hour}\n" for hour in range(24))
-    (directory / "2025-01-01.qres-tail").write_text(LOG_HEADER + "time,a,b\n" + rows)
-    (directory / "2025-01-02.qres-tail").write_text(LOG_HEADER + "time,a,b\n")
+    (directory / "2025-01-01.qres-tail").write_text(LOG_HEADER + "time,a,b\n" + rows,
+                                                    newline="")
+    (directory / "2025-01-02.qres-tail").write_text(LOG_HEADER + "time,a,b\n",
+                                                    newline="")
     for source in (directory, directory / "*.qres", qres.open(directory)):
         assert qres.watch(source).columns == ["a", "b"]
 

@@ -149,7 +149,7 @@ def test_a_stream_outlives_its_table(directory):
         assert pl.from_arrow(reader.read_all()).equals(FRAME)
 
 
-@posix_only
+@posix_only("fork")
 def test_a_forked_child_continues_a_stream(directory):
     script = """if True:
         import os, sys, pyarrow, qres

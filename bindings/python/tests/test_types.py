@@ -121,12 +121,13 @@ def test_periods_of_another_length(directory):
 
 def test_unsupported_types(directory):
     utc = datetime.datetime(2025, 1, 1, tzinfo=datetime.UTC)
+    wide = [np.longdouble([1, 2])] * (np.longdouble().itemsize > 8)  # 8 on Windows
     for cells in ([1j, 2], [[1], [2, 3]], [{}, {}], [1, "x"], [b"x", "x"], [DAY, utc],
                   [utc, utc.replace(tzinfo=None)], [utc.timetz()] * 2,
                   [decimal.Decimal("1e30")] * 2, [decimal.Decimal("1e-19")] * 2,
                   [decimal.Decimal("inf")] * 2, pd.interval_range(0, 2),
                   pd.arrays.SparseArray([0, 1]), np.array([1, 10 ** 15], "M8[s]"),
-                  pd.Categorical([frozenset(), frozenset([1])]), np.longdouble([1, 2]),
+                  pd.Categorical([frozenset(), frozenset([1])]), *wide,
                   pd.arrays.ArrowExtensionArray(pa.array([[1], []]))):
         with rejected(directory, "column odd:"):
             qres.write(directory / "a.qres", pd.DataFrame({"v": 1, "odd": cells}))
@@ -176,7 +177,7 @@ def test_masked_arrays(directory):
         qres.decompress((directory / "a.qres").read_bytes())
 
 
-@posix_only
+@posix_only("RLIMIT_NOFILE")
 def test_more_files_than_descriptors(directory):
     qres.write(directory / "0000.qres", {"n": [0]})
     for number in range(1, 1100):
