@@ -9,7 +9,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -269,7 +268,7 @@ unsigned long long forward_url_hash(const char *url) {
 int forward_random(uint64_t *number, struct fault *fault) {
     uint64_t random;
 
-    if (getentropy(&random, sizeof random) != 0) {
+    if (platform_random(&random, sizeof random) != 0) {
         return fault_system(fault, "cannot get random bytes");
     }
     *number = random + (random == 0);

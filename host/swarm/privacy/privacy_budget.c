@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <math.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <time.h>
 
@@ -254,5 +253,5 @@ int privacy_budget_charge(struct privacy_budget *budget, struct fault *fault) {
 
 int privacy_random(void *context, uint8_t *out, size_t size) {
     (void)context;
-    return getentropy(out, size) == 0 ? QRES_OK : QRES_E_IO;
+    return platform_random(out, size) == 0 ? QRES_OK : QRES_E_IO;
 }
