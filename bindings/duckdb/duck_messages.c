@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_platform.h"
 #include "duck_extension.h"
 #include "text_encoding.h"
 
@@ -155,6 +156,7 @@ void qres_duckdb_set_warning_handler(duck_warning_handler *handler) {
 /* DuckDB's log is off or in memory by default, where nobody would see it. */
 static void show_warning(struct duck_call call, bool is_bound, char *text) {
     duck_warning_handler *handler = warning_handler;
+    char line[sizeof(struct qres_error) + 32];
 
     if (call.api->log_warning(call, text) || duck_has_failed(call)) {
         return;
@@ -168,7 +170,9 @@ static void show_warning(struct duck_call call, bool is_bound, char *text) {
     for (char *at = text; *at != '\0'; at++) {
         *at = (unsigned char)*at < ' ' || *at == 0x7f ? '?' : *at;
     }
-    (void)fprintf(stderr, "read_qres: warning: %s\n", text);
+    /* On Windows, our C runtime's stderr misses the program's redirections. */
+    (void)snprintf(line, sizeof line, "read_qres: warning: %s\n", text);
+    (void)platform_write(PLATFORM_STDERR, line, strlen(line));
 }
 
 void duck_on_notice(void *table, const struct qres_error *notice) {
