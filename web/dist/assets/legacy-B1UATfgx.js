@@ -1,1 +1,0 @@
-import{It as e}from"./index-BOmGd_6y.js";e();

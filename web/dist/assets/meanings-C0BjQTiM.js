@@ -1,0 +1,1 @@
+var e=[`readings behave as usual`,`early signs of an unusual change`,`readings changed unusually`,`learning a new baseline`];export{e as t};

@@ -1,0 +1,1 @@
+var e=[`calm`,`prestorm`,`storm`,`adapting`],t=[1,2,5,2];function n(e){let t=[];for(let n=0;n<e.length;n++){let r=t.at(-1),i=e[n];r?.regime===i?r.until=n+1:t.push({regime:i,from:n,until:n+1})}return t}function r(e,t){return e.find(e=>t<e.until)??e.at(-1)}export{n as i,t as n,r,e as t};
