@@ -42,7 +42,7 @@
       {@const [value, note] = figures.value ? describe(figures.value) : [figures.error ? "Unknown" : "…", ""]}
       <div>
         <dt>{name}</dt>
-        <dd><b>{value}</b> {note}</dd>
+        <dd><strong>{value}</strong> {note}</dd>
       </div>
     {/each}
   </dl>
@@ -61,7 +61,7 @@
   dd {
     min-height: 42px;
   }
-  b {
+  strong {
     display: block;
     color: var(--ink);
     font-size: 16px;

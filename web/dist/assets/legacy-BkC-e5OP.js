@@ -1,1 +1,0 @@
-import{$t as e}from"./index-GSn89hVl.js";e();
