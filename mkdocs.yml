@@ -40,7 +40,7 @@ nav:
       - guides/query-the-recorder.md
       - guides/migrate-from-influxdb.md
       - guides/dashboard.md
-      - guides/alerts.md
+      - guides/alerting.md
       - guides/retention.md
       - guides/forward.md
       - guides/backup.md

@@ -25,7 +25,8 @@ qres: FILE: problem; remedy (QRES_E_NAME at byte OFFSET)
 ```
 
 The remedy and the byte offset appear where they are known. SCHEMA, GROUP, INDEX, META,
-PRIOR and END in a message are the chunk types of the [file layout](specifications.md#file-layout).
+PRIOR and END in a message are the chunk types of the
+[file layout](specifications.md#file-layout).
 
 C functions return the codes as negative `int` values. `qres_result_name()` and
 `qres_result_text()` convert a code to its name and text. In Python, the code is the
@@ -79,7 +80,8 @@ EXPLANATIONS = {
     "QRES_E_GAP": (
         "A warm packet depends on earlier packets that were lost.",
         "Decoding resumes at the next cold (self-contained) packet. Send cold "
-        "[packets](../guides/radio-formats.md#send-packets) more often on a lossy link."),
+        "[packets](../guides/radio-formats.md#send-packets) more often on a lossy "
+        "link."),
     "QRES_E_DUPLICATE": (
         "The packet has already been received.", "Discard the packet."),
     "QRES_E_LATE": (

@@ -29,7 +29,7 @@ EVENTS = {
     "Stream events": {
         "incident": "One cause has affected a device, whatever the number of columns "
         "and detectors that found it. It is sent if `notify` selects it. See "
-        "[Incidents](../guides/alerts.md#incidents).",
+        "[Incidents](../guides/alerting.md#incidents).",
         "resolved": "The faults of an incident have ended. An incident of only "
         "anomalies ends without an event.",
         "anomaly": "One column or series has an "
@@ -114,18 +114,20 @@ The rest are counted, and reported as one event per kind and stream, at most onc
 minute and 60 per minute in all. `anomaly` events, also those of columns, have a
 separate allowance of the same size, and are only counted while eight `exec` programs
 are running. `incident` and `resolved` events each have an allowance of 60 per minute
-in all. The events of [late rows](../guides/alerts.md#late-rows) are only
+in all. The events of [late rows](../guides/alerting.md#late-rows) are only
 logged.""",
     "Sensor events": """\
 These come from the hourly comparison of the recorder's columns, or from
-[neighbour checks](../guides/faulty-sensors.md#check-sensors-across-machines). In the latter case, `stream` is the
+[neighbour checks](../guides/faulty-sensors.md#check-sensors-across-machines). In the
+latter case, `stream` is the
 name of the neighbourhood and the text names the node.
 
 Each hourly check reports at most 10 new and 10 ended faults of a stream with series,
 and 60 of each in all. The rest are counted in one event per kind and stream. The status
 lists 50 earlier faults per stream, and 500 in all. The file `STATE/watched/STREAM` has
 every current fault.""",
-    "Rule events": "These come from your [alert rules](../guides/alerts.md#write-a-rule).",
+    "Rule events": "These come from your "
+    "[alert rules](../guides/alerting.md#write-a-rule).",
     "Swarm events": "In these events, `stream` is the name of the swarm.",
     "Forwarding events": "In these events, `stream` is the site of the sender.",
     "WebSocket events": "This kind is neither logged nor passed to `exec`.",
@@ -135,7 +137,8 @@ HEAD = """\
 # Metrics and events
 
 This page lists the Prometheus metrics and the events of the recorder, `qresd`. To set
-up scraping and alerts, see [Monitor the recorder](../guides/run-the-recorder.md#monitor-the-recorder).
+up scraping and alerts, see
+[Monitor the recorder](../guides/run-the-recorder.md#monitor-the-recorder).
 
 ## Metrics
 

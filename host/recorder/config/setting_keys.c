@@ -686,7 +686,7 @@ const struct setting_key setting_keys[] = {
              "(one for each cause and device), findings (one for each "
              "detector and column) or all",
      .details = "Other events are always sent. See "
-                "[Incidents](../guides/alerts.md#incidents)."},
+                "[Incidents](../guides/alerting.md#incidents)."},
     {"late-after", "DURATION", TOPIC_GENERAL, TEXT("duration or `off`"),
      OF(late_after), .check = check_late_after, .initial = "1h",
      .is_quiet = true,
@@ -694,7 +694,7 @@ const struct setting_key setting_keys[] = {
              "timestamps, unless that delay is usual for the device; off "
              "sends them",
      .details = "The units are s, m, h and d. See "
-                "[Late rows](../guides/alerts.md#late-rows)."},
+                "[Late rows](../guides/alerting.md#late-rows)."},
     {"anomaly-shape", "yes|no", TOPIC_GENERAL, BOOLEAN, OF(anomaly_shape),
      .is_quiet = true,
      .help = "also detect anomalies of shape and texture, such as a "
@@ -705,7 +705,7 @@ const struct setting_key setting_keys[] = {
      .get = rule_settings_get, .can_repeat = true,
      .help = "raise an alert while a condition holds, as in 'freezer: "
              "kitchen:temp{device=f1} > -15 for 10m'; may be repeated",
-     .details = "See [Alert rules](../guides/alerts.md#write-a-rule)."},
+     .details = "See [Alert rules](../guides/alerting.md#write-a-rule)."},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,
