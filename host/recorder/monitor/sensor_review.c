@@ -343,6 +343,9 @@ static int note_check(const struct sensor_review *review,
     char *name;
     int result;
 
+    if (review->findings->focus != NULL) {
+        return QRES_OK;
+    }
     RETURN_IF_ERROR(ARRAY_PAD(&review->findings->checks, index + 1));
     name = name_sensor(review, sensor, false);
     if (name == NULL) {
