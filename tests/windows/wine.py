@@ -1,5 +1,6 @@
 """wine.py: a private Wine installation for the duration of a test."""
 
+import ctypes
 import os
 import shlex
 import shutil
@@ -12,6 +13,19 @@ from contextlib import contextmanager
 from pathlib import Path
 
 IDLE_LIMIT_S = 600  # ends the server of a test that was killed
+ADDR_NO_RANDOMIZE = 0x0040000  # personality(2)
+
+
+def disable_address_randomisation() -> None:
+    """Applies to all programs that this process starts.
+
+    Debian's Wine has no preloader to reserve 0x7ffe0000, where Windows keeps its
+    shared user data. About one randomised heap in 8,000 covers that address, and
+    Wine then exits with status 1 before the program starts.
+    """
+    personality = ctypes.CDLL(None).personality
+    if personality(personality(-1) | ADDR_NO_RANDOMIZE) == -1:
+        print("# address randomisation stays on, so Wine may fail to start at times")
 
 
 def on_termination(number: int, _frame: object) -> None:
@@ -27,6 +41,7 @@ def session() -> Iterator[dict[str, str]]:
         print("wine not found; ./check windows installs it")
         sys.exit(77)
     signal.signal(signal.SIGTERM, on_termination)
+    disable_address_randomisation()
     with tempfile.TemporaryDirectory() as top:
         Path(top, "prefix").mkdir()
         environment = {
