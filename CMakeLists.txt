@@ -55,7 +55,7 @@ if(hosted)
       add_subdirectory(bindings/wasm)
     endif()
     if(top_level) # for QRES_REUSE_BUILD of bindings/python
-      set_target_properties(qres_host_anomalies qres_host_row qres_host_series
+      set_target_properties(qres_host_row qres_host_series
                             PROPERTIES POSITION_INDEPENDENT_CODE ON)
       export(TARGETS ${host_libraries} libqres qres_flags
              FILE wheel_libraries.cmake)

@@ -4,7 +4,7 @@ include(GNUInstallDirs)
 # It looks for them from its own folder on, so that an installation may be moved.
 file(RELATIVE_PATH dashboard ${CMAKE_INSTALL_FULL_BINDIR}
      ${CMAKE_INSTALL_FULL_DATADIR}/qres/dashboard)
-target_compile_definitions(qres_host_serve PRIVATE
+target_compile_definitions(qres_host_daemon PRIVATE
   QRES_DASHBOARD="${dashboard}")
 
 # In a build folder they are those of the tree.

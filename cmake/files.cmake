@@ -1,22 +1,26 @@
 # cmake/files.cmake: libqres-files, the hosted library of include/qres-files.h
 # and include/qres-sensors.h.
 #
-# It is made of the objects of host/file/dataset, host/analysis/watch and the
-# modules that they use. Internal names have no prefix (`printer`,
+# It is made of the objects of host/file/dataset, host/analysis/detection and
+# the modules that they use. Internal names have no prefix (`printer`,
 # `unpack`), so only the public functions may be visible: the shared library
 # hides the others, and the static one is linked into a single object first,
 # where they become local.
 get_filename_component(doors ${CMAKE_CURRENT_LIST_DIR}/../include ABSOLUTE)
 set(files_objects)
 set(files_rooms) # what make waits for: it knows no objects of others
-foreach(room ${host_closure_watch} dataset)
+# Objects that no public function calls.
+set(not_exported "/host/(base/platform/program|analysis/detection/anomaly)_")
+foreach(room ${host_closure_detection} dataset)
   set_target_properties(qres_host_${room} PROPERTIES
     C_VISIBILITY_PRESET hidden POSITION_INDEPENDENT_CODE ON)
-  list(APPEND files_objects $<TARGET_OBJECTS:qres_host_${room}>)
+  list(APPEND files_objects
+       $<FILTER:$<TARGET_OBJECTS:qres_host_${room}>,EXCLUDE,${not_exported}>)
   list(APPEND files_rooms qres_host_${room})
 endforeach()
 
 add_library(libqres_files_shared SHARED ${files_objects})
+add_dependencies(libqres_files_shared ${files_rooms})
 get_target_property(files_version libqres_shared VERSION)
 get_target_property(files_soversion libqres_shared SOVERSION)
 set_target_properties(libqres_files_shared PROPERTIES

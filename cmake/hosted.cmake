@@ -101,8 +101,7 @@ set(recorder_libraries)
 set(omitted "^$")
 if(NOT sodium)
   string(APPEND omitted "|^(node_keys|ristretto|public_sum|blurring|fleet_host"
-                        "|known_keys|sodium_crypto|masked_[a-z]+|link_config"
-                        "|model_file|zip_archive)$")
+                        "|known_keys|sodium_crypto|masked_[a-z]+|link_config)$")
 endif()
 if(NOT mosquitto)
   string(APPEND omitted "|^mqtt_(library|dial|outbox|packets)$"
@@ -188,9 +187,9 @@ if(ZLIB_INCLUDE_DIR AND ZLIB_LIBRARY)
   target_compile_definitions(qres_host_io PRIVATE QRES_HAVE_ZLIB=1)
   target_include_directories(qres_host_io SYSTEM PRIVATE ${ZLIB_INCLUDE_DIR})
   target_link_libraries(qres_host_io PUBLIC ${ZLIB_LIBRARY})
-  if(TARGET qres_host_model)
-    target_compile_definitions(qres_host_model PRIVATE QRES_HAVE_ZLIB=1)
-    target_include_directories(qres_host_model SYSTEM PRIVATE
+  if(TARGET qres_host_member)
+    target_compile_definitions(qres_host_member PRIVATE QRES_HAVE_ZLIB=1)
+    target_include_directories(qres_host_member SYSTEM PRIVATE
       ${ZLIB_INCLUDE_DIR})
   endif()
   set(zlib ${ZLIB_LIBRARY})
@@ -220,7 +219,7 @@ qres_embed_file(qres_host_uplink uplink_formatter_script
 
 if(sodium)
   target_compile_definitions(qres_host_crypto PUBLIC QRES_HAVE_SODIUM=1)
-  foreach(room crypto fleet masking member model)
+  foreach(room crypto fleet masking member)
     target_include_directories(qres_host_${room} SYSTEM
       PRIVATE ${SODIUM_INCLUDE_DIR})
     target_link_libraries(qres_host_${room} PUBLIC ${SODIUM_LIBRARY})

@@ -112,7 +112,7 @@ def check_parts(root, sources, report):
     parts = tree.host_parts(root)
     divided = {part.module for part in parts.values() if part.patterns}
     code = {path: tree.bare(tree.text(path)) for path in sources}
-    local = {path: tree.own_names(code[path]) for path in sources}
+    local = {path: tree.own_names(tree.text(path)) for path in sources}
     owners = {name: part for path, part in sources.items()
               if parts[part].module in divided
               for name in set(EXTERNAL.findall(code[path])) - local[path]}

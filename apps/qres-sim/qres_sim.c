@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base_cli.h"
-#include "platform_program.h"
+#include "base_platform.h"
 #include "qres/base.h"
 #include "sim_options.h"
 

@@ -5,7 +5,7 @@
  */
 #include "interrupt.h"
 
-#include "platform_program.h"
+#include "base_platform.h"
 
 int interrupt_open(struct output *output, const char *path, bool force,
                    struct fault *fault) {

@@ -12,7 +12,7 @@
 #include <strings.h>
 
 #include "base_io.h"
-#include "platform_program.h"
+#include "base_platform.h"
 
 void say_flush(void) {
     if (platform_is_terminal(PLATFORM_STDOUT)) {

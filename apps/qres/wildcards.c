@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base_io.h"
-#include "platform_program.h"
+#include "base_platform.h"
 
 /* Brackets are common in names on Windows, and are not wildcards there. */
 static char *escape_brackets(const char *operand) {

@@ -20,7 +20,6 @@
 #include "recorder_daemon.h"
 #include "recorder_monitor.h"
 #include "recorder_node.h"
-#include "recorder_serve.h"
 #include "recorder_source.h"
 #include "replica_backup.h"
 #include "run_result.h"

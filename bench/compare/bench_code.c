@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_platform.h"
 #include "bench.h"
 #include "file_read.h"
 #include "file_write.h"
-#include "platform_program.h"
 
 #define RUNS_MAX    5
 #define CLOCK_LEAST 1e-4 /* s, as a look at the clock takes up to 1e-6 */

@@ -66,7 +66,7 @@ set_target_properties(_native PROPERTIES PREFIX "" SUFFIX .abi3.so)
 target_compile_definitions(_native PRIVATE Py_LIMITED_API=0x03090000
   _FILE_OFFSET_BITS=64 _TIME_BITS=64)
 target_link_libraries(_native PRIVATE
-  qres_host_anomalies qres_host_dataset qres_host_series)
+  qres_host_detection qres_host_dataset qres_host_series)
 
 # Python's stable ABI has the same headers on all systems, except pyconfig.h.
 execute_process(OUTPUT_VARIABLE python_headers COMMAND ${Python_EXECUTABLE} -c

@@ -205,7 +205,7 @@ extern "Python" int on_write(void *, const void *, size_t);
 
 CODE = """
 #include <stdlib.h>
-#include "analysis_anomalies.h"
+#include "analysis_detection.h"
 #include "file_dataset.h"
 #include "file_library.h"
 #include "file_wal.h"

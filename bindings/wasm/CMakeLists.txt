@@ -38,7 +38,7 @@ set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -DQRES_SMALL -DMODEL_WORDS=0
   -I${CMAKE_CURRENT_SOURCE_DIR}/port -I${CMAKE_CURRENT_SOURCE_DIR}/c
   -I${root}/include -I${root}/sim -I${root}/tests/sim/bare)
-set(wasm_host ${host_closure_watch} ${host_closure_telemetry})
+set(wasm_host ${host_closure_detection} ${host_closure_telemetry})
 list(REMOVE_DUPLICATES wasm_host)
 foreach(module crypto ${wasm_host})
   list(APPEND wasm_flags -I${host_directory_${module}})
@@ -128,7 +128,7 @@ list(FILTER sources EXCLUDE REGEX "/(append_job|typed_append|typed_import|append
 [a-z]*_windows|files_compress|telemetry_udp|udp_peer|assemble|disassemble|autoencoder|\
 bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill|decode_ahead|threes|\
 arrow_[a-z]*|files_arrow|prefetch|[a-z]*_scan|scan_[a-z]*|files_statistics|\
-batch_filter|page_directory|page_fetch|state_file)\\.c$")
+batch_filter|page_directory|page_fetch|state_file|program_posix|anomaly_[a-z]*)\\.c$")
 add_wasm_objects(host_objects host ${sources} c/no_files.c
   port/no_decode_ahead.c port/port_float.c port/port_print.c)
 

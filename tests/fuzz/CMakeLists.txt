@@ -80,7 +80,7 @@ foreach(source ${targets})
     elseif(name MATCHES "^(learner|rules)$")
       set(library qres_host_monitor)
     elseif(name STREQUAL model_request)
-      set(library qres_host_serve)
+      set(library qres_host_daemon)
     endif()
   endif()
 

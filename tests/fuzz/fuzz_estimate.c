@@ -8,7 +8,7 @@
 #include "analysis_training.h"
 #include "fuzz.h"
 #include "identity_gene.h"
-#include "swarm_model.h"
+#include "swarm_member.h"
 
 enum { LENGTH = 500, LINKS = 3, NORM = 40, ACTIONS = 200 };
 

@@ -1,11 +1,11 @@
 /*
  * fuzz_layout.c: any delimited text survives the conversion to row layouts.
  *
- * Tests: fuzz of text/layout. fuzz_rewrite.c covers hostile stored forms.
+ * Tests: fuzz of text/codec. fuzz_rewrite.c covers hostile stored forms.
  */
 #include "fuzz.h"
 
-#include "text_layout.h"
+#include "text_codec.h"
 
 static int read_text(void *context, uint8_t *out, size_t size, size_t *got) {
     struct qres_cell *rest = context;

@@ -1,7 +1,7 @@
 /*
  * fuzz_model_request.c: bodies of POST /api/v1/model.
  *
- * Tests: fuzz of recorder/serve. A body is rejected with a reason, or yields
+ * Tests: fuzz of recorder/daemon. A body is rejected with a reason, or yields
  * finite numbers that survive printing and parsing again.
  */
 #include <math.h>
@@ -9,7 +9,7 @@
 
 #include "base_json.h"
 #include "fuzz.h"
-#include "recorder_serve_private.h"
+#include "recorder_daemon_private.h"
 
 enum { CAPACITY = 8 };
 

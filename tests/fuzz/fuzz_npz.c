@@ -1,12 +1,12 @@
 /*
  * fuzz_npz.c: models in .npz files.
  *
- * Tests: fuzz of host/swarm/model. A model that is accepted can be rebuilt,
+ * Tests: fuzz of host/swarm/member. A model that is accepted can be rebuilt,
  * written and read again. The input is also tried as the only member of an
  * archive, because mutations rarely pass a checksum.
  */
 #include "fuzz.h"
-#include "swarm_model_private.h"
+#include "swarm_member_private.h"
 
 static void check_round_trip(struct model_file *model) {
     const struct qres_training training = {.weights = model->weights,

@@ -177,7 +177,7 @@ endif()
 # The library in other locales, and the umask.
 add_executable(process_state process_state.c)
 target_compile_definitions(process_state PRIVATE _POSIX_C_SOURCE=200809L)
-target_link_libraries(process_state PRIVATE qres_host_watch qres_flags)
+target_link_libraries(process_state PRIVATE qres_host_detection qres_flags)
 target_link_options(process_state PRIVATE LINKER:--wrap=umask)
 qres_test(property.process_state GROUP main
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with_locales.sh

@@ -6,7 +6,7 @@
 #include "analysis_training.h"
 #include "identity_gene.h"
 #include "rows.h"
-#include "swarm_model.h"
+#include "swarm_member.h"
 
 enum { NODES = 4, RETRY_MAX_MS = 8000, PAGED = 500 /* weights: 3 pages */ };
 

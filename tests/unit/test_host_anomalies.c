@@ -1,13 +1,13 @@
 /*
  * test_host_anomalies.c: which findings open or join an event.
  *
- * Tests: module analysis/anomalies. Spec: spec/anomaly-events.md.
+ * Tests: module analysis/detection. Spec: spec/anomaly-events.md.
  */
 #include <float.h>
 #include <math.h>
 #include <string.h>
 
-#include "analysis_anomalies.h"
+#include "analysis_detection.h"
 #include "rows.h"
 
 #define STEP_MS INT64_C(600000)

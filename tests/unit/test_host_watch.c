@@ -8,7 +8,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "analysis_watch_private.h"
+#include "analysis_detection_private.h"
 #include "qres/fix.h"
 
 #define HOUR  3600

@@ -2,13 +2,13 @@
  * test_host_watch_low_cost.c: faults among sensors whose errors follow the
  * weather.
  *
- * Tests: analysis/watch. Each case runs on seeded networks of barometers.
+ * Tests: analysis/detection. Each case runs on seeded networks of barometers.
  */
 #include "rows.h"
 
 #include <math.h>
 
-#include "analysis_watch_private.h"
+#include "analysis_detection_private.h"
 
 #define HOUR_S       3600
 #define SENSOR_COUNT 7

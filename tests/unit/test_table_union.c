@@ -1,14 +1,14 @@
 /*
  * test_table_union.c: tables with like columns put together as one.
  *
- * Tests of host/text, "Joined tables" in text_layout.h.
+ * Tests of host/text, "Joined tables" in text_codec.h.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "rows.h"
-#include "text_layout.h"
+#include "text_codec.h"
 
 #define TEXTS 4
 

@@ -168,7 +168,7 @@ def operations(api: Json) -> dict[str, Json]:
 
 
 def served_routes(root: Path) -> set[str]:
-    rows = initialiser(read_code(root / "host/recorder/serve/web.c"), "routes")
+    rows = initialiser(read_code(root / "host/recorder/daemon/web.c"), "routes")
     return {
         f"{method} {path}"
         for method, path in re.findall(r'HTTP_(\w+), "([^"]+)"', rows)
@@ -184,7 +184,7 @@ def pages(root: Path, build: Path) -> dict[str, str]:
     routes = operations(api)
     if different := served_routes(root) ^ set(routes):
         raise SystemExit(
-            "docs/openapi.json and host/recorder/serve/web.c differ in "
+            "docs/openapi.json and host/recorder/daemon/web.c differ in "
             + ", ".join(sorted(different))
             + "; update one of them"
         )

@@ -183,7 +183,7 @@ def mqtt_skip_reasons(root: Path) -> list[str]:
 
 
 def metric_rows(root: Path) -> Iterator[list[str]]:
-    serve = root / "host/recorder/serve"
+    serve = root / "host/recorder/daemon"
     code = NAMED_METRIC.sub(
         r"\1\2", read_code(serve / "web_streams.c") + read_code(serve / "web_metrics.c")
     )

@@ -5,9 +5,9 @@
  */
 #include <string.h>
 
+#include "base_platform.h"
 #include "choices.h"
 #include "interrupt.h"
-#include "platform_program.h"
 #include "radio_telemetry.h"
 #include "radio_uplink.h"
 #include "sample_input.h"

@@ -19,7 +19,7 @@
 #include "base_io.h"
 #include "base_json.h"
 #include "interrupt.h"
-#include "swarm_model.h"
+#include "swarm_member.h"
 
 #define CATCH_UP_S 60.0 /* without --timeout */
 

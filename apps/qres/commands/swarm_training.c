@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "base_collections.h"
-#include "swarm_model.h"
+#include "swarm_member.h"
 #include "swarm_privacy.h"
 
 enum {

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analysis_watch.h"
+#include "analysis_detection.h"
 #include "base_json.h"
 #include "say.h"
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "analysis_watch.h"
+#include "analysis_detection.h"
 #include "file_library.h"
 #include "lent_file.h"
 #include "module.h"

@@ -6,9 +6,8 @@
 #ifndef QRES_HOST_ANALYSIS_DRAWING_H
 #define QRES_HOST_ANALYSIS_DRAWING_H
 
-#include "analysis_anomalies.h"
+#include "analysis_detection.h"
 #include "analysis_training.h"
-#include "analysis_watch.h"
 #include "base_io.h"
 
 /* ==== Anomaly SVG (anomaly_svg.c) ========================================= */

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "analysis_watch.h"
+#include "analysis_detection.h"
 
 #define PLOT_LEFT    96.0
 #define PLOT_PIXELS  860

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "analysis_watch.h"
+#include "analysis_detection.h"
 #include "base_collections.h"
 #include "base_io.h"
 #include "base_json.h"

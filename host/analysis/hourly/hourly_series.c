@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_loader.h"
+#include "file_library.h"
 
 #ifndef QRES_PORTABLE_ONLY
 #include "store_archive.h"

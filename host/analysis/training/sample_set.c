@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_loader.h"
 #include "analysis_training_private.h"
 #include "base_io.h"
 #include "file_container.h"
+#include "file_library.h"
 #include "text_encoding.h"
 #include "text_number.h"
 

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "text_codec.h"
 #include "text_csv.h"
-#include "text_layout.h"
 #include "text_shape.h"
 #include "text_time.h"
 

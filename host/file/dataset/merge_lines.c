@@ -9,7 +9,6 @@
 #include "file_dataset_private.h"
 #include "text_codec.h"
 #include "text_csv.h"
-#include "text_layout.h"
 
 /* ---- stored lines ------------------------------------------------------- */
 

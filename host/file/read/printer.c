@@ -12,8 +12,8 @@
 #include "base_json.h"
 #include "file_container.h"
 #include "table_batch.h"
+#include "text_codec.h"
 #include "text_csv.h"
-#include "text_layout.h"
 
 /* ---- rows --------------------------------------------------------------- */
 

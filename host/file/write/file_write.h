@@ -15,7 +15,6 @@
 #include "text_codec.h"
 #include "text_csv.h"
 #include "text_encoding.h"
-#include "text_layout.h"
 #include "text_number.h"
 
 /* ==== Error bounds (bound.c) ============================================== */
@@ -436,7 +435,7 @@ int append_check_level(unsigned format, unsigned level, struct fault *fault);
  * Many text tables read as one input. Each file is read twice: once to see
  * whether all of it fits, and once to be coded. What comes from a pipe is kept
  * in a temporary file between. Memory does not grow but for a note a file. The
- * union itself is "Joined tables" in text_layout.h.
+ * union itself is "Joined tables" in text_codec.h.
  *
  *   joined_make -> [joined_follow] -> joined_add ... -> joined_settle
  *               -> joined_input -> pack()

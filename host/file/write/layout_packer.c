@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base_io.h"
-#include "text_layout.h"
+#include "text_codec.h"
 
 /* Of a pipe, if the output can be rewound; otherwise the first row group. */
 #define PIPE_COPY_SIZE ((size_t)4 << 20)

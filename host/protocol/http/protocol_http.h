@@ -1,7 +1,7 @@
 /*
  * protocol_http.h: an HTTP and WebSocket server, and a blocking client.
  *
- * Module: protocol/http. The routes of the recorder are in recorder/serve.
+ * Module: protocol/http. The routes of the recorder are in recorder/daemon.
  */
 #ifndef QRES_HOST_PROTOCOL_HTTP_H
 #define QRES_HOST_PROTOCOL_HTTP_H

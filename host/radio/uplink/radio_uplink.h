@@ -7,9 +7,9 @@
 #ifndef QRES_HOST_RADIO_UPLINK_H
 #define QRES_HOST_RADIO_UPLINK_H
 
-#include "analysis_loader.h"
 #include "base_collections.h"
 #include "base_io.h"
+#include "file_library.h"
 #include "qres/fix.h"
 #include "store_row.h"
 
@@ -429,7 +429,7 @@ struct planner_table {
 
 /*
  * `columns` lists titles, names or indices from 0, with commas; NULL: all.
- * Returns 0 or an error of "Number table" in analysis_loader.h. Free the table
+ * Returns 0 or an error of "Number table" in file_library.h. Free the table
  * in either case.
  */
 int planner_table_read(struct planner_table *table, const char *path,

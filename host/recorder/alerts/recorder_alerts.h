@@ -251,7 +251,7 @@ void alert_store_change(struct alert_store *store, struct mark_change *change);
 
 /*
  * Combines the findings of one cause on one device. Spec: spec/alerts.md 5.
- * "Anomaly events" in analysis_anomalies.h groups the anomalies. An incident
+ * "Anomaly events" in analysis_detection.h groups the anomalies. An incident
  * adds the faults that slower detectors find later, and lasts as long as they
  * do.
  */

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_anomalies.h"
+#include "analysis_detection.h"
 #include "base_cli.h"
 #include "base_collections.h"
 #include "radio_uplink.h"

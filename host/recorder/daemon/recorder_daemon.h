@@ -1,23 +1,175 @@
 /*
- * recorder_daemon.h: starts, reloads and stops the recorder.
+ * recorder_daemon.h: runs the recorder, with its HTTP API and status socket.
  *
  * Module: recorder/daemon. This is the top of host/; only qresd uses it.
+ * Queries run in child processes.
  */
 #ifndef QRES_HOST_RECORDER_DAEMON_H
 #define QRES_HOST_RECORDER_DAEMON_H
 
+#include <stdio.h>
 #include <uv.h>
 
 #include "base_collections.h"
 #include "base_io.h"
+#include "base_json.h"
 #include "base_os.h"
+#include "query_influxql.h"
 #include "recorder_config.h"
 #include "recorder_monitor.h"
 #include "recorder_node.h"
-#include "recorder_serve.h"
 #include "recorder_source.h"
 #include "recorder_stream.h"
 #include "store_archive.h"
+
+/* ==== Continuous timer (continuous_timer.c) =============================== */
+
+/*
+ * Starts a child process when continuous queries are due. Spec:
+ * spec/continuous.md 3. The child has a low priority, and is not one of the
+ * processes that answer HTTP queries.
+ */
+
+/* STATE NOW SECONDS POINTS */
+#define CONTINUOUS_OPTION         "--continuous-queries"
+#define CONTINUOUS_ARGUMENT_COUNT 4
+
+/* Zeroed is ready. */
+struct continuous_timer {
+    struct child *child;
+    uint64_t version; /* of the definitions when the last child started */
+    int64_t started_ns;
+    struct continuous_report total;
+    bool is_stopped;
+};
+
+/* Once a second. */
+void continuous_timer_tick(struct continuous_timer *timer,
+                           const struct source_set *set);
+/* An interrupted run is repeated after the next start. */
+void continuous_timer_stop(struct continuous_timer *timer);
+void continuous_timer_write_metrics(const struct continuous_timer *timer,
+                                    FILE *out);
+
+/* The child process. Returns its exit code. */
+int continuous_child_run(char **words);
+
+/* ==== Status socket (status.c) ============================================ */
+
+/*
+ * Says what is recorded to who asks at a local socket. Several recorders may
+ * share a state folder, so each has a socket of its own, STATE/run/PID; `qres
+ * node status` asks them all.
+ */
+
+struct status {
+    const char *state; /* folder */
+    struct source_set *set;
+    const struct tending *tending;
+    const struct learner_set *learners;
+    struct membership *membership; /* or NULL */
+    const struct mqtt_link *mqtt;  /* or NULL */
+    const struct forwarders *forwarders;
+    const struct receiver_link *receiving;
+    const struct continuous_timer *continuous;
+    struct process_load load;
+    struct damage_watch damage;
+    uv_pipe_t socket;
+    char *path;
+    uv_pipe_t check_socket; /* answers without a census */
+    char *check_path;       /* NULL: there is none */
+    bool is_open;
+    bool has_failure; /* `path` is a file with the reason instead */
+    int failure;      /* its descriptor */
+};
+
+/* The caller has filled in what it tells of. Without it recording goes on; why
+ * is said. */
+void status_open(struct status *status, uv_loop_t *loop, const char *state);
+/* If the program starts again its socket stays, and is taken over then. */
+void status_close(struct status *status, bool is_again);
+
+/* ==== HTTP API (web.c) ==================================================== */
+
+/*
+ * The recorder seen from outside, by HTTP. docs/openapi.json describes it. It
+ * requires the libraries of the HTTP server.
+ */
+
+struct web;
+
+struct web_config {
+    const struct settings *settings;
+    struct status *status;
+    struct hook *hook; /* whose events are told */
+    uv_loop_t *loop;
+    /* Leaves the swarm or joins it again; false: it is so already. */
+    bool (*steer)(void *context, bool is_member);
+    void *context;
+};
+
+/* Logs an invalid certificate or key, which would make web_open() fail. */
+bool web_check_tls(const struct settings *settings);
+/* False: it cannot be, which is said. */
+bool web_open(struct web **web, const struct web_config *config);
+/* The program starts again: who asks from now on waits for that. */
+void web_hand_on(struct web *web);
+/* Closes its handles; NULL: nothing. */
+void web_close(struct web *web);
+/* The loop is over. */
+void web_free(struct web *web);
+
+/* ==== Dashboard child (dashboard_child.c) ================================= */
+
+/*
+ * The child processes for pins and for storage figures. They wait for the disk,
+ * which the recorder must not. Both answer as stream_query_print() does.
+ */
+
+/* STATE [VIEW [TITLE]]: lists the pins, after removing or setting one. */
+#define PINS_OPTION "--pinned-views"
+int pins_print(char **words);
+
+/* STATE KEEP_SIZE KEEP_DAYS KEEP_HOURS_DAYS json|metrics */
+#define STORAGE_OPTION         "--storage-figures"
+#define STORAGE_ARGUMENT_COUNT 5
+int storage_print(char **words);
+
+/* ==== Query child (query_child.c) ========================================= */
+
+/*
+ * The child process that runs a query for the HTTP API. A query requires
+ * megabytes of memory and can take long, and must not delay recording.
+ */
+
+/* STATE samples|forecast|estimates STREAM [NAME=VALUE...] */
+#define STREAM_QUERY_OPTION "--stream-query"
+#define NO_STREAM_TEXT      "no such stream; GET /api/v1/streams lists them"
+
+/*
+ * Prints 'y', or 'w' if data is missing, and the answer of that route; or else
+ * 'n', the HTTP status, the API's error code and the message, separated by
+ * spaces. Returns the exit code, which is 0 if the answer is complete.
+ */
+int stream_query_print(char **words);
+
+/*
+ * STATE TEXT DATABASE EPOCH SECONDS POINTS read|streams|skip|write POLICY
+ * PARAMETERS plain|typed
+ */
+#define INFLUXQL_PACKED_OPTION  "--influxql-msgpack"
+#define INFLUXQL_OPTION         "--influxql-json"
+#define INFLUXQL_ARGUMENT_COUNT 10
+
+/*
+ * The same for InfluxQL. The error of a statement is in its result.
+ * Standard input is a socket, and gets the answer followed by a NUL byte, which
+ * JSON cannot contain. Further queries arrive there until it ends: the option
+ * and its arguments, each followed by a NUL byte.
+ */
+int influxql_print(char **words);
+/* As stream_query_print(), for one InfluxQL request in MessagePack. */
+int influxql_print_packed(char **words);
 
 /* ==== Cadence store (cadence_store.c) ===================================== */
 

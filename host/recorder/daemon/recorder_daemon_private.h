@@ -6,7 +6,314 @@
 #ifndef QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 #define QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 
+#include "protocol_http.h"
 #include "recorder_daemon.h"
+
+/* ==== Status socket (status.c) ============================================ */
+
+#define STATUS_REASON 320
+
+/*
+ * A JSON object and its end of line, allocated; NULL without memory. `stamp`:
+ * see membership_write().
+ */
+char *status_text(struct status *status, uint64_t stamp);
+/* Adds the array "streams" to the open JSON object. */
+void status_write_streams(const struct status *status, struct json *json);
+/*
+ * Whether all that comes can be kept; else `reason` says what is wrong with
+ * the disk.
+ */
+bool status_writes(const struct status *status, char reason[STATUS_REASON]);
+
+/* ==== Forward status (forward_status.c) =================================== */
+
+/*
+ * Forwarding in the status, the metrics and the settings. The status and the
+ * metrics have these entries only if the recorder forwards or receives.
+ */
+
+/* Both add members to the open JSON object. */
+void forward_status_write(const struct status *status, struct json *json);
+void forward_status_write_settings(const struct status *status,
+                                   struct json *json);
+void forward_status_write_metrics(const struct status *status, FILE *out);
+
+/* ==== Model request (model_request.c) ===================================== */
+
+/* Parses the body of POST /api/v1/model. */
+
+struct model_request {
+    double *weights; /* [capacity], the caller's */
+    size_t capacity;
+    size_t count;        /* in the body; only the first `capacity` are stored */
+    double error;        /* NAN: absent or null */
+    uint8_t initial[32]; /* digest of the initial weights */
+    uint8_t parent[32];  /* digest of the model from which training started */
+    bool has_initial;
+    bool has_parent;
+    bool is_change; /* `weights` holds the array "change" */
+};
+
+/*
+ * Parses {"weights":[...],"error":NUMBER}, where "change" may replace "weights"
+ * and "initial" and "parent" may be added. All returned numbers are finite.
+ * Returns 0, or QRES_E_DATA with the reason in `fault`.
+ */
+int model_request_parse(struct model_request *request, const void *body,
+                        size_t size, struct fault *fault);
+
+/* ==== Query child (query_child.c) ========================================= */
+
+/* Precedes the answer to a request that changes data, which may take long. */
+#define QUERY_UNLIMITED 'u'
+
+/* ==== Series listing (series_listing.c) =================================== */
+
+/*
+ * Selects the series that metrics and analytics name. Devices choose their own
+ * names, so both the number and the length of labels are limited. Anomalous and
+ * stuck series come first.
+ */
+
+#define LISTED_SERIES_MAX 1000 /* of all streams */
+
+typedef void series_listing_put(void *context, const void *label, size_t size,
+                                const struct gauge *gauge);
+
+struct series_listing {
+    size_t faulty_left; /* places that are reserved for those */
+    size_t others_left;
+    size_t omitted; /* series with a model that were not listed */
+};
+
+struct series_listing series_listing_begin(const struct source_set *set);
+/*
+ * Passes on the columns of a stream that have a model, and then its selected
+ * series. A series whose label is too long or already taken is omitted.
+ */
+void series_listing_visit(struct series_listing *listing,
+                          const struct stream *stream, series_listing_put *put,
+                          void *context);
+
+/* ==== Storage survey (storage_survey.c) =================================== */
+
+/*
+ * Disk use, the compression ratio and the rate of growth.
+ * docs/guides/dashboard.md defines the figures. All follow from the stored
+ * files, so no counter has to survive a restart, a delete or an upgrade. It
+ * opens every file: call it in a child process.
+ */
+
+struct storage_request {
+    const char *state;
+    int64_t now_s;
+    uint64_t keep_size; /* the settings of retention; 0: none */
+    unsigned keep_days;
+    unsigned keep_hours_days;
+};
+
+/* Sizes are in bytes. NAN: unknown. */
+struct storage_figures {
+    double used_size; /* of the state directory */
+    double disk_size; /* of the archive's file system */
+    double free_size;
+    double raw_size; /* of the rows in `compressed_size` */
+    double compressed_size;
+    double ratio;
+    double daily_size; /* that is added, before retention */
+    double full_s;     /* INFINITY: retention stops the growth in time */
+};
+
+struct storage_figures storage_survey(const struct storage_request *request);
+
+/* ==== Uplink status (uplink_status.c) ===================================== */
+
+/* The status and the metrics of devices that send uplinks. */
+
+/* Writes the member `uplinks` if the source carries frames. */
+void uplink_status_write(const struct source *source, struct json *json);
+/* Writes nothing unless a source carries frames. */
+void uplink_status_write_metrics(const struct source_set *set, FILE *out);
+
+/* ==== Web parts =========================================================== */
+
+/* What the pages of the recorder share. */
+
+#define TOKEN_MOST 256
+
+/* The state of web_ingest.c. Zeroed is ready. */
+struct web_ingest {
+    struct web_write *writes; /* that have not been answered */
+    struct line_protocol parser;
+    uint64_t rejected_count; /* lines that reached no stream */
+    int64_t logged_s;
+};
+
+#define QUERY_PROCESS_MAX 4
+
+struct query_process {
+    struct web *web;
+    struct child *child;   /* NULL: the place is free */
+    struct reader *reader; /* NULL: it is idle, or about to exit */
+    unsigned reuse_count;  /* further queries that it may run */
+    bool is_read_only;
+    uint64_t idle_ms; /* time of the loop at the end of its last query */
+};
+
+/* The state of web_child.c. */
+struct web_readers {
+    struct query_process processes[QUERY_PROCESS_MAX];
+    struct reader *running; /* the newest first */
+    struct reader *waiting; /* a queue */
+    uv_timer_t timer; /* runs while a request waits or a process is idle */
+};
+
+/* The state of web_storage.c. */
+struct web_survey {
+    uv_timer_t timer;
+    struct child *child;
+    uint64_t due_ms; /* time of the loop; while the child runs, its start */
+    char *metrics;   /* or NULL */
+};
+
+struct web {
+    struct web_config config;
+    struct http_server *server;
+    struct tls_server *tls;     /* or NULL */
+    struct net_address address; /* as configured */
+    int socket;                 /* the server's */
+    int dashboard;              /* its folder; -1: there is none */
+    char token[TOKEN_MOST + 1];
+    char read_token[TOKEN_MOST + 1];
+    struct web_submission *submission; /* web_model.c; or NULL */
+    struct web_ingest ingest;
+    struct web_readers readers;
+    struct web_survey survey;
+};
+
+struct web_call {
+    struct web *web;
+    const struct http_request *request;
+    const char *name; /* what stands in the path for {name} */
+    struct http_exchange *exchange;
+};
+
+typedef void web_page(const struct web_call *call);
+/* Adds members to the open JSON object. */
+typedef void web_writer(const struct web_call *call, struct json *json);
+
+/* web_pages.c */
+web_page web_health;
+web_page web_status;
+web_writer web_peers;
+web_writer web_rounds;
+web_writer web_reputation;
+web_writer web_genes;
+web_page web_swarm_start;
+web_page web_swarm_stop;
+web_writer web_write_streams;
+web_writer web_write_stats;
+web_writer web_write_analytics;
+web_writer web_write_wisdom;
+web_writer web_write_settings;
+
+/* web_alerts.c */
+web_page web_alerts;
+void web_write_rule_metrics(const struct web *web, FILE *out);
+void web_write_mark_metrics(const struct web *web, FILE *out);
+
+/* web_marks.c */
+web_page web_acknowledge;
+web_page web_unacknowledge;
+web_page web_silence;
+web_page web_unsilence;
+
+/* web_metrics.c */
+web_page web_metrics;
+
+/* web_predictive.c */
+void web_write_predictive_metrics(const struct source_set *set, FILE *out);
+
+/* web_streams.c */
+void web_write_incident_metrics(const struct web *web, FILE *out);
+void web_write_stream_metrics(const struct source_set *set, FILE *out);
+
+/* web_child.c */
+void web_readers_open(struct web *web);
+void web_readers_close(struct web *web);
+
+struct web_child {
+    const char *const *words; /* its arguments, followed by NULL */
+    const char *type;         /* of its output */
+    unsigned timeout_s;       /* that it enforces itself; or 0 */
+};
+
+/*
+ * Answers with the output of a child process ("Query child" in
+ * recorder_daemon.h). If too many are running, the request waits for a limited
+ * time.
+ */
+void web_run_child(struct web *web, const struct http_request *request,
+                   const struct web_child *child,
+                   struct http_exchange *exchange);
+
+/* web_pins.c */
+web_page web_get_pins;
+web_page web_post_pin;
+
+/* web_storage.c */
+web_page web_storage;
+void web_survey_open(struct web *web);
+void web_survey_close(struct web *web);
+
+/* web_query.c */
+/* Calls `page` with the parameters of a form added to those of the URL. */
+void web_with_form(const struct web_call *call, web_page *page);
+void web_refuse_long_query(struct http_exchange *exchange);
+web_page web_query;
+web_page web_influx_query;
+web_page web_stream_query;
+
+/* web_influx.c */
+web_page web_influx_ping;
+web_page web_influx_ready;
+/* Answers a route that only InfluxDB has, and names the alternative. */
+void web_influx_refuse_path(struct http_exchange *exchange, const char *path);
+/* Adds InfluxDB's headers; false, after answering 404, if `influx` is off. */
+bool web_influx_begin(const struct web *web, struct http_exchange *exchange);
+/* The value of a parameter in the URL, or "". */
+const char *web_influx_parameter(const struct http_request *request,
+                                 const char *name);
+
+/* web_ingest.c */
+
+/* web_ingest.c */
+web_page web_ingest_write;
+web_page web_ingest_prometheus;
+web_page web_post;
+/* Rows were written, or cannot be. */
+void web_ingest_advance(struct web *web);
+/* Answers the remaining line protocol with 503. */
+void web_ingest_close(struct web *web);
+
+/* web_model.c */
+web_page web_get_model;
+web_page web_get_model_policy;
+web_page web_post_model;
+void web_free_submission(struct web *web);
+
+/* web_dashboard.c */
+/* The folder, which was said or else NULL, opened; -1: it has no pages. */
+int web_find_dashboard(const char *said);
+/* False: there is no such file, and no answer yet. */
+bool web_give_dashboard(const struct web *web,
+                        const struct http_request *request,
+                        struct http_exchange *exchange);
+
+/* Answers what was written to an open_memstream, and frees it. */
+void web_answer(struct http_exchange *exchange, const char *type, FILE *out,
+                char **text, const size_t *size);
 
 /* ==== Cadence store (cadence_store.c) ===================================== */
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_watch.h"
+#include "analysis_detection.h"
 #include "base_io.h"
 
 /* `first` is the hour of the findings at which the sensor's clock starts. */

@@ -13,9 +13,8 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#include "analysis_anomalies.h"
+#include "analysis_detection.h"
 #include "analysis_hourly.h"
-#include "analysis_watch.h"
 #include "base_cli.h"
 #include "base_collections.h"
 #include "base_io.h"

@@ -9,7 +9,7 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "analysis_anomalies.h"
+#include "analysis_detection.h"
 #include "base_io.h"
 #include "protocol_ingest.h"
 #include "recorder_alerts.h"

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "analysis_watch.h"
+#include "analysis_detection.h"
 #include "base_io.h"
 #include "recorder_config.h"
 

@@ -11,7 +11,7 @@
 #include "analysis_training.h"
 #include "recorder_config.h"
 #include "swarm_crypto.h"
-#include "swarm_model.h"
+#include "swarm_member.h"
 
 struct node_host;
 

@@ -400,4 +400,20 @@ QRES_MUST_CHECK int reputation_unpack(struct qres_reputation *reputation,
                                       uint8_t invalid[QRES_REPUTATION_MAX],
                                       const uint8_t *in, size_t size);
 
+/* ==== ZIP archive (zip_archive.c) ========================================= */
+
+/*
+ * Unpacks all members into an empty archive and verifies their checksums.
+ * Supports stored and deflated members, and ZIP64. Call zip_archive_free() even
+ * after an error.
+ */
+int zip_archive_read(struct zip_archive *archive, const uint8_t *data,
+                     size_t size, struct fault *fault);
+
+/* Writes the members uncompressed to an empty output, up to 4 GiB in all. */
+int zip_archive_write(const struct zip_archive *archive, struct output *out,
+                      struct fault *fault);
+
+void zip_archive_free(struct zip_archive *archive);
+
 #endif

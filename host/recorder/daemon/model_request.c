@@ -1,0 +1,159 @@
+/*
+ * model_request.c: reads weights and their error from JSON.
+ *
+ * Module: recorder/daemon.
+ */
+#include "recorder_daemon_private.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base_collections.h"
+#include "base_json.h"
+
+#define NUMBER_SIZE_MAX 400 /* "%f" prints up to 317 characters */
+#define QUOTED_MAX      24  /* bytes of the input that a message repeats */
+
+static int excerpt_size(struct qres_cell span) {
+    return span.size < QUOTED_MAX ? (int)span.size : QUOTED_MAX;
+}
+
+static int refuse_syntax(size_t offset, struct fault *fault) {
+    return fault_set(fault, QRES_E_DATA,
+                     "invalid JSON near byte %zu: expected an object such as "
+                     "{\"weights\":[0.5,-1],\"error\":0.02}",
+                     offset);
+}
+
+/* Returns false for all but finite numbers: Python's NaN and 1e999 too. */
+static bool read_number(struct json_token token, double *value) {
+    return token.kind == JSON_TOKEN_LITERAL &&
+           token.span.size < NUMBER_SIZE_MAX &&
+           json_is_number(token.span.text, token.span.size) &&
+           scalar_read_real(token.span, value) && isfinite(*value);
+}
+
+/* `offset` is that of the array in the body. */
+static int read_weights(struct model_request *request, struct qres_cell array,
+                        size_t offset, struct fault *fault) {
+    struct json_scanner scanner = {.input = array};
+    struct json_token token = json_token_next(&scanner);
+    struct json_scanner ahead = scanner;
+    const char *name = request->is_change ? "change" : "weights";
+
+    if (token.kind != JSON_TOKEN_ARRAY) {
+        return fault_set(fault, QRES_E_DATA,
+                         "%s is %.*s: expected an array of numbers", name,
+                         excerpt_size(array), (const char *)array.text);
+    }
+    if (json_token_next(&ahead).kind == JSON_TOKEN_ARRAY_END) {
+        return QRES_OK;
+    }
+    do {
+        double value;
+
+        token = json_token_value(&scanner);
+        if (token.kind == JSON_TOKEN_END) {
+            return refuse_syntax(offset + scanner.at, fault);
+        }
+        if (!read_number(token, &value)) {
+            return fault_set(
+                fault, QRES_E_DATA,
+                "%s[%zu] is %.*s: expected a finite number%s", name,
+                request->count, excerpt_size(token.span),
+                (const char *)token.span.text,
+                token.kind == JSON_TOKEN_ARRAY ? "; flatten the array" : "");
+        }
+        if (request->count < request->capacity) {
+            request->weights[request->count] = value;
+        }
+        request->count++;
+        token = json_token_next(&scanner);
+    } while (token.kind == JSON_TOKEN_COMMA);
+    return token.kind == JSON_TOKEN_ARRAY_END
+               ? QRES_OK
+               : refuse_syntax(offset + scanner.at, fault);
+}
+
+static int read_error(struct model_request *request, struct json_token token,
+                      struct fault *fault) {
+    if (qres_cell_is(token.span, "null") ||
+        (read_number(token, &request->error) && request->error >= 0)) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "error is %.*s: expected a finite number, 0 or more; omit "
+                     "it if it is unknown",
+                     excerpt_size(token.span), (const char *)token.span.text);
+}
+
+static int read_digest(const char *key, struct json_token token,
+                       uint8_t digest[32], struct fault *fault) {
+    const char *text = (const char *)token.span.text;
+
+    if (token.kind == JSON_TOKEN_STRING && token.span.size == 2 * 32 + 2 &&
+        scalar_read_hex(text + 1, digest, 32) == 32) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "%s is %.*s: expected the digest of the %s "
+                     "weights, as 64 hexadecimal digits",
+                     key, excerpt_size(token.span), text, key);
+}
+
+int model_request_parse(struct model_request *request, const void *body,
+                        size_t size, struct fault *fault) {
+    struct json_scanner scanner = {
+        .input = qres_line_unmarked((struct qres_cell){body, size})};
+    struct json_token_member member;
+    bool has_weights = false;
+    bool has_error = false;
+
+    request->count = 0;
+    request->error = NAN;
+    request->has_initial = false;
+    request->has_parent = false;
+    while (json_token_member(&scanner, &member)) {
+        bool is_change = qres_cell_is(member.key, "\"change\"");
+        int result;
+
+        if (!has_weights &&
+            (is_change || qres_cell_is(member.key, "\"weights\""))) {
+            request->is_change = is_change;
+            has_weights = true;
+            result = read_weights(request, member.value.span,
+                                  scanner.at - member.value.span.size, fault);
+        } else if (!has_error && qres_cell_is(member.key, "\"error\"")) {
+            has_error = true;
+            result = read_error(request, member.value, fault);
+        } else if (!request->has_initial &&
+                   qres_cell_is(member.key, "\"initial\"")) {
+            request->has_initial = true;
+            result =
+                read_digest("initial", member.value, request->initial, fault);
+        } else if (!request->has_parent &&
+                   qres_cell_is(member.key, "\"parent\"")) {
+            request->has_parent = true;
+            result =
+                read_digest("parent", member.value, request->parent, fault);
+        } else {
+            result = fault_set(fault, QRES_E_DATA,
+                               "unknown or repeated key %.*s: expected "
+                               "\"weights\" or \"change\", and optionally "
+                               "\"error\", \"initial\" and \"parent\"",
+                               excerpt_size(member.key),
+                               (const char *)member.key.text);
+        }
+        if (result != QRES_OK) {
+            return result;
+        }
+    }
+    if (!has_weights ||
+        json_token_next(&scanner).kind != JSON_TOKEN_OBJECT_END ||
+        json_token_next(&scanner).span.size != 0 ||
+        scanner.at != scanner.input.size) {
+        return refuse_syntax(scanner.at, fault);
+    }
+    return QRES_OK;
+}

@@ -1,0 +1,164 @@
+/*
+ * uplink_status.c: the status and the metrics of devices that send uplinks.
+ *
+ * Module: recorder/daemon.
+ */
+#include "recorder_daemon_private.h"
+
+#include <string.h>
+
+#include "base_io.h"
+#include "protocol_http.h"
+#include "recorder_source.h"
+
+enum { FIGURE_COUNT = 12 };
+
+/* In the order of list_figures(). */
+static const struct {
+    const char *key; /* in the status; NULL: it has another form there */
+    const char *metric;
+    const char *type;
+    const char *help;
+} figures[FIGURE_COUNT] = {
+    {"rows_received", "qres_uplink_rows_received_total", "counter",
+     "Rows decoded from the frames that arrived from the device."},
+    {"rows_repaired", "qres_uplink_rows_repaired_total", "counter",
+     "Rows of lost frames that were restored from parity."},
+    {"rows_lost", "qres_uplink_rows_lost", "gauge",
+     "Rows known to be missing; it falls when a gap is filled."},
+    {"frames", "qres_uplink_frames_total", "counter",
+     "Frames that arrived from the device."},
+    {"frames_duplicate", "qres_uplink_frames_duplicate_total", "counter",
+     "Frames that had already arrived."},
+    {"frames_discarded", "qres_uplink_frames_discarded_total", "counter",
+     "Frames that were given up and kept in the stream NAME.text."},
+    {"frames_waiting", "qres_uplink_frames_waiting", "gauge",
+     "Frames that wait for an unknown schema."},
+    {"frames_held", "qres_uplink_frames_held", "gauge",
+     "Frames that wait for a later frame to confirm their position or "
+     "time."},
+    {"boots", "qres_uplink_boots_total", "counter",
+     "Boots of the device that its frames have shown."},
+    {"rows_doubtful", "qres_uplink_rows_doubtful_total", "counter",
+     "Rows whose timestamps may be wrong by more than one sampling period."},
+    {"period_changes", "qres_uplink_period_changes_total", "counter",
+     "Lasting changes of the device's sampling period."},
+    {NULL, "qres_uplink_last_frame_timestamp_seconds", "gauge",
+     "Unix time at which the latest frame of the device arrived."}};
+
+static void list_figures(const struct uplink_device_stats *stats,
+                         int64_t out[FIGURE_COUNT]) {
+    const int64_t values[FIGURE_COUNT] = {(int64_t)stats->received_rows,
+                                          (int64_t)stats->repaired_rows,
+                                          (int64_t)stats->lost_rows,
+                                          (int64_t)stats->frames,
+                                          (int64_t)stats->duplicate_frames,
+                                          (int64_t)stats->discarded_frames,
+                                          (int64_t)stats->waiting_frames,
+                                          (int64_t)stats->held_frames,
+                                          (int64_t)stats->boots,
+                                          (int64_t)stats->doubtful_rows,
+                                          (int64_t)stats->period_changes,
+                                          series_seconds(stats->last_frame_ns)};
+
+    memcpy(out, values, sizeof values);
+}
+
+static void write_time(struct json *json, const char *key, int64_t time_ns) {
+    json_text(json, key, UTC_TEXT(series_seconds(time_ns), SECOND));
+}
+
+static void write_doubt(const struct uplink_doubt *doubt, struct json *json) {
+    if (doubt->row_count == 0) {
+        json_null(json, "last_doubtful");
+        return;
+    }
+    json_open(json, "last_doubtful", '{');
+    json_count(json, "rows", doubt->row_count);
+    write_time(json, "from", doubt->first_ns);
+    write_time(json, "to", doubt->last_ns);
+    json_integer(json, "uncertainty_s",
+                 series_seconds(doubt->uncertainty_ns + SERIES_SECOND_NS - 1));
+    json_close(json, '}');
+}
+
+static void write_device(const struct uplink_device_stats *stats,
+                         struct json *json) {
+    int64_t values[FIGURE_COUNT];
+
+    list_figures(stats, values);
+    json_open(json, NULL, '{');
+    json_bytes(json, "name", stats->device.text, stats->device.size);
+    for (size_t i = 0; i < FIGURE_COUNT; i++) {
+        if (figures[i].key != NULL) {
+            json_integer(json, figures[i].key, values[i]);
+        }
+    }
+    json_count_or_null(json, "waiting_check", stats->waiting_frames != 0,
+                       stats->waiting_check);
+    write_time(json, "last_frame", stats->last_frame_ns);
+    json_count_or_null(json, "period_ms", stats->period_ns != 0,
+                       (uint64_t)(stats->period_ns + 500000) / 1000000);
+    write_doubt(&stats->last_doubt, json);
+    json_bool(json, "schema_unverified", stats->is_unverified);
+    json_close(json, '}');
+}
+
+void uplink_status_write(const struct source *source, struct json *json) {
+    const struct uplink_receiver *receiver;
+
+    if (source->uplinks == NULL) {
+        return;
+    }
+    receiver = uplink_input_receiver(source->uplinks);
+    json_open(json, "uplinks", '{');
+    json_count(json, "messages_ignored",
+               uplink_input_tally(source->uplinks)->ignored);
+    json_count(json, "max_devices", source->uplink_settings->max_devices);
+    json_open(json, "devices", '[');
+    for (size_t i = 0; i < uplink_receiver_device_count(receiver); i++) {
+        struct uplink_device_stats stats = uplink_receiver_stats(receiver, i);
+
+        write_device(&stats, json);
+    }
+    json_close(json, ']');
+    json_close(json, '}');
+}
+
+/* ---- metrics ------------------------------------------------------------ */
+
+static void put_devices(const struct source *source, size_t figure, FILE *out) {
+    const struct uplink_receiver *receiver =
+        uplink_input_receiver(source->uplinks);
+    const char *stream = source->stream.config.name;
+
+    for (size_t i = 0; i < uplink_receiver_device_count(receiver); i++) {
+        struct uplink_device_stats stats = uplink_receiver_stats(receiver, i);
+        const struct metric_label labels[] = {
+            {"stream", stream, strlen(stream)},
+            {"device", (const char *)stats.device.text, stats.device.size}};
+        int64_t values[FIGURE_COUNT];
+
+        list_figures(&stats, values);
+        metric_put(out, figures[figure].metric, labels, 2,
+                   (double)values[figure]);
+    }
+}
+
+void uplink_status_write_metrics(const struct source_set *set, FILE *out) {
+    for (size_t figure = 0; figure < FIGURE_COUNT; figure++) {
+        bool has_begun = false;
+
+        for (size_t i = 0; i < set->settings->count; i++) {
+            if (set->sources[i].uplinks == NULL) {
+                continue;
+            }
+            if (!has_begun) {
+                metric_begin(out, figures[figure].metric, figures[figure].type,
+                             figures[figure].help);
+            }
+            has_begun = true;
+            put_devices(&set->sources[i], figure, out);
+        }
+    }
+}

@@ -1,0 +1,498 @@
+/*
+ * web.c: which page answers which request.
+ *
+ * Module: recorder/daemon.
+ */
+#include "recorder_daemon_private.h"
+
+#ifdef QRES_HAVE_HTTP
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base_io.h"
+#include "recorder_config.h"
+#include "store_archive.h"
+#include "swarm_crypto.h"
+
+#define TOKEN_LEAST 16
+
+static web_page listen_to_events;
+static web_writer write_routes;
+
+/* docs/openapi.json has the same. */
+static const struct route {
+    enum http_method method;
+    const char *path;
+    web_page *page;
+    web_writer *write; /* without a page: fills a JSON object */
+    enum http_class kind;
+    bool needs_swarm;
+} routes[] = {
+    {HTTP_GET, "/health", .page = web_health, .kind = HTTP_HEALTH},
+    {HTTP_GET, "/metrics", .page = web_metrics, .kind = HTTP_MONITOR},
+    {HTTP_GET, "/api", .write = write_routes},
+    {HTTP_GET, "/api/status", .page = web_status},
+    {HTTP_GET, "/api/stats", .write = web_write_stats},
+    {HTTP_GET, "/api/analytics", .write = web_write_analytics},
+    {HTTP_GET, "/api/config", .write = web_write_settings},
+    {HTTP_GET, "/api/brain/wisdom", .write = web_write_wisdom},
+    {HTTP_POST, "/api/swarm/start", .page = web_swarm_start,
+     .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/swarm/stop", .page = web_swarm_stop, .kind = HTTP_WRITE},
+    {HTTP_GET, "/api/v1/streams", .write = web_write_streams},
+    {HTTP_GET, "/api/v1/streams/{name}/samples", .page = web_stream_query},
+    {HTTP_POST, "/api/v1/streams/{name}/samples", .page = web_post,
+     .kind = HTTP_WRITE},
+    {HTTP_GET, "/api/v1/streams/{name}/forecast", .page = web_stream_query},
+    {HTTP_GET, "/api/v1/streams/{name}/estimates", .page = web_stream_query},
+    {HTTP_GET, "/api/v1/streams/{name}/checks", .page = web_stream_query},
+    {HTTP_GET, "/api/v1/query", .page = web_query},
+    {HTTP_POST, "/api/v1/query", .page = web_query},
+    {HTTP_GET, "/api/v1/peers", .write = web_peers, .needs_swarm = true},
+    {HTTP_GET, "/api/v1/rounds", .write = web_rounds, .needs_swarm = true},
+    {HTTP_GET, "/api/v1/reputation", .write = web_reputation,
+     .needs_swarm = true},
+    {HTTP_GET, "/api/v1/alerts", .page = web_alerts},
+    {HTTP_POST, "/api/v1/alerts/{id}/acknowledge", .page = web_acknowledge,
+     .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/alerts/{id}/unacknowledge", .page = web_unacknowledge,
+     .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/alerts/{id}/silence", .page = web_silence,
+     .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/alerts/{id}/unsilence", .page = web_unsilence,
+     .kind = HTTP_WRITE},
+    {HTTP_GET, "/api/v1/genes", .write = web_genes, .needs_swarm = true},
+    {HTTP_GET, "/api/v1/model", .page = web_get_model},
+    {HTTP_GET, "/api/v1/model/policy", .page = web_get_model_policy},
+    {HTTP_POST, "/api/v1/model", .page = web_post_model, .kind = HTTP_WRITE},
+    {HTTP_GET, "/api/v1/events", .page = listen_to_events},
+    {HTTP_GET, "/api/v1/storage", .page = web_storage},
+    {HTTP_GET, "/api/v1/pins", .page = web_get_pins},
+    {HTTP_POST, "/api/v1/pins", .page = web_post_pin, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/pins/remove", .page = web_post_pin,
+     .kind = HTTP_WRITE},
+    {HTTP_POST, "/write", .page = web_ingest_write, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v2/write", .page = web_ingest_write, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/prom/write", .page = web_ingest_prometheus,
+     .kind = HTTP_WRITE},
+    {HTTP_GET, "/ping", .page = web_influx_ping, .kind = HTTP_HEALTH},
+    {HTTP_GET, "/ready", .page = web_influx_ready, .kind = HTTP_HEALTH},
+    {HTTP_GET, "/query", .page = web_influx_query},
+    {HTTP_POST, "/query", .page = web_influx_query},
+};
+
+static void write_routes(const struct web_call *call, struct json *json) {
+    (void)call;
+    json_open(json, "routes", '[');
+    for (unsigned i = 0; i < sizeof routes / sizeof routes[0]; i++) {
+        char text[128];
+
+        (void)snprintf(text, sizeof text, "%s %s",
+                       routes[i].method == HTTP_GET ? "GET" : "POST",
+                       routes[i].path);
+        json_text(json, NULL, text);
+    }
+    json_close(json, ']');
+}
+
+/* ---- events ------------------------------------------------------------- */
+
+static void listen_to_events(const struct web_call *call) {
+    if (call->request->is_upgrade) {
+        http_listen(call->exchange);
+    } else {
+        http_refuse(call->exchange, 426, "upgrade",
+                    "this route requires a WebSocket connection; connect with "
+                    "a WebSocket client");
+    }
+}
+
+static void is_told(void *context, const char *kind, const char *stream,
+                    const char *text) {
+    struct web *web = context;
+    char event[JSON_QUOTE_BOUND(30 + STREAM_NAME_SIZE + HOOK_TEXT_SIZE) + 128];
+    struct json json = {.memory = event, .memory_size = sizeof event};
+    char now[40];
+
+    wall_clock_text(now);
+    json_open_compact(&json, NULL, '{');
+    json_text(&json, "time", now);
+    json_bytes(&json, "kind", kind, strnlen(kind, 30));
+    json_bytes(&json, "stream", stream, strnlen(stream, STREAM_NAME_SIZE));
+    json_bytes(&json, "text", text, strnlen(text, HOOK_TEXT_SIZE));
+    json_close(&json, '}');
+    http_tell(web->server, event, json.size - 1); /* without the line break */
+}
+
+static void has_written(void *context) {
+    web_ingest_advance(context);
+}
+
+/* ---- routes ------------------------------------------------------------- */
+
+/* {name} or {id} stands for one name; it goes to `name`. */
+static bool is_path(const char *wanted, const char *path,
+                    char name[STREAM_NAME_SIZE]) {
+    const char *at = strchr(wanted, '{');
+    size_t before = at == NULL ? 0 : (size_t)(at - wanted);
+    size_t size;
+
+    if (at == NULL) {
+        return strcmp(wanted, path) == 0;
+    }
+    if (strncmp(wanted, path, before) != 0) {
+        return false;
+    }
+    size = strcspn(path + before, "/");
+    if (size == 0 || size >= STREAM_NAME_SIZE ||
+        strcmp(path + before + size, strchr(at, '}') + 1) != 0) {
+        return false;
+    }
+    memcpy(name, path + before, size);
+    name[size] = '\0';
+    return true;
+}
+
+static void answer_value(const struct web_call *call, web_writer *writer) {
+    char *text = NULL;
+    size_t size = 0;
+    struct json json = {.to = open_memstream(&text, &size)};
+
+    if (json.to != NULL) {
+        json_open_compact(&json, NULL, '{');
+        writer(call, &json);
+        json_close(&json, '}');
+    }
+    web_answer(call->exchange, HTTP_JSON, json.to, &text, &size);
+}
+
+static bool is_influx_path(void *context, const char *path) {
+    const struct web *web = context;
+
+    return web->config.settings->influx &&
+           (strcmp(path, "/write") == 0 || strncmp(path, "/api/v2/", 8) == 0 ||
+            strncmp(path, "/api/v1/prom/", 13) == 0 ||
+            strcmp(path, "/ping") == 0 || strcmp(path, "/query") == 0 ||
+            strcmp(path, "/ready") == 0 || strcmp(path, "/health") == 0);
+}
+
+/* If it returns NULL, `methods` has a bit for each method of the path. */
+static const struct route *find_route(const struct http_request *request,
+                                      char name[STREAM_NAME_SIZE],
+                                      unsigned *methods) {
+    enum http_method method =
+        request->method == HTTP_HEAD ? HTTP_GET : request->method;
+
+    *methods = 0;
+    for (unsigned i = 0; i < sizeof routes / sizeof routes[0]; i++) {
+        if (is_path(routes[i].path, request->path, name)) {
+            if (routes[i].method == method) {
+                return &routes[i];
+            }
+            *methods |= 1U << routes[i].method;
+        }
+    }
+    return NULL;
+}
+
+static void refuse_route(struct http_exchange *exchange, unsigned methods) {
+    if (methods == 0) {
+        http_refuse(exchange, 404, "path",
+                    "no such path; GET /api lists the routes");
+        return;
+    }
+    http_add_header(exchange, "Allow",
+                    methods == 1U << HTTP_GET    ? "GET, HEAD"
+                    : methods == 1U << HTTP_POST ? "POST"
+                                                 : "GET, HEAD, POST");
+    http_refuse(exchange, 405, "method",
+                "method not allowed for this path; GET /api lists the routes");
+}
+
+static bool screen_request(void *context, const struct http_request *request,
+                           struct http_exchange *exchange,
+                           enum http_class *kind) {
+    const struct settings *settings = ((struct web *)context)->config.settings;
+    char name[STREAM_NAME_SIZE];
+    unsigned methods;
+    const struct route *route = find_route(request, name, &methods);
+
+    *kind = route != NULL ? route->kind : HTTP_READ;
+    if (route == NULL && methods == 0 &&
+        is_influx_path(context, request->path)) {
+        web_influx_refuse_path(exchange, request->path);
+        return false;
+    }
+    if (*kind == HTTP_WRITE &&
+        (request->is_read_only || settings->http_read_only)) {
+        http_refuse(exchange, 403, "read-only",
+                    request->is_read_only
+                        ? "this token is read-only; use the token in token-file"
+                        : "POST requests are disabled by the http-read-only "
+                          "setting");
+        return false;
+    }
+    /* Where the size is not the real mistake, 413 would mislead. */
+    if (*kind == HTTP_WRITE || request->body_size <= HTTP_READ_BODY_MAX ||
+        request->body_size > settings->max_body ||
+        request->method == HTTP_GET || request->method == HTTP_HEAD) {
+        return true;
+    }
+    if (route == NULL) {
+        refuse_route(exchange, methods);
+    } else {
+        web_refuse_long_query(exchange);
+    }
+    return false;
+}
+
+static void is_asked(void *context, const struct http_request *request,
+                     struct http_exchange *exchange) {
+    struct web *web = context;
+    char name[STREAM_NAME_SIZE] = "";
+    const struct web_call call = {web, request, name, exchange};
+    unsigned methods;
+    const struct route *route = find_route(request, name, &methods);
+
+    if (request->is_upgrade && strcmp(request->path, "/api/v1/events") != 0) {
+        http_refuse(exchange, 404, "path",
+                    "only /api/v1/events accepts WebSocket connections");
+    } else if (route != NULL && route->needs_swarm &&
+               web->config.status->membership == NULL) {
+        http_refuse(
+            exchange, 404, "alone",
+            "this recorder is not in a swarm; start qresd with --join FILE");
+    } else if (route != NULL && route->page != NULL) {
+        route->page(&call);
+    } else if (route != NULL) {
+        answer_value(&call, route->write);
+    } else if (methods != 0 || !web_give_dashboard(web, request, exchange)) {
+        refuse_route(exchange, methods);
+    }
+}
+
+void web_answer(struct http_exchange *exchange, const char *type, FILE *out,
+                char **text, const size_t *size) {
+    if (out == NULL || fclose(out) != 0) {
+        http_refuse(exchange, 503, "memory", "out of memory");
+    } else {
+        http_answer(exchange, 200, type, *text, *size);
+    }
+    free(*text);
+}
+
+/* ---- open and close ----------------------------------------------------- */
+
+/* A line of printable characters. */
+static bool read_token(const char *path, char token[TOKEN_MOST + 1]) {
+    size_t size = 0;
+    int result = secret_file_read(path, (uint8_t *)token, TOKEN_MOST, &size);
+
+    if (result != QRES_OK) {
+        news(
+            "%s: %s", path,
+            result == QRES_E_STATE
+                ? "other users can access this secret file; run chmod 600 on it"
+            : result == QRES_E_DATA ? "the token file is longer than 256 "
+                                      "bytes; it must contain only the token"
+                                    : strerror(errno));
+        return false;
+    }
+    size = strcspn(token, "\r\n");
+    for (size_t i = 0; i < size; i++) {
+        if (token[i] <= ' ' || token[i] > '~') {
+            size = 0;
+        }
+    }
+    token[size] = '\0';
+    if (size < TOKEN_LEAST) {
+        news("%s: invalid token: expected at least 16 printable ASCII "
+             "characters without spaces",
+             path);
+    }
+    return size >= TOKEN_LEAST;
+}
+
+static bool read_tokens(struct web *web, struct http_config *config) {
+    const struct settings *settings = web->config.settings;
+
+    if (settings->token_file != NULL) {
+        if (!read_token(settings->token_file, web->token)) {
+            return false;
+        }
+        config->token = web->token;
+    }
+    if (settings->read_token_file != NULL) {
+        if (!read_token(settings->read_token_file, web->read_token)) {
+            return false;
+        }
+        if (strcmp(web->token, web->read_token) == 0) {
+            news("%s: the read-only token is the same as that of token-file; "
+                 "use a different one",
+                 settings->read_token_file);
+            return false;
+        }
+        config->read_token = web->read_token;
+    }
+    return true;
+}
+
+static bool open_tls(const struct settings *settings, bool is_trial,
+                     struct tls_server **tls) {
+    const struct tls_config config = {settings->tls_cert_file,
+                                      settings->tls_key_file,
+                                      is_trial ? NULL : news};
+    struct fault fault = {0};
+
+    if (settings->http == NULL || config.cert_file == NULL) {
+        return true;
+    }
+    *tls = tls_server_open(&config, &fault);
+    if (*tls == NULL) {
+        news("cannot serve HTTPS: %s", fault.reason);
+    }
+    return *tls != NULL;
+}
+
+bool web_check_tls(const struct settings *settings) {
+    struct tls_server *tls = NULL;
+    bool is_valid = open_tls(settings, true, &tls);
+
+    tls_server_free(tls);
+    return is_valid;
+}
+
+static bool begin(struct web *web) {
+    const struct settings *settings = web->config.settings;
+    char reason[REASON_SIZE] = "out of memory";
+    struct http_config config = {.loop = web->config.loop,
+                                 .aliases = settings->http_hosts,
+                                 .body_max = (size_t)settings->max_body,
+                                 .rate_max = settings->max_rate,
+                                 .screen = screen_request,
+                                 .ask = is_asked,
+                                 .is_ingest = is_influx_path,
+                                 .context = web};
+    struct net_endpoint endpoint;
+    struct net_address bound;
+    char text[NET_TEXT_SIZE];
+
+    if (settings->http == NULL) {
+        return true;
+    }
+    if (!settings_parse_address(SOCKET_OF_HTTP, settings->http, &web->address,
+                                reason) ||
+        !settings_resolve_http(settings, &endpoint, reason)) {
+        news("%s", reason);
+        return false;
+    }
+    config.name = web->address.kind == NET_HOST_NAME ? web->address.host : NULL;
+    if (!read_tokens(web, &config) || !open_tls(settings, false, &web->tls)) {
+        return false;
+    }
+    config.tls = web->tls;
+    web->dashboard = web_find_dashboard(settings->dashboard);
+    if (web->dashboard < 0 && settings->dashboard != NULL) {
+        news("dashboard: cannot read %s/index.html; set dashboard to the "
+             "directory that contains the dashboard's files, or remove the "
+             "setting",
+             settings->dashboard);
+        return false;
+    }
+    config.socket = listening_tcp(&endpoint);
+    if (config.socket < 0) {
+        (void)snprintf(reason, sizeof reason, "%s", strerror(errno));
+    } else {
+        web->server = http_open(&config, reason, sizeof reason);
+    }
+    if (web->server == NULL) {
+        news("cannot serve HTTP on %s: %s", settings->http, reason);
+        return false;
+    }
+    web->socket = config.socket;
+    web_readers_open(web);
+    web_survey_open(web);
+    hook_add_listener(web->config.hook, is_told, web);
+    web->config.hook->has_written = has_written;
+    web->config.hook->context = web;
+    net_endpoint_address(&endpoint, &bound);
+    bound.port = (uint16_t)listening_port(config.socket);
+    net_address_format(&bound, text);
+    news("listening on %s://%s", web->tls != NULL ? "https" : "http", text);
+    return true;
+}
+
+bool web_open(struct web **web, const struct web_config *config) {
+    *web = calloc(1, sizeof **web);
+    if (*web == NULL) {
+        news("out of memory");
+        return false;
+    }
+    (*web)->config = *config;
+    (*web)->dashboard = -1;
+    return begin(*web);
+}
+
+void web_hand_on(struct web *web) {
+    if (web != NULL && web->server != NULL) {
+        listening_keep_socket(web->socket);
+        http_leave(web->server);
+    }
+}
+
+void web_close(struct web *web) {
+    if (web != NULL && web->server != NULL) {
+        hook_remove_listener(web->config.hook, web);
+        web->config.hook->has_written = NULL;
+        web_ingest_close(web);
+        web_readers_close(web);
+        web_survey_close(web);
+        http_close(web->server);
+    }
+}
+
+void web_free(struct web *web) {
+    if (web != NULL) {
+        http_free(web->server);
+        tls_server_free(web->tls);
+        line_protocol_free(&web->ingest.parser);
+        web_free_submission(web);
+        free(web->survey.metrics);
+        if (web->dashboard >= 0) {
+            (void)close(web->dashboard);
+        }
+        free(web);
+    }
+}
+
+#else
+
+bool web_check_tls(const struct settings *settings) {
+    (void)settings;
+    return true;
+}
+
+bool web_open(struct web **web, const struct web_config *config) {
+    (void)config;
+    *web = NULL;
+    news("http requires a build with libhttp-parser or libllhttp, and with "
+         "libwslay, libmd and zlib");
+    return false;
+}
+
+void web_hand_on(struct web *web) {
+    (void)web;
+}
+
+void web_close(struct web *web) {
+    (void)web;
+}
+
+void web_free(struct web *web) {
+    (void)web;
+}
+
+#endif

@@ -1,0 +1,420 @@
+/*
+ * web_alerts.c: alerts, incidents, rules and silences as JSON and metrics.
+ *
+ * Module: recorder/daemon.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base_collections.h"
+#include "protocol_http.h"
+#include "recorder_alerts.h"
+#include "recorder_monitor.h"
+#include "recorder_daemon_private.h"
+#include "store_archive.h"
+
+#define ALERT_METRICS_MAX 1000
+
+static const char *const phases[] = {"ok", "pending", "firing"};
+
+struct alert_query {
+    const struct alert_marks *marks;
+    const char *state;
+    char stream[STREAM_NAME_SIZE]; /* empty: all */
+    int64_t from_ms;
+    int64_t to_ms;
+    bool is_active_only;
+    bool wants_incidents;
+    struct json json;
+};
+
+static bool parse_time(const char *text, int64_t *time_ms) {
+    return scalar_parse_integer(text, INT64_MIN, INT64_MAX, time_ms);
+}
+
+static bool parse_parameter(struct alert_query *query, const char *word) {
+    if (strncmp(word, "stream=", strlen("stream=")) == 0) {
+        return database_resolve_stream(query->state, word + strlen("stream="),
+                                       query->stream);
+    }
+    if (strncmp(word, "from=", strlen("from=")) == 0) {
+        return parse_time(word + strlen("from="), &query->from_ms);
+    }
+    if (strncmp(word, "to=", strlen("to=")) == 0) {
+        return parse_time(word + strlen("to="), &query->to_ms);
+    }
+    query->is_active_only = strcmp(word, "active=yes") == 0;
+    return query->is_active_only;
+}
+
+static const char *show_stream(const char *state, const char *stream,
+                               char shown[STREAM_NAME_SIZE]) {
+    if (strlen(stream) <= STREAM_NAME_MAX && stream_name_is_stored(stream)) {
+        stream_name_list(state, stream, shown);
+        return shown;
+    }
+    return stream;
+}
+
+static void write_incident(struct json *json, const struct incident *incident) {
+    const char *list = incident->columns;
+
+    json_integer(json, "number", incident->number);
+    json_open(json, "columns", '[');
+    for (struct qres_cell name; incident_next_entry(&list, &name);) {
+        json_bytes(json, NULL, (const char *)name.text, name.size);
+    }
+    json_close(json, ']');
+    json_open(json, "kinds", '[');
+    for (unsigned kind = 0; kind < ALERT_INCIDENT; kind++) {
+        if ((incident->kinds >> kind & 1) != 0) {
+            json_text(json, NULL, alert_kind_name((enum alert_kind)kind));
+        }
+    }
+    json_close(json, ']');
+    json_bool(json, "is_late", incident->state == INCIDENT_LATE);
+}
+
+static bool has_node(const struct alert_key *key) {
+    return key->node != 0 && key->kind != ALERT_RULE;
+}
+
+static struct qres_cell name_rule(const struct alert *alert) {
+    return (struct qres_cell){
+        (const uint8_t *)alert->text,
+        alert->key.kind == ALERT_RULE ? strcspn(alert->text, ":") : 0};
+}
+
+static void write_id(struct json *json, const char *key, uint64_t id) {
+    char text[24];
+
+    (void)snprintf(text, sizeof text, "%016" PRIx64, id);
+    json_text(json, key, text);
+}
+
+static void write_key(struct alert_query *query, const struct alert *alert,
+                      bool is_device) {
+    const struct alert_key *key = &alert->key;
+    struct json *json = &query->json;
+    char shown[STREAM_NAME_SIZE];
+
+    if (!is_device) {
+        json_text(json, "kind", alert_kind_name(key->kind));
+    }
+    if (key->kind == ALERT_RULE) {
+        json_bytes(json, "rule", alert->text, name_rule(alert).size);
+    }
+    json_text(json, "stream", show_stream(query->state, key->stream, shown));
+    json_text(json, is_device ? "device" : "series",
+              key->series[0] != '\0' ? key->series : NULL);
+    json_count_or_null(json, "node", has_node(key), key->node);
+}
+
+static void write_mark_time(struct json *json, const char *key,
+                            const struct alert_mark *mark) {
+    json_count_or_null(json, key, mark != NULL,
+                       mark != NULL ? (uint64_t)mark->time_s * 1000 : 0);
+}
+
+static void write_marks(struct alert_query *query, const struct alert *alert) {
+    const struct alert_mark *silence = alert_marks_cover(query->marks, alert);
+    struct json *json = &query->json;
+    uint64_t id = alert_id(alert);
+
+    write_id(json, "id", id);
+    write_mark_time(json, "acknowledged_ms",
+                    alert_marks_find(query->marks, id));
+    write_mark_time(json, "silenced_until_ms", silence);
+    if (silence != NULL) {
+        write_id(json, "silence", silence->id);
+    } else {
+        json_null(json, "silence");
+    }
+}
+
+static void write_alert(void *context, struct alert *alert) {
+    struct alert_query *query = context;
+    struct json *json = &query->json;
+    const struct alert_key *key = &alert->key;
+    const char *stream = key->stream;
+
+    if ((key->kind == ALERT_INCIDENT) != query->wants_incidents ||
+        (query->stream[0] != '\0' && strcmp(query->stream, stream) != 0) ||
+        alert->start_s * 1000 > query->to_ms ||
+        (alert->end_s != ALERT_ACTIVE &&
+         alert->end_s * 1000 < query->from_ms)) {
+        return;
+    }
+    json_open(json, NULL, '{');
+    if (query->wants_incidents) {
+        write_incident(json, &alert->incident);
+    }
+    write_key(query, alert, query->wants_incidents);
+    json_integer(json, "start_ms", alert->start_s * 1000);
+    if (alert->end_s == ALERT_ACTIVE) {
+        json_null(json, "end_ms");
+    } else {
+        json_integer(json, "end_ms", alert->end_s * 1000);
+    }
+    json_text(json, "text", alert->text);
+    write_marks(query, alert);
+    json_close(json, '}');
+}
+
+static void write_silences(struct alert_query *query) {
+    struct json *json = &query->json;
+
+    json_open(json, "silences", '[');
+    for (size_t i = 0; i < query->marks->count; i++) {
+        const struct alert_mark *mark = &query->marks->items[i];
+
+        if (mark->is_silence) {
+            json_open(json, NULL, '{');
+            write_id(json, "id", mark->id);
+            write_key(query, mark->alert, false);
+            write_mark_time(json, "until_ms", mark);
+            json_close(json, '}');
+        }
+    }
+    json_close(json, ']');
+}
+
+static void write_rules(const struct rule_set *set, struct json *json) {
+    json_open(json, "rules", '[');
+    for (size_t i = 0; set != NULL && i < set->rules.count; i++) {
+        const struct rule *rule = &set->rules.items[i];
+        const char *state = "unmatched";
+        char text[HOOK_TEXT_SIZE];
+
+        for (unsigned k = 0; k < RULE_PHASE_COUNT; k++) {
+            state = rule->counts[k] != 0 ? phases[k] : state;
+        }
+        json_open(json, NULL, '{');
+        json_text(json, "name", rule->setting->name);
+        json_text(json, "expression", rule->setting->expression);
+        json_text(json, "state", state);
+        json_count(json, "series", rule_count_series(rule));
+        json_count(json, "pending", rule->counts[RULE_PENDING]);
+        json_count(json, "firing", rule->counts[RULE_FIRING]);
+        json_text(json, "problem", rule_explain(rule, text));
+        json_close(json, '}');
+    }
+    json_close(json, ']');
+}
+
+void web_alerts(const struct web_call *call) {
+    struct alert_store *store = &call->web->config.hook->alerts;
+    struct alert_query query = {.state = call->web->config.status->state,
+                                .marks = &store->marks,
+                                .from_ms = INT64_MIN,
+                                .to_ms = INT64_MAX};
+    struct json *json = &query.json;
+    char *text = NULL;
+    size_t size = 0;
+
+    for (unsigned i = 0; i < call->request->word_count; i++) {
+        if (!parse_parameter(&query, call->request->words[i])) {
+            http_refuse(call->exchange, 400, "query",
+                        "invalid query parameter: expected stream=NAME, "
+                        "active=yes, or from=MS or to=MS in Unix milliseconds");
+            return;
+        }
+    }
+    json->to = open_memstream(&text, &size);
+    if (json->to != NULL) {
+        json_open_compact(json, NULL, '{');
+        for (unsigned i = 0; i < 2; i++) {
+            query.wants_incidents = i != 0;
+            json_open(json, query.wants_incidents ? "incidents" : "alerts",
+                      '[');
+            alert_list_visit_active(&store->list, write_alert, &query);
+            if (!query.is_active_only) {
+                alert_list_visit_past(&store->list, write_alert, &query);
+            }
+            json_close(json, ']');
+        }
+        write_rules(call->web->config.hook->rules, json);
+        write_silences(&query);
+        json_count(json, "dropped", store->dropped_count);
+        json_bool(json, "writes", !store->is_failing);
+        json_close(json, '}');
+    }
+    web_answer(call->exchange, HTTP_JSON, json->to, &text, &size);
+}
+
+/* ---- metrics ------------------------------------------------------------ */
+
+static struct metric_label make_label(const char *name, const char *text) {
+    return (struct metric_label){name, text, strlen(text)};
+}
+
+struct alert_metrics {
+    const char *state;
+    FILE *out;
+    unsigned count;
+    const struct alert_marks *marks;
+};
+
+static void put_incident_metric(void *context, struct alert *alert) {
+    struct alert_metrics *metrics = context;
+    char shown[STREAM_NAME_SIZE];
+    char node[24] = "";
+    char number[24];
+    struct metric_label labels[] = {{"stream", NULL, 0},
+                                    {"device", alert->key.series, 0},
+                                    {"node", node, 0},
+                                    {"number", number, 0}};
+
+    if (alert->key.kind != ALERT_INCIDENT ||
+        alert->incident.state == INCIDENT_LATE ||
+        ++metrics->count > ALERT_METRICS_MAX) {
+        return;
+    }
+    labels[0].text = show_stream(metrics->state, alert->key.stream, shown);
+    if (alert->key.node != 0) {
+        (void)snprintf(node, sizeof node, "%" PRIu64, alert->key.node);
+    }
+    (void)snprintf(number, sizeof number, "%" PRId64, alert->incident.number);
+    for (unsigned i = 0; i < 4; i++) {
+        labels[i].size = strlen(labels[i].text);
+    }
+    metric_put(metrics->out, "qres_incident", labels, 4, 1);
+}
+
+void web_write_incident_metrics(const struct web *web, FILE *out) {
+    struct alert_store *store = &web->config.hook->alerts;
+    struct alert_metrics metrics = {web->config.status->state, out, 0, NULL};
+
+    metric_begin(out, "qres_incident", "gauge",
+                 "1 for each of up to 1,000 active incidents.");
+    alert_list_visit_active(&store->list, put_incident_metric, &metrics);
+    metric_write_one(out, "qres_incidents_active", "gauge",
+                     "Active incidents, except those of late rows.",
+                     metrics.count);
+    metric_write_one(out, "qres_incidents_total", "counter",
+                     "Incidents reported since the recorder started.",
+                     (double)store->incident_count);
+}
+
+static void put_firing_series(const struct web *web,
+                              const struct rule_state *state, FILE *out) {
+    for (size_t i = 0, count = 0;
+         i < state->series.count && count < ALERT_METRICS_MAX; i++) {
+        const struct rule_series *series = &state->series.items[i];
+
+        if (series->phase == RULE_FIRING && !series->is_foreign &&
+            (!series->is_late || series->is_reported)) {
+            struct rule_subject subject = rule_state_subject(state, series);
+            char shown[STREAM_NAME_SIZE];
+            const struct metric_label labels[] = {
+                make_label("rule", subject.rule),
+                make_label("stream", show_stream(web->config.status->state,
+                                                 subject.stream, shown)),
+                make_label("series", subject.series)};
+
+            metric_put(out, "qres_rule_firing", labels, 3, 1);
+            count++;
+        }
+    }
+}
+
+void web_write_rule_metrics(const struct web *web, FILE *out) {
+    static const struct described_metric rule_metrics[] = {
+        {"qres_rule_series", "gauge", "Series that the rule checks."},
+        {"qres_rule_series_pending", "gauge",
+         "Series that have met the condition for less than its duration."},
+        {"qres_rule_series_firing", "gauge",
+         "Series for which the rule fires."},
+        {"qres_rule_problem", "gauge",
+         "1 if the rule has matched no value, or too many series."},
+        {"qres_rule_firings_total", "counter",
+         "Times that the rule began to fire, except for late rows."}};
+    const struct rule_set *set = web->config.hook->rules;
+
+    metric_begin(
+        out, "qres_rule_firing", "gauge",
+        "1 for each of up to 1,000 firing series, except for late rows.");
+    if (set != NULL) {
+        put_firing_series(web, &set->state, out);
+    }
+    for (size_t k = 0; k < sizeof rule_metrics / sizeof rule_metrics[0]; k++) {
+        const struct described_metric *metric = &rule_metrics[k];
+
+        metric_begin(out, metric->name, metric->type, metric->help);
+        for (size_t i = 0; set != NULL && i < set->rules.count; i++) {
+            const struct rule *rule = &set->rules.items[i];
+            struct metric_label label = make_label("rule", rule->setting->name);
+            char text[HOOK_TEXT_SIZE];
+            const uint64_t values[] = {
+                rule_count_series(rule), rule->counts[RULE_PENDING],
+                rule->counts[RULE_FIRING], rule_explain(rule, text) != NULL,
+                rule->fired_count};
+
+            metric_put(out, metric->name, &label, 1, (double)values[k]);
+        }
+    }
+}
+
+/* An incident has its number only if it is meant itself. */
+static void put_alert_metric(const struct alert_metrics *metrics,
+                             const char *name, const struct alert *alert,
+                             bool has_number, double value) {
+    char shown[STREAM_NAME_SIZE];
+    char series[SERIES_LABEL_SIZE];
+    char node[24] = "";
+    char number[24] = "";
+    struct metric_label labels[6];
+
+    (void)series_name_label(qres_cell_of(alert->key.series), qres_cell_of(""),
+                            series);
+    if (has_node(&alert->key)) {
+        (void)snprintf(node, sizeof node, "%" PRIu64, alert->key.node);
+    }
+    if (alert->key.kind == ALERT_INCIDENT) {
+        (void)snprintf(number, sizeof number, "%" PRId64,
+                       alert->incident.number);
+    }
+    labels[0] = make_label("kind", alert_kind_name(alert->key.kind));
+    labels[1] =
+        (struct metric_label){"rule", alert->text, name_rule(alert).size};
+    labels[2] = make_label(
+        "stream", show_stream(metrics->state, alert->key.stream, shown));
+    labels[3] = make_label("series", series);
+    labels[4] = make_label("node", node);
+    labels[5] = make_label("number", number);
+    metric_put(metrics->out, name, labels, has_number ? 6 : 5, value);
+}
+
+static void put_silenced(void *context, struct alert *alert) {
+    struct alert_metrics *metrics = context;
+
+    if (alert_marks_cover(metrics->marks, alert) != NULL) {
+        put_alert_metric(metrics, "qres_alert_silenced", alert, true, 1);
+    }
+    metrics->count += metrics->marks->count != 0 &&
+                      alert_marks_find(metrics->marks, alert_id(alert)) != NULL;
+}
+
+void web_write_mark_metrics(const struct web *web, FILE *out) {
+    struct alert_store *store = &web->config.hook->alerts;
+    struct alert_metrics metrics = {web->config.status->state, out, 0,
+                                    &store->marks};
+
+    metric_begin(out, "qres_alert_silenced", "gauge",
+                 "1 for each active alert or incident that a silence covers.");
+    alert_list_visit_active(&store->list, put_silenced, &metrics);
+    metric_write_one(out, "qres_alerts_acknowledged", "gauge",
+                     "Active alerts and incidents that are acknowledged.",
+                     metrics.count);
+    metric_begin(out, "qres_silence_end_timestamp_seconds", "gauge",
+                 "Unix time at which a silence ends.");
+    for (size_t i = 0; i < store->marks.count; i++) {
+        const struct alert_mark *mark = &store->marks.items[i];
+
+        if (mark->is_silence) {
+            put_alert_metric(&metrics, "qres_silence_end_timestamp_seconds",
+                             mark->alert, false, (double)mark->time_s);
+        }
+    }
+}

@@ -1,0 +1,567 @@
+/*
+ * web_ingest.c: answers the requests that write rows, once those are durable.
+ *
+ * Module: recorder/daemon. Line protocol is parsed in slices, and each slice is
+ * durable before the next one begins. This bounds both the rows in memory and
+ * the time for which other requests wait. Writers drop a batch after a 4xx
+ * status, so whatever a retry can fix is 503. Importers do not retry, so a
+ * large body waits while the log is crowded.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base_io.h"
+#include "protocol_ingest.h"
+#include "query_influxql.h"
+#include "recorder_daemon_private.h"
+#include "recorder_stream.h"
+
+#define SLICE_SIZE        ((size_t)512 << 10)
+#define SLICE_LINE_COUNT  10000
+#define SLICE_NEW_STREAMS 32 /* each takes several syncs */
+#define BULK_SIZE         ((size_t)64 << 10)
+#define WAIT_STEP_MS      100
+#define WAIT_MAX_S        600
+#define SYNC_TIMEOUT_MS   4000 /* Telegraf gives up after 5 s */
+#define LOG_INTERVAL_S    60
+
+struct mark {
+    struct stream *stream;
+    struct stream_mark input;
+};
+
+/* A request that has not been answered. */
+struct web_write {
+    struct web_write *next;
+    struct web *web;
+    struct http_exchange *exchange;
+    uv_timer_t timer; /* starts the next slice, or ends the wait for the disk */
+    ARRAY(struct mark) marks; /* those not reached yet */
+    bool is_post; /* to a named stream; its one slice has `line_count` rows */
+    struct qres_buffer body; /* empty once it is parsed */
+    size_t body_size;
+    uint64_t sliced_ms;    /* when the last slice was parsed */
+    struct qres_cell rest; /* of the body */
+    bool is_prometheus;    /* its samples count as lines */
+    struct remote_write samples;
+    int64_t now_ns;
+    int64_t precision_ns;
+    uint32_t writer;     /* see database_routes.c */
+    uint64_t line_count; /* without comments and empty lines */
+    uint64_t rejected_count;
+    uint64_t first_rejected; /* counted from 1 */
+    struct fault rejection;  /* of that line */
+};
+
+/* ---- web forward --------------------------------------------------------- */
+
+/*
+ * Passes the requests of other recorders to the receiver. Spec:
+ * spec/forwarding.md 2.2.
+ */
+
+#define REPLY_TIMEOUT_S 30
+
+static void answer(void *context, const char *site, struct qres_cell reply) {
+    (void)site;
+    http_wait(context, &(struct http_worker){0});
+    if (reply.size == 0) {
+        http_refuse(context, 413, "too-large",
+                    "the batch exceeds a log record; send fewer rows");
+    } else {
+        http_answer(context, 200, FORWARD_HTTP_TYPE, reply.text, reply.size);
+    }
+}
+
+/* Announces the receiver; true if this write is a request for it. */
+static bool web_forward_take(struct web *web,
+                             const struct http_request *request,
+                             struct http_exchange *exchange) {
+    static const char problem[] =
+        "the forwarded message is damaged, or from a newer release";
+    struct forward_receiver *receiver = web->config.status->receiving->receiver;
+    const struct reply_route route = {.send = answer, .context = exchange};
+    const struct qres_cell body = {request->body, request->body_size};
+    struct forward_request message;
+    struct pending_reply *pending;
+
+    http_add_header(exchange, FORWARD_HTTP_HEADER, "1");
+    if (strcmp(request->type, FORWARD_HTTP_TYPE) != 0) {
+        return false;
+    }
+    if (!forward_request_read(&message, body) ||
+        !forward_request_is_authentic(body, &route.key)) {
+        forward_receiver_refuse(receiver, message.site, problem);
+        http_refuse(exchange, 400, "invalid", problem);
+        return true;
+    }
+    pending = forward_receiver_take(receiver, &message, &route);
+    if (pending != NULL) {
+        http_wait(exchange,
+                  &(struct http_worker){.stop = forward_receiver_cancel,
+                                        .context = pending});
+        http_extend_timeout(exchange, REPLY_TIMEOUT_S);
+    }
+    return true;
+}
+
+/* ---- responses ---------------------------------------------------------- */
+
+static void on_closed(uv_handle_t *timer) {
+    free(timer->data);
+}
+
+static void discard(void *context) {
+    struct web_write *write = context;
+    struct web_ingest *ingest = &write->web->ingest;
+    struct web_write **at = &ingest->writes;
+
+    while (*at != write) {
+        at = &(*at)->next;
+    }
+    *at = write->next;
+    http_return_body(write->exchange, &write->body);
+    ARRAY_FREE(&write->marks);
+    remote_write_free(&write->samples);
+    uv_close((uv_handle_t *)&write->timer, on_closed);
+}
+
+static void refuse(struct web_write *write, unsigned status, const char *code,
+                   const char *reason) {
+    http_wait(write->exchange, &(struct http_worker){0});
+    http_refuse(write->exchange, status, code, reason);
+    discard(write);
+}
+
+static void acknowledge(struct web_write *write, bool is_safe) {
+    char text[sizeof write->rejection.reason + 100];
+
+    http_wait(write->exchange, &(struct http_worker){0});
+    if (write->is_post) {
+        struct json json = {.memory = text, .memory_size = sizeof text};
+
+        json_open_compact(&json, NULL, '{');
+        json_count(&json, "rows", write->line_count);
+        json_bool(&json, "safe", is_safe);
+        json_close(&json, '}');
+        http_answer(write->exchange, is_safe ? 200 : 202, HTTP_JSON, text,
+                    json.size);
+    } else if (write->rejected_count == 0) {
+        http_answer(write->exchange, 204, NULL, NULL, 0);
+    } else {
+        (void)snprintf(
+            text, sizeof text, "partial write: point %llu: %s dropped=%llu",
+            (unsigned long long)write->first_rejected, write->rejection.reason,
+            (unsigned long long)write->rejected_count);
+        http_refuse(write->exchange, 400, "invalid", text);
+    }
+    discard(write);
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+/* `stream` is NULL if the line has none. */
+static void reject(struct web_write *write, struct stream *stream,
+                   const struct fault *fault) {
+    struct web_ingest *ingest = &write->web->ingest;
+
+    if (write->rejected_count++ == 0) {
+        write->first_rejected = write->line_count;
+        write->rejection = *fault;
+    }
+    if (stream != NULL) {
+        stream_reject(stream, fault->reason);
+        return;
+    }
+    ingest->rejected_count++;
+    if (news_is_due(&ingest->logged_s, LOG_INTERVAL_S)) {
+        news("rejected %s from HTTP (%llu so far): %s",
+             write->is_prometheus ? "a Prometheus sample" : "line protocol",
+             (unsigned long long)ingest->rejected_count, fault->reason);
+    }
+}
+
+static void put_next_line(struct web_write *write,
+                          struct measurement_input *input,
+                          struct fault *fault) {
+    struct line_protocol *parser = &write->web->ingest.parser;
+    struct qres_cell line = line_protocol_next(&write->rest);
+    struct qres_cell name;
+    struct series_row row;
+
+    if (line.size != 0 &&
+        line_protocol_parse(parser, line, &name, &row, fault) == QRES_OK) {
+        (void)measurement_input_put(input, name, &row, parser->memo, fault);
+    }
+}
+
+static void put_next_sample(struct web_write *write,
+                            struct measurement_input *input,
+                            struct fault *fault) {
+    struct qres_cell name;
+    struct series_row row;
+
+    if (remote_write_next(&write->samples, &write->rest, &name, &row, fault) ==
+            QRES_OK &&
+        row.field_count != 0) {
+        (void)measurement_input_put(input, name, &row, &(struct row_memo){0},
+                                    fault);
+    }
+}
+
+/* Counts invalid lines. Returns an error only if a retry may succeed. */
+static int put_lines(struct web_write *write, struct measurement_input *input,
+                     struct fault *fault) {
+    const struct source_set *set = input->set;
+    struct line_protocol *parser = &write->web->ingest.parser;
+    size_t start = write->rest.size;
+    size_t stream_count = source_set_measurement_count(set);
+
+    parser->known_max = (size_t)set->budget.count + SLICE_LINE_COUNT;
+    parser->now_ns = write->now_ns;
+    parser->precision_ns = write->precision_ns;
+    for (unsigned i = 0;
+         write->rest.size != 0 && i < SLICE_LINE_COUNT &&
+         start - write->rest.size < SLICE_SIZE &&
+         source_set_measurement_count(set) < stream_count + SLICE_NEW_STREAMS;
+         i++) {
+        write->line_count++;
+        input->last = NULL;
+        if (write->is_prometheus) {
+            put_next_sample(write, input, fault);
+        } else {
+            put_next_line(write, input, fault);
+        }
+        if (fault->result == QRES_E_DATA || fault->result == QRES_E_LIMIT) {
+            reject(write, input->last, fault);
+            fault->result = QRES_OK;
+        } else if (fault->result != QRES_OK) {
+            break;
+        }
+    }
+    return fault->result;
+}
+
+/* ---- slices ------------------------------------------------------------- */
+
+static void on_slice(uv_timer_t *timer);
+
+static void on_wait(uv_timer_t *timer) {
+    struct web_write *write = timer->data;
+    const struct group_commit *group =
+        write->web->config.status->set->config.group;
+    uint64_t waited_ms = uv_now(timer->loop) - write->sliced_ms;
+    bool is_disk_slow =
+        group->is_committing &&
+        uv_now(timer->loop) - group->started_ms >= SYNC_TIMEOUT_MS;
+
+    if (waited_ms >= (is_disk_slow && write->body_size <= BULK_SIZE
+                          ? SYNC_TIMEOUT_MS
+                          : WAIT_MAX_S * 1000)) {
+        refuse(write, 503, "busy",
+               is_disk_slow
+                   ? "the disk did not sync the rows within 4 s; retry later"
+                   : "a checkpoint of the write-ahead log did not finish "
+                     "within 10 minutes; retry later");
+    } else if (write->marks.count == 0) {
+        on_slice(timer);
+    }
+}
+
+/* Answers the request, or schedules its next slice, if the last is durable. */
+static void advance(struct web_write *write) {
+    struct mark *marks = write->marks.items;
+    size_t count = 0;
+
+    for (size_t i = 0; i < write->marks.count; i++) {
+        struct stream *stream = marks[i].stream;
+
+        if (stream_has_synced(stream, marks[i].input)) {
+            continue;
+        }
+        /* A retry would duplicate posted rows, but not uplink frames. */
+        if (stream->is_failing && write->is_post &&
+            stream->config.journal == NULL) {
+            acknowledge(write, false);
+            return;
+        }
+        if (stream->is_failing) {
+            refuse(write, 503, "unwritten", stream->failure.reason);
+            return;
+        }
+        stream_flush(stream); /* it may have been busy the last time */
+        marks[count++] = marks[i];
+    }
+    write->marks.count = count;
+    if (count != 0) {
+        return;
+    }
+    if (write->rest.size == 0) {
+        acknowledge(write, true);
+    } else {
+        /* With 0 ms, libuv would not poll between slices without rows. */
+        (void)uv_timer_start(&write->timer, on_slice, 1, 0);
+    }
+}
+
+static void on_slice(uv_timer_t *timer) {
+    struct web_write *write = timer->data;
+    struct source_set *set = write->web->config.status->set;
+    struct measurement_input input = {
+        .set = set,
+        .now_s = wall_clock_s(),
+        .protocol = write->is_prometheus ? "prometheus" : "influx",
+        .writer = write->writer};
+    struct fault fault = {0};
+
+    http_extend_timeout(write->exchange, WAIT_MAX_S);
+    (void)uv_timer_start(timer, on_wait, WAIT_STEP_MS, WAIT_STEP_MS);
+    if (write->body_size > BULK_SIZE && set->config.group->is_crowded &&
+        !set->is_closed) {
+        return;
+    }
+    if (put_lines(write, &input, &fault) == QRES_OK && write->rest.size == 0) {
+        http_return_body(write->exchange, &write->body);
+    }
+    for (size_t i = 0; i < input.targets.count; i++) {
+        struct stream *stream = &set->sources[input.targets.items[i]].stream;
+        const struct mark mark = {stream, stream_mark_input(stream)};
+
+        (void)fault_code(&fault, ARRAY_PUSH(&write->marks, mark));
+    }
+    measurement_input_free(&input);
+    if (fault.result != QRES_OK) {
+        refuse(write, 503, fault.result == QRES_E_IO ? "unwritten" : "busy",
+               fault.reason);
+        return;
+    }
+    uv_update_time(timer->loop);
+    write->sliced_ms = uv_now(timer->loop);
+    advance(write);
+}
+
+void web_ingest_advance(struct web *web) {
+    struct web_write *next;
+
+    for (struct web_write *write = web->ingest.writes; write != NULL;
+         write = next) {
+        next = write->next;
+        if (write->marks.count != 0) {
+            advance(write);
+        } else if (uv_timer_get_repeat(&write->timer) != 0) {
+            (void)uv_timer_start(&write->timer, on_wait, 0, WAIT_STEP_MS);
+        }
+    }
+}
+
+/* ---- requests ----------------------------------------------------------- */
+
+/* False after refusing the request. A bucket is DATABASE[/POLICY]. */
+static bool select_database(struct web_write *write,
+                            const struct http_request *request) {
+    const char *database = web_influx_parameter(request, "db");
+    const char *policy = web_influx_parameter(request, "rp");
+    const char *bucket = web_influx_parameter(request, "bucket");
+    char name[DATABASE_NAME_SIZE]; /* if truncated, it is still too long */
+    struct fault fault = {0};
+
+    if (bucket[0] != '\0' && strcmp(request->path, "/api/v2/write") == 0) {
+        size_t size = strcspn(bucket, "/");
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)size, bucket);
+        database = name;
+        policy = bucket + size + (bucket[size] == '/');
+    }
+    if (database_routes_select(write->web->config.status->set->routes, database,
+                               policy, &write->writer, &fault) == QRES_OK) {
+        return true;
+    }
+    if (fault.result == QRES_E_LIMIT) {
+        refuse(write, 400, "invalid", fault.reason);
+    } else {
+        refuse(write, 503, "unwritten", fault.reason);
+    }
+    return false;
+}
+
+/* NULL after refusing the request. It has room for one mark. */
+static struct web_write *begin_write(const struct web_call *call) {
+    struct web_write *write = calloc(1, sizeof *write);
+
+    if (write == NULL || ARRAY_RESERVE(&write->marks, 1) != QRES_OK) {
+        http_refuse(call->exchange, 503, "busy", "out of memory");
+        free(write);
+        return NULL;
+    }
+    write->web = call->web;
+    write->exchange = call->exchange;
+    write->next = call->web->ingest.writes;
+    call->web->ingest.writes = write;
+    (void)uv_timer_init(call->web->config.loop, &write->timer);
+    write->timer.data = write;
+    http_wait(call->exchange,
+              &(struct http_worker){.stop = discard, .context = write});
+    return write;
+}
+
+static void begin_slices(const struct web_call *call, int64_t precision_ns,
+                         bool is_prometheus) {
+    const struct source_set *set = call->web->config.status->set;
+    struct web_write *write;
+
+    if (set->is_closed || source_set_is_full(set)) {
+        http_refuse(
+            call->exchange, 503, "busy",
+            set->is_closed
+                ? "the recorder is stopping or reloading; retry later"
+                : "too many rows are waiting for the disk; retry later");
+        return;
+    }
+    write = begin_write(call);
+    if (write != NULL && select_database(write, call->request)) {
+        write->body = http_take_body(call->exchange);
+        write->body_size = write->body.size;
+        write->rest = qres_buffer_view(&write->body);
+        write->sliced_ms = uv_now(call->web->config.loop);
+        write->now_ns = wall_clock_ns();
+        write->precision_ns = precision_ns;
+        write->is_prometheus = is_prometheus;
+        on_slice(&write->timer);
+    }
+}
+
+void web_ingest_write(const struct web_call *call) {
+    const char *precision = web_influx_parameter(call->request, "precision");
+    int64_t precision_ns =
+        precision[0] == '\0' ? 1 : influxql_unit(qres_cell_of(precision));
+
+    if (!web_influx_begin(call->web, call->exchange) ||
+        web_forward_take(call->web, call->request, call->exchange)) {
+        return;
+    }
+    if (precision_ns == 0 || precision_ns > HOUR_NS) {
+        char text[128];
+
+        (void)snprintf(text, sizeof text,
+                       "invalid precision '%.20s': expected ns, us, ms, s, m "
+                       "or h",
+                       precision);
+        http_refuse(call->exchange, 400, "invalid", text);
+        return;
+    }
+    begin_slices(call, precision_ns, false);
+}
+
+void web_ingest_prometheus(const struct web_call *call) {
+    const struct qres_cell body = {call->request->body,
+                                   call->request->body_size};
+    struct fault fault = {0};
+
+    if (!web_influx_begin(call->web, call->exchange)) {
+        return;
+    }
+    if (remote_write_check(body, &fault) == QRES_OK) {
+        begin_slices(call, 0, true);
+    } else if (fault.result == QRES_E_VERSION) {
+        http_refuse(call->exchange, 415, "type", fault.reason);
+    } else {
+        http_refuse(call->exchange, 400, "invalid", fault.reason);
+    }
+}
+
+void web_ingest_close(struct web *web) {
+    struct web_write *next;
+
+    for (struct web_write *write = web->ingest.writes; write != NULL;
+         write = next) {
+        next = write->next;
+        if (!write->is_post) {
+            refuse(write, 503, "busy",
+                   "the rows are not durable yet; retry later");
+        }
+    }
+}
+
+/* ---- posts to a named stream -------------------------------------------- */
+
+/* NULL: the request is refused, and has its answer. */
+static struct source *find_source(struct web *web, const char *name,
+                                  struct http_exchange *exchange) {
+    struct source *source = source_set_find(web->config.status->set, name);
+
+    if (source == NULL) {
+        http_refuse(exchange, 404, "stream",
+                    "no such stream; GET /api/v1/streams lists them");
+    } else if (source->type->post == NULL || source->part != NULL ||
+               source->lines.by_name) {
+        /* Another table in a stream has the lines of its program as text. */
+        http_refuse(exchange, 409, "source",
+                    "this stream does not accept posted rows; start qresd "
+                    "with --post NAME, using a plain name (not NAME/PART) "
+                    "and no by-name");
+    } else if (source->stream.is_failing) {
+        http_refuse(exchange, 503, "unwritten", source->stream.failure.reason);
+    } else {
+        return source;
+    }
+    return NULL;
+}
+
+static bool is_media_type(const char *type, size_t size, const char *name) {
+    return size == strlen(name) && strncasecmp(type, name, size) == 0;
+}
+
+/*
+ * A page of another site can send text/plain without a preflight request, but
+ * not without the Origin header for which http_guard() refuses it.
+ */
+static bool find_format(const char *type, enum post_format *format) {
+    static const struct {
+        const char *name;
+        enum post_format format;
+    } types[] = {{"text/csv", POST_TABLE},
+                 {"application/x-ndjson", POST_TABLE},
+                 {"application/json", POST_JSON},
+                 {"text/plain", POST_LINE_PROTOCOL}};
+    size_t size = strcspn(type, "; \t,");
+
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        if (is_media_type(type, size, types[i].name)) {
+            *format = types[i].format;
+            return true;
+        }
+    }
+    *format = POST_JSON;
+    return size > 5 && is_media_type(type + size - 5, 5, "+json");
+}
+
+void web_post(const struct web_call *call) {
+    struct source *source = find_source(call->web, call->name, call->exchange);
+    const struct qres_cell body = {call->request->body,
+                                   call->request->body_size};
+    struct fault fault = {0};
+    enum post_format format = POST_JSON;
+    struct web_write *write = source != NULL ? begin_write(call) : NULL;
+
+    if (write == NULL) {
+        return;
+    }
+    if (!find_format(call->request->type, &format)) {
+        refuse(write, 415, "type",
+               "unsupported Content-Type: expected application/json, "
+               "application/x-ndjson, text/csv, or text/plain for line "
+               "protocol");
+    } else if (source->type->post(source, format, body, &write->line_count,
+                                  &fault) == QRES_OK) {
+        write->is_post = true;
+        write->marks.items[write->marks.count++] =
+            (struct mark){&source->stream, stream_mark_input(&source->stream)};
+        advance(write);
+    } else if (fault.result == QRES_E_DATA || fault.result == QRES_E_LIMIT) {
+        refuse(write, 400, fault.result == QRES_E_DATA ? "rows" : "limit",
+               fault.reason);
+    } else {
+        refuse(write, 503, "busy", fault.reason);
+    }
+}

@@ -1,0 +1,138 @@
+/*
+ * web_marks.c: acknowledges and silences alerts, and undoes both.
+ *
+ * Module: recorder/daemon. Spec: spec/alerts.md 8.
+ */
+#include "base_io.h"
+#include "recorder_config.h"
+#include "recorder_daemon_private.h"
+
+#define SILENCE_MAX_S (UINT64_C(365) * 86400)
+
+struct alert_search {
+    uint64_t id;
+    const struct alert *found;
+};
+
+static void match_id(void *context, struct alert *alert) {
+    struct alert_search *search = context;
+
+    if (alert_id(alert) == search->id) {
+        search->found = alert;
+    }
+}
+
+/* The alert that the path names; NULL after a refusal. */
+static const struct alert *find_alert(const struct web_call *call,
+                                      bool may_be_silence) {
+    struct alert_store *store = &call->web->config.hook->alerts;
+    struct alert_search search = {strtoull(call->name, NULL, 16), NULL};
+    const struct alert_mark *mark = alert_marks_find(&store->marks, search.id);
+
+    if (strlen(call->name) == 16) {
+        search.found = may_be_silence && mark != NULL ? mark->alert : NULL;
+        alert_list_visit_past(&store->list, match_id, &search);
+        alert_list_visit_active(&store->list, match_id, &search);
+    }
+    if (search.found == NULL) {
+        http_refuse(call->exchange, 404, "alert",
+                    "no such alert; use an id from GET /api/v1/alerts");
+    }
+    return search.found;
+}
+
+static void on_saved(const struct mark_change *change) {
+    const struct http_worker none = {0};
+
+    http_wait(change->context, &none);
+    if (change->fault.result == QRES_OK) {
+        http_answer(change->context, 204, NULL, NULL, 0);
+    } else {
+        http_refuse(change->context, 503, "unwritten", change->fault.reason);
+    }
+}
+
+static void on_abandoned(void *context) {
+    ((struct mark_change *)context)->on_done = NULL;
+}
+
+/* Replies when it is durable. A negative time removes an acknowledgement. */
+static void save_mark(const struct web_call *call, const struct alert *alert,
+                      bool is_silence, int64_t time_s) {
+    struct hook *hook = call->web->config.hook;
+    struct mark_change *change = calloc(1, sizeof *change);
+    const struct http_worker worker = {.stop = on_abandoned, .context = change};
+
+    if (change != NULL && time_s < 0) {
+        (void)ARRAY_PUSH(&change->removed, alert_id(alert));
+    } else if (change != NULL &&
+               (time_s == 0 || hook->alerts.marks.count < ALERT_MARK_MAX)) {
+        change->added = (struct alert_mark){.is_silence = is_silence,
+                                            .time_s = time_s,
+                                            .alert = alert_copy(alert)};
+    }
+    if (change == NULL ||
+        (change->removed.count == 0 && change->added.alert == NULL)) {
+        mark_change_free(change);
+        http_refuse(
+            call->exchange, 503, "memory",
+            "no room for more acknowledgements and silences; undo some");
+        return;
+    }
+    change->on_done = on_saved;
+    change->context = call->exchange;
+    http_wait(call->exchange, &worker);
+    alert_store_change(&hook->alerts, change);
+    alert_store_flush(&hook->alerts, hook->loop);
+}
+
+void web_acknowledge(const struct web_call *call) {
+    const struct alert *alert = find_alert(call, false);
+
+    if (alert != NULL) {
+        save_mark(call, alert, false, wall_clock_s());
+    }
+}
+
+void web_unacknowledge(const struct web_call *call) {
+    const struct alert *alert = find_alert(call, false);
+
+    if (alert != NULL) {
+        save_mark(call, alert, false, -1);
+    }
+}
+
+void web_silence(const struct web_call *call) {
+    uint64_t length_s =
+        setting_duration_ms(web_influx_parameter(call->request, "for")) / 1000;
+    const struct alert *alert;
+
+    if (length_s == 0 || length_s > SILENCE_MAX_S) {
+        http_refuse(call->exchange, 400, "query",
+                    "expected a duration from 1s to 365d in the URL, as in "
+                    "?for=2h");
+        return;
+    }
+    alert = find_alert(call, true);
+    if (alert != NULL) {
+        save_mark(call, alert, true, wall_clock_s() + (int64_t)length_s);
+    }
+}
+
+/* The silence expires, so that a crash cannot lose the events at its end. */
+void web_unsilence(const struct web_call *call) {
+    const struct alert_marks *marks = &call->web->config.hook->alerts.marks;
+    const struct alert *alert = find_alert(call, true);
+    const struct alert_mark *mark;
+
+    if (alert == NULL) {
+        return;
+    }
+    mark = alert_marks_find(marks, alert_key_id(&alert->key));
+    mark = mark != NULL ? mark : alert_marks_cover(marks, alert);
+    if (mark != NULL) {
+        save_mark(call, mark->alert, true, 0);
+    } else {
+        http_answer(call->exchange, 204, NULL, NULL, 0);
+    }
+}
