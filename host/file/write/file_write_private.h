@@ -408,19 +408,6 @@ QRES_MUST_CHECK int table_check_side(struct table_check *check,
                                      struct qres_buffer *side, bool is_rounded);
 void table_check_close(struct table_check *check);
 
-/* ==== Append encoding (append_encoding.c) ================================= */
-
-/* Converts new rows to the encoding of the existing table. */
-
-/* Finds job->stored from the schema and the last rows, which are read. */
-int append_encoding_open(struct append_job *job, struct fault *fault);
-/*
- * Sets next->encoding, and makes next->in give text in that encoding. `first`
- * [PACK_DETECT_SIZE] is next->before, which is converted too, or NULL.
- */
-int append_encoding_follow(struct append_job *job, struct pack_job *next,
-                           uint8_t *first, struct fault *fault);
-
 /* ==== Joined input (joined.c) ============================================= */
 
 /* Makes it the file in work, converted to UTF-8. */
@@ -444,19 +431,5 @@ void joined_begin(struct joined *joined, const struct joined_part *part);
  */
 int typed_import(struct append_job *job, const struct pack_job *next,
                  struct pack_counts *counts, struct fault *fault);
-
-/* ==== Typed stored (typed_stored.c) ======================================= */
-
-/*
- * The stored rows of a typed table that is being appended to. Spec:
- * spec/table.md 10.3.
- */
-
-/*
- * Decodes a column of the whole file; QRES_E_RANGE if a value does not fit.
- * Without a `type`, only nulls fit.
- */
-int typed_stored_fit(const struct append_job *job, uint32_t column,
-                     const struct batch_type *type, struct fault *fault);
 
 #endif

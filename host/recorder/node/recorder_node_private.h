@@ -250,9 +250,6 @@ void fleet_look(struct node_host *host, const struct member_status *status);
 void fleet_ask(struct node_host *host);
 /* The same for a dashboard, with details and prompt overdue alerts. */
 void fleet_watch(struct node_host *host);
-/* fleet_overdue.c: at the start, and after each look at the members. */
-void fleet_restore_overdue(struct node_host *host);
-void fleet_update_overdue(struct node_host *host);
 void fleet_count(struct node_host *host, struct fleet_counts *counts);
 /*
  * Asks, and writes members of a JSON object: "healed_by" of this node, "fleet",
@@ -453,7 +450,7 @@ unsigned masked_owing(const struct masked_rounds *masked);
 void masked_write(const struct masked_rounds *masked, struct json *json,
                   const char *key);
 
-/* ---- masked_noise.c ------------------------------------------------------ */
+/* ---- masked_noise.c ----------------------------------------------------- */
 
 /* Whether the roster of the current round has shared noise. */
 bool masked_shares_noise(const struct masked_rounds *masked);
@@ -466,7 +463,7 @@ QRES_MUST_CHECK int masked_charge_share(struct masked_rounds *masked);
 /* After the worker: adopts the charge, and logs a round without a sum. */
 void masked_settle_share(struct masked_rounds *masked);
 
-/* ---- masked_trust.c ------------------------------------------------------ */
+/* ---- masked_trust.c ----------------------------------------------------- */
 
 /* Makes the node's global model the parent of a round that has no seat yet. */
 void masked_bind_parent(struct masked_rounds *masked);
@@ -477,7 +474,7 @@ void masked_rate(struct masked_rounds *masked);
 /* Whether the node ignores the member at this position as distrusted. */
 bool masked_excludes(const struct masked_rounds *masked, uint8_t position);
 
-/* ---- masked_training.c: committee swarms --------------------------------- */
+/* ---- masked_training.c: committee swarms -------------------------------- */
 
 /*
  * Copies a change of K values, which replaces any earlier one. `submitted` are
@@ -500,7 +497,7 @@ void masked_settle_change(struct masked_rounds *masked);
 bool masked_locate(struct masked_rounds *masked, uint8_t position,
                    struct qres_address *address);
 
-/* ---- masked_work.c ------------------------------------------------------- */
+/* ---- masked_work.c ------------------------------------------------------ */
 
 /* Does all that was taken: the worker's. */
 void masked_work(struct masked_rounds *masked);

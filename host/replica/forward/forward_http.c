@@ -7,11 +7,12 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include <curl/curl.h>
 #define ZLIB_CONST
 #include <zlib.h>
 
 #include "base_io.h"
-#include "curl_library.h"
+#include "base_os.h"
 #include "replica_forward_private.h"
 
 #define CONNECT_TIMEOUT_S 30L
@@ -21,6 +22,24 @@
 #define BODY_SIZE_MAX     4096 /* bytes of a response that are kept */
 #define GZIP_WINDOW_BITS  (15 + 16)
 #define GZIP_MEMORY_LEVEL 8
+
+/* The functions that are used, without their prefix "curl_". */
+#define CURL_LIBRARY_CALLS(CALL)                                               \
+    CALL(easy_cleanup)                                                         \
+    CALL(easy_getinfo)                                                         \
+    CALL(easy_init)                                                            \
+    CALL(easy_perform)                                                         \
+    CALL(easy_setopt)                                                          \
+    CALL(easy_strerror)                                                        \
+    CALL(global_init)                                                          \
+    CALL(slist_append)                                                         \
+    CALL(slist_free_all)
+
+#define CURL_LIBRARY_POINTER(name) __typeof__(curl_##name) *(name);
+
+struct curl_library {
+    CURL_LIBRARY_CALLS(CURL_LIBRARY_POINTER)
+};
 
 struct http_link {
     const struct forward_config *config;
@@ -41,6 +60,39 @@ struct http_link {
 #define SET(link, option, value)                                               \
     ((link)->curl.easy_setopt((link)->handle, CURLOPT_##option, value) ==      \
      CURLE_OK)
+
+/* ---- loading libcurl ---------------------------------------------------- */
+
+#ifdef __APPLE__
+#define LIBRARY_NAME "libcurl.4.dylib"
+#else
+#define LIBRARY_NAME "libcurl.so.4"
+#endif
+
+#define FIND(name)                                                             \
+    has_all &= shared_library_find(handle, "curl_" #name, &library->name);
+
+/*
+ * Linking libcurl would load it into every recorder. Returns 0 or QRES_E_FOUND.
+ * The library is never unloaded. Not thread-safe.
+ */
+static int curl_library_load(struct curl_library *library,
+                             struct fault *fault) {
+    void *handle = dlopen(LIBRARY_NAME, RTLD_NOW | RTLD_NODELETE);
+    bool has_all = true;
+
+    if (handle == NULL) {
+        return fault_set(fault, QRES_E_FOUND,
+                         "%.140s; install the package libcurl4", dlerror());
+    }
+    CURL_LIBRARY_CALLS(FIND)
+    (void)dlclose(handle);
+    return has_all && library->global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK
+               ? QRES_OK
+               : fault_set(fault, QRES_E_FOUND,
+                           LIBRARY_NAME
+                           " is incompatible; install version 7.66 or later");
+}
 
 /* ---- callbacks of libcurl ----------------------------------------------- */
 
