@@ -187,6 +187,27 @@ def a_crash_neither_loses_nor_repeats(node):
     expect(kinds(events(node)), ["firing", "recovered"])
 
 
+def a_gap_across_a_restart_starts_the_duration_again(node):
+    assert not run(node, points([(0, -20), (1, -9), (2, -9)]), *options(FREEZER))
+    later = NOON + 3600
+    assert not run(node, points([(50, -9)]), *options(FREEZER), at=later)
+    (event,) = run(node, points([(60, -9)]), *options(FREEZER), at=later)
+    assert f"since {stamp(NOON + 3000)}" in event, event
+
+
+def events_wait_for_a_program_that_hangs(node):
+    script = 'echo "$*" >>events; while [ -e hang ]; do sleep 1; done'
+    (node.folder / "hang").touch()
+    text = "".join(points([(0, 9)], i) for i in range(30))
+    try:
+        found = run(node, text, "--exec", f"sh -c '{script}' sh", "--rule", HOT)
+    finally:
+        (node.folder / "hang").unlink()
+    assert len(found) == 16 and "not run" not in node.said, node.said
+    run(node, "", *options(HOT))
+    expect((len(events(node)), len(set(events(node)))), (30, 30))
+
+
 def a_state_fires_without_a_second_row(node):
     words = options("door: k:t = open for 1h")
     server = Influx(node, *words, QRES_CLOCK=clock(NOON))
@@ -347,6 +368,18 @@ def a_recovery_waits_for_the_end_of_its_silence(node):
     assert not listing(server)["silences"]
 
 
+def a_postponed_recovery_has_a_value_that_passes(node):
+    words = options("hot: k:t > 5 for 10m")
+    server = Influx(node, *words, QRES_CLOCK=clock(NOON + 900))
+    server.write(points([(0, 9), (10, 9)]))
+    expect(act(server, active(server)[0], "silence?for=1m"), 204)
+    server.write(points([(11, 1), (12, 77)]))
+    server.stop()
+    assert not run(node, "", *words, at=NOON + 1200)
+    (event,) = run(node, points([(19, 2)]), *words, at=NOON + 1200)
+    assert event.startswith("recovered") and event.endswith(" is 2"), event
+
+
 def a_silenced_incident_covers_the_detectors_of_its_device(node):
     words = (*options("v: air:v > 500"), "--notify", "all", "--late-after", "off",
              "--watch-days", "0")
@@ -431,6 +464,7 @@ def marks_require_the_writer_and_a_disk(node):
 
 
 CASES = (
+    events_wait_for_a_program_that_hangs,  # first, because it takes a minute
     durations_follow_the_timestamps,
     operators_work_on_tables_in_every_mode,
     uplinks_and_series_beyond_the_limit_are_checked,
@@ -440,6 +474,7 @@ CASES = (
     flapping_is_limited_but_no_series_is_left_out,
     a_clock_that_was_set_back_is_followed,
     a_crash_neither_loses_nor_repeats,
+    a_gap_across_a_restart_starts_the_duration_again,
     a_state_fires_without_a_second_row,
     a_reload_resolves_changed_and_removed_rules,
     other_recorders_leave_the_rules_of_a_stopped_one,
@@ -448,6 +483,7 @@ CASES = (
     a_typo_is_visible,
     marks_survive_a_crash_and_a_restore,
     a_recovery_waits_for_the_end_of_its_silence,
+    a_postponed_recovery_has_a_value_that_passes,
     a_silenced_incident_covers_the_detectors_of_its_device,
     silences_cover_outages_and_the_sensor_check,
     silenced_anomalies_are_counted_separately,

@@ -99,10 +99,11 @@ void rule_series_list(struct rule_set *set, const struct rule_series *series) {
     alert_store_raise(&set->hook->alerts, key, series->since_ms / 1000, text);
 }
 
+/* A postponed recovery is not sent while the condition is met again. */
 static bool is_event_due(const struct rule_series *series) {
     return series->phase == RULE_FIRING
                ? !series->is_reported && !series->is_late && !series->is_undated
-               : series->is_reported;
+               : series->is_reported && series->phase == RULE_OK;
 }
 
 /* False if no event is due, or if it has to wait. */

@@ -19,12 +19,21 @@
 
 /* ---- delivery ----------------------------------------------------------- */
 
+/* Whether the `exec` program has left no room for HANG_MS. */
+static bool is_hook_stalled(const struct rule_set *set) {
+    return set->hook->running >= RUNNING_MAX &&
+           uv_now(set->hook->loop) - set->progress_ms >= HANG_MS;
+}
+
 /* An event waits for room, and so that it cannot overtake its predecessor. */
 static bool must_wait(struct rule_set *set, const struct rule_event *event) {
     uint64_t now_ms = uv_now(set->hook->loop);
 
     if (set->hook->running >= RUNNING_MAX) {
-        return now_ms - set->progress_ms < HANG_MS;
+        /* A program that hangs must not hold up the broker. */
+        return !is_hook_stalled(set) ||
+               (set->hook->running == HOOK_RUNNING_MAX &&
+                set->hook->broker.context == NULL);
     }
     set->progress_ms = now_ms;
     for (size_t i = 0; set->hook->running != 0 && i < HOOK_RUNNING_MAX; i++) {
@@ -357,7 +366,8 @@ bool rule_set_tick(struct rule_set *set) {
     if (set->rules.count == 0 && state->events.count == 0) {
         release_state(set);
     }
-    return state->sent_count == state->events.count;
+    /* The next run sends the events for which a stalled program has no room. */
+    return state->sent_count == state->events.count || is_hook_stalled(set);
 }
 
 void rule_set_stop(struct rule_set *set) {

@@ -94,21 +94,21 @@ static void print_series(struct rule_state *state,
         state_file_print(
             &state->records,
             "series\t%" PRIu64 "\t%s\t%s\t%s\t%d\t%" PRId64 "\t%" PRId64
-            "\t%" PRId64 "\t%" PRIu64 "\t%s\n",
+            "\t%" PRId64 "\t%" PRIu64 "\t%" PRId64 "\t%s\n",
             subject.fingerprint, subject.rule, subject.stream, subject.series,
             (int)series->phase * 4 + series->is_reported * 2 + series->is_late,
             series->since_ms, series->last_ms, series->seen_s, series->owner,
-            series->value) != QRES_OK;
+            series->interval_ms, series->value) != QRES_OK;
 }
 
 static void parse_series(struct rule_state *state, char *text) {
     struct rule_series read = {0};
     struct rule_subject subject;
     struct rule_series *series;
-    char *fields[10];
+    char *fields[11];
     int64_t flags;
 
-    if (!alert_split(text, fields, 10) ||
+    if (!alert_split(text, fields, 11) ||
         !scalar_read_unsigned(qres_cell_of(fields[8]), &read.owner) ||
         !scalar_read_unsigned(qres_cell_of(fields[0]), &subject.fingerprint) ||
         !scalar_parse_integer(fields[4], 0, 4 * RULE_PHASE_COUNT - 1, &flags) ||
@@ -116,6 +116,8 @@ static void parse_series(struct rule_state *state, char *text) {
                               &read.since_ms) ||
         !scalar_parse_integer(fields[6], -TIME_MAX_MS, TIME_MAX_MS,
                               &read.last_ms) ||
+        !scalar_parse_integer(fields[9], 0, 2 * TIME_MAX_MS,
+                              &read.interval_ms) ||
         !scalar_parse_integer(fields[7], 0, ALERT_TIME_MAX_S, &read.seen_s)) {
         return;
     }
@@ -127,7 +129,7 @@ static void parse_series(struct rule_state *state, char *text) {
     read.is_late = (flags & 1) != 0;
     read.pace.mark_s = read.seen_s;
     read.pace.mark_delay_s = read.seen_s - read.last_ms / 1000;
-    (void)snprintf(read.value, sizeof read.value, "%s", fields[9]);
+    (void)snprintf(read.value, sizeof read.value, "%s", fields[10]);
     series = rule_state_claim(state, &subject);
     if (series != NULL) {
         *series = read;
