@@ -199,6 +199,7 @@ void print_visible(const char *format, ...) {
 }
 
 bool say_report_is_lost(void) {
+    platform_ignore_closed_pipes();
     if (platform_flush_stdout()) {
         return false;
     }

@@ -336,6 +336,8 @@ bool platform_shell_expands_patterns(void);
 bool platform_flush_stdout(void);
 /* Discards buffered and future output to stdout. */
 void platform_discard_stdout(void);
+/* From now on, a closed output pipe is a write error like any other. */
+void platform_ignore_closed_pipes(void);
 /* The terminal columns of a printable code point: 0, 1 or 2. */
 int platform_character_width(uint32_t code);
 /* The process's CPU time; elapsed time on Windows, which counts 16 ms ticks. */

@@ -722,7 +722,7 @@ int64_t platform_real_time_us(void) {
 
 /* ---- names -------------------------------------------------------------- */
 
-/* Keeps the clean-up after Ctrl-C out of a replacement in two steps. */
+/* Keeps the clean-up after Ctrl-C from deleting a file that is renamed. */
 static SRWLOCK naming_lock;
 
 /* Fails with EBUSY unless every program that has the file open permits this. */
@@ -791,7 +791,9 @@ int platform_rename(const char *from, const char *to) {
         return -1;
     }
     do {
+        AcquireSRWLockExclusive(&naming_lock);
         result = move_file(source, target, MOVEFILE_REPLACE_EXISTING);
+        ReleaseSRWLockExclusive(&naming_lock);
     } while (result != 0 && wait_if_busy(&delay_ms));
     if (result == 0 || errno != EACCES) {
         return result;
@@ -827,17 +829,18 @@ int platform_link(const char *from, const char *to) {
 int platform_unlink(const char *path) {
     DWORD flags = POSIX_FLAGS;
     wide_path wide;
-    int fd = widen_path(path, wide) == 0 ? open_for_removal(wide) : -1;
-    int result;
+    int result = -1;
+    int fd;
 
-    if (fd < 0) {
+    if (widen_path(path, wide) != 0) {
         return -1;
     }
     AcquireSRWLockExclusive(&naming_lock);
-    result = close_after(
-        fd, set_information(fd, POSIX_DELETE_CLASS, &flags, sizeof flags));
-    if (result != 0) {
-        result = displace_file(wide, NULL);
+    fd = open_for_removal(wide);
+    if (fd >= 0) {
+        result = close_after(
+            fd, set_information(fd, POSIX_DELETE_CLASS, &flags, sizeof flags));
+        result = result == 0 ? 0 : displace_file(wide, NULL);
     }
     ReleaseSRWLockExclusive(&naming_lock);
     return result;

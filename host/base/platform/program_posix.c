@@ -107,8 +107,20 @@ bool platform_flush_stdout(void) {
     return fflush(stdout) == 0 && ferror(stdout) == 0;
 }
 
+/* freopen() would crash on the stream of platform_block_streams(). */
 void platform_discard_stdout(void) {
-    (void)!freopen("/dev/null", "w", stdout);
+    int null = open("/dev/null", O_WRONLY);
+
+    if (null >= 0) {
+        (void)dup2(null, STDOUT_FILENO);
+        (void)close(null);
+    }
+    (void)fflush(stdout);
+    clearerr(stdout);
+}
+
+void platform_ignore_closed_pipes(void) {
+    (void)signal(SIGPIPE, SIG_IGN);
 }
 
 /* Without the locale C.UTF-8, every character counts as one column. */

@@ -163,7 +163,7 @@ double platform_benchmark_seconds(void) {
 bool platform_flush_stdout(void) {
     bool is_written = fflush(stdout) == 0 && ferror(stdout) == 0;
 
-    if (!is_written &&
+    if (!is_written && windows_on_broken_pipe != NULL &&
         GetFileType(GetStdHandle(STD_OUTPUT_HANDLE)) == FILE_TYPE_PIPE) {
         on_broken_pipe();
     }
@@ -172,6 +172,10 @@ bool platform_flush_stdout(void) {
 
 void platform_discard_stdout(void) {
     (void)!freopen("NUL", "wb", stdout);
+}
+
+void platform_ignore_closed_pipes(void) {
+    windows_on_broken_pipe = NULL;
 }
 
 /* Windows has no wcwidth. These are the large East Asian and emoji blocks. */
