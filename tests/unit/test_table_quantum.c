@@ -86,7 +86,7 @@ static void keeps_its_bound(void **state) {
     struct qres_quantum quantum;
     double unit = row->type < QRES_TYPE_F32 ? pow(10, row->scale) : 1;
     const struct qres_quantum_goal goal = {row->type, row->scale, row->bound,
-                                           false};
+                                           false, false};
     static int64_t together[COUNT];
     size_t same = 0;
 
@@ -124,7 +124,7 @@ static void keeps_its_bound(void **state) {
 
 /* Rounding would make the steps of a ramp uneven; the sample must show it. */
 static void ramp_stays_exact(void **state) {
-    const struct qres_quantum_goal goal = {QRES_TYPE_I64, 0, 63, false};
+    const struct qres_quantum_goal goal = {QRES_TYPE_I64, 0, 63, false, false};
     struct qres_quantum quantum;
 
     (void)state;
@@ -136,7 +136,7 @@ static void ramp_stays_exact(void **state) {
 }
 
 static void noise_beside_a_ramp_is_rounded(void **state) {
-    const struct qres_quantum_goal goal = {QRES_TYPE_I64, 0, 63, false};
+    const struct qres_quantum_goal goal = {QRES_TYPE_I64, 0, 63, false, false};
     struct qres_quantum quantum;
 
     (void)state;
@@ -150,7 +150,7 @@ static void noise_beside_a_ramp_is_rounded(void **state) {
 
 static int init_empty(struct qres_quantum *quantum, enum qres_type type,
                       unsigned scale, double bound) {
-    const struct qres_quantum_goal goal = {type, scale, bound, false};
+    const struct qres_quantum_goal goal = {type, scale, bound, false, false};
 
     return qres_quantum_init(quantum, &goal, NULL, 0);
 }

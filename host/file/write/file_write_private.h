@@ -173,6 +173,7 @@ struct bound_outcome {
 
 struct bound_table {
     bool is_chosen;
+    bool is_quick; /* the level */
     struct bounds bounds;
     const struct qres_column *columns; /* their names, in UTF-8 */
     struct qres_quantum *quanta;       /* [bounds.count] */

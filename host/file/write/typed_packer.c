@@ -144,7 +144,8 @@ static int choose_quantum(struct typed_packer *packer, uint32_t column,
     struct qres_quantum *quantum = &packer->quanta[column];
     const struct qres_quantum_goal goal = {
         .type = batch_page_type(storage->type.kind),
-        .bound = packer->bounds.absolute[column]};
+        .bound = packer->bounds.absolute[column],
+        .is_quick = packer->job.level == QRES_LEVEL_QUICK};
     int result;
 
     if (goal.bound == 0 || !is_measurement(packer->schema, column, slice) ||

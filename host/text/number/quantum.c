@@ -21,6 +21,9 @@
 #define REACH_MAX  (UINT64_C(1) << 61)
 #define EXACT_MAX  9007199254740992.0 /* 2^53: so many integers are doubles */
 
+/* Quick pages must find the step in the values, so these need few digits. */
+#define QUICK_DIGITS_MIN 50
+
 #define NARROW_MAX 16777216.0 /* 2^24: the same of floats */
 
 /* What is kept back for the rounding of floats to their own width. */
@@ -151,11 +154,11 @@ static uint64_t safe_reach(const struct qres_quantum *quantum,
 }
 
 /* Any step: a number of many digits over a power of ten. */
-static double free_step(double width, uint8_t *places) {
+static double free_step(double width, double least, uint8_t *places) {
     double step = width;
 
     *places = 0;
-    while (step < DIGITS_MIN && *places < 18) {
+    while (step < least && *places < 18) {
         step = width * qres_power_of_ten(++*places);
     }
     return step >= 2 && step < WHOLE_MAX ? floor(step) : 0;
@@ -175,14 +178,17 @@ static void choose_real(const struct qres_quantum *quantum,
         double every = found->step != 0 ? (double)found->step : 1;
         double own = real_step(width / 2 * scale, every);
 
-        if ((own != 0 ? own : every) / scale >= width) {
+        if ((own != 0 ? own : every) / scale >= width &&
+            !(quantum->is_quick && own > 10 * QUICK_DIGITS_MIN * every)) {
             front->narrow = found->narrow;
             front->places = found->places;
             front->step = (uint64_t)own;
             return;
         }
     }
-    front->step = (uint64_t)free_step(width, &front->places);
+    front->step = (uint64_t)free_step(
+        width, quantum->is_quick ? QUICK_DIGITS_MIN : DIGITS_MIN,
+        &front->places);
 }
 
 /* ---- whether it pays ---------------------------------------------------- */
@@ -222,10 +228,11 @@ static void close_trial(struct trial *trial) {
 static size_t coded_size(struct trial *trial, struct qres_column *column,
                          const struct qres_quantum *quantum) {
     size_t window = trial->window != 0 ? trial->window : trial->count;
-    struct qres_page_input input = {.column = column,
-                                    .cells = trial->rounded,
-                                    .count = window,
-                                    .level = QRES_LEVEL_EDGE};
+    struct qres_page_input input = {
+        .column = column,
+        .cells = trial->rounded,
+        .count = window,
+        .level = quantum->is_quick ? QRES_LEVEL_QUICK : QRES_LEVEL_EDGE};
     struct qres_schema schema = {0, 1, 0, NULL, column};
     struct qres_page_summary summary;
     size_t own = 0;
@@ -293,16 +300,24 @@ static int compare_candidates(struct qres_quantum *quantum, struct trial *trial,
                               const struct qres_front *found,
                               struct candidates *candidates) {
     struct qres_column column = {.type = (uint8_t)quantum->type};
+    struct qres_front exact = *found;
     size_t sizes[1 + FRONTS_MAX];
     size_t least = SIZE_MAX;
 
+    /* Level quick does not use the transform that was detected. */
+    if (quantum->is_quick) {
+        memset(&exact, 0, sizeof exact);
+        if (is_float(quantum->type)) {
+            exact.base = QRES_BASE_ORDERED;
+        }
+    }
     for (unsigned i = 0; i <= FRONTS_MAX; i++) {
         int result = use_front(quantum, &candidates->fronts[i]);
 
         if (result != QRES_OK) {
             return result;
         }
-        column.front = i == 0 ? *found : quantum->front;
+        column.front = i == 0 ? exact : quantum->front;
         sizes[i] = candidates->open >> i & 1
                        ? coded_size(trial, &column, quantum)
                        : SIZE_MAX;
@@ -363,6 +378,7 @@ int qres_quantum_init(struct qres_quantum *quantum,
     quantum->type = type;
     quantum->scale = is_float(type) ? 0 : goal->scale;
     quantum->is_narrow = goal->is_narrow;
+    quantum->is_quick = goal->is_quick;
     quantum->unit = qres_power_of_ten((int)quantum->scale);
     quantum->bound = goal->bound;
     if (!(goal->bound > 0) || type >= QRES_TYPE_BYTES) {
