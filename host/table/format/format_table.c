@@ -10,7 +10,10 @@
 
 #include "base_json.h"
 
-/* Content is matched from the last entry to the first: CSV accepts any text. */
+/*
+ * Content is matched from the last entry to the first: CSV accepts any text.
+ * QRES_ORIGINAL and QRES_SOURCE_TEXT have no entry.
+ */
 static const struct format_entry *const format_entries[] = {
     [QRES_CSV] = &csv_format,
     [QRES_JSONL] = &jsonl_format,
@@ -27,7 +30,8 @@ const struct format_entry *format_of_content(const uint8_t *bytes,
     for (size_t i = FORMAT_END - 1; i > QRES_ORIGINAL; i--) {
         const struct format_entry *entry = format_entries[i];
 
-        if (entry->detect != NULL && entry->detect(bytes, size)) {
+        if (entry != NULL && entry->detect != NULL &&
+            entry->detect(bytes, size)) {
             return entry;
         }
     }
@@ -38,7 +42,10 @@ enum qres_form format_form_of_path(const char *path) {
     size_t length = strlen(path);
 
     for (size_t i = QRES_ORIGINAL + 1; i < FORMAT_END; i++) {
-        for (const char *at = format_entries[i]->extensions; *at != '\0';) {
+        const struct format_entry *entry = format_entries[i];
+        const char *at = entry != NULL ? entry->extensions : "";
+
+        while (*at != '\0') {
             size_t size = strcspn(at, " ");
 
             if (length > size &&
