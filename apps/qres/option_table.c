@@ -54,8 +54,8 @@ _Static_assert(QRES_FORMAT_NEWEST == 260, "FORMAT_CHOICES lacks a version");
 static const struct cli_option option_table[] = {
     /* Output */
     {"output", "OUT", NULL,
-     "write to OUT, or - for standard output (default: IN with the extension "
-     ".qres)",
+     "write to OUT, or - for standard output (default: IN with .qres added, "
+     "or in place of .csv, .npy or .raw)",
      FIELD(output), KNOWN_BY(COMPRESS), 'o', OPTION_TEXT},
     {"output", "OUT", NULL,
      "write to OUT, or - for standard output (default: IN with its original "
