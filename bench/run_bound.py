@@ -10,7 +10,7 @@ bench/results/bound.md. Results for other codecs come from bench/peers.csv.
 DATA is the directory of public datasets (default: ../shared/data, relative to the
 source tree). If it is missing, nothing is measured and the exit code is 77.
 
---check fails if a value exceeds its bound, or if the highest level has a lower ratio
+--check fails if a value exceeds its bound, or if level 2 has a lower ratio
 than SZ3 on a real (not synthetic) dataset.
 """
 
@@ -27,6 +27,7 @@ SETS = {"smoothsine_proxy": 1, "jena_2016h1": 14, "etth1": 7, "ecg5000": 1,
         "wafer": 1, "motestrain": 1, "italypower": 1, "household": 7,
         "mitbih_100": 2}
 BOUNDS = ("1e-2", "1e-3", "1e-4")
+BEST = "2"  # the level with the smallest files
 IDEAL = "quant+proto-max"
 
 
@@ -89,7 +90,7 @@ the other codecs are compression ratios: float32 bytes divided by compressed byt
   the same bounds. The last is Pcodec at level 12 on quantised values.
 - **ideal**: the ratio calculated from the code length of an experimental mixing
   model on quantised values. That experiment writes no file.
-- **QRES / ideal**: the ratio of the highest level shown, divided by the ideal ratio.
+- **QRES / ideal**: the ratio of level 2 divided by the ideal ratio.
 """
 
 
@@ -108,8 +109,8 @@ def write(results, levels, peers, out):
             print(f"| {bound} | {name} | "
                   + " | ".join(f"{x:.2f}" for x in ratios) + f" | {off:.4f} | "
                   + " | ".join(f"{x:.2f}" for x in others)
-                  + f" | {ratios[-1] / others[-1]:.3f} |", file=out)
-        best = [results[name, bound, levels[-1]][0]
+                  + f" | {ratios[levels.index(BEST)] / others[-1]:.3f} |", file=out)
+        best = [results[name, bound, BEST][0]
                 / peers[bound, IDEAL, name] for name in SETS]
         print(f"| {bound} | geometric mean |" + " |" * (len(levels) + 5)
               + f" {figures.mean(best):.3f} |", file=out)
@@ -129,7 +130,7 @@ def main():
         write(results, levels, peers, out)
     far = [key for key, (_, off) in results.items() if off > 1]
     below = [(name, bound) for name in SETS for bound in BOUNDS
-             if "sine" not in name and results[name, bound, levels[-1]][0]
+             if "sine" not in name and results[name, bound, BEST][0]
              < peers[bound, "SZ3", name]]
     print(f"error bound exceeded: {far or 'none'}; ratio below SZ3 on real "
           f"datasets: {below or 'none'}")

@@ -102,7 +102,8 @@ identify a prior in a file.
 - **no prior**: the file size with uniform initial probabilities. It is the baseline
   for the next two columns.
 - **held out**: a prior trained on the other 17 datasets.
-- **built-in**: the prior that ships with QRES, trained on all 18 datasets.
+- **built-in**: the prior that ships with QRES, trained on all 18 datasets. Only
+  with it may long pages use the faster swift coder, which writes more bytes.
 - **custom**: a prior that `qres train` learned from the first half of the dataset,
   measured on the second half. Its baseline is the built-in prior.
 

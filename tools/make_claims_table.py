@@ -15,8 +15,8 @@ ROOT = Path(__file__).resolve().parent.parent
 PAGE = ROOT / "docs/reference/claims.md"
 SUMMARY = ROOT / "bench/results/summary.md"
 BLOCK = re.compile(r"(?s)(<!-- make_claims_table.py -->\n).*?(<!-- end -->)")
-DEFAULT_LEVEL = 3  # the index of its column in the summary
-ZSTD = 4
+DEFAULT_LEVEL = "qres level 3"  # columns of the summary
+ZSTD = "zstd -19"
 # For each dataset, the published ratio and the published gain over zstd.
 PUBLISHED = {
     "SmoothSine": ("31.8", "15"),
@@ -33,11 +33,14 @@ HEADER = """\
 """
 
 
-def read_ratios(title: str) -> dict[str, list[float]]:
-    """The rows of the summary's table below `title`, by series."""
+def read_ratios(title: str) -> dict[str, dict[str, float]]:
+    """The rows of the summary's table below `title`, by series and column."""
     table = SUMMARY.read_text().split(f"\n{title}\n\n")[1].split("\n\n")[0]
-    rows = (re.split(r"  +", line) for line in table.splitlines()[1:])
-    return {name: [float(cell) for cell in cells] for name, *cells in rows}
+    (_, *columns), *rows = (re.split(r"  +", line) for line in table.splitlines())
+    return {
+        name: dict(zip(columns, map(float, cells), strict=False))
+        for name, *cells in rows
+    }
 
 
 def make_table() -> str:

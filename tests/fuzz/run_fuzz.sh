@@ -1,7 +1,7 @@
 #!/bin/sh
 # run_fuzz.sh: runs one fuzz target QRES_FUZZ_SECONDS long (600).
 # Usage: run_fuzz.sh PROGRAM CORPUS. What it learns is kept in
-# build/corpus/, its figure goes to bench/results/fuzz.md.
+# build/corpus/, its figures go to build/corpus/results.md.
 set -eu
 program=$1
 corpus=$2
@@ -9,7 +9,7 @@ name=${program##*/fuzz_}
 seconds=${QRES_FUZZ_SECONDS:-600}
 learned=build/corpus/$name
 log=build/corpus/$name.log
-mkdir -p "$learned" bench/results
+mkdir -p "$learned"
 
 # 1 s an input and 512 MB with the sanitizers' own overhead.
 status=0
@@ -27,7 +27,7 @@ coverage=$(printf '%s\n' "$last" | sed -n 's/.*cov: \([0-9]*\).*/\1/p')
 outcome=none
 [ $status -eq 0 ] || outcome=$(grep -E 'SUMMARY|not so|ERROR' "$log" |
     head -n 1 | cut -c 1-60)
-table=bench/results/fuzz.md
+table=build/corpus/results.md
 [ -e $table ] || cat >$table <<'END'
 # Fuzzing results
 
