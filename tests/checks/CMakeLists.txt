@@ -24,7 +24,7 @@ foreach(check format packages python shell shifts)
   qres_test(check.${check} GROUP lint LABELS check
     COMMAND ${tools}/check_${check}.sh)
 endforeach()
-qres_test(check.cppcheck GROUP lint COST 130 LABELS check
+qres_test(check.cppcheck LABELS check long:cppcheck
   COMMAND ${tools}/check_cppcheck.sh)
 # One target is for every day; the matrix asks the same of the others.
 file(STRINGS ${tools}/undefined.txt lines REGEX "^[a-z]")

@@ -155,7 +155,7 @@ if(sodium AND http_server)
   if(NOT QRES_SANITIZE) # daemon.masked_training covers the same code
     recorder_test(private_training GROUP extended COST 60
       ARGS weather 32 8 --bound 0.04)
-    qres_test(daemon.transition_proofs.loss GROUP extended COST 50
+    qres_test(daemon.transition_proofs.loss LABELS long:proof-loss
       COMMAND ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_transition_proofs.py ${PROJECT_BINARY_DIR} loss)
   endif()

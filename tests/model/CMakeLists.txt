@@ -38,7 +38,7 @@ if(NOT QRES_SANITIZE)
   set(in_venv ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
       ${Python3_EXECUTABLE})
   set(run_tlc tests/model/tlc_package.txt tests/model/run_tlc.py)
-  qres_test(model.tlc GROUP models COST 40
+  qres_test(model.tlc LABELS long:tlc
     COMMAND ${in_venv} ${PROJECT_BINARY_DIR}/tlc ${run_tlc})
   qres_test(long.tlc LABELS long:tlc TIMEOUT 7200
     COMMAND ${in_venv} ${PROJECT_BINARY_DIR}/tlc-long ${run_tlc} --full)

@@ -44,12 +44,8 @@ if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
 endif()
 
 if(TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
-  set(runs)
-  if(QRES_SANITIZE)
-    set(runs small)
-  endif()
-  qres_test(sim.short_runs GROUP extended COST 300 COMMAND
-    ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> ${runs})
+  qres_test(sim.short_runs GROUP extended COST 100 COMMAND
+    ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> small)
   qres_test(long.short_runs LABELS long:short-runs COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> all)
   qres_test(sim.sim_manual GROUP docs COMMAND
