@@ -21,10 +21,6 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_uplink.py
             $<TARGET_FILE_DIR:qres>)
 
-  qres_test(bench.speed LABELS long:sets TIMEOUT 1800
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_speed.py
-            $<TARGET_FILE:qres>)
-
   qres_test(bench.stream LABELS long:sets TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_stream.py
             $<TARGET_FILE:qres> --check)

@@ -22,7 +22,6 @@ set(cost_dask 40)
 set(cost_duckdb 30)
 set(cost_package 35)
 set(cost_scan_polars 40)
-set(cost_sdist 100)
 
 # python_test(name script [arg...]): runs a script with the installed wheel.
 function(python_test name)
@@ -31,7 +30,10 @@ function(python_test name)
   set_tests_properties(python.${name} PROPERTIES FIXTURES_REQUIRED wheel)
 endfunction()
 
-python_test(sdist ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
+# It compiles the whole library again.
+qres_test(python.sdist LABELS long:python COMMAND ${tests}/run_installed.sh
+  ${venv} ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
+set_tests_properties(python.sdist PROPERTIES FIXTURES_REQUIRED wheel)
 python_test(wheel_size ${tests}/wheel_size.py)
 python_test(inventory ${compat}/inventory.py python)
 file(GLOB scripts CONFIGURE_DEPENDS ${compat}/client_*.py)
