@@ -101,3 +101,6 @@ foreach(source ${targets})
               $<TARGET_FILE:${target}> ${corpus})
   endif()
 endforeach()
+
+# Started last, it would run alone for minutes under the sanitizers.
+set_tests_properties(fuzz.transform PROPERTIES COST 100)
