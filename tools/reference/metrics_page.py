@@ -189,7 +189,6 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
     )
     code += read_code(serve / "continuous_timer.c")
     code += read_code(serve / "uplink_status.c")
-    code += read_code(serve / "web_predictive.c")
     code += read_code(serve / "forward_status.c")
     code += read_code(serve / "dashboard_child.c")
     code += read_code(serve / "web_alerts.c")

@@ -232,9 +232,6 @@ web_page web_unsilence;
 /* web_metrics.c */
 web_page web_metrics;
 
-/* web_predictive.c */
-void web_write_predictive_metrics(const struct source_set *set, FILE *out);
-
 /* web_streams.c */
 void web_write_incident_metrics(const struct web *web, FILE *out);
 void web_write_stream_metrics(const struct source_set *set, FILE *out);
@@ -257,10 +254,6 @@ struct web_child {
 void web_run_child(struct web *web, const struct http_request *request,
                    const struct web_child *child,
                    struct http_exchange *exchange);
-
-/* web_pins.c */
-web_page web_get_pins;
-web_page web_post_pin;
 
 /* web_storage.c */
 web_page web_storage;

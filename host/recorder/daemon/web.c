@@ -19,6 +19,8 @@
 
 #define TOKEN_LEAST 16
 
+static web_page get_pins;
+static web_page post_pin;
 static web_page listen_to_events;
 static web_writer write_routes;
 
@@ -70,10 +72,9 @@ static const struct route {
     {HTTP_POST, "/api/v1/model", .page = web_post_model, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
     {HTTP_GET, "/api/v1/storage", .page = web_storage},
-    {HTTP_GET, "/api/v1/pins", .page = web_get_pins},
-    {HTTP_POST, "/api/v1/pins", .page = web_post_pin, .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v1/pins/remove", .page = web_post_pin,
-     .kind = HTTP_WRITE},
+    {HTTP_GET, "/api/v1/pins", .page = get_pins},
+    {HTTP_POST, "/api/v1/pins", .page = post_pin, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/pins/remove", .page = post_pin, .kind = HTTP_WRITE},
     {HTTP_POST, "/write", .page = web_ingest_write, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v2/write", .page = web_ingest_write, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/prom/write", .page = web_ingest_prometheus,
@@ -96,6 +97,39 @@ static void write_routes(const struct web_call *call, struct json *json) {
         json_text(json, NULL, text);
     }
     json_close(json, ']');
+}
+
+/* ---- pinned charts ------------------------------------------------------ */
+
+static void run_pins_child(const struct web_call *call, struct pin pin) {
+    const char *const words[] = {PINS_OPTION, call->web->config.status->state,
+                                 pin.view, pin.title, NULL};
+    const struct web_child child = {.words = words, .type = HTTP_JSON};
+
+    web_run_child(call->web, call->request, &child, call->exchange);
+}
+
+static void change_pin(const struct web_call *call) {
+    const struct http_request *request = call->request;
+    bool removes = strcmp(strrchr(request->path, '/'), "/remove") == 0;
+    const struct pin pin = {web_influx_parameter(request, "view"),
+                            removes ? NULL
+                                    : web_influx_parameter(request, "title")};
+    struct fault fault = {0};
+
+    if (pin_validate(pin, &fault) == QRES_OK) {
+        run_pins_child(call, pin);
+    } else {
+        http_refuse(call->exchange, 400, "invalid", fault.reason);
+    }
+}
+
+static void get_pins(const struct web_call *call) {
+    run_pins_child(call, (struct pin){NULL, NULL});
+}
+
+static void post_pin(const struct web_call *call) {
+    web_with_form(call, change_pin);
 }
 
 /* ---- events ------------------------------------------------------------- */

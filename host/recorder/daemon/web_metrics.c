@@ -8,11 +8,16 @@
 
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
+#include "recorder_source.h"
 
 static struct metric_label
 label_of(const char *name, const struct unique_names *list, size_t index) {
     return (struct metric_label){name, (const char *)list->items[index].data,
                                  list->items[index].size};
+}
+
+static struct metric_label text_label(const char *name, const char *text) {
+    return (struct metric_label){name, text, strlen(text)};
 }
 
 /* ---- the swarm ---------------------------------------------------------- */
@@ -281,7 +286,7 @@ static void write_mqtt(const struct mqtt_link *link, FILE *out) {
                  "MQTT messages that were not stored, by reason.");
     for (unsigned i = 0; i < MQTT_SKIP_COUNT; i++) {
         struct metric_label labels[] = {
-            {"reason", mqtt_skip_names[i], strlen(mqtt_skip_names[i])}};
+            text_label("reason", mqtt_skip_names[i])};
 
         metric_put(out, "qres_mqtt_skipped_total", labels, 1,
                    (double)mqtt_link_skipped(link, i));
@@ -295,13 +300,90 @@ static void write_damage_metrics(struct status *status, FILE *out) {
         "Damaged files, missing files and losses that were not accepted.");
     for (unsigned i = 0; i < DAMAGE_KIND_COUNT; i++) {
         struct metric_label labels[] = {
-            {"kind", damage_kind_names[i], strlen(damage_kind_names[i])}};
+            text_label("kind", damage_kind_names[i])};
 
         metric_put(
             out, "qres_damage_reports", labels, 1,
             (double)damage_watch_count(&status->damage, (enum damage_kind)i));
     }
 }
+
+/* ---- predictive streams ------------------------------------------------- */
+
+typedef void device_writer(const struct predictive_device *device,
+                           struct metric_label stream, FILE *out);
+
+static void put_device_rows(const struct predictive_device *device,
+                            struct metric_label stream, FILE *out) {
+    static const char *const statuses[] = {"exact", "confirmed", "lost"};
+    const uint64_t counts[] = {device->counts.exact, device->counts.confirmed,
+                               device->counts.lost};
+
+    for (unsigned i = 0; i < sizeof counts / sizeof counts[0]; i++) {
+        const struct metric_label labels[] = {
+            stream, text_label("device", device->name),
+            text_label("status", statuses[i])};
+
+        metric_put(out, "qres_predictive_rows_total", labels, 3,
+                   (double)counts[i]);
+    }
+}
+
+static void put_device_bytes(const struct predictive_device *device,
+                             struct metric_label stream, FILE *out) {
+    const struct metric_label labels[] = {stream,
+                                          text_label("device", device->name)};
+
+    metric_put(out, "qres_predictive_bytes_total", labels, 2,
+               (double)device->counts.bytes);
+}
+
+static void write_devices(const struct source_set *set, device_writer *put,
+                          FILE *out) {
+    for (size_t i = 0; i < set->count; i++) {
+        const struct predictive_input *input = set->sources[i].predictive;
+        char name[STREAM_NAME_SIZE];
+
+        for (size_t k = 0; input != NULL && k < input->router.slot_count; k++) {
+            if (input->router.devices[k] != NULL) {
+                stream_name_list(input->stream->config.state,
+                                 input->stream->config.name, name);
+                put(input->router.devices[k], text_label("stream", name), out);
+            }
+        }
+    }
+}
+
+static void write_rejected(const struct source_set *set, FILE *out) {
+    for (size_t i = 0; i < set->count; i++) {
+        const struct predictive_input *input = set->sources[i].predictive;
+        char name[STREAM_NAME_SIZE];
+        struct metric_label label;
+
+        if (input != NULL) {
+            stream_name_list(input->stream->config.state,
+                             input->stream->config.name, name);
+            label = text_label("stream", name);
+            metric_put(out, "qres_predictive_rejected_total", &label, 1,
+                       (double)input->rejected);
+        }
+    }
+}
+
+static void write_predictive(const struct source_set *set, FILE *out) {
+    metric_begin(out, "qres_predictive_rows_total", "counter",
+                 "Rows of a predictive stream that are exact, confirmed within "
+                 "their error bounds, or lost.");
+    write_devices(set, put_device_rows, out);
+    metric_begin(out, "qres_predictive_bytes_total", "counter",
+                 "UDP payload bytes received from a predictive sender.");
+    write_devices(set, put_device_bytes, out);
+    metric_begin(out, "qres_predictive_rejected_total", "counter",
+                 "Datagrams that were foreign, damaged or of an unknown link.");
+    write_rejected(set, out);
+}
+
+/* ---- the response ------------------------------------------------------- */
 
 void web_metrics(const struct web_call *call) {
     char *text = NULL;
@@ -326,7 +408,7 @@ void web_metrics(const struct web_call *call) {
         web_write_rule_metrics(call->web, out);
         web_write_mark_metrics(call->web, out);
         uplink_status_write_metrics(call->web->config.status->set, out);
-        web_write_predictive_metrics(call->web->config.status->set, out);
+        write_predictive(call->web->config.status->set, out);
         continuous_timer_write_metrics(call->web->config.status->continuous,
                                        out);
         forward_status_write_metrics(call->web->config.status, out);
