@@ -6,8 +6,7 @@ Usage: run_sets.py QRES [DATA] [--check]
 Runs `qres bench`, which verifies every round trip, on each dataset as float32 at
 levels 0 and 1 with row groups of 256, 4,096, 16,384 and 65,536 rows. Compares the
 ratios with zstd -19 on the raw bytes of each column and with the pco-12 results in
-bench/peers.csv. Writes sets.md and sets.csv in bench/results. --check fails if a
-target is missed.
+bench/peers.csv. Writes bench/results/sets.md. --check fails if a target is missed.
 
 DATA is the directory of public datasets (default: ../shared/data, relative to the
 source tree). If it is missing, nothing is measured and the exit code is 77.
@@ -50,7 +49,6 @@ def bench(qres, files, level, group, peers=""):
     coders = {each["name"]: each for each in report["coders"]}
     mine = coders[f"qres level {level}"]
     mine["own"] = report["own_width_bytes"] / mine["coded_bytes"]
-    mine["raw"] = report["raw_bytes"]
     mine["zstd"] = coders.get("zstd -19", {}).get("ratio")
     return mine
 
@@ -143,16 +141,6 @@ def write_tables(results, pco, out):
         print(f"| {name} | " + " | ".join(cells) + " |", file=out)
 
 
-def write_csv(results, out):
-    rows = csv.writer(out, lineterminator="\n")
-    rows.writerow(["set", "level", "group", "raw_bytes", "coded_bytes",
-                   "ratio", "encode_mb_s", "decode_mb_s"])
-    for (name, level, group), each in results.items():
-        rows.writerow([name, level, group, each["raw"], each["coded_bytes"],
-                       each["ratio"], each["encode_mb_s"],
-                       each["decode_mb_s"]])
-
-
 def main():
     words = [a for a in sys.argv[1:] if not a.startswith("--")]
     if not words:
@@ -167,8 +155,6 @@ def main():
     (HERE / "results").mkdir(exist_ok=True)
     with open(HERE / "results" / "sets.md", "w") as out:
         write_tables(results, pco, out)
-    with open(HERE / "results" / "sets.csv", "w", newline="") as out:
-        write_csv(results, out)
     zstd_wins, pco_wins = wins(results, pco)
     print(f"level 1 matches or beats zstd -19 on {zstd_wins} datasets, and "
           f"pco-12 on {pco_wins}")
