@@ -8,7 +8,7 @@ If a server or the datasets are missing, nothing is measured and the exit code i
 
 import argparse
 import math
-import platform
+import os
 import shutil
 import subprocess
 import sys
@@ -19,6 +19,7 @@ from pathlib import Path
 from statistics import geometric_mean
 from typing import NamedTuple
 
+import figures
 import ingest_data
 from ingest_data import Workload
 from ingest_queries import QUERIES, describe, sorted_values, time_ms
@@ -207,17 +208,12 @@ def judge(results: dict[str, dict[str, Result]]) -> list[list[str]]:
     ):
         is_met = figure >= target if relation == "≥" else figure <= target
         verdict = "met" if is_met else "missed"
-        rows.append([title, f"{round(figure, 2)}", f"{relation} {target}", verdict])
+        rows.append([title, f"{figure:.3g}", f"{relation} {target}", verdict])
     return rows
 
 
 def describe_processor() -> str:
-    models = [
-        line.split(":")[1].strip()
-        for line in Path("/proc/cpuinfo").read_text().splitlines()
-        if line.startswith("model name")
-    ]
-    return f"{len(models)} cores of {models[0]}" if models else platform.machine()
+    return f"{os.cpu_count()} cores of {figures.processor()}"
 
 
 def describe_servers() -> str:

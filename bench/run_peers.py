@@ -19,6 +19,8 @@ from importlib.metadata import version
 from pathlib import Path
 from statistics import geometric_mean
 
+import figures
+
 try:
     from peers import timed_codecs, workloads
     from peers.front_chart import draw_chart
@@ -157,11 +159,7 @@ def processor() -> str:
     """The CPU model as Linux reports it, and whether it has AVX2."""
     path = Path("/proc/cpuinfo")
     info = path.read_text() if path.exists() else ""
-    model = re.search(r"^model name\s*: (.*)$", info, re.MULTILINE)
-    return (
-        f"{model[1] if model else 'an unknown CPU'}, "
-        f"{'with' if ' avx2 ' in info else 'without'} AVX2"
-    )
+    return f"{figures.processor()}, {'with' if ' avx2 ' in info else 'without'} AVX2"
 
 
 def write_results(measured: dict[str, Results]) -> None:

@@ -7,13 +7,13 @@ is reported as SKIPPED. The exit code is 77 if data or a Python package is missi
 """
 
 import argparse
-import platform
-import re
 import shutil
 import sys
 from collections.abc import Iterator
 from importlib import metadata
 from pathlib import Path
+
+import figures
 
 HERE = Path(__file__).resolve().parent
 SECTIONS = ("held-out", "tuning", "arrays", "bounds")
@@ -89,12 +89,6 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
-def processor_name() -> str:
-    info = Path("/proc/cpuinfo")
-    match = re.search(r"model name\s*: (.*)", info.read_text() if info.exists() else "")
-    return match[1] if match else platform.machine()
-
-
 def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
     # These modules import the competitors, which main() has to find first.
     from real_tables.corpus_files import list_tables
@@ -106,7 +100,7 @@ def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
     benchmark = Benchmark(commands, options.cache, versions)
     more = options.more_tables or options.corpus / "more-tables"
     if not options.only:
-        yield METHOD.format(processor=processor_name(), versions=versions)
+        yield METHOD.format(processor=figures.processor(), versions=versions)
     for section in [options.only] if options.only else SECTIONS:
         if section == "arrays":
             directory = options.corpus / "arrays"

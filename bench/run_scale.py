@@ -26,7 +26,7 @@ SETTLED = 8  # rounds before the first state is everybody's
 
 HEAD = f"""# Swarm scalability
 
-Written by `bench/run_scale.py build/release/qres-sim`.
+Written by `bench/run_scale.py build/release/qres-sim` on {figures.processor()}.
 
 The simulated swarms use rounds of {ROUND_S} s, 1% packet loss, a model of eight
 weights and 16 publishers per round. Hashes stand in for signatures.
