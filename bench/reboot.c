@@ -16,9 +16,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "analysis_training.h"
 #include "qres/memory.h"
 #include "qres/residual.h"
+#include "store_folder.h"
 
 #define COLUMNS_MAX 64
 #define ROWS_MAX    100000

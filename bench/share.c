@@ -5,7 +5,6 @@
  */
 #include "share.h"
 
-#include "analysis_training.h"
 #include "qres/fix.h"
 
 #include <string.h>

@@ -11,7 +11,7 @@
 #ifndef QRES_BENCH_SHARE_H
 #define QRES_BENCH_SHARE_H
 
-#include "analysis_training.h"
+#include "trainer.h"
 
 #define QRES_PRIOR_PARTS     3
 #define QRES_PRIOR_PART_SIZE (QRES_PRIOR_SIZE / QRES_PRIOR_PARTS)

@@ -9,9 +9,8 @@
  * from all sets, OUT/none.qprior, which expects nothing, and with --leave-out
  * OUT/NAME.qprior, from all others.
  */
-#include "analysis_training.h"
-
 #include "qres/file.h"
+#include "trainer.h"
 
 #include <stdint.h>
 #include <stdio.h>

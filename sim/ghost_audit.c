@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "swarm_masking.h"
+#include "mask_audit.h"
 
 static unsigned count(uint32_t members) {
     unsigned sum = 0;

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "swarm_masking.h"
+#include "mask_audit.h"
 
 enum { DATAGRAM = 1200 };
 

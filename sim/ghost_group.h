@@ -6,8 +6,10 @@
 #ifndef SIM_GHOST_GROUP_H
 #define SIM_GHOST_GROUP_H
 
+#include "mask_aggregator.h"
+#include "mask_member.h"
 #include "signer.h"
-#include "swarm_masking.h"
+#include "swarm_proof.h"
 #include "world.h"
 
 /* What members do before they vanish, or all of it. */

@@ -75,18 +75,19 @@ def check_above(path, own, report):
             report.fault(path, line, f'"{name}" belongs to another room')
 
 
-def interface(directory):
-    """The only header of a host module that other modules may include."""
-    return directory / f"{directory.parent.name}_{directory.name}.h"
+def is_private(header):
+    """Other modules may include every header of host/ but these."""
+    return (header.name.endswith("_private.h")
+            or "Private to this module." in tree.text(header).split("*/")[0])
 
 
 def check_private(path, private, report):
-    """A private header serves its own directory and the directories in it."""
+    """A private header serves the sources and private headers of its module."""
     for line, _, name in includes(path):
         owner = private.get(name.rpartition("/")[2])
-        if owner and (owner not in path.parents or path == interface(path.parent)):
-            report.fault(path, line, f'"{name}" is private; other modules see '
-                         f"only {interface(owner).name}")
+        if owner and (owner not in path.parents
+                      or path.suffix == ".h" and path.name not in private):
+            report.fault(path, line, f'"{name}" is private to its module')
 
 
 def host_sources(root, report):
@@ -97,8 +98,8 @@ def host_sources(root, report):
         found = sorted(directory.glob("*.c"))
         if not found:
             continue
-        if not part.patterns and not interface(directory).exists():
-            report.fault(interface(directory), 0, "the interface header is missing")
+        if not part.patterns and all(map(is_private, directory.glob("*.h"))):
+            report.fault(directory, 0, "the module has no interface header")
         for pattern in part.patterns or ["*"]:
             matches = [path for path in found if fnmatchcase(path.stem, pattern)]
             if not matches:
@@ -154,8 +155,7 @@ def main():
     behind_library = {p.name for folder in ("file", "table/format")
                       for p in (root / "host" / folder).rglob("*.h")
                       if p.parent.name != "dataset"}
-    private = {p.name: p.parent for p in (root / "host").rglob("*.h")
-               if p != interface(p.parent)}
+    private = {p.name: p.parent for p in (root / "host").rglob("*.h") if is_private(p)}
     host_parts = tree.host_parts(root)
     sources = host_sources(root, report)
     check_parts(root, sources, report)

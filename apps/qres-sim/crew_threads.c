@@ -5,7 +5,7 @@
  */
 #include "crew_threads.h"
 
-#include "base_io.h"
+#include "thread_pool.h"
 
 struct job {
     void (*task)(void *context, uint32_t index);

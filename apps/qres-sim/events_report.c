@@ -13,8 +13,10 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "swarm_fleet.h"
+#include "base_json.h"
+#include "event_log.h"
+#include "link_udp.h"
+#include "wall_clock.h"
 
 enum { TIME_SIZE = 40 };
 

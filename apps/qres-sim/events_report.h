@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "base_json.h"
-#include "swarm_member.h"
+#include "event_log.h"
 
 /* Of the log, or of a part of it between two starts of the daemon. */
 struct events_tally {

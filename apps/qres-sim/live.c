@@ -3,8 +3,8 @@
  *
  * Program: qres-sim.
  */
-#include "base_io.h"
 #include "outcome.h"
+#include "wall_clock.h"
 
 #define BAR_WIDTH  16
 #define LINE_WIDTH 79 /* a longer one would break, and stay for ever */

@@ -10,8 +10,8 @@
 #ifdef QRES_HAVE_SODIUM
 #include "ghost.h"
 #endif
-#include "base_io.h"
 #include "outcome.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 static void show_round(const struct sim_scenario *scenario, uint32_t number,

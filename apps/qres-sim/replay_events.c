@@ -11,6 +11,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include "event_log.h"
 #include "events_report.h"
 
 /* "12", or "12-20" where `last` is wanted. */

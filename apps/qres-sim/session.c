@@ -8,13 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "analysis_training.h"
 #include "base_cli.h"
-#include "base_io.h"
 #include "crew_threads.h"
+#include "fault.h"
 #include "files.h"
 #include "outcome.h"
 #include "shelf.h"
+#include "store_folder.h"
+#include "wall_clock.h"
 
 #define FILE_MAX 65536
 

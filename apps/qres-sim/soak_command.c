@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "outcome.h"
 #include "qres/fix.h"
 #include "shelf.h"
+#include "wall_clock.h"
 
 #define DRAWS_MAX 9 /* 5 faults, and what follows from them */
 #define DRAW_SIZE 48

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "outcome.h"
 #include "screen.h"
+#include "wall_clock.h"
 
 #define FRAME_MS  50
 #define PANEL     40 /* columns at the right */

@@ -5,8 +5,8 @@
  */
 #include "choices.h"
 
+#include "format_table.h"
 #include "say_counts.h"
-#include "table_format.h"
 
 struct input_choice choice_of_input(const struct options *options) {
     return (struct input_choice){options->type, options->channels,

@@ -6,12 +6,13 @@
 #ifndef QRES_APP_CHOICES_H
 #define QRES_APP_CHOICES_H
 
-#include "analysis_training.h"
-#include "file_container.h"
-#include "file_write.h"
+#include "compress_job.h"
+#include "format_table.h"
 #include "options.h"
+#include "prior_file.h"
 #include "qres-files.h"
 #include "radio_telemetry.h"
+#include "sample_set.h"
 
 /* How the input is read: for compressing it, and for the file library. */
 struct input_choice choice_of_input(const struct options *options);

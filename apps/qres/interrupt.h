@@ -6,7 +6,8 @@
 #ifndef QRES_APP_INTERRUPT_H
 #define QRES_APP_INTERRUPT_H
 
-#include "base_io.h"
+#include "fault.h"
+#include "output.h"
 
 /* As output_open; SIGHUP, SIGINT and SIGTERM take the temporary file away. */
 int interrupt_open(struct output *output, const char *path, bool force,

@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "visible.h"
+#include "wall_clock.h"
 
 #define WAIT_MS   1000
 #define REDRAW_MS 100

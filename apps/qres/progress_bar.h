@@ -6,7 +6,9 @@
 #ifndef QRES_APP_PROGRESS_BAR_H
 #define QRES_APP_PROGRESS_BAR_H
 
-#include "base_io.h"
+#include <stdbool.h>
+
+#include "progress.h"
 
 struct progress_bar {
     const char *name;

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "base_cli.h"
-#include "base_io.h"
 #include "base_platform.h"
 #include "full_command.h"
 #include "options.h"
+#include "wall_clock.h"
 #include "wildcards.h"
 
 static bool is_one_of(const char *word, const char *a, const char *b) {

@@ -6,10 +6,11 @@
 #ifndef QRES_APP_READING_H
 #define QRES_APP_READING_H
 
-#include "base_io.h"
 #include "progress_bar.h"
 #include "qres-files.h"
 #include "say.h"
+
+struct qres_file;
 
 struct reading {
     struct qres_file *file;

@@ -6,7 +6,8 @@
 #ifndef QRES_SAMPLE_INPUT_H
 #define QRES_SAMPLE_INPUT_H
 
-#include "analysis_training.h"
+#include "fault.h"
+#include "sample_set.h"
 
 /* sample_set_load, which also reports malformed rows on standard error. */
 int sample_input_load(struct sample_set *set, const char *path,

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base_io.h"
 #include "base_platform.h"
+#include "visible.h"
 
 void say_flush(void) {
     if (platform_is_terminal(PLATFORM_STDOUT)) {

@@ -1,13 +1,13 @@
 /*
  * say.h: messages on stderr, and the exit code that follows from a fault.
  *
- * Program: qres. All of these escape control characters; see "Safe printing" in
- * base_io.h.
+ * Program: qres. All of these escape control characters; see visible.h.
  */
 #ifndef QRES_APP_SAY_H
 #define QRES_APP_SAY_H
 
-#include "base_io.h"
+#include "fault.h"
+#include "input.h"
 
 enum exit_code {
     EXIT_CODE_DONE,

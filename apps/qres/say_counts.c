@@ -9,8 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "file_read.h"
-#include "file_write.h"
+#include "column_numbers.h"
+#include "table_head.h"
+#include "time_columns.h"
+#include "unconverted.h"
 
 void say_mended(const char *name, const struct pack_counts *counts) {
     if (counts->mended != 0) {

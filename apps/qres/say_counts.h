@@ -7,6 +7,7 @@
 #define QRES_APP_SAY_COUNTS_H
 
 #include "qres-files.h"
+#include "qres/file.h"
 #include "say.h"
 
 struct pack_counts;

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_detection.h"
 #include "file_dataset.h"
-#include "text_codec.h"
+#include "table_union.h"
+#include "watch_tables.h"
 
 void say_copies(const struct options *options) {
     const struct dataset_listing listing = {.paths = options->operands,

@@ -4,6 +4,7 @@
  * Program: qres.
  */
 #include "thread_option.h"
+#include "thread_pool.h"
 
 struct qres_threads *workers_open(uint32_t count) {
     struct qres_threads *threads = NULL;

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "base_platform.h"
+#include "directories.h"
 
 /* Brackets are common in names on Windows, and are not wildcards there. */
 static char *escape_brackets(const char *operand) {

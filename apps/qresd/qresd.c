@@ -13,17 +13,18 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "base_io.h"
 #include "base_os.h"
+#include "listening.h"
+#include "own_program.h"
 #include "qresd_options.h"
-#include "recorder_config.h"
 #include "recorder_daemon.h"
-#include "recorder_monitor.h"
 #include "recorder_node.h"
 #include "recorder_source.h"
 #include "replica_backup.h"
 #include "run_result.h"
-#include "store_archive.h"
+#include "sensor_review.h"
+#include "setting_keys.h"
+#include "wall_clock.h"
 
 enum { QRESD_EXIT_USAGE = 2, QRESD_EXIT_IO = 3 };
 enum { SIGNALS = 4, OPEN_FILES_WANTED = 32768 };

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 
 #include "base_cli.h"
-#include "recorder_config.h"
 #include "recorder_daemon.h"
 #include "recorder_source.h"
+#include "setting_keys.h"
 
 #define FIELD_OF(name) offsetof(struct qresd_options, name)
 #define HELP_SIZE      512 /* of an option's help with its default */

@@ -6,7 +6,7 @@
 #ifndef QRESD_OPTIONS_H
 #define QRESD_OPTIONS_H
 
-#include "recorder_config.h"
+#include "settings.h"
 
 struct qresd_options {
     struct settings *settings;    /* receives the keys; the caller frees it */

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "recorder_source.h"
+#include "source_type.h"
 
 #define MEASUREMENTS_LISTED_MAX 10 /* more are summed up in one line */
 

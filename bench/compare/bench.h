@@ -6,9 +6,8 @@
 #ifndef QRES_APP_BENCH_H
 #define QRES_APP_BENCH_H
 
-#include "analysis_training.h"
-#include "base_io.h"
 #include "options.h"
+#include "sample_set.h"
 
 /* The levels of this codec, from the fastest to the smallest. */
 struct bench_level {

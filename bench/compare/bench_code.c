@@ -8,8 +8,9 @@
 
 #include "base_platform.h"
 #include "bench.h"
-#include "file_read.h"
-#include "file_write.h"
+#include "compress_job.h"
+#include "file_reader.h"
+#include "unpacker.h"
 
 #define RUNS_MAX    5
 #define CLOCK_LEAST 1e-4 /* s, as a look at the clock takes up to 1e-6 */

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "bench.h"
+#include "directories.h"
 
 const struct public_set public_sets[PUBLIC_SETS] = {
     {"smoothsine_proxy", true, true},

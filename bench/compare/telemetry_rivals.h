@@ -7,6 +7,7 @@
 #define QRES_TELEMETRY_RIVALS_H
 
 #include "radio_telemetry.h"
+#include "sample_set.h"
 
 /* What the same rows take otherwise. */
 struct telemetry_rivals {

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base_io.h"
+#include "arrow_data.h"
 #include "duck_extension.h"
-#include "file_library.h"
+#include "files_arrow.h"
 
 #define COPY_BATCH_ROWS     16384
 #define COPY_THREADS_MAX    64

@@ -205,14 +205,18 @@ extern "Python" int on_write(void *, const void *, size_t);
 
 CODE = """
 #include <stdlib.h>
-#include "analysis_detection.h"
+#include "anomaly_scan.h"
+#include "arrow_data.h"
 #include "file_dataset.h"
-#include "file_library.h"
 #include "file_wal.h"
+#include "files_arrays.h"
+#include "files_arrow.h"
+#include "files_dates.h"
+#include "open_file.h"
 #include "qres-scan.h"
 #include "qres-sensors.h"
-#include "store_series.h"
-#include "table_format.h"
+#include "scan_reader.h"
+#include "series_scan.h"
 
 /* Whether it is a typed table; neither a text table nor an array. */
 static _Bool files_is_typed(const struct qres_file *file) {

@@ -12,7 +12,8 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "text_number.h"
+#include "qres/codec.h"
+#include "text_table.h"
 
 int __real_qres_page_decode_linked(const struct qres_page_output *output,
                                    const uint8_t *page, size_t size,

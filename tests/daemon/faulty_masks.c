@@ -17,7 +17,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "swarm_masking.h"
+#include "mask_aggregator.h"
+#include "mask_member.h"
+#include "mask_post.h"
+#include "mask_seat.h"
 
 size_t __real_mask_message_sign(uint8_t *out, size_t size,
                                 const struct mask_round *round,

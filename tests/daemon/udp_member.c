@@ -13,9 +13,10 @@
 #include <stdlib.h>
 
 #include "../conformance/member_net.h"
-#include "base_io.h"
+#include "link_udp.h"
 #include "swarm_crypto.h"
 #include "swarm_fleet_private.h"
+#include "wall_clock.h"
 
 static void on_random(void *context, void *out, size_t size) {
     (void)context;

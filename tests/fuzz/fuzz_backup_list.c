@@ -4,7 +4,6 @@
  * Tests: fuzz of module backup. The input lacks the checksum. An accepted list
  * names nothing outside the backup, and is accepted when written again.
  */
-#include "base_io.h"
 #include "fuzz.h"
 #include "replica_backup_private.h"
 

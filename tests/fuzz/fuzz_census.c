@@ -6,6 +6,7 @@
  * a member could have said is read as well. What is sent fits, and is no more
  * than the budget allows.
  */
+#include "fleet_view.h"
 #include "fuzz.h"
 #include "swarm_fleet_private.h"
 

@@ -4,7 +4,9 @@
  * Tests: fuzz of module swarm/setup. The input is parsed as both. For the
  * ledger, a correct checksum is appended so that mutations reach the fields.
  */
+#include "certificate_file.h"
 #include "fuzz.h"
+#include "issuer.h"
 #include "swarm_fleet_private.h"
 
 static void check_certificates(const uint8_t *data, size_t size) {

@@ -4,9 +4,10 @@
  * Tests: fuzz of archive and influxql. The checksum is added here. The text of
  * a definition does not change when it is parsed and printed a second time.
  */
-#include "base_io.h"
+#include "continuous_list.h"
 #include "fuzz.h"
 #include "query_influxql_private.h"
+#include "state_file.h"
 #include "store_archive_private.h"
 
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by IQL_SUBQUERY_MAX */

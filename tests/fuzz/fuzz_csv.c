@@ -6,7 +6,6 @@
  */
 #include "fuzz.h"
 #include "text_csv.h"
-#include "text_number.h"
 
 #include "../unit/table_round.h"
 

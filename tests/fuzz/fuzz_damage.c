@@ -4,8 +4,9 @@
  * Tests: fuzz of base/io and series/store. A report that was read stays the
  * same when it is written and read again.
  */
-#include "base_io.h"
+#include "damage_report.h"
 #include "fuzz.h"
+#include "state_file.h"
 #include "store_series_private.h"
 
 static void check_report_line(const char *line) {

@@ -5,6 +5,7 @@
  * trip.
  */
 #include "fuzz.h"
+#include "state_file.h"
 #include "store_archive_private.h"
 
 static void try_catalog(struct qres_cell text) {

@@ -6,8 +6,9 @@
  */
 #include <math.h>
 
+#include "device_message.h"
 #include "fuzz.h"
-#include "protocol_ingest.h"
+#include "row_time.h"
 
 #define NOW_NS (INT64_C(1797760830) * SERIES_SECOND_NS)
 

@@ -5,10 +5,10 @@
  * byte and its arguments. Every datagram that the node sends fits the policy,
  * only a verified model is sent, and an estimate is within the norm limit.
  */
-#include "analysis_training.h"
+#include "bottleneck_gene.h"
+#include "first_estimate.h"
 #include "fuzz.h"
 #include "identity_gene.h"
-#include "swarm_member.h"
 
 enum { LENGTH = 500, LINKS = 3, NORM = 40, ACTIONS = 200 };
 

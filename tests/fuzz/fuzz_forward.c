@@ -6,9 +6,10 @@
  * is written must parse to the same key and time.
  */
 #include "fuzz.h"
-#include "protocol_ingest.h"
+#include "line_protocol.h"
 #include "qres/hash.h"
 #include "replica_forward_private.h"
+#include "row_batch.h"
 
 static int check_line(void *context, const struct series_row *row,
                       struct fault *fault) {

@@ -5,7 +5,7 @@
  */
 #include "fuzz.h"
 
-#include "text_codec.h"
+#include "table_layout.h"
 
 static int read_text(void *context, uint8_t *out, size_t size, size_t *got) {
     struct qres_cell *rest = context;

@@ -8,8 +8,8 @@
 #include <math.h>
 
 #include "fuzz.h"
-#include "protocol_ingest.h"
-#include "store_series.h"
+#include "line_protocol.h"
+#include "row_batch.h"
 
 static void check_row(const struct series_row *row) {
     FUZZ_REQUIRE(row->time_ns != INT64_MIN && row->field_count != 0);

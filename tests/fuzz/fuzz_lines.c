@@ -7,7 +7,7 @@
  * pieces and, with it, ticks between them, stored names, a key and a restart.
  */
 #include "fuzz.h"
-#include "protocol_ingest.h"
+#include "lines.h"
 
 #define NOW "2026-01-02T03:04:05Z"
 

@@ -5,6 +5,7 @@
  * the others are patterns. Exactly one filter must match a topic that any of
  * the patterns matches, and never more than one.
  */
+#include "fault.h"
 #include "fuzz.h"
 #include "protocol_mqtt.h"
 

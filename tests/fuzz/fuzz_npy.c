@@ -5,7 +5,7 @@
  * through the note of a file.
  */
 #include "fuzz.h"
-#include "text_codec.h"
+#include "sample_array.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     uint8_t *copy = fuzz_copy(data, size);

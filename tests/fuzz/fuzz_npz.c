@@ -5,7 +5,10 @@
  * written and read again. The input is also tried as the only member of an
  * archive, because mutations rarely pass a checksum.
  */
+#include "fault.h"
 #include "fuzz.h"
+#include "model_file.h"
+#include "output.h"
 #include "swarm_member_private.h"
 
 static void check_round_trip(struct model_file *model) {

@@ -4,7 +4,7 @@
  * Tests: fuzz of archive.
  */
 #include "fuzz.h"
-#include "store_archive.h"
+#include "pin_list.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct pin_list list = {0};

@@ -6,6 +6,7 @@
  */
 #include "fuzz.h"
 
+#include "fault.h"
 #include "swarm_proof.h"
 
 enum { PROOFS = 2, SIZE_MAX_HERE = POINT_SIZE + NORM_PROOF_SIZE_MAX };

@@ -8,7 +8,7 @@
 
 #include "fuzz.h"
 #include "protocol_http_private.h"
-#include "protocol_ingest.h"
+#include "remote_write.h"
 
 static void read_request(struct qres_cell rest) {
     struct remote_write parser = {0};

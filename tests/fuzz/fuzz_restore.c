@@ -5,8 +5,11 @@
  * Covers the side data of tables, origins and every message of a fault.
  */
 #include "checksum.h"
-#include "file_read.h"
+#include "fault.h"
 #include "fuzz.h"
+#include "input.h"
+#include "output.h"
+#include "unpacker.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -5,7 +5,7 @@
  * for the update that a member of its first group draws.
  */
 #include "fuzz.h"
-#include "swarm_masking.h"
+#include "mask_round.h"
 #include "swarm_privacy_private.h"
 
 #include <string.h>

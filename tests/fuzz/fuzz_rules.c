@@ -6,6 +6,7 @@
 #include "fuzz.h"
 #include "recorder_config_private.h"
 #include "recorder_monitor_private.h"
+#include "rule_set.h"
 
 static void check_rule(const struct qres_buffer *text) {
     static struct settings settings;

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "file_wal.h"
 #include "fuzz.h"
+#include "row_batch.h"
 #include "store_archive_private.h"
 #include "store_series_private.h"
 

@@ -4,7 +4,6 @@
  * Tests: fuzz of apps/qresd. What is wrong has a reason.
  */
 #include "fuzz.h"
-#include "recorder_config.h"
 #include "recorder_source.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {

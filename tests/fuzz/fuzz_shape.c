@@ -5,8 +5,8 @@
  * packs to the same bytes; a text that it writes it reads as the same text.
  */
 #include "fuzz.h"
-#include "text_codec.h"
-#include "text_number.h"
+#include "sample_array.h"
+#include "text_table.h"
 
 static void check_number(const struct qres_shape *shape, uint64_t bits,
                          int nudge) {

@@ -6,7 +6,7 @@
  * output of a group is bounded.
  */
 #include "fuzz.h"
-#include "text_codec.h"
+#include "meaning.h"
 
 #define COLUMNS_MAX 4
 #define ROWS_MAX    200

@@ -3,8 +3,8 @@
  *
  * Tests: fuzz of modules series/store and archive.
  */
+#include "day_files.h"
 #include "fuzz.h"
-#include "store_archive.h"
 #include "store_series_private.h"
 
 static void check_tombstone(const struct tombstones *all,

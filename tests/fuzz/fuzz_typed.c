@@ -7,6 +7,7 @@
 #include "checksum.h"
 #include "file_wal_private.h"
 #include "fuzz.h"
+#include "packer.h"
 #include "qres-schema.h"
 
 /* A small file may hold many rows. */

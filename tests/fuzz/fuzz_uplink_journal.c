@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "radio_uplink.h"
+#include "uplink_receiver.h"
 
 static void check_records(const struct qres_buffer *records) {
     struct qres_cell rest = {records->data, records->size};

@@ -5,8 +5,8 @@
  * frame survives a round trip through every format.
  */
 #include "fuzz.h"
-#include "radio_uplink.h"
 #include "text_csv.h"
+#include "uplink_message.h"
 
 static void check_round_trip(const struct uplink_frame *frame,
                              enum uplink_message_format format) {

@@ -17,9 +17,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "arrow_data.h"
 #include "qres-sensors.h"
 #include "qres/hash.h"
-#include "table_format.h"
 
 #define ROWS       17000 /* the second row group is read ahead by a thread */
 #define WATCH_ROWS 672

@@ -11,10 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "append_job.h"
+#include "compress_job.h"
+#include "fault.h"
 #include "file_container_private.h"
-#include "file_write.h"
 #include "qres-files.h"
+#include "thread_pool.h"
 
 static void insist(bool holds, const char *problem) {
     if (!holds) {

@@ -11,7 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "file_write.h"
+#include "packer.h"
+#include "unpacker.h"
 
 #define SAMPLE_MAX ((size_t)48 << 10) /* of a sample, to be quick */
 #define TYPED_ROWS 150

@@ -6,7 +6,7 @@
 #ifndef QRES_TESTS_SOURCES_H
 #define QRES_TESTS_SOURCES_H
 
-#include "file_read.h"
+#include "fault.h"
 #include "qres/file.h"
 
 #define GROUPS_MAX  4096

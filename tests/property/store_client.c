@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analysis_training.h"
 #include "qres/journal.h"
+#include "store_folder.h"
 
 #define WORD_SIZE 64
 

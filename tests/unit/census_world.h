@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fleet_view.h"
 #include "swarm_crypto.h"
 
 #define SECOND UINT64_C(1000000)

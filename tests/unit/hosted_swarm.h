@@ -9,8 +9,9 @@
 
 #include "rows.h"
 
-#include "swarm_fleet.h"
-#include "swarm_member.h"
+#include "event_log.h"
+#include "fault.h"
+#include "swarm_founding.h"
 
 #include <stdio.h>
 #include <stdlib.h>

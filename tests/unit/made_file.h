@@ -12,9 +12,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_write.h"
+#include "fault.h"
+#include "packer.h"
 #include "qres-files.h"
 #include "rows.h"
+
+struct qres_file;
 
 struct shown {
     char text[4096];

@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "made_swarm.h"
-#include "swarm_masking.h"
+#include "mask_aggregator.h"
+#include "mask_member.h"
+#include "swarm_proof.h"
 
 #ifndef MADE_MASKS
 #define MADE_MASKS 17 /* members at most */

@@ -9,9 +9,13 @@
 
 #include "rows.h"
 
-#include "file_read.h"
 #include "file_wal.h"
+#include "input.h"
+#include "output.h"
 #include "qres-files.h"
+#include "unpacker.h"
+
+struct qres_appender;
 
 #include <stdio.h>
 #include <stdlib.h>

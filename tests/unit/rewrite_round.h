@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "text_codec.h"
+#include "rewrite.h"
 
 /* All of a text, `piece` bytes at a time. */
 static inline int rewrite_all(const struct qres_rewrite *how, bool back,

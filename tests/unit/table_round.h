@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_number.h"
+#include "text_table.h"
 
 struct round {
     const uint8_t *text;

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "analysis_training.h"
+#include "assembler.h"
 #include "example.h"
 
 /* Every program of the golden vectors: text, and the same bytes again. */

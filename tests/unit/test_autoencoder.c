@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "analysis_training_private.h"
+#include "qres/summary.h"
 #include "rows.h"
 
 #define INPUTS 12

@@ -3,10 +3,10 @@
  *
  * Tests: module swarm/estimate. Spec: spec/first_estimate.md.
  */
-#include "analysis_training.h"
+#include "bottleneck_gene.h"
+#include "first_estimate.h"
 #include "identity_gene.h"
 #include "rows.h"
-#include "swarm_member.h"
 
 enum { NODES = 4, RETRY_MAX_MS = 8000, PAGED = 500 /* weights: 3 pages */ };
 

@@ -1,15 +1,14 @@
 /*
  * test_frames_message.c: network-server events, lines and datagrams.
  *
- * Tests: module protocol/frames, "Uplink message" in radio_uplink.h.
+ * Tests: module protocol/frames, uplink_message.h.
  */
-#include "radio_uplink.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "rows.h"
+#include "uplink_message.h"
 
 #define NOW_NS  INT64_C(42)
 #define NOON_NS INT64_C(1772366400000000000)

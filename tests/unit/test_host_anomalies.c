@@ -7,7 +7,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "analysis_detection.h"
+#include "anomaly_events.h"
 #include "rows.h"
 
 #define STEP_MS INT64_C(600000)

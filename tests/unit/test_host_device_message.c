@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol_ingest.h"
+#include "device_message.h"
+#include "row_time.h"
 #include "rows.h"
 
 #define NOW_NS (INT64_C(1797760830) * SERIES_SECOND_NS) /* 12-20 10:00:30 */

@@ -7,8 +7,8 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include "arrow_data.h"
 #include "made_file.h"
-#include "table_format.h"
 
 /* ---- wishes that are refused -------------------------------------------- */
 

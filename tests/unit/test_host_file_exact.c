@@ -5,8 +5,8 @@
  */
 #include "made_table.h"
 
-#include "file_read.h"
 #include "file_wal.h"
+#include "typed_table.h"
 
 static struct qres_file *open_file(uint64_t field_count, uint64_t row_count) {
     struct qres_file *file = NULL;

@@ -7,7 +7,8 @@
 
 #include <math.h>
 
-#include "file_container.h"
+#include "file_reader.h"
+#include "time_rows.h"
 
 static const struct qres_field fields[] = {{.name = "zip", .kind = QRES_TEXT},
                                            {.name = "whole"},

@@ -6,10 +6,10 @@
  */
 #include "made_table.h"
 
-#include "file_read.h"
+#include "day_files.h"
 #include "file_wal.h"
 #include "qres/hash.h"
-#include "store_archive.h"
+#include "schema_record.h"
 
 #define EDGE_SIZE 4096 /* the head or the tail of a file */
 

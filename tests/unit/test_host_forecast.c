@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "analysis_hourly_private.h"
-#include "base_io.h"
+#include "input.h"
 
 #define DAY   ((size_t)24)
 #define HOURS (60 * DAY)

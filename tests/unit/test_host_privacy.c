@@ -5,6 +5,7 @@
  */
 #include "rows.h"
 
+#include "fault.h"
 #include "swarm_privacy.h"
 
 #include <fcntl.h>

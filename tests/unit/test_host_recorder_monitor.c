@@ -9,6 +9,7 @@
 
 #include "recorder_monitor_private.h"
 #include "rows.h"
+#include "settings.h"
 
 #define START_S INT64_C(1797724800) /* 2026-12-20 */
 

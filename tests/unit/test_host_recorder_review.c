@@ -10,10 +10,11 @@
 #include <unistd.h>
 
 #include "file_wal.h"
-#include "query_engine.h"
+#include "hour_rollup.h"
 #include "recorder_monitor_private.h"
+#include "row_batch.h"
 #include "rows.h"
-#include "store_series.h"
+#include "series_store.h"
 
 #define FIRST_DAY INT64_C(20790) /* 2026-12-03 */
 #define START_S   (FIRST_DAY * 86400)

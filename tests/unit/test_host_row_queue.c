@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "row_queue.h"
 #include "rows.h"
 
 #define ROW_COUNT 6000

@@ -8,11 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "file_wal.h"
+#include "row_batch.h"
 #include "rows.h"
+#include "series_scan.h"
+#include "series_store.h"
 #include "store_row.h"
 #include "store_series_private.h"
+#include "wall_clock.h"
 
 #define STREAM      "s"
 #define START_S     INT64_C(1767139200) /* 2025-12-31 */

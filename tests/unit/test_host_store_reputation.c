@@ -5,7 +5,8 @@
  */
 #include "rows.h"
 
-#include "analysis_training.h"
+#include "fault.h"
+#include "store_folder.h"
 
 #include <stdio.h>
 #include <stdlib.h>

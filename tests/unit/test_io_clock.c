@@ -3,12 +3,11 @@
  *
  * Tests: host room io.
  */
-#include "base_io.h"
-
 #include <stdio.h>
 #include <time.h>
 
 #include "rows.h"
+#include "wall_clock.h"
 
 #define SECOND_US INT64_C(1000000)
 

@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "base_platform.h"
+#include "directories.h"
 #include "rows.h"
 
 /* More than one read of the directory returns. */

@@ -8,7 +8,7 @@
 #include <dirent.h>
 #include <errno.h>
 
-#include "base_io.h"
+#include "directories.h"
 #include "rows.h"
 
 static unsigned read_count;

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "base_io.h"
 #include "rows.h"
+#include "unique_names.h"
 
 static const struct numbering {
     const char *name;

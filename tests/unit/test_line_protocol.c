@@ -1,15 +1,14 @@
 /*
  * test_line_protocol.c: splits, parses and detects InfluxDB line protocol.
  *
- * Tests: module protocol/message, "Line protocol" in protocol_ingest.h.
+ * Tests: module protocol/message, line_protocol.h.
  */
-#include "protocol_ingest.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "line_protocol.h"
 #include "rows.h"
 
 #define NOW_NS 77

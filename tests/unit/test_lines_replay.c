@@ -4,11 +4,10 @@
  * Tests: protocol/lines. The position of a followed file counts rows and text
  * lines, so a parser that resumes anywhere must produce as many of each.
  */
-#include "protocol_ingest.h"
-
 #include <stdio.h>
 #include <string.h>
 
+#include "lines.h"
 #include "rows.h"
 
 #define NOW "2026-01-02T03:04:05Z"

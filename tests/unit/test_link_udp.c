@@ -7,6 +7,7 @@
 
 #ifdef QRES_HAVE_UV
 
+#include "link_udp.h"
 #include "made_links.h"
 #include "swarm_fleet_private.h"
 

@@ -6,6 +6,7 @@
 #include "rows.h"
 
 #include "made_masks.h"
+#include "mask_audit.h"
 #include "swarm_masking_private.h"
 
 enum { BOUND = 1024 };

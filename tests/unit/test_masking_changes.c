@@ -7,6 +7,7 @@
 
 #define MADE_MASKS 32
 #include "made_masks.h"
+#include "mask_post.h"
 #include "swarm_masking_private.h"
 
 enum { COUNT = 5, ALL = 31, OVERHEAD = 60, INTERVAL_US = 1000000000 };

@@ -11,9 +11,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fault.h"
 #include "made_masks.h"
+#include "mask_post.h"
+#include "mask_seat.h"
+#include "mask_storage.h"
 #include "qres/fix.h"
-#include "swarm_masking.h"
 
 enum { SEATS = 6, DIMENSION = 3, QUEUE = 4096, LIAR = 5 };
 

@@ -11,7 +11,6 @@
 
 #include "made_masks.h"
 #include "swarm_crypto.h"
-#include "swarm_masking.h"
 
 enum { COUNT = 5, ALL = 31, STAYING = 31 & ~8, LINE_MAX = 16384 };
 

@@ -5,7 +5,7 @@
  */
 #include "rows.h"
 
-#include "swarm_fleet.h"
+#include "swarm_founding.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fault.h"
 #include "swarm_crypto.h"
 
 enum { NODES = 12 };

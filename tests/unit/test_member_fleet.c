@@ -5,6 +5,8 @@
  */
 #include "rows.h"
 
+#include "fault.h"
+#include "fleet_view.h"
 #include "swarm_fleet_private.h"
 
 #include <stdio.h>

@@ -5,6 +5,7 @@
  */
 #include "hosted_swarm.h"
 
+#include "member_disk.h"
 #include "swarm_member_private.h"
 
 enum { MOMENTS = 200 };

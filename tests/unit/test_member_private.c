@@ -5,8 +5,6 @@
  */
 #include "hosted_swarm.h"
 
-#include "swarm_member.h"
-
 /* Values that BFP-16 keeps. */
 static const int32_t release[QRES_LAG_COUNT] = {8192, -4096, 2048, 0,
                                                 64,   -128,  1024, 16384};

@@ -6,9 +6,12 @@
 #include <errno.h>
 #include <math.h>
 
-#include "base_io.h"
+#include "directories.h"
+#include "fault.h"
 #include "qres/hash.h"
 #include "rows.h"
+#include "state_file.h"
+#include "wall_clock.h"
 
 #define THREAD_COUNT    4
 #define IN_TOP(name)    STATE_PATH("%s/%s", top, name)

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "rows.h"
-#include "text_codec.h"
+#include "sample_array.h"
 
 struct header {
     const char *name;

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "number_format.h"
 #include "rows.h"
-#include "text_number.h"
 #include "text_shape_private.h"
 
 #define SHAPES  1500

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "rows.h"
-#include "text_number.h"
+#include "text_table.h"
 
 #define ROWS                                                                   \
     "2025-06-01 00:00,15.0,50\n2025-06-01 00:15,15.5,51\n"                     \

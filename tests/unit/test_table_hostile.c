@@ -10,7 +10,6 @@
 #include "qres/bits.h"
 #include "rows.h"
 #include "text_csv.h"
-#include "text_number.h"
 
 #define ROWS 60000
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "meaning.h"
 #include "rows.h"
 #include "table_round.h"
 #include "text_codec_private.h"

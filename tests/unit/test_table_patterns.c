@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "pattern_page.h"
 #include "rows.h"
-#include "text_number.h"
 #include "text_shape.h"
 
 #define COUNT 2000

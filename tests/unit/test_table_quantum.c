@@ -7,8 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "quantum.h"
 #include "rows.h"
-#include "text_number.h"
+#include "text_table.h"
 
 #define COUNT 4000
 

@@ -1,14 +1,15 @@
 /*
  * test_table_union.c: tables with like columns put together as one.
  *
- * Tests of host/text, "Joined tables" in text_codec.h.
+ * Tests of host/text, table_union.h.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "fault.h"
 #include "rows.h"
-#include "text_codec.h"
+#include "table_union.h"
 
 #define TEXTS 4
 

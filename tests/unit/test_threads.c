@@ -3,8 +3,8 @@
  *
  * Tests: host room threads. Under the preset tsan, races are failures.
  */
-#include "base_io.h"
 #include "drawn_table.h"
+#include "thread_pool.h"
 
 #define TASKS 1000
 

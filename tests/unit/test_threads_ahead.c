@@ -3,8 +3,8 @@
  *
  * Tests: host room threads. Under the preset tsan, races are failures.
  */
-#include "base_io.h"
 #include "rows.h"
+#include "thread_pool.h"
 
 #define SLOTS_MAX 7
 #define THINGS    2000

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "base_io.h"
 #include "rows.h"
+#include "thread_pool.h"
 
 #define PIECES 300
 #define NEVER  UINT32_MAX

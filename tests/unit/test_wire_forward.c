@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "replica_forward_private.h"
+#include "row_batch.h"
 #include "rows.h"
 
 #define GOLDEN "tests/golden/1.3/forward/"

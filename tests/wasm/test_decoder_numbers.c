@@ -10,11 +10,11 @@
 #include <string.h>
 
 #include "computed_tables.h"
+#include "digits.h"
 #include "evidence.h"
 #include "qres/bits.h"
 #include "qres/fix.h"
 #include "qres/hash.h"
-#include "text_number.h"
 
 #define CASES 20000
 #define SIZE  400 /* of texts */

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_detection.h"
 #include "analysis_drawing.h"
+#include "anomaly_scan.h"
 #include "base_json.h"
 #include "choices.h"
 #include "interrupt.h"

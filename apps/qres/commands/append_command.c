@@ -1,23 +1,21 @@
 /*
  * append_command.c: qres append: more rows at the end of a file.
  *
- * Program: qres. The work is done by "Append job" in file_write.h.
+ * Program: qres. The work is done by "Append job" in append_job.h.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "base_json.h"
 #include "choices.h"
-#include "file_container.h"
 #include "file_dataset.h"
 #include "file_wal.h"
-#include "file_write.h"
 #include "joining.h"
 #include "merge_command.h"
 #include "progress_bar.h"
 #include "say_counts.h"
+#include "visible.h"
 
 /* What the attempts of one append share. */
 struct append_attempts {

@@ -8,10 +8,11 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
-#include "base_io.h"
 #include "options.h"
 #include "replica_backup.h"
-#include "store_archive.h"
+#include "state_paths.h"
+#include "visible.h"
+#include "wall_clock.h"
 
 #define SNAPSHOT_FILES_WANTED 65536
 

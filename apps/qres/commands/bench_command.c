@@ -8,11 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "base_json.h"
 #include "bench.h"
 #include "choices.h"
-#include "file_container.h"
 #include "sample_input.h"
 
 #define CODERS_MAX 16

@@ -13,6 +13,7 @@
 #include "options.h"
 #include "reading.h"
 #include "say_counts.h"
+#include "visible.h"
 
 static const char *plural(uint64_t count) {
     return count == 1 ? "" : "s";

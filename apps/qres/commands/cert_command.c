@@ -15,10 +15,11 @@
 
 #include "base_collections.h"
 #include "cert_renew.h"
-#include "store_archive.h"
+#include "certificate_file.h"
+#include "issuer.h"
+#include "member_disk.h"
+#include "state_paths.h"
 #include "swarm_crypto.h"
-#include "swarm_fleet.h"
-#include "swarm_member.h"
 
 enum { PATH_SIZE = 4096 };
 

@@ -4,6 +4,7 @@
  * Program: qres. Spec: spec/certificates.md.
  */
 #include "swarm_actions.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -14,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "swarm_fleet.h"
-#include "swarm_member.h"
+#include "certificate_file.h"
+#include "member_disk.h"
+#include "swarm_growth.h"
 
 static bool is_signed(const struct certificate_file *file,
                       const struct qres_swarm_policy *policy) {

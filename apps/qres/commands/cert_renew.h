@@ -6,8 +6,8 @@
 #ifndef QRES_APP_CERT_RENEW_H
 #define QRES_APP_CERT_RENEW_H
 
+#include "certificate_file.h"
 #include "options.h"
-#include "swarm_fleet.h"
 
 enum exit_code run_cert_renew(const struct options *options);
 

@@ -10,7 +10,8 @@
 #include "base_os.h"
 #include "options.h"
 #include "replica_backup.h"
-#include "store_archive.h"
+#include "state_file.h"
+#include "state_paths.h"
 
 static bool is_state_good(const struct state_check *check) {
     return check->problems.count == 0 && check->fault.result == QRES_OK;

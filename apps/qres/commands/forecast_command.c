@@ -8,12 +8,13 @@
 #include <string.h>
 
 #include "analysis_hourly.h"
-#include "base_io.h"
 #include "choices.h"
 #include "options.h"
+#include "wall_clock.h"
 
 #ifndef QRES_PORTABLE_ONLY
-#include "store_archive.h"
+#include "databases.h"
+#include "day_files.h"
 #endif
 
 /* Enough for two significant digits of the narrowest interval. */

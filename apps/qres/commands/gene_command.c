@@ -8,9 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_training.h"
+#include "assembler.h"
 #include "base_collections.h"
 #include "base_json.h"
+#include "bottleneck_gene.h"
 #include "choices.h"
 #include "interrupt.h"
 #include "qres-files.h"

@@ -1,7 +1,7 @@
 /*
  * joining.c: --join: what is said of the files that become one table.
  *
- * Program: qres. The work is done by "Joined input" in file_write.h.
+ * Program: qres. The work is done by joined.h.
  */
 #include "joining.h"
 
@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "file_dataset.h"
-#include "file_write.h"
 #include "say_counts.h"
 #include "say_inputs.h"
+#include "visible.h"
 
 /* ---- the report --------------------------------------------------------- */
 

@@ -1,13 +1,14 @@
 /*
  * joining.h: --join: what is said of the files that become one table.
  *
- * Program: qres. The work is done by "Joined input" in file_write.h.
+ * Program: qres. The work is done by joined.h.
  */
 #ifndef QRES_APP_JOINING_H
 #define QRES_APP_JOINING_H
 
+#include "append_job.h"
 #include "base_json.h"
-#include "file_write.h"
+#include "joined.h"
 #include "options.h"
 
 /*

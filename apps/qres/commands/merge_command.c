@@ -8,10 +8,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base_io.h"
 #include "base_json.h"
 #include "interrupt.h"
 #include "reading.h"
+#include "thread_pool.h"
+#include "visible.h"
 
 static int on_merge_progress(void *context, uint64_t done, uint64_t total) {
     struct merging *task = context;

@@ -12,9 +12,9 @@
 #include <time.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
 #include "swarm_crypto.h"
+#include "wall_clock.h"
 
 #define URL_DEFAULT   "http://localhost:7380"
 #define TIMEOUT_MAX_S 1e8

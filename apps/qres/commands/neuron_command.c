@@ -10,13 +10,13 @@
 #include <string.h>
 
 #include "analysis_drawing.h"
-#include "analysis_training.h"
 #include "base_collections.h"
 #include "base_json.h"
 #include "choices.h"
 #include "interrupt.h"
 #include "options.h"
 #include "sample_input.h"
+#include "trace.h"
 
 #define WIDTH      72 /* places of the timeline */
 #define EVENTS_MAX 12 /* that are told one by one */

@@ -15,12 +15,12 @@
 #include <unistd.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
 #include "base_os.h"
+#include "directories.h"
 #include "node_words.h"
 #include "options.h"
-#include "store_archive.h"
+#include "state_paths.h"
 
 enum { CHECK_TIMEOUT_S = 30 };
 

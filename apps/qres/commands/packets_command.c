@@ -14,6 +14,7 @@
 #include "options.h"
 #include "radio_telemetry.h"
 #include "sample_input.h"
+#include "visible.h"
 
 static void report(const struct packet_link *own,
                    const struct packet_counts *counts,

@@ -14,7 +14,8 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "analysis_training.h"
+#include "sample_set.h"
+#include "swarm_crypto.h"
 #include "swarm_proof.h"
 
 #define UNIT   65536.0  /* of Q16.16 */

@@ -1,7 +1,7 @@
 /*
  * query_command.c: qres query: prints the recorded rows of a stream.
  *
- * Program: qres. "Archive query" in query_engine.h reads them, also while the
+ * Program: qres. "Archive query" in archive_query.h reads them, also while the
  * recorder runs.
  */
 #include <errno.h>
@@ -11,15 +11,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "archive_query.h"
 #include "base_os.h"
 #include "choices.h"
+#include "day_files.h"
+#include "directories.h"
 #include "interrupt.h"
 #include "options.h"
-#include "query_engine.h"
 #include "query_influxql.h"
+#include "query_time.h"
 #include "replica_backup.h"
-#include "store_archive.h"
+#include "state_paths.h"
+#include "stream_delete.h"
+#include "visible.h"
+#include "wall_clock.h"
 
 #define INFLUXQL_POINT_MAX 20000000
 

@@ -9,9 +9,9 @@
 #include "choices.h"
 #include "interrupt.h"
 #include "radio_telemetry.h"
-#include "radio_uplink.h"
 #include "sample_input.h"
 #include "stream_simulate.h"
+#include "uplink_message.h"
 
 /* The link by itself, for a receiver that gets datagrams. */
 static int write_link(const struct telemetry_link *link, const char *path,

@@ -40,8 +40,7 @@ bool is_masked_init(const struct options *options);
 enum exit_code read_validity(const char *command, const struct options *options,
                              uint64_t *seconds);
 /*
- * Reports a fault of "Swarm growth" in swarm_fleet.h; a refusal has exit code
- * 1.
+ * Reports a fault of swarm_growth.h; a refusal has exit code 1.
  */
 enum exit_code say_issuer_fault(const struct fault *fault, const char *name);
 

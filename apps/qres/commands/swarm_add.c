@@ -4,6 +4,7 @@
  * Program: qres.
  */
 #include "swarm_actions.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -13,10 +14,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "query_engine.h"
-#include "swarm_fleet.h"
-#include "swarm_masking.h"
+#include "certificate_file.h"
+#include "mask_storage.h"
+#include "query_time.h"
+#include "swarm_founding.h"
+#include "swarm_growth.h"
 #include "swarm_traffic.h"
 
 enum exit_code read_validity(const char *command, const struct options *options,

@@ -10,8 +10,9 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include "mask_storage.h"
 #include "privacy_options.h"
-#include "swarm_fleet.h"
+#include "swarm_founding.h"
 
 /* "day", "12 h", "300 s" */
 static void write_span(uint32_t seconds, char out[16]) {

@@ -4,6 +4,7 @@
  * Program: qres.
  */
 #include "swarm_actions.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -13,10 +14,14 @@
 #include <string.h>
 
 #include "analysis_hourly.h"
-#include "base_io.h"
+#include "certificate_file.h"
+#include "day_files.h"
+#include "issuer.h"
+#include "link_udp.h"
+#include "mask_round.h"
 #include "qres/neighbourhood.h"
-#include "store_archive.h"
-#include "swarm_fleet.h"
+#include "qres/watch.h"
+#include "swarm_founding.h"
 #include "swarm_traffic.h"
 #include "swarm_training.h"
 

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analysis_training.h"
 #include "base_json.h"
 #include "model_client.h"
 #include "qres/trust.h"
+#include "sample_set.h"
 #include "swarm_actions.h"
 
 static int number_size(const char *text) {

@@ -7,7 +7,9 @@
  * recorder's model may have advanced since training started.
  */
 #include "model_client.h"
+#include "output.h"
 #include "swarm_actions.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -16,10 +18,9 @@
 #include <sys/stat.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
 #include "interrupt.h"
-#include "swarm_member.h"
+#include "model_file.h"
 
 #define CATCH_UP_S 60.0 /* without --timeout */
 

@@ -3,6 +3,7 @@
  *
  * Program: qres.
  */
+#include "mask_storage.h"
 #include "swarm_traffic.h"
 
 #ifdef QRES_HAVE_SODIUM
@@ -15,7 +16,6 @@
 
 #include "base_cli.h"
 #include "base_collections.h"
-#include "swarm_fleet.h"
 
 enum { QUANTITY_SIZE = 32, REPORTED_STEPS = 30 };
 

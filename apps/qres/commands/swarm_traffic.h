@@ -10,7 +10,8 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "swarm_fleet.h"
+#include "issuer.h"
+#include "swarm_founding.h"
 
 /* True if --daily-bytes is valid, but a gossiping swarm cannot meet it. */
 bool gossip_exceeds_budget(const struct swarm_founding *founding,

@@ -3,6 +3,7 @@
  *
  * Program: qres. Spec: spec/protocol.md 1.1.
  */
+#include "swarm_crypto.h"
 #include "swarm_training.h"
 
 #ifdef QRES_HAVE_SODIUM
@@ -12,7 +13,7 @@
 #include <stdio.h>
 
 #include "base_collections.h"
-#include "swarm_member.h"
+#include "model_file.h"
 #include "swarm_privacy.h"
 
 enum {

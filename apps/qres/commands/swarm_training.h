@@ -10,7 +10,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include "swarm_fleet.h"
+#include "swarm_founding.h"
 
 /* Returns a given option that only a committee swarm has, or NULL. */
 const char *find_training_option(const struct options *options);

@@ -1,18 +1,18 @@
 /*
  * train_command.c: qres train: the prior of a fleet, from its files.
  *
- * Program: qres. The work is done by "Fleet priors" in analysis_training.h.
+ * Program: qres. The work is done by "Fleet priors" in trainer.h.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "analysis_training.h"
 #include "base_json.h"
 #include "choices.h"
-#include "file_container.h"
 #include "interrupt.h"
 #include "options.h"
+#include "trainer.h"
+#include "visible.h"
 
 static int print_bytes(const char *name, const uint8_t *bytes, size_t size,
                        struct output *out, struct fault *fault) {

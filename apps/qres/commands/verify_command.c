@@ -10,6 +10,7 @@
 #include "choices.h"
 #include "options.h"
 #include "reading.h"
+#include "visible.h"
 
 #define VERDICT_FAULTS_MAX 20 /* see struct qres_checked */
 

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_detection.h"
 #include "analysis_drawing.h"
 #include "choices.h"
 #include "interrupt.h"

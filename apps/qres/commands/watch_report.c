@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analysis_detection.h"
 #include "base_json.h"
 #include "say.h"
 

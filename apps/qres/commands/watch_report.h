@@ -6,7 +6,7 @@
 #ifndef QRES_APP_WATCH_REPORT_H
 #define QRES_APP_WATCH_REPORT_H
 
-#include "analysis_detection.h"
+#include "watch_tables.h"
 
 void watch_print(const struct watch_tables *all);
 void watch_print_json(const struct watch_tables *all);

@@ -7,7 +7,7 @@
 #define QRES_APP_UPLINK_ARGUMENTS_H
 
 #include "options.h"
-#include "radio_uplink.h"
+#include "planner.h"
 
 /* Parses --schema, which must be present. */
 enum exit_code uplink_argument_schema(const struct options *options,

@@ -8,12 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "query_engine.h"
-#include "radio_uplink.h"
-#include "table_format.h"
+#include "archive_query.h"
+#include "format_table.h"
 #include "uplink_actions.h"
 #include "uplink_arguments.h"
+#include "wall_clock.h"
 
 #define PROBLEM_SHOWN_MAX 10
 #define NOTICE_SHOWN_MAX  100

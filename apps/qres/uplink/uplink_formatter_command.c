@@ -5,8 +5,9 @@
  */
 #include <stdio.h>
 
-#include "radio_uplink.h"
+#include "base_collections.h"
 #include "uplink_actions.h"
+#include "uplink_schema.h"
 
 enum exit_code run_uplink_formatter(const struct options *options) {
     struct qres_buffer script = {0};

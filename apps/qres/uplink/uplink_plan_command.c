@@ -6,7 +6,6 @@
  */
 #include <inttypes.h>
 
-#include "radio_uplink.h"
 #include "uplink_actions.h"
 #include "uplink_arguments.h"
 #include "uplink_plan_report.h"

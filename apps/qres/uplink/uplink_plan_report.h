@@ -6,7 +6,7 @@
 #ifndef QRES_APP_UPLINK_PLAN_REPORT_H
 #define QRES_APP_UPLINK_PLAN_REPORT_H
 
-#include "radio_uplink.h"
+#include "planner.h"
 
 struct plan_report {
     const struct planner_table *table;

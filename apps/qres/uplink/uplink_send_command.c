@@ -8,11 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "radio_telemetry.h"
-#include "radio_uplink.h"
 #include "uplink_actions.h"
 #include "uplink_arguments.h"
+#include "wall_clock.h"
 
 #define DATAGRAM_GAP_MS 2 /* so that the receiver's socket does not overflow */
 

@@ -56,7 +56,7 @@ def call_array(
     function: Any,
     arguments: tuple[Any, ...],
 ) -> Any:
-    """Runs a function of file_library.h, and returns a buffer that owns its result."""
+    """Runs a function of files_arrays.h, and returns a buffer that owns its result."""
     try:
         call = IDLE.pop()
     except IndexError:

@@ -1,6 +1,6 @@
 """arrow.py: Arrow streams in capsules, and what a file records of their schema.
 
-None of this requires pyarrow. host/table/format/table_format.h describes the items that
+None of this requires pyarrow. host/table/format/arrow_data.h describes the items that
 the library stores in a column's origin and in the note.
 """
 

@@ -61,7 +61,7 @@ class SeriesPart:
     stop_ns: int
 
     def run(self, function: Any, *arguments: Any) -> Any:
-        """Calls a function of store_series.h, and returns its table."""
+        """Calls a function of series_scan.h, and returns its table."""
         archive, stream = os.path.split(self.path)
         calls = Calls(stream)
         request = ffi.new("struct series_request *", [

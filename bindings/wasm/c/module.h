@@ -7,8 +7,7 @@
 #ifndef QRES_WASM_MODULE_H
 #define QRES_WASM_MODULE_H
 
-#include "file_library.h"
-#include "text_number.h"
+#include "open_file.h"
 
 #ifdef __wasm__
 #define EXPORT(name) __attribute__((export_name(name)))

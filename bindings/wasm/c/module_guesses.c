@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_training.h"
 #include "module.h"
 #include "module_samples.h"
+#include "trace.h"
 
 #define TAPS QRES_LAG_COUNT
 

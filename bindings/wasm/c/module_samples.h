@@ -6,8 +6,8 @@
 #ifndef QRES_WASM_MODULE_SAMPLES_H
 #define QRES_WASM_MODULE_SAMPLES_H
 
-#include "analysis_training.h"
 #include "module.h"
+#include "sample_set.h"
 
 /* Into a zeroed set, which is to be closed after an error as well. */
 int module_samples(const struct module_table *table, uint32_t column,

@@ -3,6 +3,7 @@
  *
  * Bindings: wasm.
  */
+#include "files_rows.h"
 #include "module.h"
 #include "table_batch.h"
 

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_library.h"
-#include "file_write.h"
+#include "compress_job.h"
+#include "files_rows.h"
 #include "module.h"
 
 #define NS_A_MS 1000000

@@ -8,10 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "analysis_detection.h"
-#include "file_library.h"
 #include "lent_file.h"
 #include "module.h"
+#include "watch_tables.h"
 
 #define NAME "table"
 

@@ -15,8 +15,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "directories.h"
 #include "file_wal.h"
+#include "input.h"
 #include "lent_file.h"
 
 int folder_sync(const char *path) {

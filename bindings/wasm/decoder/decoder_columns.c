@@ -11,9 +11,9 @@
 #include "decoder_kinds.h"
 #include "decoder_typed.h"
 #include "decoder_zone.h"
-#include "file_container.h"
-#include "text_codec.h"
-#include "text_number.h"
+#include "number_format.h"
+#include "number_text.h"
+#include "source_format.h"
 
 #define EXPORT(name) __attribute__((export_name(name)))
 #define NS_A_MS      1000000

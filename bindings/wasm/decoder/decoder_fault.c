@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base_io.h"
+#include "fault.h"
 #include "qres/file.h"
 
 int fault_set(struct fault *fault, int result, const char *format, ...) {

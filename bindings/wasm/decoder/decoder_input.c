@@ -5,7 +5,8 @@
  */
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "input.h"
 
 void input_memory(struct input *input, const uint8_t *bytes, size_t size) {
     *input = (struct input){

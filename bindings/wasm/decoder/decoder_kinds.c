@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_role.h"
 #include "decoder_zone.h"
-#include "file_container.h"
-#include "text_codec.h"
-#include "text_number.h"
+#include "fields_note.h"
+#include "number_format.h"
 
 #define DAY_NS     INT64_C(86400000000000)
 #define FIELDS_TAG "fields\n"

@@ -6,7 +6,8 @@
 #ifndef QRES_DECODER_KINDS_H
 #define QRES_DECODER_KINDS_H
 
-#include "file_container.h"
+#include "fault.h"
+#include "file_meanings.h"
 
 enum decoder_kind { KIND_NUMBER, KIND_TIME, KIND_OTHER };
 

@@ -3,7 +3,8 @@
  *
  * Bindings: wasm, decoder. This function overrides that of file_reader.c.
  */
-#include "file_container.h"
+#include "fault.h"
+#include "file_reader.h"
 
 int file_reader_refuse(const struct file_reader *reader, struct fault *fault) {
     (void)reader;

@@ -10,8 +10,8 @@
 
 #include <stdlib.h>
 
+#include "number_format.h"
 #include "table_batch.h"
-#include "text_number.h"
 
 #define NS_PER_US 1000
 

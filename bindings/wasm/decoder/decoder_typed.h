@@ -6,9 +6,10 @@
 #ifndef QRES_DECODER_TYPED_H
 #define QRES_DECODER_TYPED_H
 
-#include "file_read.h"
+#include "fault.h"
+#include "format_table.h"
 #include "table_batch.h"
-#include "table_format.h"
+#include "typed_table.h"
 
 /* Zeroed before its first schema. Functions return 0 or a negative code. */
 struct decoder_typed {

@@ -6,7 +6,7 @@
 #ifndef QRES_DECODER_ZONE_H
 #define QRES_DECODER_ZONE_H
 
-#include "text_number.h"
+#include "text_table.h"
 
 /*
  * Seconds east of Greenwich of what all times of a column end with: nothing,

@@ -66,7 +66,7 @@ static void fill_logistic(void) {
 #ifndef QRES_WITHOUT_THREES
 uint8_t qres_threes[1000][2][4];
 
-/* See "Three-digit groups" in text_number.h. */
+/* See "Three-digit groups" in digits.h. */
 static void fill_threes(void) {
     for (int i = 0; i < 1000; i++) {
         uint8_t *whole = qres_threes[i][0];

@@ -3,7 +3,7 @@
  *
  * Bindings: wasm.
  */
-#include "file_container.h"
+#include "file_reader.h"
 
 int decode_ahead_is_full(const struct decode_ahead *ahead) {
     (void)ahead;

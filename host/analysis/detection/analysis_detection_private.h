@@ -1,12 +1,18 @@
 /*
  * analysis_detection_private.h: declarations that only this module uses.
  *
- * Module: analysis/detection. Other modules include analysis_detection.h.
+ * Module: analysis/detection.
  */
 #ifndef QRES_HOST_ANALYSIS_DETECTION_PRIVATE_H
 #define QRES_HOST_ANALYSIS_DETECTION_PRIVATE_H
 
-#include "analysis_detection.h"
+#include "qres/anomaly.h"
+#include "watcher.h"
+
+struct anomaly_grouper;
+struct fault;
+struct watch_table;
+struct watch_tables;
 
 /* ==== Watch sensor (watch_sensor.c) ======================================= */
 
@@ -146,7 +152,7 @@ int watch_readings_feed(struct watch_tables *all, struct watch_table *table,
 
 /* ==== Watcher parts ======================================================= */
 
-/* What the files behind "Watcher" in analysis_detection.h share. */
+/* What the files behind "Watcher" in watcher.h share. */
 
 #define WATCH_DAY  24 /* hours */
 #define WATCH_WEEK 168

@@ -8,6 +8,8 @@
  * therefore measures how abruptly the series changed.
  */
 #include "analysis_detection_private.h"
+#include "anomaly_events.h"
+#include "qres/waveform.h"
 
 #include <ctype.h>
 #include <float.h>

@@ -10,8 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_detection.h"
-#include "base_io.h"
+#include "anomaly_scan.h"
+#include "c_locale.h"
+#include "fault.h"
 
 /* ---- columns ------------------------------------------------------------ */
 

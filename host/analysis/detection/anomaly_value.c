@@ -4,6 +4,8 @@
  * Module: analysis/detection. Spec: spec/anomaly.md 1.
  */
 #include "analysis_detection_private.h"
+#include "anomaly_events.h"
+#include "qres/waveform.h"
 
 #include <float.h>
 #include <math.h>

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "analysis_detection_private.h"
-#include "base_io.h"
+#include "fault.h"
 
 #define REFERENCE_MAX 4
 #define TEST_DAYS     3

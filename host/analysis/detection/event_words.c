@@ -3,7 +3,7 @@
  *
  * Module: analysis/detection.
  */
-#include "analysis_detection.h"
+#include "watcher.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-#include "file_library.h"
+#include "fault.h"
+#include "watch_tables.h"
 
 #define CANDIDATES_MAX 16 /* each costs a pass over its column */
 

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "analysis_detection.h"
-#include "base_io.h"
+#include "c_locale.h"
+#include "watch_tables.h"
 
 struct qres_sensors {
     struct watch_tables tables;

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "analysis_detection_private.h"
-#include "base_io.h"
+#include "fault.h"
 
 #define LEAST_S      (6 * 3600)  /* beside neighbours that move */
 #define LEAST_LONE_S (24 * 3600) /* without */

@@ -9,7 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_library.h"
+#include "open_file.h"
+#include "text_shape.h"
+#include "watch_tables.h"
 
 /* ---- fields ------------------------------------------------------------- */
 

@@ -3,13 +3,14 @@
  *
  * Module: analysis/detection. Cells that are there stay as they are spelled.
  */
-#include "analysis_detection.h"
+#include "watch_tables.h"
 
 #include <math.h>
 #include <stdio.h>
 
 #include "base_collections.h"
-#include "file_library.h"
+#include "files_rows.h"
+#include "open_file.h"
 
 #define ESTIMATE_SIZE 64
 

@@ -3,7 +3,8 @@
  *
  * Module: analysis/detection.
  */
-#include "analysis_detection.h"
+#include "base_platform.h"
+#include "watch_tables.h"
 
 #include <stdarg.h>
 #include <stdio.h>

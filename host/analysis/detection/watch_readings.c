@@ -10,7 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "native_only.h"
+#include "watch_tables.h"
 
 #define LOADED_MAX ((size_t)1 << 25) /* values, unless one column has more */
 #define HOLD_MIN_S 300               /* between repetitions of a held value */

@@ -4,6 +4,7 @@
  * Module: analysis/detection.
  */
 #include "analysis_detection_private.h"
+#include "watcher.h"
 
 #include <math.h>
 #include <stdlib.h>

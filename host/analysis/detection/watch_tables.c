@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_library.h"
+#include "files_dates.h"
+#include "native_only.h"
+#include "open_file.h"
+#include "watch_tables.h"
 
 #define HOUR_S    3600
 #define QUARTER_S 900

@@ -9,6 +9,7 @@
 
 #include "qres/fix.h"
 #include "qres/watch.h"
+#include "watcher.h"
 
 #define WEEKS   672 /* hours that tell what a sensor measures */
 #define LOG_ONE 65536.0

@@ -4,6 +4,7 @@
  * Module: analysis/detection. Spec: spec/arithmetic.md 8.
  */
 #include "analysis_detection_private.h"
+#include "watcher.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -6,9 +6,13 @@
 #ifndef QRES_HOST_ANALYSIS_DRAWING_H
 #define QRES_HOST_ANALYSIS_DRAWING_H
 
-#include "analysis_detection.h"
-#include "analysis_training.h"
-#include "base_io.h"
+#include "base_platform.h"
+
+struct anomaly_scan;
+struct fault;
+struct output;
+struct trace;
+struct watch_tables;
 
 /* ==== Anomaly SVG (anomaly_svg.c) ========================================= */
 

@@ -9,7 +9,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "analysis_detection.h"
+#include "anomaly_scan.h"
+#include "fault.h"
+#include "output.h"
 
 #define PLOT_LEFT    96.0
 #define PLOT_PIXELS  860

@@ -10,7 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "output.h"
+#include "utf8.h"
 
 void svg_begin(struct svg *svg, double width, double height) {
     svg_print(svg,

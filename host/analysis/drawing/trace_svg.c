@@ -5,6 +5,9 @@
  * many: then it shows the least and the most of them.
  */
 #include "analysis_drawing_private.h"
+#include "fault.h"
+#include "output.h"
+#include "trace.h"
 
 #include <math.h>
 

@@ -9,13 +9,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "analysis_detection.h"
 #include "base_collections.h"
-#include "base_io.h"
-#include "base_json.h"
 #include "qres-files.h"
 #include "store_row.h"
-#include "store_series.h"
+#include "watcher.h"
+
+struct json;
+struct series_filter;
 
 /* ==== Hour summary (hour_summary.c) ======================================= */
 
@@ -110,7 +110,7 @@ int hour_track_unpack(const struct hour_track *track,
  * time order, for the hours that start in the time range of `filter`. Its
  * fields are HOURS_FIELDS: a string and then integers.
  *
- * Returns 0, an error of "Series scan" in store_series.h, or the result of
+ * Returns 0, an error of "Series scan" in series_scan.h, or the result of
  * `put`.
  */
 int series_hours_read(const char *state, const char *stream,

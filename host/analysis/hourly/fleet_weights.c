@@ -9,8 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "base_json.h"
+#include "input.h"
+#include "state_file.h"
 
 #define VERSION    1
 #define TEXT_SIZE  16384 /* holds any file that the writer produces */

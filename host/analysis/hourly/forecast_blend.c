@@ -10,7 +10,6 @@
 #include <stdlib.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 
 #define DAY   ((size_t)24)
 #define WEEK  (7 * DAY)

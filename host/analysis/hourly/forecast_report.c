@@ -11,7 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "base_json.h"
+#include "wall_clock.h"
 
 #define HOUR_S          INT64_C(3600)
 #define STALE_S         (3 * HOUR_S)  /* after the start of the last hour */

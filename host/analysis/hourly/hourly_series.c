@@ -10,11 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_library.h"
+#include "number_table.h"
+#include "series_scan.h"
+#include "series_store.h"
 
 #ifndef QRES_PORTABLE_ONLY
-#include "store_archive.h"
-#include "store_series.h"
+#include "databases.h"
+#include "day_files.h"
 #endif
 
 #define HOUR_S    3600

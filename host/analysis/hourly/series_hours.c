@@ -5,6 +5,7 @@
  */
 #include "analysis_hourly.h"
 
+#include "series_scan.h"
 #include "store_row.h"
 #include "text_csv.h"
 

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "qres/hash.h"
+#include "utf8.h"
 
 #define ESCAPE_LENGTH 4  /* \xNN */
 #define SUFFIX_LENGTH 11 /* three dots and the checksum */

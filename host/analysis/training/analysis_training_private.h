@@ -1,12 +1,19 @@
 /*
  * analysis_training_private.h: declarations that only this module uses.
  *
- * Module: analysis/training. Other modules include analysis_training.h.
+ * Module: analysis/training.
  */
 #ifndef QRES_HOST_ANALYSIS_TRAINING_PRIVATE_H
 #define QRES_HOST_ANALYSIS_TRAINING_PRIVATE_H
 
-#include "analysis_training.h"
+#include <stdbool.h>
+
+#include "qres/base.h"
+
+struct fault;
+struct gene_shelf;
+struct qres_buffer;
+struct sample_set;
 
 /* ==== Autoencoder (autoencoder.c) ========================================= */
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_training.h"
+#include "assembler.h"
 #include "base_platform.h"
 #include "qres/fix.h"
 

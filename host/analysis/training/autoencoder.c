@@ -11,6 +11,7 @@
 
 #include "qres/bits.h"
 #include "qres/fix.h"
+#include "qres/summary.h"
 
 #define LAYERS    4
 #define WIDTH_MAX QRES_BOTTLENECK_INPUTS_MAX

@@ -3,7 +3,7 @@
  *
  * Module: analysis/training. Spec: spec/first_estimate.md 1.
  */
-#include "analysis_training.h"
+#include "bottleneck_gene.h"
 
 void bottleneck_block_get(const int32_t *vector, size_t length,
                           unsigned fraction, size_t index, int32_t *block) {

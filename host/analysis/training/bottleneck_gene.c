@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bottleneck_gene.h"
 #include "qres/bits.h"
 
 enum {

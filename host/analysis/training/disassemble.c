@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analysis_training.h"
+#include "assembler.h"
 #include "qres/fix.h"
 
 /* Where the text goes; QRES_DISASSEMBLY_MAX is never reached. */

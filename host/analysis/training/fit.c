@@ -3,7 +3,7 @@
  *
  * Module: analysis/training. Spec: spec/format.md 5.5, 5.11.
  */
-#include "analysis_training.h"
+#include "trainer.h"
 
 #include <stdlib.h>
 #include <string.h>

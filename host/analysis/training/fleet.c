@@ -3,13 +3,13 @@
  *
  * Module: analysis/training.
  */
-#include "analysis_training.h"
+#include "trainer.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "file_container.h"
-#include "file_write.h"
+#include "fault.h"
+#include "file_reader.h"
 
 /* Less says nothing that the shipped prior does not know. */
 #define RESIDUALS_MIN 4096

@@ -9,7 +9,10 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "fault.h"
+#include "input.h"
+#include "store_folder.h"
+#include "wall_clock.h"
 
 #define IMAGE_ROOM (4u << 20)
 #define NOT_FOUND                                                              \

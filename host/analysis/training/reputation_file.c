@@ -3,12 +3,13 @@
  *
  * Module: analysis/training.
  */
-#include "analysis_training.h"
+#include "store_folder.h"
 
 #include <stdlib.h>
 
-#include "base_io.h"
 #include "base_json.h"
+#include "fault.h"
+#include "output.h"
 
 static void write_authors(const struct qres_reputation *reputation,
                           struct json *json) {

@@ -9,11 +9,14 @@
 #include <string.h>
 
 #include "analysis_training_private.h"
-#include "base_io.h"
-#include "file_container.h"
-#include "file_library.h"
+#include "digits.h"
+#include "fault.h"
+#include "input.h"
+#include "number_table.h"
+#include "qres/file.h"
+#include "sample_set.h"
+#include "source_format.h"
 #include "text_encoding.h"
-#include "text_number.h"
 
 /* ---- the sensor's own width --------------------------------------------- */
 

@@ -3,13 +3,14 @@
  *
  * Module: analysis/training. Spec: spec/store.md 3.
  */
-#include "analysis_training.h"
+#include "store_folder.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "directories.h"
+#include "state_file.h"
 
 #define NAME_MAX_SIZE 200
 

@@ -3,17 +3,20 @@
  *
  * Module: analysis/training.
  */
-#include "analysis_training.h"
+#include "trace.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "describe.h"
+#include "fault.h"
+#include "native_only.h"
 #include "qres/residual.h"
+#include "qres/still.h"
 #include "qres/trend.h"
+#include "sample_set.h"
 
 #define SPREAD_MAX    ((uint64_t)1 << 54)
 #define CODED_MAX     13 /* bytes of a residual, at most */

@@ -11,7 +11,9 @@
 
 #include "base_collections.h"
 #include "base_json.h"
-#include "file_container.h"
+#include "fault.h"
+#include "sample_set.h"
+#include "source_format.h"
 #include "text_csv.h"
 
 /* What may be between the numbers of a text. */

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base_io.h"
+#include "base_platform.h"
 
 struct cli_parser {
     struct cli_line *line;

@@ -451,7 +451,7 @@ void interleave_samples(const struct sample_columns *columns, uint8_t *rows);
 /*
  * Parses and prints single integers, floats and byte strings. A parser returns
  * false for text that is invalid or out of range. The numbers of table cells
- * have more spellings; see "Number" in text_number.h.
+ * have more spellings; see "Number" in number_format.h.
  */
 
 #define SCALAR_TEXT_SIZE 32

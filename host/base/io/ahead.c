@@ -3,7 +3,8 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "c_locale.h"
+#include "thread_pool.h"
 
 #include <stdlib.h>
 

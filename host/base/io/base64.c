@@ -3,7 +3,7 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "base64.h"
 
 static const char alphabet[] =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";

@@ -1,12 +1,14 @@
 /*
  * base_io_private.h: declarations that only this module uses.
  *
- * Module: base/io. Other modules include base_io.h.
+ * Module: base/io.
  */
 #ifndef QRES_HOST_BASE_IO_PRIVATE_H
 #define QRES_HOST_BASE_IO_PRIVATE_H
 
-#include "base_io.h"
+struct fault;
+struct input;
+struct output;
 
 /* ==== Inflater (inflater.c) =============================================== */
 

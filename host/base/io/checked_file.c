@@ -3,11 +3,12 @@
  *
  * Module: base/io. Spec: spec/database_catalog.md.
  */
-#include "base_io.h"
+#include "state_file.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "fault.h"
 #include "qres/hash.h"
 
 #define SEAL_LINE_FORMAT "%08" PRIx32 "\n"

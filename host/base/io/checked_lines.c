@@ -3,11 +3,13 @@
  *
  * Module: base/io. Spec: spec/damage.md 1.
  */
-#include "base_io.h"
+#include "state_file.h"
 
 #include <errno.h>
 #include <inttypes.h>
 
+#include "directories.h"
+#include "fault.h"
 #include "qres/hash.h"
 
 #define LINE_PREFIX_SIZE 9 /* the checksum and a space */

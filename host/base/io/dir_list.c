@@ -3,7 +3,8 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "base_platform.h"
+#include "directories.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -3,13 +3,14 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "fault.h"
 
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "native_only.h"
 #include "qres/file.h"
 
 static int write_down(struct fault *fault, int result, const char *format,

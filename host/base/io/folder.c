@@ -3,13 +3,14 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "directories.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base_platform.h"
+#include "fault.h"
 
 /* To be freed; "." for a bare name. */
 static char *folder_of(const char *path) {

@@ -3,7 +3,9 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "fault.h"
+#include "input.h"
+#include "native_only.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,6 +6,8 @@
  * is refused, since whoever deletes the file would lose it.
  */
 #include "base_io_private.h"
+#include "fault.h"
+#include "input.h"
 
 #ifdef QRES_HAVE_ZLIB
 

@@ -3,13 +3,15 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "input.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base_collections.h"
+#include "fault.h"
+#include "native_only.h"
 
 int input_open(struct input *input, const char *path, struct fault *fault) {
     struct platform_status status;

@@ -17,6 +17,12 @@
 #include <string.h>
 
 #include "base_platform.h"
+#include "c_locale.h"
+#include "fault.h"
+#include "input.h"
+#include "native_only.h"
+#include "output.h"
+#include "utf8.h"
 
 #define HELD_SIZE ((size_t)1 << 16)
 #define SEND_SIZE ((uint64_t)8 << 20)

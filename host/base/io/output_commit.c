@@ -12,6 +12,10 @@
 #include <string.h>
 
 #include "base_io_private.h"
+#include "directories.h"
+#include "fault.h"
+#include "native_only.h"
+#include "output.h"
 
 /* ---- reverting ---------------------------------------------------------- */
 

@@ -4,6 +4,8 @@
  * Module: base/io. Format of gzip: RFC 1952.
  */
 #include "base_io_private.h"
+#include "fault.h"
+#include "input.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "output.h"
 
 #include <string.h>
 

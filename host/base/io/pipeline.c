@@ -5,7 +5,7 @@
  * free slots next, and else works as the others do. Pieces are numbered from
  * 0; number n is in slot n % slots.
  */
-#include "base_io.h"
+#include "thread_pool.h"
 
 #include "base_platform.h"
 

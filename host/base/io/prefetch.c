@@ -3,7 +3,7 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "thread_pool.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

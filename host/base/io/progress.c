@@ -3,7 +3,9 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "c_locale.h"
+#include "fault.h"
+#include "progress.h"
 
 int progress_tell(const struct progress *progress, uint64_t done,
                   uint64_t total, struct fault *fault) {

@@ -3,7 +3,9 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "fault.h"
+#include "input.h"
+#include "row_queue.h"
 
 #include <string.h>
 

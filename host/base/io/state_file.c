@@ -3,7 +3,11 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "directories.h"
+#include "fault.h"
+#include "input.h"
+#include "output.h"
+#include "state_file.h"
 
 #include <errno.h>
 #include <stdarg.h>

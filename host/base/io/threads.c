@@ -4,7 +4,8 @@
  * Module: base/io. Tasks are pages, a millisecond and more: one lock that
  * all take for the next one costs nothing beside them.
  */
-#include "base_io.h"
+#include "c_locale.h"
+#include "thread_pool.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,8 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "unique_names.h"
+#include "utf8.h"
 
 #include <stdio.h>
 #include <stdlib.h>

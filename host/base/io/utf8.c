@@ -3,7 +3,8 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "base_collections.h"
+#include "utf8.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -3,12 +3,15 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "visible.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base_collections.h"
+#include "fault.h"
+#include "output.h"
+#include "utf8.h"
 
 #define LINE_SIZE   1024
 #define ESCAPE_SIZE 4

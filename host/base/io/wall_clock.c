@@ -3,7 +3,7 @@
  *
  * Module: base/io.
  */
-#include "base_io.h"
+#include "wall_clock.h"
 
 #include <stdio.h>
 #include <time.h>

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "base_io.h"
+#include "utf8.h"
 
 size_t json_escape_next(const uint8_t *text, size_t rest, char *out,
                         size_t *written) {

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "base_io.h"
+#include "utf8.h"
 
 #define UNICODE_ESCAPE_SIZE 6 /* \u and four digits */
 

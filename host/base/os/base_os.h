@@ -15,7 +15,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "base_io.h"
+struct fault;
 
 /* ==== Child process (child_process.c) ===================================== */
 

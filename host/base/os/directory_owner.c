@@ -7,6 +7,7 @@
 #define _DEFAULT_SOURCE
 
 #include "base_os.h"
+#include "fault.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "wall_clock.h"
 
 #define SPAN_US UINT64_C(10000000) /* that a share of the processor is of */
 

@@ -197,7 +197,7 @@ int platform_mkdir(const char *path, uint32_t mode);
 int platform_rmdir(const char *path);
 
 /*
- * For "Directory listing" in base_io.h, which sorts the names. A listing
+ * For "Directory listing" in directories.h, which sorts the names. A listing
  * belongs to one thread.
  */
 struct platform_listing;
@@ -261,7 +261,7 @@ void platform_condition_broadcast(struct platform_condition *condition);
 
 /* ---- the process -------------------------------------------------------- */
 
-/* For "Wall clock" in base_io.h. */
+/* For wall_clock.h. */
 int64_t platform_real_time_us(void);
 uint64_t platform_monotonic_us(void);
 /* Like gmtime_r, also before 1970. False if the year overflows. */
@@ -283,8 +283,7 @@ struct platform_locale {
 };
 
 /*
- * For "C locale" in base_io.h: selects the C locale for this thread, and undoes
- * that.
+ * For c_locale.h: selects the C locale for this thread, and undoes that.
  */
 void platform_locale_enter(struct platform_locale *saved);
 void platform_locale_leave(const struct platform_locale *saved);

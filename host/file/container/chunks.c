@@ -3,7 +3,10 @@
  *
  * Module: file/container.
  */
+#include "fault.h"
 #include "file_container_private.h"
+#include "file_reader.h"
+#include "input.h"
 
 #include <stdlib.h>
 

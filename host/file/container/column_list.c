@@ -7,6 +7,9 @@
 
 #include "base_cli.h"
 #include "base_collections.h"
+#include "column_list.h"
+#include "fault.h"
+#include "source_format.h"
 
 static const char *listed_name(const struct column_list *list, uint32_t column,
                                char room[COLUMN_NAME_SIZE]) {

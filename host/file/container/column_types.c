@@ -9,7 +9,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "text_codec.h"
+#include "fault.h"
+#include "file_meanings.h"
+#include "source_format.h"
 
 #define TYPES_TAG_SIZE (sizeof COLUMN_TYPES_TAG - 1)
 

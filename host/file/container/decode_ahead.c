@@ -3,7 +3,7 @@
  *
  * Module: file/container.
  */
-#include "file_container.h"
+#include "file_reader.h"
 
 #include <stdlib.h>
 #include <string.h>

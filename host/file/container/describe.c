@@ -3,13 +3,15 @@
  *
  * Module: file/container.
  */
-#include "file_container.h"
+#include "describe.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "text_number.h"
+#include "digits.h"
+#include "qres/transform.h"
+#include "text_table.h"
 
 const char *method_name(enum qres_method method) {
     static const char *const names[QRES_METHOD_COUNT] = {

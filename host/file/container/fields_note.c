@@ -8,7 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_number.h"
+#include "fault.h"
+#include "fields_note.h"
+#include "file_reader.h"
+#include "input.h"
 
 #define TAG      "fields\n"
 #define TAG_SIZE (sizeof TAG - 1)

@@ -1,12 +1,20 @@
 /*
  * file_container_private.h: declarations that only this module uses.
  *
- * Module: file/container. Other modules include file_container.h.
+ * Module: file/container.
  */
 #ifndef QRES_HOST_FILE_CONTAINER_PRIVATE_H
 #define QRES_HOST_FILE_CONTAINER_PRIVATE_H
 
-#include "file_container.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct column_list;
+struct fault;
+struct file_chunk;
+struct file_reader;
+struct input;
 
 /* ==== Chunks (chunks.c) =================================================== */
 

@@ -4,11 +4,13 @@
  * Module: file/container. Shapes and side data mostly tell enough, so that few
  * pages of numbers are decoded.
  */
-#include "file_container.h"
+#include "file_meanings.h"
 
 #include <string.h>
 
-#include "text_codec.h"
+#include "fault.h"
+#include "header_cache.h"
+#include "source_format.h"
 
 static int take_schema(struct file_meanings *meanings,
                        const struct file_reader *reader, struct fault *fault) {

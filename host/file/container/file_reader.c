@@ -9,7 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "file_reader.h"
+#include "header_cache.h"
+#include "input.h"
+#include "prior_file.h"
+#include "source_format.h"
 
 #define STEP_SIZE ((size_t)1 << 16)
 #define STEP_MIN  ((size_t)1 << 12) /* opening a file needs only its head */

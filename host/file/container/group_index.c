@@ -8,7 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "file_reader.h"
+#include "group_index.h"
+#include "input.h"
+#include "native_only.h"
 
 static int add(struct group_index *index, const struct group_place *place,
                struct fault *fault) {

@@ -3,7 +3,9 @@
  *
  * Module: file/container.
  */
-#include "file_container.h"
+#include "header_cache.h"
+#include "input.h"
+#include "meaning.h"
 
 void header_cache_free(struct header_cache *cache) {
     qres_buffer_free(&cache->packed);

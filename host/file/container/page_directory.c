@@ -3,7 +3,11 @@
  *
  * Module: file/container. Spec: spec/format.md 3.5, spec/table.md 11.
  */
+#include "fault.h"
 #include "file_container_private.h"
+#include "file_reader.h"
+#include "input.h"
+#include "page_directory.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,6 +4,8 @@
  * Module: file/container. Spec: spec/table.md 11.
  */
 #include "file_container_private.h"
+#include "file_reader.h"
+#include "page_directory.h"
 #include "qres/hash.h"
 
 #define LISTED_BYTES_MIN 32768

@@ -9,8 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fault.h"
 #include "file_container_private.h"
+#include "file_reader.h"
+#include "input.h"
+#include "page_directory.h"
 #include "qres/hash.h"
+#include "source_format.h"
 
 #define FETCH_GAP_MAX 256 /* unneeded bytes that are read to save a call */
 #define NO_OWNER      UINT32_MAX

@@ -3,13 +3,15 @@
  *
  * Module: file/container. Spec: spec/format.md 3.3.
  */
-#include "file_container.h"
+#include "prior_file.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "fault.h"
+#include "input.h"
+#include "native_only.h"
 #include "qres/hash.h"
 
 static int refuse(struct fault *fault) {

@@ -8,7 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "file_reader.h"
+#include "native_only.h"
 
 #define MARK_REFERRED 1 /* another page reads its signal */
 #define MARK_KNOWN    2 /* its signal of this group is there */

@@ -3,9 +3,9 @@
  *
  * Module: file/container. Spec: spec/table.md 6.
  */
-#include "file_container.h"
+#include "table_restorer.h"
 
-#include "base_io.h"
+#include "fault.h"
 #include "qres/bits.h"
 
 /* Key 0: odd rows; 2 * column + 1: its text; 2 * column + 2: its escapes. */

@@ -3,7 +3,7 @@
  *
  * Module: file/container.
  */
-#include "file_container.h"
+#include "source_format.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,9 +11,10 @@
 #include <strings.h>
 
 #include "base_collections.h"
+#include "fault.h"
+#include "format_table.h"
 #include "qres/bits.h"
-#include "table_format.h"
-#include "text_codec.h"
+#include "rewrite.h"
 
 static const char *const suffixes[] = {".raw", ".npy", ".csv"};
 

@@ -3,16 +3,20 @@
  *
  * Module: file/container. Spec: spec/table.md 6.1.
  */
-#include "file_container.h"
+#include "table_encoding.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "text_codec.h"
+#include "fault.h"
+#include "header_cache.h"
+#include "rewrite.h"
+#include "source_format.h"
+#include "table_restorer.h"
 #include "text_csv.h"
 #include "text_encoding.h"
 #include "text_shape.h"
+#include "utf8.h"
 
 #define FIELD_MAX ((size_t)1 << 22) /* longer ones are converted in parts */
 

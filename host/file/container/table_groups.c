@@ -3,7 +3,9 @@
  *
  * Module: file/container.
  */
-#include "file_container.h"
+#include "fault.h"
+#include "source_format.h"
+#include "table_restorer.h"
 
 #include <string.h>
 

@@ -3,7 +3,10 @@
  *
  * Module: file/container. Spec: spec/table.md 6.
  */
-#include "file_container.h"
+#include "fault.h"
+#include "header_cache.h"
+#include "source_format.h"
+#include "table_restorer.h"
 
 #include <stdlib.h>
 #include <string.h>

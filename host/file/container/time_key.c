@@ -9,7 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "column_list.h"
+#include "fault.h"
+#include "file_reader.h"
+#include "input.h"
+#include "native_only.h"
+#include "source_format.h"
+#include "time_rows.h"
 
 /* ---- names -------------------------------------------------------------- */
 

@@ -3,13 +3,14 @@
  *
  * Module: file/container. Spec: spec/table.md 7.
  */
-#include "file_container.h"
+#include "time_rows.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base_collections.h"
-#include "text_codec.h"
+#include "fault.h"
+#include "table_layout.h"
 #include "text_csv.h"
 #include "text_shape.h"
 #include "text_time.h"

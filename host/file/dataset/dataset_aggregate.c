@@ -5,6 +5,7 @@
  * decoded from the most promising on, as long as they can improve the result.
  */
 #include "file_dataset_private.h"
+#include "files_rows.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,8 @@
  */
 #include "file_dataset_private.h"
 
-#include "file_container.h"
+#include "column_list.h"
+#include "format_table.h"
 
 struct scan_export {
     struct u32_array chosen;

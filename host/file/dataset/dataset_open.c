@@ -8,10 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_container.h"
 #include "file_dataset_private.h"
-#include "file_library.h"
 #include "file_wal.h"
+#include "files_dates.h"
+#include "files_rows.h"
+#include "header_cache.h"
 #include "qres/hash.h"
 #include "table_batch.h"
 #include "text_time.h"

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "directories.h"
 #include "file_dataset_private.h"
 #include "file_wal.h"
 

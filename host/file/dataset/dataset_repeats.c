@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
-#include "file_write.h"
 
 #define REPEAT_HEAD_ROWS 32 /* two sensors may well agree in fewer */
 

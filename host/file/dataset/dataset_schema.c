@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
-#include "text_codec.h"
-#include "text_number.h"
+#include "files_rows.h"
+#include "number_text.h"
 
 #define LARGER(a, b) ((a) > (b) ? (a) : (b))
 

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base_io.h"
+#include "directories.h"
 #include "qres-files.h"
 
 #define NAMES_SHOWN_MAX 3

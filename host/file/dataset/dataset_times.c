@@ -10,8 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "file_library.h"
-#include "text_codec.h"
+#include "column_role.h"
 
 /* ---- appended rows ------------------------------------------------------ */
 

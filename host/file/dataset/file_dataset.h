@@ -10,15 +10,15 @@
 #include <stddef.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "file_library.h"
-#include "file_write.h"
+#include "group_scan.h"
+#include "open_file.h"
 #include "qres-files.h"
 #include "qres-merge.h"
 #include "qres-scan.h"
+#include "scan_reader.h"
 #include "table_batch.h"
-#include "table_format.h"
-#include "text_codec.h"
+
+struct joined;
 
 /* ==== Dataset reader (dataset_reader.c) =================================== */
 

@@ -8,6 +8,8 @@
 
 #include "file_dataset.h"
 #include "file_wal.h"
+#include "packer.h"
+#include "row_queue.h"
 
 /* ==== Dataset reader (dataset_reader.c) =================================== */
 

@@ -9,10 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_container.h"
+#include "append_job.h"
+#include "compress_job.h"
 #include "file_dataset_private.h"
 #include "file_wal.h"
-#include "file_write.h"
+#include "thread_pool.h"
 
 #define MERGE_SORT_SIZE     ((size_t)32 << 20)
 #define MERGE_SORT_SIZE_MIN ((size_t)1 << 16)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
-#include "text_codec.h"
+#include "joined.h"
 #include "text_csv.h"
 
 /* ---- stored lines ------------------------------------------------------- */

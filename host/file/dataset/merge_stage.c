@@ -8,11 +8,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "append_job.h"
 #include "base_collections.h"
-#include "base_io.h"
 #include "file_dataset_private.h"
-#include "file_write.h"
-#include "table_format.h"
+#include "format_table.h"
+#include "joined.h"
 
 /* Applies --header, --skip and --encoding, which describe text inputs. */
 static int choose_text_hints(struct merge_job *merge, struct table_head *head,

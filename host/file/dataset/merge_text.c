@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "file_container.h"
+#include "fields_note.h"
 #include "file_dataset_private.h"
 #include "text_time.h"
 

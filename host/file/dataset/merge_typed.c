@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "append_job.h"
 #include "base_collections.h"
 #include "file_dataset_private.h"
-#include "file_library.h"
-#include "file_write.h"
+#include "files_rows.h"
 #include "text_shape.h"
 
 /* Bytes of queued rows that are written as one batch. */

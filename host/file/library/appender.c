@@ -3,10 +3,11 @@
  *
  * Module: file/library; door: qres-files.h.
  */
-#include "file_container.h"
+#include "append_job.h"
 #include "file_library_private.h"
 #include "file_wal.h"
-#include "file_write.h"
+#include "thread_pool.h"
+#include "typed_table.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_container.h"
+#include "append_job.h"
 #include "file_library_private.h"
 #include "file_wal.h"
-#include "file_write.h"
+#include "typed_table.h"
 
 /* ---- the target --------------------------------------------------------- */
 

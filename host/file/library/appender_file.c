@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "file_library_private.h"
+#include "files_rows.h"
+#include "open_file.h"
 
 /* What is held back of a file at most. */
 #define HELD_MOST ((size_t)1 << 22)

@@ -9,10 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_container.h"
 #include "file_library_private.h"
-#include "file_read.h"
-#include "file_write.h"
+#include "printer.h"
 
 /* The join adds a separator and a null for each column that a row lacks. */
 #define JOINED_ROW_MAX                                                         \

@@ -8,15 +8,16 @@
  * leading batches are merged first; and only a single push is atomic, so rows
  * for an existing file are collected to the end of the stream.
  */
-#include "file_library.h"
+#include "files_arrow.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "arrow_data.h"
+#include "compress_job.h"
 #include "file_wal.h"
-#include "file_write.h"
-#include "table_format.h"
+#include "open_file.h"
 
 #define ARROW_PUSH_ROWS ((uint64_t)1 << 16)
 /* Assumed bytes of a value in a batch that is held back. */

@@ -1,13 +1,25 @@
 /*
  * file_library_private.h: declarations that only this module uses.
  *
- * Module: file/library. Other modules include file_library.h.
+ * Module: file/library.
  */
 #ifndef QRES_HOST_FILE_LIBRARY_PRIVATE_H
 #define QRES_HOST_FILE_LIBRARY_PRIVATE_H
 
-#include "file_library.h"
+#include "c_locale.h"
+#include "column_numbers.h"
+#include "compress_job.h"
 #include "file_wal.h"
+#include "format_table.h"
+
+struct files_details;
+struct files_hints;
+struct files_preamble;
+struct qres_file;
+struct qres_rows;
+struct qres_threads;
+struct scan_plan;
+struct table_encoding;
 
 /* ==== Files hints (files_open.c) ========================================== */
 
@@ -175,7 +187,7 @@ bool files_rows_are_well_formed(const struct qres_rows *rows,
 bool files_rows_needs_texts(const struct qres_rows *rows, uint32_t index);
 /*
  * Describes a chosen column of a text table for "Column numbers" in
- * file_read.h.
+ * column_numbers.h.
  */
 struct column_numbers files_rows_numbers(struct qres_rows *rows,
                                          uint32_t index);

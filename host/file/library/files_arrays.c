@@ -3,11 +3,13 @@
  *
  * Module: file/library.
  */
-#include "file_library.h"
+#include "files_arrays.h"
 
-#include "base_io.h"
-#include "file_read.h"
-#include "file_write.h"
+#include "compress_job.h"
+#include "open_file.h"
+#include "thread_pool.h"
+#include "unpacker.h"
+#include "wall_clock.h"
 
 #define REPORT_INTERVAL_US 50000
 #define NPY_PREFIX_SIZE    10 /* magic, version and header length */

@@ -10,8 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "table_format.h"
+#include "arrow_data.h"
+#include "files_arrow.h"
+#include "open_file.h"
+#include "scan_reader.h"
+#include "utf8.h"
 
 struct arrow_export {
     const struct qres_file *file; /* the source's reporter */

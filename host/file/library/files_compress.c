@@ -8,7 +8,9 @@
 
 #include "file_library_private.h"
 #include "file_wal.h"
-#include "file_write.h"
+#include "files_rows.h"
+#include "open_file.h"
+#include "thread_pool.h"
 
 struct making {
     struct qres_file *from;

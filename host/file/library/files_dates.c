@@ -8,8 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "text_codec.h"
+#include "column_role.h"
+#include "files_dates.h"
+#include "native_only.h"
+#include "open_file.h"
 
 static void describe_file(const struct qres_file *file,
                           const struct time_key *key,

@@ -9,13 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "describe.h"
 #include "file_library_private.h"
-#include "file_read.h"
-#include "file_write.h"
-#include "text_codec.h"
-#include "text_number.h"
+#include "native_only.h"
+#include "open_file.h"
+#include "pattern_page.h"
+#include "small_table.h"
 
 /* A column as it is added up, and the texts of its public half. */
 struct stored {

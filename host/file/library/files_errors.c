@@ -6,8 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_library.h"
+#include "open_file.h"
 
 void files_enter(struct files_locale *locale) {
     c_locale_enter(&locale->scope);

@@ -7,9 +7,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base_io.h"
 #include "file_library_private.h"
-#include "file_read.h"
+#include "files_rows.h"
+#include "native_only.h"
+#include "open_file.h"
+#include "table_export.h"
+#include "thread_pool.h"
+#include "unpacker.h"
 
 struct export {
     const struct qres_file *file;

@@ -7,10 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "describe.h"
+#include "fields_note.h"
 #include "file_library_private.h"
-#include "file_read.h"
+#include "native_only.h"
+#include "open_file.h"
 
 uint64_t files_kind(const struct qres_field *field, uint64_t as) {
     return as == QRES_AS_F64    ? QRES_F64

@@ -7,11 +7,12 @@
  */
 #include <math.h>
 
-#include "base_io.h"
 #include "file_library_private.h"
-#include "file_read.h"
+#include "files_rows.h"
+#include "native_only.h"
+#include "number_text.h"
+#include "open_file.h"
 #include "table_batch.h"
-#include "text_number.h"
 
 /* ---- single cells ------------------------------------------------------- */
 

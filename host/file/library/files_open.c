@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
 #include "file_library_private.h"
-#include "file_read.h"
 #include "file_wal.h"
-#include "file_write.h"
+#include "header_cache.h"
+#include "open_file.h"
 #include "text_csv.h"
+#include "thread_pool.h"
+#include "unpacker.h"
 
 /* Bytes that an open file keeps besides its struct, as measured. */
 #define FILE_STATE_SIZE   16384

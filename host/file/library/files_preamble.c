@@ -8,9 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
-#include "text_codec.h"
+#include "header_cache.h"
+#include "open_file.h"
 #include "text_csv.h"
 
 struct preamble_source {

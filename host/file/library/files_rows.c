@@ -9,9 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "file_library_private.h"
-#include "text_codec.h"
+#include "files_dates.h"
+#include "files_rows.h"
+#include "native_only.h"
+#include "open_file.h"
+#include "thread_pool.h"
 
 /* ---- batches ------------------------------------------------------------ */
 

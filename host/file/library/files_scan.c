@@ -6,6 +6,9 @@
 #include <stdlib.h>
 
 #include "file_library_private.h"
+#include "files_rows.h"
+#include "group_scan.h"
+#include "open_file.h"
 
 struct files_scan {
     struct group_scan scan;

@@ -7,7 +7,8 @@
 #include <string.h>
 
 #include "file_library_private.h"
-#include "file_read.h"
+#include "files_rows.h"
+#include "open_file.h"
 #include "qres/fix.h"
 #include "qres/hash.h"
 #include "qres/nudge.h"

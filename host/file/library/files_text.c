@@ -3,12 +3,13 @@
  *
  * Module: file/library.
  */
-#include "file_library.h"
+#include "files_rows.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "native_only.h"
+#include "open_file.h"
 
 static bool is_made_from_text(const struct qres_file *file) {
     return file->has_printer && file->printer.source.kind == SOURCE_CSV;

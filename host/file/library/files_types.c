@@ -4,6 +4,8 @@
  * Module: file/library.
  */
 #include "file_library_private.h"
+#include "files_rows.h"
+#include "open_file.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 
 #include "file_library_private.h"
-#include "file_read.h"
+#include "open_file.h"
+#include "verify.h"
 
 /* The first fault in `error`, each of them to the program. */
 static int tell(const struct qres_file *file, const struct check *check,

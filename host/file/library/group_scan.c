@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "group_scan.h"
+#include "thread_pool.h"
 
 #define WORKER_CELLS_MIN 32768 /* fewer do not repay starting a thread */
 #define WORKER_CELL_SIZE 64 /* bytes: two batches, the decoder, and a margin */

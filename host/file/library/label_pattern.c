@@ -3,7 +3,8 @@
  *
  * Module: file/library.
  */
-#include "file_library.h"
+#include "number_table.h"
+#include "row_labels.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -3,11 +3,11 @@
  *
  * Module: file/library.
  */
-#include "file_library.h"
+#include "row_labels.h"
 
 #include <string.h>
 
-#include "text_codec.h"
+#include "column_role.h"
 
 /* Each word has a space on both sides. */
 static const char id_words[] =

@@ -3,13 +3,16 @@
  *
  * Module: file/library.
  */
-#include "file_library.h"
+#include "number_table.h"
 
 #include <math.h>
 #include <stdio.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "files_dates.h"
+#include "files_rows.h"
+#include "native_only.h"
+#include "open_file.h"
 
 /* ---- the file ------------------------------------------------------------ */
 

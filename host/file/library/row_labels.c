@@ -3,9 +3,12 @@
  *
  * Module: file/library.
  */
-#include "file_library.h"
+#include "row_labels.h"
 
 #include "base_collections.h"
+#include "fault.h"
+#include "number_table.h"
+#include "text_shape.h"
 
 #define PART_MAX 1024 /* bytes of a cell that count, as for a column name */
 

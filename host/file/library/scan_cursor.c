@@ -10,6 +10,9 @@
 #include <string.h>
 
 #include "file_library_private.h"
+#include "files_rows.h"
+#include "group_scan.h"
+#include "open_file.h"
 #include "table_batch.h"
 
 #define NOT_DECODED UINT32_MAX

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "file_library_private.h"
+#include "group_scan.h"
 
 #define SCAN_FILTERS_MAX 65536
 

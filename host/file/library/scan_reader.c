@@ -3,12 +3,14 @@
  *
  * Module: file/library.
  */
-#include "file_library.h"
+#include "scan_reader.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "table_format.h"
+#include "arrow_data.h"
+#include "files_rows.h"
+#include "open_file.h"
 
 #define SMALL_BATCH_ROWS  8192 /* larger batches are not worth copying */
 #define JOINED_BATCH_ROWS 32768

@@ -8,9 +8,9 @@
  */
 #include <stdio.h>
 
-#include "file_library.h"
-#include "file_read.h"
-#include "file_write.h"
+#include "open_file.h"
+#include "table_export.h"
+#include "table_head.h"
 
 /* The first rows are examined, up to so many cells. */
 #define SAMPLE_CELLS_MAX ((uint32_t)1 << 20)

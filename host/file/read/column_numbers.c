@@ -5,12 +5,13 @@
  *
  * What two shapes of a column could read otherwise takes the long way.
  */
-#include "file_read.h"
+#include "column_numbers.h"
 
 #include <math.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "native_only.h"
+#include "printer.h"
 #include "qres/cells.h"
 #include "qres/fix.h"
 #include "table_batch.h"

@@ -3,14 +3,15 @@
  *
  * Module: file/read.
  */
-#include "file_read.h"
+#include "printer.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
 #include "text_csv.h"
+#include "utf8.h"
 
 /*
  * Appends a name up to its first zero byte, with doubled quotes made single.

@@ -1,12 +1,24 @@
 /*
  * file_read_private.h: declarations that only this module uses.
  *
- * Module: file/read. Other modules include file_read.h.
+ * Module: file/read.
  */
 #ifndef QRES_HOST_FILE_READ_PRIVATE_H
 #define QRES_HOST_FILE_READ_PRIVATE_H
 
-#include "file_read.h"
+#include "output.h"
+#include "rewritten.h"
+#include "sample_array.h"
+#include "source_format.h"
+#include "table_export.h"
+#include "table_restorer.h"
+#include "time_columns.h"
+#include "typed_table.h"
+
+struct qres_threads;
+struct schema_record;
+struct unpack_counts;
+struct unpack_job;
 
 /* ==== Rewritten text (rewritten.c) ======================================== */
 

@@ -7,6 +7,7 @@
  * file once per column would read it up to 4,096 times, so the row groups are
  * decoded once into a spool, from which the columns are collected.
  */
+#include "fault.h"
 #include "file_read_private.h"
 
 #include <string.h>

@@ -8,11 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "base_json.h"
-#include "file_container.h"
+#include "fault.h"
+#include "native_only.h"
+#include "page_directory.h"
+#include "printer.h"
 #include "table_batch.h"
-#include "text_codec.h"
 #include "text_csv.h"
 
 /* ---- rows --------------------------------------------------------------- */

@@ -5,7 +5,8 @@
  */
 #include "file_read_private.h"
 
-#include "file_container.h"
+#include "fault.h"
+#include "rewritten.h"
 
 static int tell(int result, struct fault *fault) {
     return result == QRES_OK || fault->result != QRES_OK

@@ -8,10 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
-#include "text_codec.h"
-#include "text_number.h"
+#include "fault.h"
+#include "file_meanings.h"
+#include "native_only.h"
+#include "number_text.h"
+#include "schema_record.h"
 
 #define RECORD_TAG      "schema\n"
 #define RECORD_TAG_SIZE (sizeof RECORD_TAG - 1)

@@ -5,7 +5,10 @@
  */
 #include <string.h>
 
-#include "file_read.h"
+#include "fault.h"
+#include "file_meanings.h"
+#include "schema_record.h"
+#include "source_format.h"
 
 struct schema_check {
     struct schema_record record;

@@ -7,9 +7,11 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "file_container.h"
+#include "column_list.h"
+#include "fault.h"
 #include "file_read_private.h"
+#include "native_only.h"
+#include "printer.h"
 
 /* ---- columns ------------------------------------------------------------ */
 

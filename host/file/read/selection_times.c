@@ -9,9 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "fault.h"
 #include "file_read_private.h"
+#include "native_only.h"
+#include "printer.h"
 
 #define DAY_NS INT64_C(86400000000000)
 

@@ -9,10 +9,12 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "text_codec.h"
+#include "column_numbers.h"
+#include "column_role.h"
+#include "file_meanings.h"
+#include "number_text.h"
 #include "text_csv.h"
-#include "text_number.h"
+#include "utf8.h"
 
 #define SETTLED_CELLS 64 /* of ordinary text, after which a column is text */
 #define SUFFIX_MAX    16 /* bytes of an unknown unit */

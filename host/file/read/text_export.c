@@ -5,10 +5,13 @@
  */
 #include "file_read_private.h"
 
-#include "base_io.h"
 #include "base_json.h"
-#include "table_format.h"
+#include "fault.h"
+#include "native_only.h"
+#include "printer.h"
+#include "table_export.h"
 #include "text_csv.h"
+#include "unconverted.h"
 
 /* ---- cells of a text table ---------------------------------------------- */
 

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "fault.h"
+#include "thread_pool.h"
 
 /* One that others wait for, and one that is being handed out. */
 #define SPARE_SLOTS 2

@@ -8,8 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "text_codec.h"
+#include "column_role.h"
+#include "fault.h"
+#include "meaning.h"
+#include "native_only.h"
+#include "time_columns.h"
 
 /* ---- the verdict -------------------------------------------------------- */
 

@@ -9,9 +9,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base_io.h"
+#include "column_role.h"
+#include "fault.h"
+#include "file_meanings.h"
 #include "file_read_private.h"
-#include "text_codec.h"
+#include "native_only.h"
 #include "text_shape.h"
 
 #define TIME_FORMATS 8

@@ -3,7 +3,9 @@
  *
  * Module: file/read. Spec: spec/table.md 7.
  */
+#include "fault.h"
 #include "file_read_private.h"
+#include "time_columns.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -9,7 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "text_number.h"
+#include "number_format.h"
+#include "time_columns.h"
 
 #define LONG_GAP_NS  (20 * (uint64_t)TIME_DAY_NS)
 #define CST_OFFSET_S (-6 * 3600)

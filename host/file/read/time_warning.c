@@ -3,7 +3,10 @@
  *
  * Module: file/read. Rules: spec/inference.md.
  */
+#include "fault.h"
 #include "file_read_private.h"
+#include "schema_record.h"
+#include "time_columns.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,9 @@
  *
  * Module: file/read.
  */
+#include "fault.h"
 #include "file_read_private.h"
+#include "table_export.h"
 
 #include <stdlib.h>
 

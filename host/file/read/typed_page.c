@@ -8,7 +8,9 @@
 
 #include <string.h>
 
+#include "fault.h"
 #include "text_shape.h"
+#include "typed_page.h"
 
 /* A smaller dictionary costs little. */
 #define SHAPE_WORDS_MIN 16

@@ -3,11 +3,12 @@
  *
  * Module: file/read. Spec: spec/table.md 10.
  */
-#include "file_read.h"
+#include "typed_table.h"
 
 #include <math.h>
 #include <string.h>
 
+#include "fault.h"
 #include "table_batch.h"
 
 #define EXTRAS_TAG "fields\n\n"

@@ -9,10 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "fault.h"
+#include "native_only.h"
 #include "table_batch.h"
 #include "text_csv.h"
+#include "typed_table.h"
 
 /* ---- schemas ------------------------------------------------------------ */
 

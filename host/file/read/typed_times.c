@@ -7,7 +7,9 @@
 
 #include <string.h>
 
+#include "fault.h"
 #include "table_batch.h"
+#include "typed_table.h"
 
 int typed_times_choose(struct typed_times *times,
                        const struct typed_table *table,

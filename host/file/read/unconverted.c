@@ -9,9 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "column_numbers.h"
+#include "native_only.h"
+#include "number_text.h"
+#include "printer.h"
 #include "text_csv.h"
-#include "text_number.h"
+#include "unconverted.h"
 
 #define REPORTS_MAX 20 /* columns; the others are summed up */
 

@@ -7,14 +7,15 @@
 
 #include "base_collections.h"
 #include "base_platform.h"
-#include "file_container.h"
-#include "text_codec.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "native_only.h"
+#include "thread_pool.h"
+#include "unpacker.h"
 
 /* Interleaving holds a row group twice, so larger ones are decoded in place. */
 #define INTERLEAVED_SIZE_MAX ((size_t)8 << 20)

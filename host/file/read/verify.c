@@ -4,15 +4,15 @@
  * Module: file/read. Goes on behind what is damaged as far as chunks can be
  * found, so that all damage is named at once.
  */
-#include "file_read.h"
+#include "verify.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "native_only.h"
+#include "progress.h"
 
 void check_note(struct check *check, const struct fault *fault) {
     if (check->fault_count < FAULTS_MAX) {

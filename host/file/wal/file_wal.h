@@ -11,9 +11,14 @@
 #include <stddef.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "file_write.h"
-#include "table_batch.h"
+#include "fault.h"
+#include "qres-files.h"
+#include "state_file.h"
+
+struct batch_schema;
+struct input;
+struct output;
+struct pack_job;
 
 /* ==== Appended chunks (grow.c) ============================================ */
 

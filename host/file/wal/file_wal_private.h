@@ -8,6 +8,8 @@
 
 #include "file_wal.h"
 
+struct append_job;
+
 /* ==== Shared log format (shared_log_format.c) ============================= */
 
 struct shared_log_header {

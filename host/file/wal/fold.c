@@ -3,14 +3,13 @@
  *
  * Module: file/wal.
  */
-#include "base_io.h"
+#include "directories.h"
 #include "file_wal.h"
 
 #include <stdlib.h>
 
+#include "append_job.h"
 #include "base_platform.h"
-#include "file_container.h"
-#include "file_write.h"
 #include "qres/hash.h"
 
 static const struct pack_job default_wish = {.level = QRES_LEVEL_DEFAULT};

@@ -7,7 +7,8 @@
 
 #include <string.h>
 
-#include "file_write.h"
+#include "append_job.h"
+#include "joined.h"
 #include "text_csv.h"
 
 size_t rows_end(const uint8_t *text, size_t size) {

@@ -4,6 +4,7 @@
  * Module: file/wal. Spec: spec/table.md 9.
  */
 #include "file_wal.h"
+#include "packer.h"
 
 #include <stdlib.h>
 #include <string.h>

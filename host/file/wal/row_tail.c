@@ -7,8 +7,9 @@
  * into the file, with the place and the checksum of what is written there, so
  * that whoever comes after a power cut knows whether they are in.
  */
-#include "base_io.h"
+#include "directories.h"
 #include "file_wal_private.h"
+#include "input.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "directories.h"
+#include "input.h"
 #include "qres/hash.h"
 
 #define WINDOW_SIZE (2 * SHARED_LOG_RECORD_MAX)

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "base_platform.h"
+#include "directories.h"
 
 #define PAGE           SHARED_LOG_PAGE_SIZE
 #define RING           SHARED_LOG_RING_OFFSET

@@ -8,8 +8,9 @@
 
 #include <string.h>
 
-#include "base_io.h"
-#include "file_write.h"
+#include "append_job.h"
+#include "base64.h"
+#include "typed_table.h"
 
 /* A line has at most this many rows. */
 #define LINE_ROWS_MAX QRES_ROWS_MAX

@@ -9,7 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_container.h"
+#include "append_job.h"
+#include "compress_job.h"
+#include "fault.h"
 #include "text_encoding.h"
 
 /* ---- the encoding of new rows ------------------------------------------- */

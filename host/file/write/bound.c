@@ -10,7 +10,10 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "fault.h"
+#include "native_only.h"
+#include "packer.h"
+#include "quantum.h"
 
 #define VALUES_MAX ((size_t)1 << 20)
 #define PIECE_SIZE ((size_t)1 << 16)

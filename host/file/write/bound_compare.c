@@ -2,11 +2,12 @@
  * bound_compare.c: a bound of the error never makes a file larger.
  *
  * Module: file/write. Whether a column is worth rounding is decided for it
- * alone ("Quantisation" in text_number.h). But others may be predicted from it,
- * and worse so from rounded values: a sum of two columns costs nothing until
- * one of them is rounded. So all is coded exactly as well, until that is
- * larger: a quarter of it where a bound makes a file four times smaller.
+ * alone (quantum.h). But others may be predicted from it, and worse so from
+ * rounded values: a sum of two columns costs nothing until one of them is
+ * rounded. So all is coded exactly as well, until that is larger: a quarter of
+ * it where a bound makes a file four times smaller.
  */
+#include "fault.h"
 #include "file_write_private.h"
 
 #include <stdlib.h>

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fault.h"
 #include "file_write_private.h"
+#include "quantum.h"
 
 #define PEEK_SIZE     ((size_t)1 << 20)
 #define ROUNDING_ROWS 256

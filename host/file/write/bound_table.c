@@ -12,9 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "text_codec.h"
-#include "text_number.h"
+#include "column_role.h"
+#include "fault.h"
+#include "native_only.h"
+#include "number_format.h"
+#include "quantum.h"
 #include "text_shape.h"
 
 #define READBACK_BITS 9

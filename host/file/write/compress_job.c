@@ -3,13 +3,14 @@
  *
  * Module: file/write.
  */
-#include "file_write.h"
+#include "compress_job.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "fault.h"
+#include "file_meanings.h"
+#include "native_only.h"
 
 /* The rewrite record has the layer, even if the lines stay as they are. */
 static void record_layer(struct compress_job *job) {

@@ -1,12 +1,21 @@
 /*
  * file_write_private.h: declarations that only this module uses.
  *
- * Module: file/write. Other modules include file_write.h.
+ * Module: file/write.
  */
 #ifndef QRES_HOST_FILE_WRITE_PRIVATE_H
 #define QRES_HOST_FILE_WRITE_PRIVATE_H
 
-#include "file_write.h"
+#include "packer.h"
+#include "rewrite.h"
+#include "schema_record.h"
+#include "table_restorer.h"
+
+struct append_job;
+struct joined;
+struct joined_part;
+struct qres_array;
+struct table_head;
 
 /* ==== Error bounds (bound.c) ============================================== */
 

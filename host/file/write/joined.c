@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "joined.h"
 #include "qres/hash.h"
 
 /* ---- one file at a time ------------------------------------------------- */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_container.h"
+#include "joined.h"
 #include "qres/file.h"
 #include "text_csv.h"
 

@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "fault.h"
+#include "packer.h"
 #include "text_csv.h"
 
 #define KEY_SHOWN_MAX 60

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "text_codec.h"
+#include "fault.h"
+#include "native_only.h"
 
 /* Of a pipe, if the output can be rewound; otherwise the first row group. */
 #define PIPE_COPY_SIZE ((size_t)4 << 20)

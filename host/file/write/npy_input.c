@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "fault.h"
+#include "sample_array.h"
 
 /* Large enough to read 1 KiB at a time from each of 4,096 columns. */
 #define NPY_BLOCK_SIZE ((size_t)4 << 20)

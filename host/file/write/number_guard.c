@@ -8,9 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "text_codec.h"
-#include "text_number.h"
+#include "fault.h"
+#include "native_only.h"
+#include "number_text.h"
+#include "packer.h"
 
 /* The end of the file is sampled until either limit is reached. */
 #define SAMPLE_ROWS   4096

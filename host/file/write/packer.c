@@ -5,8 +5,10 @@
  */
 #include "file_write_private.h"
 
-#include "base_io.h"
-#include "text_codec.h"
+#include "fault.h"
+#include "native_only.h"
+#include "packer.h"
+#include "sample_array.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,6 +6,7 @@
 #include "file_write_private.h"
 
 #include "base_collections.h"
+#include "fault.h"
 
 static int read_original(void *context, uint8_t *out, size_t size,
                          size_t *got) {

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_codec.h"
+#include "fault.h"
 
 struct column_guess {
     struct time_columns times; /* if the format does not follow from the key */

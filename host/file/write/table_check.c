@@ -8,8 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "fault.h"
 #include "text_shape.h"
 
 static int compare(void *context, const uint8_t *text, size_t size) {

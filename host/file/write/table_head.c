@@ -10,8 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "fault.h"
+#include "native_only.h"
+#include "table_head.h"
 #include "text_csv.h"
 
 #define LAST_SIZE ((size_t)1 << 15) /* bytes of the last rows */

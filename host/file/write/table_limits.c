@@ -3,7 +3,8 @@
  *
  * Module: file/write.
  */
-#include "file_write.h"
+#include "fault.h"
+#include "table_head.h"
 
 #include <stdio.h>
 #include <string.h>

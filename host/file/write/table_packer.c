@@ -6,12 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_container.h"
-#include "file_read.h"
+#include "fault.h"
+#include "file_meanings.h"
 #include "file_write_private.h"
-#include "text_codec.h"
+#include "native_only.h"
+#include "small_table.h"
 #include "text_csv.h"
+#include "thread_pool.h"
 
 /* Text that does not repeat gets a little longer when coded. */
 #define BLOB_MAX (QRES_TABLE_TEXT_MAX + QRES_TABLE_TEXT_MAX / 4)

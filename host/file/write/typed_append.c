@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_read.h"
+#include "append_job.h"
+#include "fault.h"
+#include "native_only.h"
 #include "table_batch.h"
+#include "typed_table.h"
 
 int typed_append_schema(const struct append_job *job,
                         struct batch_schema *schema, struct fault *fault) {

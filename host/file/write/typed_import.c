@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "append_job.h"
 #include "base_collections.h"
-#include "base_io.h"
-#include "table_format.h"
+#include "fault.h"
+#include "format_table.h"
+#include "native_only.h"
 #include "text_csv.h"
 
 #define IMPORT_PIECE_SIZE ((size_t)1 << 18)

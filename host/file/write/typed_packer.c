@@ -8,7 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_container.h"
+#include "fault.h"
+#include "packer.h"
+#include "quantum.h"
+#include "typed_table.h"
 /* A row group ends early when its strings reach this size. */
 #define GROUP_STRINGS_SIZE ((size_t)1 << 23)
 /* So that the pages of a row group fit into a chunk. */

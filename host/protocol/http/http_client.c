@@ -15,7 +15,8 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "wall_clock.h"
 
 #define CONNECT_S 10.0 /* for each of the host's addresses */
 

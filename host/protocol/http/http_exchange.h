@@ -3,6 +3,8 @@
  *
  * Module: protocol/http. Internal to the server. A connection handles one
  * request at a time; pipelined bytes wait until the response has been sent.
+ *
+ * Private to this module.
  */
 #ifndef HTTP_EXCHANGE_H
 #define HTTP_EXCHANGE_H

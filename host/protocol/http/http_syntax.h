@@ -4,6 +4,8 @@
  * Module: protocol/http. Hides which of llhttp and its predecessor http-parser
  * does the work, and their names, which collide with those of "HTTP server" in
  * protocol_http.h.
+ *
+ * Private to this module.
  */
 #ifndef HTTP_SYNTAX_H
 #define HTTP_SYNTAX_H

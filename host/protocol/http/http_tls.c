@@ -3,7 +3,9 @@
  *
  * Module: protocol/http.
  */
+#include "fault.h"
 #include "protocol_http_private.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_OPENSSL
 
@@ -14,7 +16,6 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-#include "base_io.h"
 #include "base_os.h"
 
 #ifdef __APPLE__

@@ -13,8 +13,8 @@
 #include <sys/types.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_os.h"
+#include "base_platform.h"
 
 /* ==== HTTP TLS (http_tls.c) =============================================== */
 

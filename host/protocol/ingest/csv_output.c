@@ -7,9 +7,10 @@
 
 #include <string.h>
 
-#include "text_codec.h"
+#include "lines.h"
+#include "meaning.h"
+#include "number_text.h"
 #include "text_csv.h"
-#include "text_number.h"
 
 int csv_output_plain(struct qres_buffer *out, const char *text) {
     return qres_buffer_put(out, text, strlen(text));

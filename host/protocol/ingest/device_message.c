@@ -8,7 +8,8 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "device_message.h"
+#include "utf8.h"
 
 #define STATE_SIZE_MAX 80
 #define STATE_WORD_MAX 4

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "lines.h"
 #include "protocol_ingest_private.h"
 #include "text_csv.h"
 

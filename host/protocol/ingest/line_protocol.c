@@ -17,8 +17,9 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "text_number.h"
+#include "c_locale.h"
+#include "line_protocol.h"
+#include "number_format.h"
 
 #define QUOTED_SIZE_MAX 40 /* bytes of input in an error message */
 /* Bounds how far an unbalanced quote makes the scanner look ahead. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "lines.h"
 #include "protocol_ingest_private.h"
 
 int lines_keep_text(struct lines *lines, struct qres_cell line,

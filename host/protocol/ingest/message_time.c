@@ -10,8 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_number.h"
+#include "number_format.h"
 #include "text_time.h"
+#include "wall_clock.h"
 
 #define LATEST_S  INT64_C(4102444800) /* 2100 */
 #define HOUR_S    3600

@@ -7,9 +7,9 @@
 
 #include "base_collections.h"
 #include "base_json.h"
-#include "protocol_ingest.h"
-#include "text_codec.h"
-#include "text_number.h"
+#include "device_message.h"
+#include "meaning.h"
+#include "number_format.h"
 
 #define EXACT_MAX   (UINT64_C(1) << 53) /* doubles are exact up to here */
 #define DIGITS_SIZE 128

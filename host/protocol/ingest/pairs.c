@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "lines.h"
 #include "text_csv.h"
 
 #define ELEMENTS_MAX   256 /* a longer array, such as a spectrum, is one cell */
@@ -76,7 +77,7 @@ static bool put_name(struct scan *scan, struct qres_cell name) {
            !is_repeated(scan, before);
 }
 
-/* `put` is one of the functions of "CSV output" in protocol_ingest.h. */
+/* `put` is one of the functions of "CSV output" in lines.h. */
 static bool put_value(struct scan *scan, struct qres_cell value,
                       int (*put)(struct qres_buffer *, struct qres_cell)) {
     size_t sign = value.size > 1 && value.text[0] == '-';

@@ -1,13 +1,13 @@
 /*
  * protocol_ingest_private.h: declarations that only this module uses.
  *
- * Module: protocol/ingest. Other modules include protocol_ingest.h.
+ * Module: protocol/ingest.
  */
 #ifndef QRES_HOST_PROTOCOL_INGEST_PRIVATE_H
 #define QRES_HOST_PROTOCOL_INGEST_PRIVATE_H
 
 #include "base_json.h"
-#include "protocol_ingest.h"
+#include "lines.h"
 
 /* ==== Time zone (time_zone.c) ============================================= */
 

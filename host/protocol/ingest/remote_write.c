@@ -4,7 +4,7 @@
  * Module: protocol/ingest. The Protocol Buffers message is read in place. A
  * generated decoder would allocate each label and sample of the whole request.
  */
-#include "protocol_ingest.h"
+#include "remote_write.h"
 
 #include <math.h>
 

@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_role.h"
+#include "row_time.h"
 #include "store_row.h"
-#include "text_codec.h"
+#include "wall_clock.h"
 
 #define SECOND_NS INT64_C(1000000000)
 #define DAY_S     INT64_C(86400)

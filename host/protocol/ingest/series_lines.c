@@ -6,9 +6,9 @@
  */
 #include <string.h>
 
-#include "base_io.h"
 #include "base_json.h"
 #include "protocol_ingest_private.h"
+#include "wall_clock.h"
 
 static int64_t arrival_ns(const struct lines *lines, const char *time) {
     struct qres_moment moment;

@@ -5,6 +5,7 @@
  * evidence narrows unless it would leave none.
  */
 #include "protocol_ingest_private.h"
+#include "row_time.h"
 
 #include <string.h>
 

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "lines.h"
 #include "text_csv.h"
 
 /* Adds the column if it is new. NULL without memory. */

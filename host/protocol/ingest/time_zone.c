@@ -13,7 +13,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#include "base_io.h"
+#include "row_time.h"
 #include "text_time.h"
 
 #define DATABASE      "/usr/share/zoneinfo"

@@ -6,7 +6,7 @@
 #include "protocol_ingest_private.h"
 
 #include "base_collections.h"
-#include "text_number.h"
+#include "number_format.h"
 
 #define HOUR_S   3600
 #define DAY_S    86400

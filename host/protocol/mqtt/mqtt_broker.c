@@ -3,6 +3,7 @@
  *
  * Module: protocol/mqtt.
  */
+#include "fault.h"
 #include "protocol_mqtt.h"
 
 #include <errno.h>

@@ -10,6 +10,7 @@
  * asks for a sync. Each connection has a new library object, so a queued
  * acknowledgement never outlives its connection.
  */
+#include "fault.h"
 #include "protocol_mqtt.h"
 
 #ifdef QRES_HAVE_MOSQUITTO
@@ -20,6 +21,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mqtt_dial.h"
 #include "mqtt_state.h"
 
 #define TICK_MS            1000

@@ -3,6 +3,7 @@
  *
  * Module: protocol/mqtt.
  */
+#include "fault.h"
 #include "mqtt_dial.h"
 
 #include <errno.h>

@@ -4,6 +4,8 @@
  * Module: protocol/mqtt. libmosquitto blocks while it resolves a name, and only
  * its blocking connect accepts MQTT 5 properties. A thread of libuv's pool
  * would delay disk writes and the exit of the program.
+ *
+ * Private to this module.
  */
 #ifndef QRES_MQTT_DIAL_H
 #define QRES_MQTT_DIAL_H

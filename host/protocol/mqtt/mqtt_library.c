@@ -6,6 +6,7 @@
 #include "mqtt_library.h"
 
 #include "base_os.h"
+#include "fault.h"
 
 #define LIBRARY_NAME           "libmosquitto.so.1"
 #define OPENSSL_INIT_NO_ATEXIT 0x00080000 /* as in openssl/crypto.h */

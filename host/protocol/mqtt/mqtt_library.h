@@ -2,6 +2,8 @@
  * mqtt_library.h: libmosquitto, loaded on demand.
  *
  * Module: protocol/mqtt. Linking it would load OpenSSL into every recorder.
+ *
+ * Private to this module.
  */
 #ifndef QRES_MQTT_LIBRARY_H
 #define QRES_MQTT_LIBRARY_H
@@ -9,7 +11,7 @@
 #include <mosquitto.h>
 #include <mqtt_protocol.h>
 
-#include "base_io.h"
+struct fault;
 
 /* The functions that are used, without their prefix "mosquitto_". */
 #define MQTT_LIBRARY_CALLS(CALL)                                               \

@@ -2,10 +2,13 @@
  * mqtt_state.h: the state of a client, shared by the files of the module.
  *
  * Module: protocol/mqtt.
+ *
+ * Private to this module.
  */
 #ifndef QRES_MQTT_STATE_H
 #define QRES_MQTT_STATE_H
 
+#include "base_platform.h"
 #include "mqtt_dial.h"
 
 struct mqtt_publication {

@@ -7,7 +7,6 @@
 #define QRES_HOST_PROTOCOL_MQTT_H
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_os.h"
 
 /* ==== MQTT broker (mqtt_broker.c) ========================================= */

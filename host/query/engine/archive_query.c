@@ -10,7 +10,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "file_library.h"
+#include "archive_query.h"
+#include "open_file.h"
+#include "row_time.h"
+#include "series_scan.h"
 #include "store_row.h"
 #include "text_csv.h"
 

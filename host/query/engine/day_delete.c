@@ -11,11 +11,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "damage_report.h"
+#include "deletion_notice.h"
+#include "directories.h"
 #include "file_wal.h"
+#include "packer.h"
 #include "qres/hash.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "rollup_list.h"
+#include "row_time.h"
+#include "stream_delete.h"
 
 #define RELEASE_STEP_NS   20000000
 #define RELEASE_STEPS_MAX 1000

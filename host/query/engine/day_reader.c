@@ -6,11 +6,11 @@
  */
 #include "query_engine_private.h"
 
-#include "file_read.h"
+#include "column_numbers.h"
+#include "day_reader.h"
 #include "file_wal.h"
-#include "protocol_ingest.h"
+#include "lines.h"
 #include "table_batch.h"
-#include "table_format.h"
 #include "text_csv.h"
 
 /* The bits of 2^53, from where a double no longer holds every integer. */

@@ -7,8 +7,9 @@
 
 #include <unistd.h>
 
-#include "base_io.h"
-#include "store_archive.h"
+#include "rollup_list.h"
+#include "row_sink.h"
+#include "series_run.h"
 
 struct scanned_day {
     struct day_file file;

@@ -3,7 +3,11 @@
  *
  * Module: query/engine. Spec: spec/rollups.md 2.
  */
+#include "hour_rollup.h"
 #include "query_engine_private.h"
+#include "row_sink.h"
+#include "series_cursor.h"
+#include "series_run.h"
 
 #include <math.h>
 #include <stdlib.h>

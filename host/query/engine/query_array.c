@@ -8,9 +8,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "base_io.h"
-#include "table_format.h"
-#include "text_number.h"
+#include "number_format.h"
+#include "number_text.h"
 
 #define BATCH_CELL_COUNT ((size_t)1 << 17)
 

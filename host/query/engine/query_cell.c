@@ -8,9 +8,11 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "archive_query.h"
 #include "base_json.h"
-#include "protocol_ingest.h"
-#include "text_number.h"
+#include "device_message.h"
+#include "number_text.h"
+#include "series_run.h"
 
 size_t query_print_time(int64_t time_ns, unsigned digits, char *out) {
     const struct batch_type type = {.kind = QRES_TIME, .has_zone = true};

@@ -7,7 +7,8 @@
 
 #include <string.h>
 
-#include "protocol_ingest.h"
+#include "query_time.h"
+#include "row_time.h"
 #include "store_row.h"
 
 #define MINUTE_AT   14 /* in 2026-12-20T10:00:00 */

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "column_list.h"
+#include "utf8.h"
 
 static bool append(struct query_columns *columns, struct qres_cell heading) {
     struct query_column column = {.position = QUERY_NO_COLUMN};

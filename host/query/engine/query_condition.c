@@ -5,6 +5,7 @@
  */
 #include "base_cli.h"
 #include "query_engine_private.h"
+#include "series_scan.h"
 
 int query_conditions_parse(struct archive_query *query) {
     const struct query_request *request = &query->request;

@@ -1,12 +1,22 @@
 /*
  * query_engine_private.h: declarations that only this module uses.
  *
- * Module: query/engine. Other modules include query_engine.h.
+ * Module: query/engine.
  */
 #ifndef QRES_HOST_QUERY_ENGINE_PRIVATE_H
 #define QRES_HOST_QUERY_ENGINE_PRIVATE_H
 
-#include "query_engine.h"
+#include "day_files.h"
+#include "day_reader.h"
+#include "hour_rollup.h"
+#include "row_queue.h"
+#include "series_log.h"
+#include "state_paths.h"
+
+struct query_control;
+struct row_request;
+struct series_scan;
+struct series_sources;
 
 /* ==== Query clock (query_clock.c) ========================================= */
 

@@ -5,10 +5,12 @@
  */
 #include <stdio.h>
 
-#include "base_io.h"
+#include "databases.h"
 #include "query_engine_private.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "series_scan.h"
+#include "series_store.h"
+#include "state_file.h"
+#include "stream_catalog.h"
 
 #define FIRST_DAY "0000-00-00"
 #define LAST_DAY  "9999-99-99"

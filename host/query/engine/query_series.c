@@ -7,7 +7,8 @@
 
 #include "analysis_hourly.h"
 #include "query_engine_private.h"
-#include "store_series.h"
+#include "series_scan.h"
+#include "series_store.h"
 #include "text_csv.h"
 
 static bool note_damage(void *context, const char *reason) {

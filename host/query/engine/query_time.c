@@ -9,9 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "store_archive.h"
+#include "query_time.h"
+#include "row_time.h"
+#include "state_file.h"
 #include "store_row.h"
+#include "wall_clock.h"
 
 #define EPOCH_DIGITS_MIN 9 /* shorter numbers are more likely years or dates */
 

@@ -9,9 +9,7 @@
 #include <stdlib.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
-#include "table_format.h"
 
 /* ---- formula escape ------------------------------------------------------ */
 

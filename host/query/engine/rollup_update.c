@@ -9,8 +9,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "store_archive.h"
+#include "directories.h"
+#include "hour_rollup.h"
+#include "row_time.h"
+#include "state_file.h"
+#include "stream_catalog.h"
 
 struct rollup_pass {
     struct stream_catalog catalog;

@@ -7,9 +7,10 @@
 
 #include <stdlib.h>
 
-#include "base_io.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "rollup_list.h"
+#include "row_sink.h"
+#include "series_cursor.h"
+#include "series_run.h"
 
 /* With fewer rows per key and hour, a rollup costs more than it saves. */
 #define ROWS_PER_HOUR_MIN 30

@@ -5,7 +5,9 @@
  */
 #include "query_engine_private.h"
 
-#include "base_io.h"
+#include "row_sink.h"
+#include "series_run.h"
+#include "wall_clock.h"
 
 void query_control_start(struct query_control *control, unsigned timeout_s) {
     *control = (struct query_control){.timeout_s = timeout_s,

@@ -3,7 +3,8 @@
  *
  * Module: query/engine.
  */
-#include "query_engine.h"
+#include "row_sink.h"
+#include "value_math.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,6 +4,9 @@
  * Module: query/engine.
  */
 #include "query_engine_private.h"
+#include "row_sink.h"
+#include "series_cursor.h"
+#include "series_run.h"
 
 #define STEP_GROWTH 4
 

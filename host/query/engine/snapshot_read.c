@@ -6,6 +6,7 @@
  * the length of the periods so that their rows fit in memory.
  */
 #include "query_engine_private.h"
+#include "stream_snapshot.h"
 
 #define PERIOD_SIZE       ((double)ROW_QUEUE_BUDGET * 0.75) /* bytes of rows */
 #define PERIOD_GROWTH_MAX 8.0

@@ -9,9 +9,15 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "deletion_notice.h"
+#include "directories.h"
+#include "series_run.h"
+#include "series_snapshot.h"
+#include "series_store.h"
+#include "state_file.h"
+#include "stream_catalog.h"
+#include "stream_delete.h"
+#include "wall_clock.h"
 
 struct deletion_work {
     const struct stream_deletion *request;

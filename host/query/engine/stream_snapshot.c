@@ -5,7 +5,9 @@
  */
 #include "query_engine_private.h"
 
-#include "store_archive.h"
+#include "row_time.h"
+#include "stream_catalog.h"
+#include "stream_snapshot.h"
 
 /* Reading a rollup takes about as long as reading so many rows per hour. */
 #define ROWS_PER_HOUR_MIN 4

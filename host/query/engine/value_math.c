@@ -3,7 +3,8 @@
  *
  * Module: query/engine.
  */
-#include "query_engine.h"
+#include "series_run.h"
+#include "value_math.h"
 
 #include <math.h>
 #include <string.h>

@@ -10,8 +10,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "store_archive.h"
+#include "continuous_list.h"
+#include "state_file.h"
+#include "wall_clock.h"
 
 #define CATCH_UP_STEPS  1000
 #define CLOCK_IS_SET_NS (INT64_C(1577836800) * SERIES_SECOND_NS) /* 2020 */

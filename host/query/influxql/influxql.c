@@ -4,7 +4,7 @@
  * Module: query/influxql.
  */
 #include "query_influxql_private.h"
-#include "store_archive.h"
+#include "row_delivery.h"
 
 static void run_select(struct iql_query *query, struct iql_statement *statement,
                        struct iql_output *output) {

@@ -3,7 +3,9 @@
  *
  * Module: query/influxql.
  */
+#include "hour_rollup.h"
 #include "query_influxql_private.h"
+#include "series_run.h"
 
 #include <math.h>
 #include <stdlib.h>

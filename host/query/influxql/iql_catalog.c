@@ -9,7 +9,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "databases.h"
+#include "state_file.h"
+#include "stream_snapshot.h"
 
 #define PINNING_STREAM_MAX   4  /* of a measurement; bounds the open files */
 #define WHOLE_LOG_STREAM_MIN 16 /* for which the log is read only once */

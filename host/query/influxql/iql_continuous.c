@@ -7,8 +7,9 @@
 
 #include <unistd.h>
 
-#include "base_io.h"
-#include "store_archive.h"
+#include "continuous_list.h"
+#include "databases.h"
+#include "state_file.h"
 
 /* ---- parsing ------------------------------------------------------------ */
 

@@ -1,11 +1,12 @@
 /*
  * iql_database.c: the statements that change databases and retention policies.
  *
- * Module: query/influxql. "Databases" in store_archive.h has the rules.
+ * Module: query/influxql. databases.h has the rules.
  */
 #include "query_influxql_private.h"
 
-#include "query_engine.h"
+#include "databases.h"
+#include "stream_delete.h"
 
 /* INF is 0. */
 static int64_t parse_policy_duration(struct iql_lexer *lexer) {

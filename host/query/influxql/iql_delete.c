@@ -8,10 +8,12 @@
  */
 #include "query_influxql_private.h"
 
-#include "base_io.h"
-#include "query_engine.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "databases.h"
+#include "deletion_notice.h"
+#include "state_file.h"
+#include "stream_delete.h"
+#include "stream_snapshot.h"
+#include "wall_clock.h"
 
 #define FIELD_CONDITION "fields not supported in WHERE clause during deletion"
 

@@ -4,6 +4,7 @@
  * Module: query/influxql.
  */
 #include "query_influxql_private.h"
+#include "series_run.h"
 
 #include <math.h>
 

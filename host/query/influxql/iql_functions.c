@@ -8,7 +8,7 @@
 #include <math.h>
 
 #include "base_cli.h"
-#include "query_engine.h"
+#include "hour_rollup.h"
 
 #define BOOLEANS   .other_types = 1u << SERIES_BOOLEAN
 #define ANY_TYPE   .other_types = (1u << SERIES_BOOLEAN | 1u << SERIES_STRING)

@@ -9,7 +9,8 @@
 
 #include <math.h>
 
-#include "store_archive.h"
+#include "databases.h"
+#include "row_delivery.h"
 #include "store_row.h"
 
 /* ---- databases and policies --------------------------------------------- */

@@ -4,6 +4,7 @@
  * Module: query/influxql.
  */
 #include "iql_syntax.h"
+#include "series_run.h"
 
 #include <stdlib.h>
 

@@ -9,9 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "archive_query.h"
 #include "base_json.h"
-#include "query_engine.h"
-#include "table_format.h"
+#include "format_table.h"
+#include "row_time.h"
 #include "text_time.h"
 
 #define FLUSH_SIZE ((size_t)256 << 10)

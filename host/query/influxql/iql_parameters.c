@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base_json.h"
+#include "series_run.h"
 
 struct iql_parameters {
     struct name_table names;

@@ -4,6 +4,7 @@
  * Module: query/influxql.
  */
 #include "iql_syntax.h"
+#include "row_time.h"
 
 static void release_statement(void *memory) {
     time_zone_close(((struct iql_statement *)memory)->zone);

@@ -5,6 +5,7 @@
  * Module: query/influxql.
  */
 #include "query_influxql_private.h"
+#include "stream_snapshot.h"
 
 static void release_plan(void *memory) {
     struct iql_plan *plan = memory;

@@ -10,7 +10,8 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "base_io.h"
+#include "series_run.h"
+#include "state_file.h"
 
 #define FLOAT_DECIMALS_MAX 340 /* suffice for the smallest number */
 

@@ -5,6 +5,7 @@
  * transformed and limited. The lists are then joined by time.
  */
 #include "query_influxql_private.h"
+#include "series_run.h"
 
 struct result_list {
     struct iql_points points;

@@ -6,7 +6,7 @@
  */
 #include "query_influxql_private.h"
 
-#include "query_engine.h"
+#include "stream_snapshot.h"
 
 /* What a stage asks of its sources. */
 struct demand {

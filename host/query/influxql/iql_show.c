@@ -3,7 +3,10 @@
  *
  * Module: query/influxql.
  */
+#include "databases.h"
+#include "hour_rollup.h"
 #include "query_influxql_private.h"
+#include "stream_snapshot.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,9 @@
  *
  * Module: query/influxql.
  */
+#include "hour_rollup.h"
 #include "query_influxql_private.h"
+#include "series_run.h"
 
 static int select_key(struct row_sink *sink, struct qres_cell key,
                       bool *is_wanted) {

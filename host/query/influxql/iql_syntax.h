@@ -2,13 +2,16 @@
  * iql_syntax.h: the request state, tokens, syntax tree and parser of InfluxQL.
  *
  * Module: query/influxql. Other modules include query_influxql.h.
+ *
+ * Private to this module.
  */
 #ifndef QRES_HOST_IQL_SYNTAX_H
 #define QRES_HOST_IQL_SYNTAX_H
 
-#include "protocol_ingest.h"
-#include "query_engine.h"
 #include "query_influxql.h"
+#include "row_sink.h"
+
+struct time_zone;
 
 /* ==== InfluxQL query (iql_query.c) ======================================== */
 

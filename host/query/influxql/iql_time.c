@@ -7,7 +7,7 @@
 
 #include <math.h>
 
-#include "protocol_ingest.h"
+#include "row_time.h"
 
 static int64_t offset_ns(const struct time_zone *zone, int64_t time_ns) {
     return zone == NULL ? 0

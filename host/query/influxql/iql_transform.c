@@ -4,6 +4,7 @@
  * Module: query/influxql.
  */
 #include "query_influxql_private.h"
+#include "series_run.h"
 
 static int64_t unit_of(const struct iql_node *call, int64_t default_ns) {
     return call->left->next != NULL ? call->left->next->value.integer

@@ -11,8 +11,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "base_json.h"
+#include "directories.h"
+#include "fault.h"
+#include "row_queue.h"
 
 #define PACKED_DEPTH_MAX   8
 #define PACKED_MEMORY_SIZE ((size_t)1 << 20)

@@ -8,8 +8,8 @@
 #define QRES_HOST_QUERY_INFLUXQL_H
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "store_series.h"
+#include "damage_report.h"
+#include "output.h"
 
 /* ==== InfluxQL (influxql.c) =============================================== */
 

@@ -7,9 +7,12 @@
 #define QRES_HOST_QUERY_INFLUXQL_PRIVATE_H
 
 #include "iql_syntax.h"
-#include "query_engine.h"
 #include "query_influxql.h"
-#include "store_archive.h"
+#include "segment_file.h"
+#include "value_math.h"
+
+struct database_catalog;
+struct stream_snapshot;
 
 /* ==== InfluxQL evaluate (iql_evaluate.c) ================================== */
 

@@ -10,7 +10,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base_io.h"
+#include "directories.h"
+#include "input.h"
 
 #define LINK_EXTENSION ".link"
 #define PATH_SIZE      4096

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store_series.h"
+#include "row_batch.h"
 
 #define SILENCE_MIN_US INT64_C(60000000)
 #define PERIOD_MAX_US  (INT64_C(1) << 44) /* 200 days; keeps products small */

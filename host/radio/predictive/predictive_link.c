@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "protocol_ingest.h"
-#include "store_series.h"
+#include "row_time.h"
+#include "series_run.h"
+#include "unique_names.h"
 
 #define STATUS_SUFFIX ".status"
 #define NAME_SIZE_MAX 240 /* leaves room for the suffixes */

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "qres/hash.h"
-#include "radio_uplink.h"
+#include "uplink_message.h"
 
 #define STALL_US          1000000 /* without a valid frame */
 #define DIGEST_ASK_US     60000000

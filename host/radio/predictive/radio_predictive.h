@@ -8,7 +8,6 @@
 #define QRES_HOST_RADIO_PREDICTIVE_H
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_os.h"
 #include "radio_telemetry.h"
 #include "store_row.h"

@@ -3,7 +3,9 @@
  *
  * Module: radio/telemetry.
  */
+#include "output.h"
 #include "radio_telemetry_private.h"
+#include "sample_set.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -7,8 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "input.h"
 #include "radio_telemetry.h"
+#include "sample_set.h"
 
 #define ROWS_DEFAULT 256
 #define LINK_ROWS    16384 /* from which references are found */

@@ -11,11 +11,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "analysis_training.h"
-#include "base_io.h"
+#include "fault.h"
 #include "qres/file.h"
 #include "qres/packet.h"
 #include "qres/silence.h"
+#include "store_folder.h"
+
+struct input;
+struct output;
+struct sample_set;
 
 /* ==== Packets ============================================================= */
 

@@ -11,10 +11,12 @@
 #include <time.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "file_container.h"
+#include "describe.h"
+#include "digits.h"
+#include "native_only.h"
+#include "quantum.h"
 #include "radio_telemetry_private.h"
-#include "text_number.h"
+#include "sample_set.h"
 
 #define HEARTBEAT_DEFAULT 64
 #define HEARTBEAT_MAX     (1 << 20)

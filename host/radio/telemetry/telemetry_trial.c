@@ -4,6 +4,7 @@
  * Module: radio/telemetry.
  */
 #include "radio_telemetry.h"
+#include "sample_set.h"
 
 #include <math.h>
 #include <stdlib.h>

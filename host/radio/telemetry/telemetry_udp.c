@@ -9,9 +9,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "output.h"
 #include "qres_uplink.h"
 #include "radio_telemetry_private.h"
+#include "sample_set.h"
+#include "wall_clock.h"
 
 #define LINGER_MS   1000   /* after the last row or frame */
 #define BEAT_MS     100    /* between heartbeats then */

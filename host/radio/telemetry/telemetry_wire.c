@@ -11,7 +11,10 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "input.h"
+#include "output.h"
 #include "radio_telemetry_private.h"
+#include "sample_set.h"
 
 #define LINK_MAX (1u << 20)
 

@@ -12,8 +12,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "base_os.h"
+#include "wall_clock.h"
 
 #define START_MS 2000 /* for a receiver that begins a little later */
 #define TAKEN_MS 200  /* without refusal: somebody seems to listen */

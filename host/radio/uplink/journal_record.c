@@ -3,7 +3,7 @@
  *
  * Module: radio/uplink. Spec: spec/uplink_journal.md 2, 3 and 5.
  */
-#include "radio_uplink.h"
+#include "uplink_receiver.h"
 
 #include <string.h>
 

@@ -3,13 +3,13 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 6 and 7.
  */
-#include "radio_uplink.h"
+#include "planner.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "input.h"
 
 static size_t row_size(const struct planner_capture *capture) {
     return sizeof(struct planner_row) +

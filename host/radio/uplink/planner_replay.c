@@ -3,6 +3,7 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 5 and 7.
  */
+#include "planner.h"
 #include "radio_uplink_private.h"
 
 #include <math.h>

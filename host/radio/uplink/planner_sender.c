@@ -12,6 +12,7 @@
 #define QRES_UPLINK_COLUMNS 32
 #define QRES_UPLINK_RING    30000
 #define QRES_UPLINK_ROOM    255
+#include "planner.h"
 #include "qres_uplink.h"
 
 _Static_assert(QRES_UPLINK_COLUMNS == UPLINK_COLUMN_COUNT_MAX &&

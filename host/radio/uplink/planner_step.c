@@ -3,6 +3,7 @@
  *
  * Module: radio/uplink. Spec: spec/uplink.md 1.1.
  */
+#include "planner.h"
 #include "radio_uplink_private.h"
 
 #include <float.h>

@@ -4,6 +4,7 @@
  *
  * Module: radio/uplink.
  */
+#include "planner.h"
 #include "radio_uplink_private.h"
 
 #include <math.h>

@@ -1,12 +1,12 @@
 /*
  * radio_uplink_private.h: declarations that only this module uses.
  *
- * Module: radio/uplink. Other modules include radio_uplink.h.
+ * Module: radio/uplink.
  */
 #ifndef QRES_HOST_RADIO_UPLINK_PRIVATE_H
 #define QRES_HOST_RADIO_UPLINK_PRIVATE_H
 
-#include "radio_uplink.h"
+#include "planner.h"
 
 /* ==== Uplink schema (uplink_schema.c) ===================================== */
 

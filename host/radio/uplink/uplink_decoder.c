@@ -6,6 +6,7 @@
 #include "radio_uplink_private.h"
 
 #include "qres_uplink.h"
+#include "uplink_receiver.h"
 
 #define MARK              255
 #define MARK_SIZE         3

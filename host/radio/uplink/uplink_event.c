@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base64.h"
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
 #include "qres/hash.h"
 #include "text_csv.h"

@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "qres_uplink.h"
+#include "uplink_schema.h"
 
 #define TABLE_ROW_COUNT    20
 #define TABLE_COLUMN_COUNT 10

@@ -8,10 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base64.h"
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
 #include "text_time.h"
+#include "uplink_message.h"
 
 #define SEALED_MAX (UPLINK_FRAME_MAX + UPLINK_CRC_SIZE)
 

@@ -10,7 +10,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base_io.h"
+#include "wall_clock.h"
 
 #define TEXT_SIZE     400
 #define DURATION_SIZE 32

@@ -4,6 +4,7 @@
  * Module: radio/uplink. Spec: spec/uplink.md 7.
  */
 #include "radio_uplink_private.h"
+#include "uplink_receiver.h"
 
 #include <inttypes.h>
 #include <math.h>

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "uplink_schema.h"
 
 #define FACTOR_MAX    1000000000
 #define WEIGHT_MAX    1000000

@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "base_platform.h"
-#include "store_archive.h"
+#include "state_file.h"
+#include "state_paths.h"
 
 #define JOURNAL_PATH    "%s/alerts/journal"
 #define COMPACTION_SIZE 131072

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "state_file.h"
 
 #define MARKS_PATH "%s/alerts/marks"
 

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "base_io.h"
+#include "wall_clock.h"
 
 #define DAY_S        INT64_C(86400)
 #define EXPIRY_TICKS 600

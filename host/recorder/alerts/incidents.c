@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "utf8.h"
+#include "wall_clock.h"
 
 #define HOUR_S     INT64_C(3600)
 #define DAY_S      (24 * HOUR_S)

@@ -11,7 +11,7 @@
 #include <uv.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "fault.h"
 
 /* ==== Alert list (alert_list.c) =========================================== */
 
@@ -251,9 +251,8 @@ void alert_store_change(struct alert_store *store, struct mark_change *change);
 
 /*
  * Combines the findings of one cause on one device. Spec: spec/alerts.md 5.
- * "Anomaly events" in analysis_detection.h groups the anomalies. An incident
- * adds the faults that slower detectors find later, and lasts as long as they
- * do.
+ * "Anomaly events" in anomaly_events.h groups the anomalies. An incident adds
+ * the faults that slower detectors find later, and lasts as long as they do.
  */
 
 struct incident_finding {

@@ -3,7 +3,7 @@
  *
  * Module: recorder/config. Spec: spec/alerts.md 4.
  */
-#include "recorder_config.h"
+#include "cadence.h"
 
 #include <inttypes.h>
 #include <stdio.h>

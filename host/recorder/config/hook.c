@@ -3,7 +3,7 @@
  *
  * Module: recorder/config.
  */
-#include "recorder_config.h"
+#include "hook.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,8 +12,9 @@
 #include <uv.h>
 
 #include "base_cli.h"
-#include "base_io.h"
 #include "base_os.h"
+#include "visible.h"
+#include "wall_clock.h"
 
 #define LINE_SIZE 4096 /* a longer line is logged in pieces */
 

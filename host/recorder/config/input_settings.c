@@ -7,7 +7,9 @@
 
 #include <string.h>
 
-#include "protocol_ingest.h"
+#include "device_message.h"
+#include "row_time.h"
+#include "source_type.h"
 #include "text_time.h"
 
 bool input_settings_check_key(const char *value, char reason[REASON_SIZE]) {

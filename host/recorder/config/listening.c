@@ -3,7 +3,7 @@
  *
  * Module: recorder/config.
  */
-#include "recorder_config.h"
+#include "listening.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base_os.h"
+#include "settings.h"
 
 #define WAITING_SIZE (1 << 20)       /* bytes; the system may allow less */
 #define WAITING_MOST 512             /* connections */

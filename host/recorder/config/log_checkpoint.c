@@ -3,7 +3,7 @@
  *
  * Module: recorder/config. Spec: spec/wal.md 6.
  */
-#include "recorder_config.h"
+#include "log_checkpoint.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,11 +12,15 @@
 #include <unistd.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "damage_report.h"
 #include "file_wal.h"
+#include "hook.h"
+#include "own_program.h"
 #include "replica_forward.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "series_log.h"
+#include "series_store.h"
+#include "stream_catalog.h"
+#include "wall_clock.h"
 
 #define LOGS_OPTION "--checkpoint-logs" /* STATE */
 #define CODE_OPTION "--code" /* PATH SIZE NAMES; the tail is standard input */

@@ -3,7 +3,7 @@
  *
  * Module: recorder/config.
  */
-#include "recorder_config.h"
+#include "own_program.h"
 
 #include <errno.h>
 #include <string.h>

@@ -5,6 +5,7 @@
  * of them protects.
  */
 #include "recorder_config_private.h"
+#include "setting_keys.h"
 
 #include <string.h>
 

@@ -1,12 +1,12 @@
 /*
  * recorder_config_private.h: declarations that only this module uses.
  *
- * Module: recorder/config. Other modules include recorder_config.h.
+ * Module: recorder/config.
  */
 #ifndef QRES_HOST_RECORDER_CONFIG_PRIVATE_H
 #define QRES_HOST_RECORDER_CONFIG_PRIVATE_H
 
-#include "recorder_config.h"
+#include "setting_keys.h"
 
 /* ==== Privacy settings (terms.c) ========================================== */
 

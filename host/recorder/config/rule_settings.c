@@ -6,8 +6,9 @@
 #include "recorder_config_private.h"
 
 #include "analysis_hourly.h"
-#include "protocol_ingest.h"
+#include "device_message.h"
 #include "recorder_alerts.h"
+#include "settings.h"
 
 #define BLANKS          " \t"
 #define NO_BREAK_SPACE  "\xc2\xa0"

@@ -9,10 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_detection.h"
+#include "anomaly_events.h"
 #include "base_cli.h"
 #include "base_collections.h"
-#include "radio_uplink.h"
+#include "setting_keys.h"
+#include "source_type.h"
+#include "uplink_receiver.h"
 
 #define DAYS_MOST   100000
 #define SYNC_MAX_MS 3600000

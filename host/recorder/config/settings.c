@@ -10,7 +10,10 @@
 #include <string.h>
 
 #include "base_cli.h"
-#include "store_archive.h"
+#include "databases.h"
+#include "day_files.h"
+#include "settings.h"
+#include "source_type.h"
 
 /* ---- keys ---------------------------------------------------------------- */
 

@@ -3,7 +3,8 @@
  *
  * Module: recorder/config.
  */
-#include "recorder_config.h"
+#include "settings.h"
+#include "source_type.h"
 
 #include <string.h>
 

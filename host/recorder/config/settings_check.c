@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "recorder_config_private.h"
+#include "source_type.h"
 
 static bool refuse(char reason[REASON_SIZE], const char *text) {
     (void)snprintf(reason, REASON_SIZE, "%s", text);

@@ -13,6 +13,7 @@
 
 #include "base_cli.h"
 #include "recorder_config_private.h"
+#include "source_type.h"
 
 #define LINE_SIZE_MAX  (1 << 20)
 #define NAME_SHOWN_MAX 400 /* bytes of the file's name in a message */

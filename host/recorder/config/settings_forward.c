@@ -9,6 +9,7 @@
 
 #include "protocol_mqtt.h"
 #include "replica_forward.h"
+#include "settings.h"
 
 static bool refuse(char reason[REASON_SIZE], const char *subject,
                    const char *problem) {

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "protocol_mqtt.h"
+#include "settings.h"
+#include "source_type.h"
 
 bool settings_mqtt_check_url(const char *value, char reason[REASON_SIZE]) {
     struct fault fault = {0};

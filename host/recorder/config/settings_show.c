@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "protocol_mqtt.h"
+#include "setting_keys.h"
+#include "source_type.h"
 
 #define NUMBER_SIZE 32 /* of a number as text */
 

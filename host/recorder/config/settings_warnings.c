@@ -8,8 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "directories.h"
+#include "hook.h"
 #include "recorder_config_private.h"
-#include "store_archive.h"
 
 /* A part of a table has no archive of its own, but the other files. */
 static bool was_recorded(const char *state, const char *stream) {

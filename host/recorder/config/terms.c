@@ -4,6 +4,7 @@
  * Module: recorder/config.
  */
 #include "recorder_config_private.h"
+#include "settings.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,7 +9,9 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "radio_uplink.h"
+#include "settings.h"
+#include "source_type.h"
+#include "uplink_schema.h"
 
 #define PORT_MAX 223 /* of LoRaWAN applications */
 

@@ -10,10 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "query_engine.h"
-#include "recorder_monitor.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "day_reader.h"
+#include "series_scan.h"
 
 #define ALL_ROW_COUNT        20000000 /* shared by the streams with series */
 #define STREAM_ROW_COUNT_MIN 20000

@@ -11,9 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "recorder_config.h"
+#include "directories.h"
+#include "own_program.h"
 #include "recorder_source.h"
+#include "wall_clock.h"
 
 #define SAVED_PREFIX     "saved\t"
 #define SCAN_TICK        3 /* a short run does not need the scan */

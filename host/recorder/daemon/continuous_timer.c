@@ -8,10 +8,10 @@
 #include <inttypes.h>
 #include <signal.h>
 
-#include "base_io.h"
+#include "continuous_list.h"
+#include "own_program.h"
 #include "protocol_http.h"
-#include "recorder_config.h"
-#include "store_archive.h"
+#include "wall_clock.h"
 
 #define SYNC_MARGIN_MS 1000
 

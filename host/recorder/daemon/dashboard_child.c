@@ -7,11 +7,11 @@
 
 #include <math.h>
 
-#include "base_io.h"
 #include "base_json.h"
+#include "pin_list.h"
 #include "protocol_http.h"
 #include "replica_backup.h"
-#include "store_archive.h"
+#include "wall_clock.h"
 
 int pins_print(char **words) {
     struct pin_list list = {0};

@@ -5,8 +5,8 @@
  */
 #include "recorder_daemon_private.h"
 
+#include "base_json.h"
 #include "protocol_http.h"
-#include "recorder_config.h"
 
 /* In the order of read_target(). */
 static const struct described_metric target_metrics[] = {

@@ -10,7 +10,8 @@
 #include <string.h>
 
 #include "base_os.h"
-#include "recorder_config.h"
+#include "recorder_node.h"
+#include "source_type.h"
 
 #define TICK_MS    1000
 #define LAST_TICKS 5 /* for a disk that is full when all is over */

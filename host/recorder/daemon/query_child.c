@@ -12,15 +12,14 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "analysis_detection.h"
 #include "analysis_hourly.h"
+#include "archive_query.h"
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
 #include "base_os.h"
-#include "query_engine.h"
 #include "query_influxql.h"
-#include "recorder_monitor.h"
+#include "sensor_review.h"
+#include "wall_clock.h"
 
 #define PIECE_SIZE  65536
 #define DAY_MS      INT64_C(86400000)

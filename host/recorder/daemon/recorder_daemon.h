@@ -11,16 +11,13 @@
 #include <uv.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "base_json.h"
 #include "base_os.h"
 #include "query_influxql.h"
-#include "recorder_config.h"
-#include "recorder_monitor.h"
-#include "recorder_node.h"
 #include "recorder_source.h"
 #include "recorder_stream.h"
-#include "store_archive.h"
+#include "rule_set.h"
+
+struct forecast_sharing;
 
 /* ==== Continuous timer (continuous_timer.c) =============================== */
 
@@ -209,8 +206,8 @@ struct cadence_store {
 
 /*
  * Receives rows and notices from InfluxQL statements. Spec: spec/continuous.md
- * 1. "Row delivery" in store_archive.h is the other end. The socket has the
- * permissions of the other state files.
+ * 1. row_delivery.h is the other end. The socket has the permissions of the
+ * other state files.
  */
 
 /* Zeroed, it is closed. */

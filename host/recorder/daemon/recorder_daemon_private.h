@@ -6,8 +6,12 @@
 #ifndef QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 #define QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 
-#include "protocol_http.h"
 #include "recorder_daemon.h"
+
+struct http_exchange;
+struct http_request;
+struct http_server;
+struct tls_server;
 
 /* ==== Status socket (status.c) ============================================ */
 

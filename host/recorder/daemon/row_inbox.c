@@ -6,14 +6,14 @@
  */
 #include "recorder_daemon_private.h"
 
+#include <sys/types.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "listening.h"
 #include "qres/fix.h"
-#include "recorder_config.h"
 #include "recorder_source.h"
 #include "recorder_stream.h"
-#include "store_archive.h"
+#include "row_delivery.h"
 
 #define INBOX_BACKLOG 64
 #define OWN_INBOX_PATH(inbox)                                                  \

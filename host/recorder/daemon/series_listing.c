@@ -4,6 +4,7 @@
  * Module: recorder/daemon.
  */
 #include "recorder_daemon_private.h"
+#include "unique_names.h"
 
 #include <string.h>
 

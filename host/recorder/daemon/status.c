@@ -13,11 +13,14 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "base_json.h"
 #include "base_os.h"
-#include "recorder_config.h"
+#include "directories.h"
+#include "listening.h"
+#include "recorder_node.h"
 #include "recorder_source.h"
-#include "store_archive.h"
+#include "source_type.h"
+#include "wall_clock.h"
 
 #define WAITING 8 /* who may ask at a time */
 

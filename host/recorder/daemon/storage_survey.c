@@ -8,10 +8,11 @@
 #include <math.h>
 #include <sys/statvfs.h>
 
-#include "base_io.h"
-#include "file_container.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "directories.h"
+#include "file_reader.h"
+#include "group_index.h"
+#include "segment_file.h"
+#include "stream_catalog.h"
 
 #define DAY_S            86400.0
 #define RAW_VALUE_SIZE   8

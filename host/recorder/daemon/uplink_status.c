@@ -7,9 +7,11 @@
 
 #include <string.h>
 
-#include "base_io.h"
+#include "base_json.h"
 #include "protocol_http.h"
 #include "recorder_source.h"
+#include "uplink_receiver.h"
+#include "wall_clock.h"
 
 enum { FIGURE_COUNT = 12 };
 

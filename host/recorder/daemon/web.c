@@ -3,7 +3,12 @@
  *
  * Module: recorder/daemon.
  */
+#include "base_json.h"
+#include "listening.h"
+#include "pin_list.h"
+#include "protocol_http.h"
 #include "recorder_daemon_private.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_HTTP
 
@@ -12,9 +17,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "recorder_config.h"
-#include "store_archive.h"
 #include "swarm_crypto.h"
 
 #define TOKEN_LEAST 16

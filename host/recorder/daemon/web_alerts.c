@@ -8,11 +8,10 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "base_json.h"
 #include "protocol_http.h"
 #include "recorder_alerts.h"
-#include "recorder_monitor.h"
 #include "recorder_daemon_private.h"
-#include "store_archive.h"
 
 #define ALERT_METRICS_MAX 1000
 

@@ -10,7 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "recorder_config.h"
+#include "own_program.h"
+#include "protocol_http.h"
 #include "recorder_daemon_private.h"
 
 #define WAITING_MAX    128 /* a dashboard queries all of its panels at once */

@@ -9,7 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "recorder_config.h"
+#include "own_program.h"
+#include "protocol_http.h"
 #include "recorder_daemon_private.h"
 
 #define PATH_MOST 256

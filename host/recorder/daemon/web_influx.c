@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "protocol_http.h"
 #include "recorder_daemon_private.h"
 
 /* InfluxDB 1.8 is the version that serves both write routes. */

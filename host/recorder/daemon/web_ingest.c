@@ -11,11 +11,14 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base_io.h"
-#include "protocol_ingest.h"
+#include "base_json.h"
+#include "protocol_http.h"
 #include "query_influxql.h"
 #include "recorder_daemon_private.h"
 #include "recorder_stream.h"
+#include "remote_write.h"
+#include "source_type.h"
+#include "wall_clock.h"
 
 #define SLICE_SIZE        ((size_t)512 << 10)
 #define SLICE_LINE_COUNT  10000

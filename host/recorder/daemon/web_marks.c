@@ -3,9 +3,10 @@
  *
  * Module: recorder/daemon. Spec: spec/alerts.md 8.
  */
-#include "base_io.h"
-#include "recorder_config.h"
+#include "protocol_http.h"
 #include "recorder_daemon_private.h"
+#include "setting_keys.h"
+#include "wall_clock.h"
 
 #define SILENCE_MAX_S (UINT64_C(365) * 86400)
 

@@ -8,7 +8,9 @@
 
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
+#include "recorder_node.h"
 #include "recorder_source.h"
+#include "unique_names.h"
 
 static struct metric_label
 label_of(const char *name, const struct unique_names *list, size_t index) {

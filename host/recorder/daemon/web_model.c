@@ -9,10 +9,11 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
+#include "protocol_http.h"
 #include "recorder_node.h"
 #include "recorder_daemon_private.h"
+#include "wall_clock.h"
 
 #define WAITERS_MAX       16 /* half of the server's connections */
 #define TIMEOUT_STEPS     8  /* the default, but at least: */

@@ -8,8 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "recorder_config.h"
+#include "base_json.h"
+#include "protocol_http.h"
 #include "recorder_daemon_private.h"
+#include "recorder_node.h"
+#include "setting_keys.h"
+#include "source_type.h"
 
 /* The status stays "ok", because a restart by a watchdog would not help. */
 static void write_health_damage(struct status *status, struct json *json) {

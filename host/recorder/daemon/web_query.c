@@ -10,7 +10,6 @@
 #include "protocol_http.h"
 #include "query_influxql.h"
 #include "recorder_daemon_private.h"
-#include "store_archive.h"
 
 #define FORM_TYPE "application/x-www-form-urlencoded"
 

@@ -7,7 +7,8 @@
 #include <inttypes.h>
 #include <signal.h>
 
-#include "recorder_config.h"
+#include "own_program.h"
+#include "protocol_http.h"
 #include "recorder_daemon_private.h"
 
 #define SURVEY_FIRST_MS    2000

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "analysis_hourly.h"
+#include "column_learner.h"
 
 #define SAVED_VERSION 1
 /* A pause costs a sample, so a sparse column must not pause at every gap. */

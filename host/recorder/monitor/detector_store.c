@@ -15,9 +15,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base_io.h"
 #include "qres/hash.h"
-#include "recorder_config.h"
+#include "stream_monitor.h"
 
 enum {
     RECORD_TIME_AT = DETECTOR_ID_SIZE,

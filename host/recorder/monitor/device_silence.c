@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "stream_monitor.h"
 
 static struct alert_key key_of(const struct device_silence *silence,
                                uint32_t number) {

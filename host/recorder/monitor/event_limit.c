@@ -8,8 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "recorder_alerts.h"
+#include "stream_monitor.h"
+#include "wall_clock.h"
 
 #define MINUTE_S 60
 

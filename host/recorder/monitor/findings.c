@@ -8,9 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_detection.h"
-#include "base_io.h"
-
 /* `first` is the hour of the findings at which the sensor's clock starts. */
 static int note_hours(struct findings *findings, const struct sensor *sensor,
                       size_t first) {

@@ -5,6 +5,7 @@
  */
 #include "recorder_monitor_private.h"
 
+#include "stream_monitor.h"
 #include "text_csv.h"
 
 struct gauge_view gauge_view(const struct gauge *gauge) {

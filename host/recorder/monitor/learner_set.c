@@ -9,8 +9,10 @@
 #include <string.h>
 
 #include "analysis_hourly.h"
-#include "protocol_ingest.h"
-#include "recorder_config.h"
+#include "base_json.h"
+#include "column_learner.h"
+#include "settings.h"
+#include "text_csv.h"
 
 #define SERIES_PATIENCE_S 600 /* other devices may report first */
 #define SAVE_INTERVAL_MS  900000

@@ -8,10 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "analysis_training.h"
 #include "base_collections.h"
-#include "base_io.h"
-#include "recorder_config.h"
+#include "column_learner.h"
+#include "directories.h"
+#include "store_folder.h"
+#include "wall_clock.h"
 
 static void name_files(struct learner_snapshot *snapshot,
                        const struct learner *learner) {

@@ -10,9 +10,10 @@
 #include <unistd.h>
 
 #include "analysis_hourly.h"
-#include "base_io.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "directories.h"
+#include "sensor_review.h"
+#include "series_store.h"
+#include "settings.h"
 
 #define DAY_S        86400
 #define HISTORY_DAYS 56 /* before the period, to learn the relationships */

@@ -16,7 +16,8 @@
 #include <link.h>
 #endif
 
-#include "analysis_training.h"
+#include "column_learner.h"
+#include "store_folder.h"
 
 #define NEURON_STATE_MAX ((size_t)64 << 20) /* bytes */
 

@@ -1,13 +1,20 @@
 /*
  * recorder_monitor_private.h: declarations that only this module uses.
  *
- * Module: recorder/monitor. Other modules include recorder_monitor.h.
+ * Module: recorder/monitor.
  */
 #ifndef QRES_HOST_RECORDER_MONITOR_PRIVATE_H
 #define QRES_HOST_RECORDER_MONITOR_PRIVATE_H
 
-#include "query_engine.h"
-#include "recorder_monitor.h"
+#include "state_file.h"
+#include "stream_monitor.h"
+#include "stream_snapshot.h"
+
+struct rule_event;
+struct rule_row;
+struct rule_series;
+struct rule_state;
+struct rule_subject;
 
 /* ==== Arrival pace ======================================================== */
 
@@ -217,7 +224,7 @@ struct findings {
     ARRAY(uint8_t) heard; /* per hour: some sensor has a reading */
     /*
      * Per table, or one for series: a list of "Sensor checks" in
-     * recorder_monitor.h.
+     * sensor_review.h.
      */
     ARRAY(struct qres_buffer) checks;
     /* If not NULL, no findings are collected. */

@@ -11,10 +11,11 @@
 #include <unistd.h>
 
 #include "analysis_hourly.h"
-#include "base_io.h"
-#include "recorder_config.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "directories.h"
+#include "sensor_review.h"
+#include "series_store.h"
+#include "settings.h"
+#include "wall_clock.h"
 
 #define DAY_S 86400
 

@@ -7,12 +7,13 @@
 
 #include <math.h>
 
-#include "base_io.h"
-#include "protocol_ingest.h"
+#include "hour_rollup.h"
 #include "qres/hash.h"
-#include "query_engine.h"
-#include "recorder_config.h"
-#include "store_archive.h"
+#include "query_time.h"
+#include "rollup_list.h"
+#include "series_run.h"
+#include "settings.h"
+#include "text_csv.h"
 
 #define GOLDEN_RATIO 1.618033988749895 /* its multiples spread evenly */
 

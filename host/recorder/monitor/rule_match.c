@@ -6,11 +6,13 @@
 #include <strings.h>
 
 #include "analysis_hourly.h"
-#include "protocol_ingest.h"
-#include "query_engine.h"
+#include "databases.h"
+#include "device_message.h"
 #include "recorder_monitor_private.h"
-#include "store_archive.h"
+#include "rule_set.h"
+#include "settings.h"
 #include "text_csv.h"
+#include "value_math.h"
 
 #define NEAR_TRIES_MAX 2000 /* names, so that a typo does not slow ingestion */
 

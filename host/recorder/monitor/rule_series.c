@@ -7,8 +7,11 @@
 
 #include "analysis_hourly.h"
 #include "base_collections.h"
-#include "base_io.h"
 #include "recorder_monitor_private.h"
+#include "rule_set.h"
+#include "settings.h"
+#include "utf8.h"
+#include "wall_clock.h"
 
 #define GAP_FACTOR      5
 #define CLOCK_SLACK_S   60

@@ -7,7 +7,9 @@
 
 #include <unistd.h>
 
-#include "base_io.h"
+#include "rule_set.h"
+#include "source_type.h"
+#include "wall_clock.h"
 
 #define RUNNING_MAX     (HOOK_RUNNING_MAX * 2 / 3) /* other events need room */
 #define HANG_MS         60000

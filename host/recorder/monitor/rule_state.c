@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "rule_set.h"
 
 #define COMPACTION_SIZE 262144
 #define TIME_MAX_MS     (1000 * ALERT_TIME_MAX_S)

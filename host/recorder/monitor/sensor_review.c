@@ -13,7 +13,8 @@
 
 #include "analysis_hourly.h"
 #include "qres/hash.h"
-#include "recorder_config.h"
+#include "query_time.h"
+#include "settings.h"
 
 #define SERIES_HOURS_MIN 24    /* with readings; fewer: a passing device */
 #define SAVED_VALUES_MIN 10000 /* fewer are compared again in no time */

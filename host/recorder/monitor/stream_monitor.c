@@ -9,13 +9,13 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "analysis_detection.h"
-#include "base_io.h"
-#include "protocol_ingest.h"
+#include "format_table.h"
+#include "number_format.h"
 #include "recorder_alerts.h"
-#include "store_series.h"
-#include "table_format.h"
-#include "text_number.h"
+#include "stream_monitor.h"
+#include "text_csv.h"
+#include "utf8.h"
+#include "wall_clock.h"
 
 #define FUTURE_S       86400 /* a later timestamp comes from a wrong clock */
 #define EVENT_NAME_MAX 200   /* bytes, so that the reason fits */

@@ -9,9 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "analysis_detection.h"
-#include "base_io.h"
-#include "recorder_config.h"
+#include "sensor_review.h"
+#include "wall_clock.h"
 
 /* A stored line that starts with a space is not a fault. */
 #define UNCHECKED " unchecked "

@@ -16,9 +16,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "recorder_config.h"
-#include "swarm_fleet.h"
+#include "base_json.h"
+#include "hook.h"
+#include "host_member.h"
+#include "link_udp.h"
+#include "settings.h"
+#include "swarm_founding.h"
+#include "wall_clock.h"
 
 /* ---- terms --------------------------------------------------------------- */
 

@@ -3,7 +3,9 @@
  *
  * Module: recorder/node. Spec: spec/committee.md.
  */
+#include "hook.h"
 #include "recorder_node.h"
+#include "settings.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -11,6 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "host_member.h"
+#include "link_udp.h"
+#include "qres/committee.h"
 #include "recorder_node_private.h"
 
 #define CONVERGED_ERROR 0.01

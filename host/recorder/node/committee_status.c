@@ -3,13 +3,16 @@
  *
  * Module: recorder/node.
  */
+#include "base_json.h"
 #include "recorder_node.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <inttypes.h>
 
-#include "base_io.h"
+#include "host_member.h"
+#include "qres/committee.h"
 #include "recorder_node_private.h"
 
 static struct qres_committee_status read_status(const struct node_host *host) {

@@ -3,7 +3,11 @@
  *
  * Module: recorder/node. Spec: spec/first_estimate.md.
  */
+#include "hook.h"
+#include "input.h"
 #include "recorder_node.h"
+#include "settings.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -12,8 +16,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis_training.h"
-#include "base_io.h"
+#include "bottleneck_gene.h"
+#include "certificate_file.h"
+#include "estimate_host.h"
+#include "first_estimate.h"
+#include "host_member.h"
+#include "link_udp.h"
 #include "recorder_node_private.h"
 
 enum { RETRY_MAX_MS = 8000 }; /* or one round, if that is longer */

@@ -2,16 +2,19 @@
  * estimate_host.h: the part of a node that exchanges first estimates.
  *
  * Module: recorder/node. Spec: spec/first_estimate.md. Requires libsodium.
+ *
+ * Private to this module.
  */
 #ifndef QRESD_ESTIMATE_HOST_H
 #define QRESD_ESTIMATE_HOST_H
 
 #include <uv.h>
 
-#include "analysis_training.h"
-#include "recorder_config.h"
-#include "swarm_crypto.h"
-#include "swarm_member.h"
+#include "qres/link.h"
+#include "store_folder.h"
+
+struct first_estimate;
+struct settings;
 
 struct node_host;
 

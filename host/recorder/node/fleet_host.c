@@ -11,11 +11,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "base_json.h"
+#include "base_os.h"
+#include "census.h"
+#include "certificate_file.h"
+#include "directories.h"
+#include "fleet_view.h"
+#include "hook.h"
+#include "host_member.h"
+#include "link_udp.h"
 #include "recorder_node.h"
-#include "store_archive.h"
-#include "swarm_fleet.h"
-#include "swarm_member.h"
+#include "swarm_crypto.h"
+#include "wall_clock.h"
 
 static uint64_t seconds_since(uint64_t then_us) {
     uint64_t now_us = link_udp_now();

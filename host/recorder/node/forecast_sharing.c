@@ -13,8 +13,10 @@
 
 #include "analysis_hourly.h"
 #include "base_collections.h"
-#include "base_io.h"
-#include "recorder_config.h"
+#include "hook.h"
+#include "own_program.h"
+#include "settings.h"
+#include "wall_clock.h"
 
 #define FIT_RETRY_S   3600
 #define STORE_RETRY_S 60

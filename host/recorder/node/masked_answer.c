@@ -11,8 +11,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "recorder_config.h"
-#include "store_archive.h"
+#include "base_json.h"
+#include "directories.h"
+#include "hook.h"
+#include "mask_storage.h"
 
 static const char *const reasons[MASKED_REASONS] = {
     [MASK_FEW_KEYS] = "few keys",     [MASK_FEW_UPLOADS] = "few updates",

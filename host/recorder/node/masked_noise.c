@@ -13,7 +13,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "recorder_config.h"
+#include "hook.h"
+#include "host_member.h"
+#include "mask_storage.h"
 
 bool masked_shares_noise(const struct masked_rounds *masked) {
     return noise_is_shared(&masked->round.rules.noise);

@@ -11,10 +11,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "recorder_config.h"
-#include "store_archive.h"
-#include "swarm_fleet.h"
+#include "directories.h"
+#include "hook.h"
+#include "host_member.h"
+#include "link_udp.h"
+#include "mask_post.h"
+#include "mask_seat.h"
+#include "mask_storage.h"
+#include "settings.h"
+#include "swarm_proof.h"
+#include "wall_clock.h"
 
 #define STEP_MAX_US UINT64_C(100000000)
 

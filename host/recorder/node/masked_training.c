@@ -9,6 +9,9 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
+#include "link_udp.h"
+#include "mask_post.h"
+#include "mask_step.h"
 #include "recorder_node_private.h"
 
 #include <string.h>

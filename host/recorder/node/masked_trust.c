@@ -12,6 +12,10 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "hook.h"
+#include "host_member.h"
+#include "mask_seat.h"
+#include "mask_storage.h"
 
 enum { WINDOW_ROUNDS = 8 }; /* distrust lasts QRES_POINTS_TERM windows */
 

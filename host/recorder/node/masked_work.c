@@ -6,6 +6,10 @@
  */
 #ifdef QRES_HAVE_SODIUM
 
+#include "fault.h"
+#include "link_udp.h"
+#include "mask_seat.h"
+#include "mask_storage.h"
 #include "recorder_node_private.h"
 
 #include <stdlib.h>

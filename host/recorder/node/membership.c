@@ -3,7 +3,10 @@
  *
  * Module: recorder/node.
  */
+#include "base_json.h"
 #include "recorder_node.h"
+#include "settings.h"
+#include "stream_monitor.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -11,9 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "recorder_config.h"
+#include "fleet_view.h"
+#include "host_member.h"
 #include "recorder_node_private.h"
-#include "swarm_fleet.h"
 
 _Static_assert(MEMBERSHIP_STATES == FLEET_REGIMES + 2, "and two more");
 

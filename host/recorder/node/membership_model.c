@@ -3,7 +3,9 @@
  *
  * Module: recorder/node. Spec: spec/vector.md.
  */
+#include "hook.h"
 #include "recorder_node.h"
+#include "settings.h"
 
 static int refuse_submission(struct fault *fault) {
     return fault_set(
@@ -19,8 +21,9 @@ static int refuse_submission(struct fault *fault) {
 #include <stdlib.h>
 #include <string.h>
 
+#include "certificate_file.h"
+#include "host_member.h"
 #include "recorder_node_private.h"
-#include "swarm_member.h"
 
 uint32_t model_host_length(const struct node_host *host) {
     return qres_policy_is_committee(&host->policy)

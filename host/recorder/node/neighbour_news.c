@@ -3,7 +3,9 @@
  *
  * Module: recorder/node.
  */
-#include "recorder_config.h"
+#include "hook.h"
+#include "log_checkpoint.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -15,7 +17,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "join_file.h"
+#include "neighbouring.h"
+#include "qres/neighbourhood.h"
 
 enum { TEXT = 200 };
 

@@ -3,15 +3,20 @@
  *
  * Module: recorder/node.
  */
+#include "base_json.h"
 #include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <string.h>
 
+#include "certificate_file.h"
+#include "fleet_view.h"
+#include "host_member.h"
+#include "join_file.h"
+#include "link_udp.h"
+#include "neighbouring.h"
 #include "recorder_node_private.h"
-#include "swarm_fleet.h"
-#include "swarm_member.h"
 
 static const char *regime_name(uint8_t regime) {
     return qres_regime_policy((enum qres_regime)regime)->name;

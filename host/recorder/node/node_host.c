@@ -3,7 +3,11 @@
  *
  * Module: recorder/node.
  */
+#include "directories.h"
+#include "hook.h"
 #include "recorder_node.h"
+#include "settings.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -18,12 +22,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "analysis_training.h"
-#include "base_io.h"
-#include "protocol_ingest.h"
-#include "store_archive.h"
-#include "swarm_fleet.h"
-#include "swarm_member.h"
+#include "census.h"
+#include "certificate_file.h"
+#include "estimate_host.h"
+#include "event_log.h"
+#include "link_udp.h"
+#include "member_disk.h"
+#include "neighbouring.h"
 
 #define SAVE_MS  900000 /* between two saves of what it holds */
 #define ALONE_MS 60000  /* before the log says why */

@@ -3,10 +3,12 @@
  *
  * Module: recorder/node.
  */
+#include "column_learner.h"
 #include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
+#include "host_member.h"
 #include "recorder_node_private.h"
 
 static void restore_learner(void *context, const uint8_t *packed, size_t size) {

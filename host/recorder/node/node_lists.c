@@ -3,12 +3,15 @@
  *
  * Module: recorder/node.
  */
+#include "base_json.h"
 #include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <string.h>
 
+#include "certificate_file.h"
+#include "host_member.h"
 #include "recorder_node_private.h"
 
 static void open_list_item(const struct node_host *host, struct json *json) {

@@ -3,12 +3,15 @@
  *
  * Module: recorder/node.
  */
+#include "hook.h"
 #include "recorder_node.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <inttypes.h>
 
+#include "certificate_file.h"
+#include "link_udp.h"
 #include "recorder_node_private.h"
 
 /* Nobody can change that but by founding the swarm anew. */

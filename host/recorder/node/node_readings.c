@@ -4,13 +4,15 @@
  * Module: recorder/node.
  */
 #include "recorder_node.h"
+#include "stream_monitor.h"
+#include "text_csv.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <string.h>
 
-#include "base_io.h"
-#include "protocol_ingest.h"
+#include "neighbouring.h"
 #include "recorder_node_private.h"
 
 /* The column of a name, and its cell; SIZE_MAX: there is none. */

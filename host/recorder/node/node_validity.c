@@ -3,16 +3,23 @@
  *
  * Module: recorder/node. Spec: spec/certificates.md.
  */
+#include "base_json.h"
+#include "hook.h"
 #include "recorder_node.h"
+#include "wall_clock.h"
 
 #ifdef QRES_HAVE_SODIUM
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "certificate_file.h"
+#include "host_member.h"
+#include "link_udp.h"
+#include "member_disk.h"
+#include "qres/credentials.h"
 #include "recorder_node_private.h"
-#include "swarm_member.h"
+#include "swarm_crypto.h"
 
 #define SECOND_US  UINT64_C(1000000)
 #define DAY_US     (86400 * SECOND_US)

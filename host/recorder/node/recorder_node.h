@@ -7,15 +7,17 @@
 #ifndef QRES_HOST_RECORDER_NODE_H
 #define QRES_HOST_RECORDER_NODE_H
 
+#include <uv.h>
+
 #include "analysis_hourly.h"
 #include "base_collections.h"
-#include "base_io.h"
-#include "base_json.h"
 #include "qres/averager.h"
 #include "qres/training.h"
-#include "recorder_config.h"
-#include "recorder_monitor.h"
-#include "store_row.h"
+
+struct hook;
+struct learner_node;
+struct settings;
+struct stream_monitor;
 
 /* ==== Membership (membership.c) =========================================== */
 

@@ -6,14 +6,26 @@
 #ifndef QRES_HOST_RECORDER_NODE_PRIVATE_H
 #define QRES_HOST_RECORDER_NODE_PRIVATE_H
 
+#include "base_os.h"
+#include "census.h"
+#include "certificate_file.h"
+#include "day_files.h"
 #include "estimate_host.h"
+#include "fleet_view.h"
+#include "join_file.h"
+#include "link_udp.h"
+#include "mask_post.h"
+#include "mask_seat.h"
+#include "mask_storage.h"
+#include "member_disk.h"
+#include "neighbouring.h"
 #include "qres/committee.h"
 #include "recorder_node.h"
 #include "swarm_crypto.h"
-#include "swarm_fleet.h"
-#include "swarm_masking.h"
-#include "swarm_member.h"
 #include "swarm_proof.h"
+
+struct event_log;
+struct member_status;
 
 /* ==== Noise (blurring.c) ================================================== */
 

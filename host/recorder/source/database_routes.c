@@ -8,7 +8,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "directories.h"
 
 #define ROUTE_KEY_SIZE (sizeof(uint32_t) + STREAM_NAME_SIZE)
 

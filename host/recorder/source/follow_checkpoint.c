@@ -9,12 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "file_wal.h"
-#include "recorder_config.h"
 #include "recorder_source_private.h"
 #include "recorder_stream.h"
-#include "store_archive.h"
+#include "wall_clock.h"
 
 /* An old position costs only the time to parse the lines after it again. */
 #define SAVE_INTERVAL_S     3600

@@ -8,8 +8,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base_io.h"
 #include "replica_forward.h"
+#include "row_batch.h"
+#include "wall_clock.h"
 
 #define LOG_INTERVAL_S  60
 #define WARN_INTERVAL_S 3600

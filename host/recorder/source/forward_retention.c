@@ -7,7 +7,10 @@
 #include <inttypes.h>
 
 #include "recorder_source.h"
-#include "store_series.h"
+#include "segment_file.h"
+#include "series_cursor.h"
+#include "series_run.h"
+#include "stream_catalog.h"
 
 /* Zeroed for a queue of which nothing is known to be sent. */
 static struct queue_mark find_mark(struct forwarder *forwarder,

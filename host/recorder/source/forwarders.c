@@ -12,9 +12,9 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "base_io.h"
-#include "recorder_config.h"
+#include "own_program.h"
 #include "replica_forward.h"
+#include "setting_keys.h"
 
 #define SEAL_TIMEOUT_MS 30000
 #define STOP_TIMEOUT_MS 3000 /* it may be waiting for a name server */

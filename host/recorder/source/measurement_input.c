@@ -5,8 +5,6 @@
  */
 #include "recorder_source_private.h"
 
-#include "base_io.h"
-
 #define LIST_PATH(config)                                                      \
     STATE_PATH("%s/archive/%s/measurements", (config)->state, (config)->name)
 

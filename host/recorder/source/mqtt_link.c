@@ -8,8 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "base_json.h"
 #include "replica_forward.h"
+#include "wall_clock.h"
 
 #define KEEP_ALIVE_MIN_S 60
 #define KEEP_ALIVE_MAX_S 600

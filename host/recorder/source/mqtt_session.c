@@ -13,9 +13,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "recorder_config.h"
-#include "store_archive.h"
+#include "output.h"
 
 #define SESSION_PATH(session, extension)                                       \
     STATE_PATH("%s." extension, (session)->prefix)

@@ -8,8 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol_ingest.h"
-
 #define SECOND_NS  INT64_C(1000000000)
 #define LOOKS_MOST 2 /* seconds for which a row waits */
 

@@ -19,9 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "qres/hash.h"
-#include "recorder_config.h"
 
 #define POSITION_PATH "%s/follow/%.152s"
 #define SUMMED        64   /* bytes */

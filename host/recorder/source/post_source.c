@@ -7,9 +7,10 @@
  */
 #include <string.h>
 
-#include "base_io.h"
 #include "recorder_source_private.h"
+#include "row_batch.h"
 #include "text_csv.h"
+#include "wall_clock.h"
 
 struct request {
     struct source *source;

@@ -9,8 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "base_json.h"
 #include "recorder_alerts.h"
+#include "wall_clock.h"
 
 #define STORM_GROUP_S 3600 /* closer storms are one incident */
 

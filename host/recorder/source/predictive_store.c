@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "directories.h"
 #include "radio_predictive.h"
 
 #define SLOT_DIRECTORY(store)                                                  \

@@ -8,7 +8,6 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 
-#include "recorder_config.h"
 #include "replica_forward.h"
 
 #define KEEP_ALIVE_S 60

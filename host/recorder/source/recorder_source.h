@@ -10,19 +10,14 @@
 #include <uv.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "base_json.h"
-#include "base_os.h"
-#include "protocol_ingest.h"
-#include "protocol_mqtt.h"
+#include "lines.h"
 #include "radio_predictive.h"
-#include "radio_uplink.h"
-#include "recorder_config.h"
-#include "recorder_monitor.h"
 #include "recorder_stream.h"
 #include "replica_forward.h"
-#include "store_archive.h"
+#include "settings.h"
 #include "store_row.h"
+
+struct uplink_receiver;
 
 /* ==== Database routes (database_routes.c) ================================= */
 
@@ -174,8 +169,7 @@ struct source_time {
 
 /*
  * Reads one input and puts its rows into a stream. This is the part that all
- * kinds of source share; "Source type" in recorder_config.h describes what each
- * of them adds.
+ * kinds of source share; source_type.h describes what each of them adds.
  */
 
 struct part;

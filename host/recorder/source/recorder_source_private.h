@@ -9,6 +9,9 @@
 #include <termios.h>
 
 #include "recorder_source.h"
+#include "source_type.h"
+
+struct journal_record;
 
 /* ==== Database routes (database_routes.c) ================================= */
 

@@ -8,7 +8,7 @@
 #include "recorder_source_private.h"
 
 #include "qres/hash.h"
-#include "store_series.h"
+#include "row_batch.h"
 
 /* Readings within so long can share a tick of a running clock. */
 #define TICK_NS (2 * SERIES_SECOND_NS)

@@ -7,10 +7,11 @@
 
 #include <unistd.h>
 
-#include "base_io.h"
-#include "recorder_monitor.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "deletion_notice.h"
+#include "directories.h"
+#include "rule_set.h"
+#include "tombstones.h"
+#include "wall_clock.h"
 
 /* Only configured sources have day files. */
 static void follow_pause_request(struct source_set *set) {

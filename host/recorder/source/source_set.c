@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "wall_clock.h"
 
 #define SWEEP_INTERVAL_S 86400
 #define WAITING_SIZE_MAX ((size_t)32 << 20)

@@ -10,7 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "directories.h"
+#include "wall_clock.h"
 
 /* A few messages, such as a device's status, may well lack the timestamp. */
 #define ROWS_WITHOUT_TIME_MIN 10

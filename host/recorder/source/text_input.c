@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "base_io.h"
-#include "radio_uplink.h"
+#include "uplink_message.h"
+#include "wall_clock.h"
 
 #define RECALLED_FILES 8 /* in which a column may have been numeric */
 #define PROBED_READS   8 /* so that a boot banner does not hide envelopes */

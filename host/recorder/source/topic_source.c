@@ -8,9 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "protocol_ingest.h"
-#include "recorder_config.h"
+#include "setting_keys.h"
+#include "wall_clock.h"
 
 #define PAYLOAD_SIZE_MAX ((size_t)1 << 20)
 

@@ -10,7 +10,7 @@
 #include <linux/sock_diag.h>
 #endif
 
-#include "recorder_config.h"
+#include "listening.h"
 #include "recorder_source_private.h"
 
 #define REPORT_INTERVAL_MS 60000

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "radio_uplink.h"
+#include "uplink_message.h"
 
 /* ---- output ------------------------------------------------------------- */
 

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "radio_uplink.h"
 #include "recorder_stream.h"
+#include "uplink_message.h"
+#include "wall_clock.h"
 
 #define PAUSE_MS        200  /* without a frame, which ends a burst */
 #define BURST_MS_MAX    3000 /* after which even a burst is flushed */

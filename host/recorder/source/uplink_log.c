@@ -7,8 +7,8 @@
 
 #include <stdlib.h>
 
-#include "base_io.h"
-#include "recorder_config.h"
+#include "uplink_receiver.h"
+#include "wall_clock.h"
 
 #define LINE_COUNT_MAX 20 /* per minute */
 

@@ -5,7 +5,6 @@
  */
 #include "recorder_stream_private.h"
 
-#include "recorder_config.h"
 #include "replica_backup.h"
 
 #define DAMAGE_SUMMARY_S 86400

@@ -6,8 +6,8 @@
  */
 #include "recorder_stream_private.h"
 
-#include "base_io.h"
-#include "recorder_monitor.h"
+#include "rule_set.h"
+#include "wall_clock.h"
 
 #define PENDING_SIZE_MAX ((size_t)1 << 20) /* waits for the sync interval */
 #define TICK_JITTER_MS   50

@@ -11,18 +11,19 @@
 #include <uv.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "base_os.h"
+#include "damage_report.h"
+#include "databases.h"
 #include "file_wal.h"
-#include "protocol_ingest.h"
+#include "log_checkpoint.h"
 #include "qres-files.h"
-#include "radio_uplink.h"
-#include "recorder_config.h"
-#include "recorder_monitor.h"
-#include "store_archive.h"
+#include "retention.h"
+#include "row_time.h"
+#include "series_store.h"
 #include "store_row.h"
-#include "store_series.h"
-#include "text_number.h"
+#include "stream_monitor.h"
+
+struct journal_contents;
+struct row_batch;
 
 /* ==== Stream (stream.c) =================================================== */
 
@@ -109,7 +110,7 @@ struct stream_config {
     bool is_test;              /* print the first row and store nothing */
     bool is_ordered; /* write rows in order of arrival, also across days */
     bool is_lossy;   /* input cannot wait, so buffer more before dropping it */
-    bool has_owner;  /* its rows belong to a database (store_archive.h) */
+    bool has_owner;  /* its rows belong to a database (databases.h) */
     bool is_predictive; /* the source reports silence and storms itself */
     const struct stream_checkpoint *checkpoint; /* or NULL */
     void *checkpoint_context;

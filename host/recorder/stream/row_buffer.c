@@ -4,6 +4,7 @@
  * Module: recorder/stream.
  */
 #include "recorder_stream_private.h"
+#include "row_batch.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -9,11 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "protocol_ingest.h"
-#include "recorder_monitor.h"
+#include "lines.h"
 #include "recorder_node.h"
+#include "row_batch.h"
+#include "rule_set.h"
 #include "text_time.h"
+#include "utf8.h"
+#include "visible.h"
+#include "wall_clock.h"
 
 #define BUFFER_SIZE         ((size_t)1 << 20)
 #define FAILING_BUFFER_SIZE ((size_t)32 << 20) /* while the disk is full */

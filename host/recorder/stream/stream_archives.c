@@ -8,9 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
 #include "recorder_stream_private.h"
-#include "store_archive.h"
+#include "wall_clock.h"
 
 #define IDLE_MS 60000 /* after which another day's file is closed */
 

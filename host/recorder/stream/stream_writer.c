@@ -9,8 +9,7 @@
 
 #include <string.h>
 
-#include "base_io.h"
-#include "store_archive.h"
+#include "wall_clock.h"
 
 /* ---- the source's checkpoint -------------------------------------------- */
 

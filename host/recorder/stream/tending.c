@@ -11,12 +11,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "query_engine.h"
-#include "recorder_config.h"
-#include "recorder_monitor.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "deletion_notice.h"
+#include "directories.h"
+#include "hour_rollup.h"
+#include "own_program.h"
+#include "segment_file.h"
+#include "sensor_review.h"
+#include "settings.h"
+#include "wall_clock.h"
 
 #define FIRST_MS  3000
 #define HOUR_MS   3600000

@@ -12,8 +12,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "recorder_config.h"
+#include "directories.h"
+#include "input.h"
+#include "uplink_receiver.h"
+#include "wall_clock.h"
 
 #define JOURNAL_NAME        "journal"
 #define JOURNAL_OF(journal) STATE_PATH("%s/" JOURNAL_NAME, (journal)->directory)

@@ -13,10 +13,12 @@
 #include <unistd.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "directories.h"
 #include "file_wal.h"
+#include "input.h"
 #include "replica_backup_private.h"
-#include "store_series.h"
+#include "segment_list.h"
+#include "wall_clock.h"
 
 #define SOURCE_ID_FILE "backup-id"
 #define LAST_TIME_PATH "%s/backup-time"

@@ -8,8 +8,9 @@
 #include <fnmatch.h>
 #include <unistd.h>
 
-#include "file_container.h"
-#include "store_archive.h"
+#include "file_reader.h"
+#include "input.h"
+#include "rollup_list.h"
 
 bool backup_path_is(const char *path, const char *pattern) {
     return fnmatch(pattern, path, 0) == 0;

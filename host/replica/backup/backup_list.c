@@ -7,8 +7,6 @@
 
 #include <inttypes.h>
 
-#include "base_io.h"
-
 #define LIST_HEADER "qres backup 1 "
 #define LIST_NUMBER "%" PRIx64 " "
 

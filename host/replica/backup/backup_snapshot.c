@@ -12,9 +12,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "directories.h"
+#include "file_reader.h"
 #include "file_wal.h"
+#include "input.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
 #include "replica_backup_private.h"

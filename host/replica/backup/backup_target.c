@@ -12,8 +12,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "base_platform.h"
+#include "directories.h"
+#include "input.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
 

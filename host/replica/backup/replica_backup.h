@@ -8,8 +8,8 @@
 
 #include <stddef.h>
 
-#include "base_io.h"
-#include "store_series.h"
+#include "damage_report.h"
+#include "fault.h"
 
 /* ==== Backup (backup.c) =================================================== */
 

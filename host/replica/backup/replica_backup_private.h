@@ -9,6 +9,9 @@
 #include <sys/stat.h>
 
 #include "replica_backup.h"
+#include "state_file.h"
+
+struct input;
 
 /* ==== Backup (backup.c) =================================================== */
 

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "directories.h"
 #include "replica_backup_private.h"
 
 #define ASIDE_LEVELS 5 /* as in damage/files/archive/STREAM/series */

@@ -9,10 +9,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "continuous_list.h"
+#include "databases.h"
+#include "day_files.h"
+#include "directories.h"
+#include "file_wal.h"
+#include "hour_rollup.h"
+#include "pin_list.h"
 #include "qres/hash.h"
-#include "query_engine.h"
-#include "store_archive.h"
+#include "stream_catalog.h"
+#include "wall_clock.h"
 
 /* An audit reads each file once a week, and further ones up to these limits. */
 #define AUDIT_PERIOD_HOURS 168

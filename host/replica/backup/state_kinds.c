@@ -5,11 +5,12 @@
  */
 #include <unistd.h>
 
-#include "base_io.h"
+#include "continuous_list.h"
+#include "databases.h"
 #include "file_wal.h"
+#include "pin_list.h"
 #include "replica_backup_private.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "segment_list.h"
 
 /* A file that its reader rejects is not damaged if its checksum is correct. */
 static int recognise_newer_file(const struct examined_file *file,

@@ -6,13 +6,15 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "file_read.h"
+#include "directories.h"
 #include "file_wal.h"
-#include "query_engine.h"
+#include "progress.h"
 #include "replica_backup_private.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "rollup_list.h"
+#include "series_cursor.h"
+#include "series_run.h"
+#include "stream_delete.h"
+#include "verify.h"
 
 #define NO_ROW_SAVED "none of its rows were readable"
 

@@ -7,11 +7,11 @@
  */
 #include <stdio.h>
 
-#include "base_io.h"
+#include "day_files.h"
+#include "day_reader.h"
 #include "qres/hash.h"
-#include "query_engine.h"
 #include "replica_forward_private.h"
-#include "store_archive.h"
+#include "row_time.h"
 
 /* A row without a timestamp has that of the row before it. */
 #define CONTEXT_ROW_COUNT 256

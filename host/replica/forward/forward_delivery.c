@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "base_io.h"
 #include "file_wal.h"
+#include "wall_clock.h"
 
 #define ROW_COUNT_MAX    5000 /* the batch size that InfluxDB recommends */
 #define GROWTH_SUCCESSES 16   /* after which a lowered limit is doubled */

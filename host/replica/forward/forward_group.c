@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 
-#include "base_io.h"
+#include "qres/codec.h"
 
 /* A receiver decodes on its event loop, so slower levels are excluded. */
 #define LEVEL           QRES_LEVEL_EDGE

@@ -11,7 +11,7 @@
 #define ZLIB_CONST
 #include <zlib.h>
 
-#include "base_io.h"
+#include "base64.h"
 #include "base_os.h"
 #include "replica_forward_private.h"
 

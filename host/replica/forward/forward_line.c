@@ -9,7 +9,7 @@
 
 #include <math.h>
 
-#include "store_series.h"
+#include "series_run.h"
 #include "table_batch.h"
 
 #define INFLUXDB_SEPARATOR "#!~#" /* between a series and a field on its disk */

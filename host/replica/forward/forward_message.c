@@ -8,7 +8,6 @@
 #include <errno.h>
 
 #include "qres/hash.h"
-#include "store_archive.h"
 #include "swarm_crypto.h"
 
 #define SECRET_SIZE_MIN 16

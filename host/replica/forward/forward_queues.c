@@ -11,11 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "base_platform.h"
+#include "day_files.h"
+#include "directories.h"
 #include "file_wal.h"
-#include "store_archive.h"
-#include "store_series.h"
+#include "series_store.h"
 
 struct queue_paths {
     char stream[STREAM_NAME_SIZE];

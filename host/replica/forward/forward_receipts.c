@@ -8,10 +8,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
-#include "store_series.h"
 
 #define RECEIPTS_PATH   "%s/forward/receipts"
 #define RECEIPT_SIZE    sizeof(struct forward_receipt)

@@ -5,9 +5,10 @@
  */
 #include "replica_forward_private.h"
 
+#include "day_files.h"
 #include "file_wal.h"
 #include "qres/fix.h"
-#include "store_archive.h"
+#include "row_batch.h"
 
 #define SITE_TAG           "site"
 #define PLAIN_RECEIPT_SIZE 34

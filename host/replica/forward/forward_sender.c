@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "wall_clock.h"
 
 #define TICK_MS        1000
 #define SURVEY_MAX_MS  60000 /* keeps the backlog current between rounds */

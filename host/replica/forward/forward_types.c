@@ -8,8 +8,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base_io.h"
-#include "protocol_ingest.h"
+#include "line_protocol.h"
+#include "wall_clock.h"
 
 #define TYPES_FILE "types.lp"
 #define HELD_FILE  "held.lp"

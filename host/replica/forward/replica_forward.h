@@ -10,11 +10,12 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "protocol_mqtt.h"
-#include "store_archive.h"
+#include "state_file.h"
+#include "state_paths.h"
 #include "store_row.h"
-#include "store_series.h"
+
+struct row_batch;
 
 /* ==== Forward rows (forward_rows.c) ======================================= */
 

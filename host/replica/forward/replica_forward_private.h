@@ -6,7 +6,9 @@
 #ifndef QRES_HOST_REPLICA_FORWARD_PRIVATE_H
 #define QRES_HOST_REPLICA_FORWARD_PRIVATE_H
 
+#include "qres/front.h"
 #include "replica_forward.h"
+#include "series_log.h"
 
 /* ==== Forward rows (forward_rows.c) ======================================= */
 

@@ -8,9 +8,8 @@
  * Rows are not merged here. That would move values to a later position only
  * within this window, and a restart in between would skip them.
  */
-
 #include "replica_forward_private.h"
-#include "store_series.h"
+#include "series_cursor.h"
 
 #define READ_TRIES 20 /* while compaction replaces segments */
 

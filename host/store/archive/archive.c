@@ -13,7 +13,10 @@
 
 #include "file_wal.h"
 
-#include "base_io.h"
+#include "day_files.h"
+#include "directories.h"
+#include "packer.h"
+#include "wall_clock.h"
 
 /* Tables of other columns on one day, and damaged files. */
 #define FILES_A_DAY 1000

@@ -7,12 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_library.h"
+#include "day_files.h"
+#include "directories.h"
 #include "file_wal.h"
+#include "open_file.h"
 #include "qres-files.h"
 #include "store_archive_private.h"
 #include "text_csv.h"
+#include "wall_clock.h"
 
 #define DAY_LENGTH (ARCHIVE_DAY_SIZE - 1)
 

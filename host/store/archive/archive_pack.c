@@ -9,11 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "append_job.h"
+#include "day_files.h"
+#include "directories.h"
 #include "file_wal.h"
-#include "file_write.h"
-#include "store_archive.h"
 
 /* Cells of a group at least, where a file was coded at once: 16 MB of text. */
 #define CELLS_LEAST ((uint64_t)1 << 19)

@@ -11,7 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "continuous_list.h"
+#include "state_file.h"
 
 #ifdef __APPLE__
 #define st_mtim st_mtimespec

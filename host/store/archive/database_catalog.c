@@ -9,7 +9,9 @@
 #include <unistd.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "day_files.h"
+#include "directories.h"
+#include "state_file.h"
 #include "store_archive_private.h"
 #include "store_row.h"
 

@@ -3,12 +3,12 @@
  *
  * Module: store/archive. Spec: spec/deletion.md 3.2.
  */
-#include "store_archive.h"
+#include "day_files.h"
 
 #include <unistd.h>
 
-#include "base_io.h"
 #include "qres/bits.h"
+#include "state_file.h"
 
 #define DAY_CUTS_MAGIC "QRESCUT\1"
 

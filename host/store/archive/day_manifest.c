@@ -8,7 +8,9 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "damage_report.h"
+#include "day_files.h"
+#include "directories.h"
 #include "file_wal.h"
 
 /* A tail that has the header row will create its file. */

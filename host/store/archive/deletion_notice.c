@@ -3,15 +3,15 @@
  *
  * Module: store/archive. Spec: spec/deletion.md 3.1 and 5.
  */
-#include "store_archive.h"
+#include "deletion_notice.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "directories.h"
 #include "file_wal.h"
-#include "store_series.h"
+#include "tombstones.h"
 
 #define DROP_NOTICE_MAGIC  "QRESDRP\1"
 #define PAUSE_REQUEST_PATH "%s/deletes/.pause"

@@ -3,11 +3,11 @@
  *
  * Module: store/archive. Spec: spec/damage.md 3.
  */
-#include "store_archive.h"
+#include "stream_catalog.h"
 
 #include "base_collections.h"
+#include "damage_report.h"
 #include "file_wal.h"
-#include "store_series.h"
 
 /* The rows below either sequence should be stored. */
 struct stored_proof {

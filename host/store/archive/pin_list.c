@@ -3,11 +3,13 @@
  *
  * Module: store/archive. Spec: spec/pin_list.md.
  */
-#include "store_archive.h"
+#include "pin_list.h"
 
 #include <unistd.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "state_file.h"
+#include "utf8.h"
 
 #define PINS_MAGIC "qres pins 1\n"
 

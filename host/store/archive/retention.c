@@ -10,9 +10,13 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "day_files.h"
+#include "directories.h"
 #include "file_wal.h"
-#include "store_series.h"
+#include "retention.h"
+#include "series_log.h"
+#include "stream_catalog.h"
+#include "wall_clock.h"
 
 #define DAY_S INT64_C(86400)
 

@@ -3,13 +3,17 @@
  *
  * Module: store/archive.
  */
-#include "store_archive.h"
+#include "retention.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "day_files.h"
+#include "directories.h"
+#include "state_file.h"
+#include "stream_catalog.h"
+#include "wall_clock.h"
 
 #define CLOCK_PATH "%s/retention-clock"
 #define DAY_S      INT64_C(86400)

@@ -14,10 +14,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "file_container.h"
+#include "directories.h"
+#include "file_reader.h"
+#include "input.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
+#include "rollup_list.h"
+#include "segment_list.h"
+#include "state_file.h"
 
 #define HASHED_SIZE 4096 /* at the end of a file; part of the format */
 

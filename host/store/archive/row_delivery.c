@@ -3,7 +3,7 @@
  *
  * Module: store/archive. Spec: spec/continuous.md 1.
  */
-#include "store_archive.h"
+#include "row_delivery.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,10 +13,11 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "base_os.h"
+#include "day_files.h"
+#include "directories.h"
 #include "qres/fix.h"
-#include "store_series.h"
+#include "series_log.h"
 
 #define DELIVERY_BATCH_SIZE ((size_t)64 << 10)
 #define OWN_LOG_SIZE        ((size_t)3 << 20) /* starts a checkpoint */

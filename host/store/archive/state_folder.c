@@ -3,7 +3,8 @@
  *
  * Module: store/archive.
  */
-#include "store_archive.h"
+#include "directories.h"
+#include "state_paths.h"
 
 #include <stdlib.h>
 #include <string.h>

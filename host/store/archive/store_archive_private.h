@@ -1,12 +1,14 @@
 /*
  * store_archive_private.h: declarations that only this module uses.
  *
- * Module: store/archive. Other modules include store_archive.h.
+ * Module: store/archive.
  */
 #ifndef QRES_HOST_STORE_ARCHIVE_PRIVATE_H
 #define QRES_HOST_STORE_ARCHIVE_PRIVATE_H
 
-#include "store_archive.h"
+#include "databases.h"
+
+struct continuous_list;
 
 /* ==== Day files (archive.c) =============================================== */
 
@@ -27,8 +29,7 @@ bool stream_name_resolve(const char *typed, char out[STREAM_NAME_SIZE]);
 /* ==== Database files ====================================================== */
 
 /*
- * What the files behind "Databases" in store_archive.h share. Spec:
- * spec/database_catalog.md.
+ * What the files behind databases.h share. Spec: spec/database_catalog.md.
  */
 
 /* False unless `word` is the escaped form of a name. */

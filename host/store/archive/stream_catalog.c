@@ -8,7 +8,12 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-#include "base_io.h"
+#include "damage_report.h"
+#include "day_files.h"
+#include "directories.h"
+#include "series_snapshot.h"
+#include "state_file.h"
+#include "stream_catalog.h"
 
 #define DATE_LENGTH (ARCHIVE_DAY_SIZE - 1)
 

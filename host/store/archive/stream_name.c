@@ -9,7 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "state_file.h"
+#include "state_paths.h"
+#include "utf8.h"
 
 static const char hex_digits[] = "0123456789ABCDEF";
 

@@ -10,10 +10,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "day_files.h"
+#include "directories.h"
+#include "series_store.h"
+#include "state_file.h"
 #include "store_archive_private.h"
 #include "store_row.h"
-#include "store_series.h"
 
 #define OWNER_HEADER "qres owner 1 "
 #define OWNED_DIRECTORY(state, stream)                                         \

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "fault.h"
 #include "qres/bits.h"
 
 /* ==== Series row (series_row.c) =========================================== */

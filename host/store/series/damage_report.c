@@ -8,7 +8,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base_io.h"
+#include "damage_report.h"
+#include "state_file.h"
 
 /* Every query reads the list. A check finds the omitted files again. */
 #define DAMAGE_REPORTS_MAX 1000

@@ -3,6 +3,7 @@
  *
  * Module: store/series. Spec: spec/series.md 3.3.
  */
+#include "segment_file.h"
 #include "store_series_private.h"
 
 int key_table_add(struct key_table *table, struct qres_cell key) {

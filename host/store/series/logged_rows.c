@@ -4,6 +4,7 @@
  * Module: store/series. Spec: spec/series.md 3.1. A counting sort by key leaves
  * the rows of most keys in time order.
  */
+#include "series_log.h"
 #include "store_series_private.h"
 
 struct unstored_filter {

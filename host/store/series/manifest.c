@@ -3,7 +3,9 @@
  *
  * Module: store/series. Spec: spec/damage.md 2.
  */
-#include "store_series.h"
+#include "damage_report.h"
+#include "fault.h"
+#include "state_file.h"
 
 #include <errno.h>
 

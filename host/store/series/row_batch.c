@@ -5,7 +5,9 @@
  */
 #include "store_series_private.h"
 
+#include "file_wal.h"
 #include "qres/fix.h"
+#include "row_batch.h"
 
 /* Part of the format. */
 #define PLAIN_HAS_OWN_TIME 1u

@@ -3,7 +3,8 @@
  *
  * Module: store/series.
  */
-#include "store_series.h"
+#include "series_cursor.h"
+#include "series_run.h"
 
 #define WINDOW_SAMPLE_COUNT 128
 

@@ -10,8 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "text_number.h"
+#include "damage_report.h"
+#include "directories.h"
+#include "number_format.h"
+#include "segment_list.h"
+#include "state_file.h"
 
 #define DAY_S         86400
 #define MARKER        "sequence-"

@@ -8,8 +8,11 @@
 
 #include <unistd.h>
 
-#include "base_io.h"
-#include "file_read.h"
+#include "damage_report.h"
+#include "series_snapshot.h"
+#include "series_store.h"
+#include "typed_table.h"
+#include "wall_clock.h"
 
 #define DAY_S 86400
 

@@ -9,7 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "directories.h"
+#include "segment_file.h"
+#include "series_cursor.h"
+#include "state_file.h"
+#include "wall_clock.h"
 
 /* ---- one file ----------------------------------------------------------- */
 

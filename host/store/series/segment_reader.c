@@ -5,7 +5,10 @@
  */
 #include "store_series_private.h"
 
-#include "file_read.h"
+#include "group_index.h"
+#include "input.h"
+#include "segment_file.h"
+#include "typed_table.h"
 
 #define DAMAGED_INDEX                                                          \
     "its series index is missing or damaged; `qres cat` recovers the intact "  \

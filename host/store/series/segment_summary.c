@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "segment_file.h"
 
 #define NOTE_NAME  "qres series "
 #define DIGITS_MAX 9

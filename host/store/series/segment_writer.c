@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "file_write.h"
+#include "packer.h"
+#include "segment_file.h"
+#include "series_cursor.h"
+#include "utf8.h"
 
 /* A field gets a column if one in so many rows has it, or if fields are few. */
 #define DENSE_RATIO      32

@@ -3,8 +3,11 @@
  *
  * Module: store/series. Spec: spec/series.md 3.
  */
-#include "base_io.h"
+#include "damage_report.h"
+#include "series_cursor.h"
+#include "series_store.h"
 #include "store_series_private.h"
+#include "wall_clock.h"
 
 #define SPARSE_CELLS_MAX 16384 /* of a month that shares a segment */
 

@@ -10,9 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "qres/fix.h"
 #include "qres/hash.h"
+#include "series_snapshot.h"
+#include "series_store.h"
+#include "state_file.h"
 #include "store_series_private.h"
 
 #define CLAIM_POOL_PATH "%s/claims.lock"

@@ -3,6 +3,7 @@
  *
  * Module: store/series. Spec: spec/series.md 4.
  */
+#include "series_cursor.h"
 #include "store_series_private.h"
 
 #define PERIOD_SEGMENTS 4

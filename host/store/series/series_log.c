@@ -6,7 +6,10 @@
  */
 #include "store_series_private.h"
 
+#include "file_wal.h"
 #include "qres/fix.h"
+#include "row_batch.h"
+#include "series_log.h"
 
 struct logged_scope {
     uint64_t first_sequence;

@@ -7,6 +7,7 @@
 
 #include <math.h>
 
+#include "series_run.h"
 #include "table_batch.h"
 
 #define RUN_ROWS_MAX  1024

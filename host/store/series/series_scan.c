@@ -3,6 +3,7 @@
  *
  * Module: store/series. Spec: spec/series.md 4.
  */
+#include "series_scan.h"
 #include "store_series_private.h"
 
 #define WINDOW_SIZE ((size_t)24 << 20)

@@ -3,6 +3,7 @@
  *
  * Module: store/series. Spec: spec/series.md 4.
  */
+#include "series_snapshot.h"
 #include "store_series_private.h"
 
 #define PINNED_MAX      128

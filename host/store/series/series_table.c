@@ -7,7 +7,8 @@
 
 #include <stdlib.h>
 
-#include "file_library.h"
+#include "open_file.h"
+#include "series_scan.h"
 #include "table_batch.h"
 
 #define PARTITION_SIZE ((uint64_t)1 << 20) /* compressed bytes */

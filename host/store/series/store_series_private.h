@@ -1,12 +1,17 @@
 /*
  * store_series_private.h: declarations that only this module uses.
  *
- * Module: store/series. Other modules include store_series.h.
+ * Module: store/series.
  */
 #ifndef QRES_HOST_STORE_SERIES_PRIVATE_H
 #define QRES_HOST_STORE_SERIES_PRIVATE_H
 
-#include "store_series.h"
+#include "series_log.h"
+#include "series_run.h"
+
+struct damage_report;
+struct row_batch;
+struct series_sources;
 
 /* ==== Damage report (damage_report.c) ===================================== */
 

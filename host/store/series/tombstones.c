@@ -5,9 +5,10 @@
  */
 #include "store_series_private.h"
 
-#include "base_io.h"
 #include "qres/fix.h"
+#include "state_file.h"
 #include "store_row.h"
+#include "tombstones.h"
 
 #define TOMBSTONES_MAGIC "QRESDEL\1"
 

@@ -2,6 +2,8 @@
  * curve.h: sums of two multiples of points of Ed25519, by tables.
  *
  * Module: swarm/crypto. FOR PUBLIC DATA ONLY: time depends on it.
+ *
+ * Private to this module.
  */
 #ifndef CURVE_H
 #define CURVE_H

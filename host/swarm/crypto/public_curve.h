@@ -6,6 +6,8 @@
  *
  * Bounds: products are small, with limbs below 2^51 + 2^13. Sums and
  * differences of a few of them stay below 2^54, which is what a product takes.
+ *
+ * Private to this module.
  */
 #ifndef PUBLIC_CURVE_H
 #define PUBLIC_CURVE_H

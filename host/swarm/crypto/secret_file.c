@@ -12,8 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
 #include "base_platform.h"
+#include "directories.h"
+#include "output.h"
 
 static int write_file(int file, const uint8_t *bytes, size_t size) {
     int is_written =

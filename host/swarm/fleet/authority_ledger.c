@@ -11,7 +11,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base_io.h"
+#include "certificate_file.h"
+#include "fault.h"
+#include "issuer.h"
+#include "output.h"
 
 enum {
     HEAD_SIZE = 16,

@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+#include "census.h"
+#include "certificate_file.h"
+#include "fleet_view.h"
 #include "qres/link.h"
 
 enum census_kind {

@@ -3,6 +3,7 @@
  *
  * Module: swarm/fleet. Spec: spec/census.md 1 and 3.
  */
+#include "fleet_view.h"
 #include "swarm_fleet_private.h"
 
 #include <string.h>

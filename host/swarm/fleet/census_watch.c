@@ -3,6 +3,8 @@
  *
  * Module: swarm/fleet. Spec: spec/census.md 6.
  */
+#include "certificate_file.h"
+#include "fleet_view.h"
 #include "swarm_fleet_private.h"
 
 #include <string.h>

@@ -3,13 +3,15 @@
  *
  * Module: swarm/fleet. Spec: spec/certificates.md 3.
  */
-#include "swarm_fleet.h"
+#include "certificate_file.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "output.h"
+#include "qres/credentials.h"
 
 #define YEAR_9999_US UINT64_C(253370764800000000)
 

@@ -10,7 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "certificate_file.h"
+#include "fault.h"
+#include "fleet_view.h"
+#include "output.h"
 #include "qres/training.h"
 
 enum {

@@ -10,7 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "certificate_file.h"
+#include "fault.h"
+#include "issuer.h"
+#include "output.h"
+#include "swarm_founding.h"
 
 enum { PATH_SIZE = 4096 };
 

@@ -13,7 +13,11 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "certificate_file.h"
+#include "directories.h"
+#include "fault.h"
+#include "issuer.h"
+#include "swarm_founding.h"
 
 void issuer_path(const struct issuer *issuer, uint32_t number, char *out) {
     if (number == 0) {

@@ -10,7 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "directories.h"
+#include "join_file.h"
 #include "swarm_crypto.h"
 
 /* Files of later versions may be larger, and must be recognised as such. */

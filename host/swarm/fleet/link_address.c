@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base_os.h"
+#include "link_udp.h"
 
 static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 

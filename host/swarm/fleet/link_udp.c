@@ -8,7 +8,9 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "link_udp.h"
+#include "swarm_crypto.h"
+#include "wall_clock.h"
 
 enum { BURST_SIZE = 2 << 20 }; /* the updates that reach one aggregator */
 

@@ -3,7 +3,7 @@
  *
  * Module: swarm/fleet. Spec: spec/link.md 10.
  */
-#include "swarm_fleet.h"
+#include "certificate_file.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -12,7 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "directories.h"
+#include "fault.h"
+#include "output.h"
 #include "swarm_crypto.h"
 
 enum {

@@ -14,9 +14,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "swarm_masking.h"
+#include "certificate_file.h"
+#include "directories.h"
+#include "fault.h"
+#include "issuer.h"
+#include "mask_storage.h"
+#include "output.h"
+#include "swarm_founding.h"
 #include "swarm_proof.h"
+#include "wall_clock.h"
 
 enum { PATH_SIZE = 4096, PARTIES_MAX = 1998 /* machines, and replacements */ };
 

@@ -3,7 +3,7 @@
  *
  * Module: swarm/fleet.
  */
-#include "swarm_fleet.h"
+#include "swarm_founding.h"
 
 #include <math.h>
 

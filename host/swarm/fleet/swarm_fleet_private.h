@@ -1,12 +1,20 @@
 /*
  * swarm_fleet_private.h: declarations that only this module uses.
  *
- * Module: swarm/fleet. Other modules include swarm_fleet.h.
+ * Module: swarm/fleet.
  */
 #ifndef QRES_HOST_SWARM_FLEET_PRIVATE_H
 #define QRES_HOST_SWARM_FLEET_PRIVATE_H
 
-#include "swarm_fleet.h"
+#include <sys/socket.h>
+
+#include "census.h"
+#include "join_file.h"
+
+struct fault;
+struct issued_nodes;
+struct issuer;
+struct ledger;
 
 /* ==== Link address (link_address.c) ======================================= */
 

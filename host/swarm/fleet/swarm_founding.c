@@ -14,7 +14,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
+#include "directories.h"
+#include "fault.h"
+#include "issuer.h"
+#include "swarm_founding.h"
 
 int swarm_founding_digits(uint32_t nodes) {
     return nodes > 99 ? 3 : 2;

@@ -5,7 +5,11 @@
  * ledger before it is in any other file, so a crash can waste a serial but
  * cannot cause one to be used twice.
  */
+#include "certificate_file.h"
+#include "fault.h"
 #include "swarm_fleet_private.h"
+#include "swarm_founding.h"
+#include "swarm_growth.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,6 +6,7 @@
 #include "swarm_fleet_private.h"
 
 #include "qres/neighbourhood.h"
+#include "swarm_founding.h"
 
 /*
  * All speak in each round, and what is two rounds old does not change any more:

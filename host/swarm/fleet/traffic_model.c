@@ -22,12 +22,13 @@
 #include <math.h>
 #include <stdbool.h>
 
+#include "mask_post.h"
 #include "qres/change.h"
 #include "qres/link.h"
 #include "qres/swarm.h"
-#include "swarm_masking.h"
 #include "swarm_privacy.h"
 #include "swarm_proof.h"
+#include "traffic_model.h"
 
 #define DAY_S  86400.0
 #define HOUR_S 3600.0

@@ -3,6 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 4 to 6.
  */
+#include "mask_aggregator.h"
 #include "swarm_masking_private.h"
 
 #include <string.h>

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "mask_audit.h"
 #include "swarm_proof.h"
 
 static unsigned is_in(uint32_t members, unsigned position) {

@@ -3,7 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 1.
  */
-#include "swarm_masking.h"
+#include "mask_round.h"
 
 #include <string.h>
 

@@ -7,7 +7,9 @@
 
 #include <string.h>
 
+#include "mask_member.h"
 #include "shamir.h"
+#include "swarm_proof.h"
 
 /* ---- what is said -------------------------------------------------------- */
 

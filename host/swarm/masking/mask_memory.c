@@ -3,13 +3,14 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 9.
  */
-#include "swarm_masking.h"
+#include "mask_storage.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "output.h"
 
 enum {
     VERSION = 4,

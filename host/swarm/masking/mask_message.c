@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "mask_message.h"
 #include "swarm_proof.h"
 
 enum { PURPOSE_SIZE = 14 };

@@ -3,7 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 3, spec/proof.md.
  */
-#include "swarm_masking.h"
+#include "mask_update.h"
 
 #include <string.h>
 

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "mask_aggregator.h"
 #include "shamir.h"
 
 /* A sum in the making. */

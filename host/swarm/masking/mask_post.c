@@ -4,6 +4,7 @@
  * Module: swarm/masking. Spec: spec/masking.md 9. To each member one message is
  * under way, so that a receiver has one place for each sender.
  */
+#include "mask_post.h"
 #include "swarm_masking_private.h"
 
 #include <stdlib.h>

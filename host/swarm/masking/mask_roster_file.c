@@ -3,7 +3,8 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 2.
  */
-#include "swarm_masking.h"
+#include "fault.h"
+#include "mask_storage.h"
 
 #include <stdio.h>
 #include <stdlib.h>

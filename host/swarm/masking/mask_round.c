@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "mask_round.h"
 #include "swarm_privacy.h"
 #include "swarm_proof.h"
 

@@ -3,6 +3,10 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 4 and 9.
  */
+#include "mask_aggregator.h"
+#include "mask_audit.h"
+#include "mask_member.h"
+#include "mask_seat.h"
 #include "swarm_masking_private.h"
 
 #include <stdlib.h>

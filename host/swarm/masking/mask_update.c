@@ -3,7 +3,9 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 4.
  */
+#include "mask_update.h"
 #include "swarm_masking_private.h"
+#include "swarm_proof.h"
 
 #include <string.h>
 

@@ -3,6 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 1, 4.
  */
+#include "mask_update.h"
 #include "swarm_masking_private.h"
 
 #include <sodium.h>

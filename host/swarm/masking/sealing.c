@@ -3,6 +3,7 @@
  *
  * Module: swarm/masking. Spec: spec/masking.md 4, 6.
  */
+#include "mask_message.h"
 #include "swarm_masking_private.h"
 
 #include <string.h>

@@ -6,6 +6,8 @@
  * a polynomial with threshold - 1 random terms, modulo the order of the group;
  * the share of position p is its value at p + 1 (Shamir, How to share a
  * secret).
+ *
+ * Private to this module.
  */
 #ifndef SHAMIR_H
 #define SHAMIR_H

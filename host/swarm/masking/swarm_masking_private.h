@@ -1,12 +1,15 @@
 /*
  * swarm_masking_private.h: declarations that only this module uses.
  *
- * Module: swarm/masking. Other modules include swarm_masking.h.
+ * Module: swarm/masking.
  */
 #ifndef QRES_HOST_SWARM_MASKING_PRIVATE_H
 #define QRES_HOST_SWARM_MASKING_PRIVATE_H
 
-#include "swarm_masking.h"
+#include "mask_update.h"
+
+struct mask_aggregator;
+struct mask_member;
 
 /* ==== Mask hash (mask_hash.c) ============================================= */
 

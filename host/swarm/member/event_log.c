@@ -14,6 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "event_log.h"
+#include "fault.h"
 #include "qres/roster.h"
 
 /* Offset in the body of a NODE record: spec 2. */

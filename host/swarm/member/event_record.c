@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "event_log.h"
 #include "qres/bits.h"
 
 #define VERSION 1u

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "event_log.h"
 #include "qres/roster.h"
 #include "swarm_crypto.h"
 

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "event_log.h"
 #include "qres/report.h"
 
 static void hear_datagram(void *context, const struct qres_address *to,

@@ -3,11 +3,11 @@
  *
  * Module: swarm/member. Spec: spec/first_estimate.md.
  */
-#include "swarm_member.h"
+#include "first_estimate.h"
 
 #include <string.h>
 
-#include "analysis_training.h"
+#include "bottleneck_gene.h"
 
 /* Offsets in a datagram. A request ends after AT_PAGE. */
 enum {

@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "swarm_fleet.h"
+#include "certificate_file.h"
+#include "host_member.h"
 
 /* ---- member diagnosis ---------------------------------------------------- */
 

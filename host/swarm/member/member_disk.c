@@ -3,6 +3,8 @@
  *
  * Module: swarm/member. Spec: spec/store.md 3 and 6.
  */
+#include "fault.h"
+#include "member_disk.h"
 #include "swarm_member_private.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/certificates.md 3 and 5.
  */
-#include "swarm_member.h"
+#include "member_disk.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,8 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "swarm_fleet.h"
+#include "certificate_file.h"
+#include "directories.h"
+#include "fault.h"
+#include "output.h"
+#include "qres/credentials.h"
 
 #define BAN_PREFIX "banned-"
 

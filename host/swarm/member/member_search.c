@@ -3,7 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/link.md 10.
  */
-#include "swarm_member.h"
+#include "member_disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,8 +13,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base_io.h"
-#include "swarm_fleet.h"
+#include "certificate_file.h"
+#include "directories.h"
+#include "fault.h"
+#include "join_file.h"
+#include "output.h"
+#include "swarm_crypto.h"
 
 enum { PATH_SIZE = 4096, ID_DIGITS = 8 };
 enum verdict { UNKNOWN, MATCHING, FOREIGN };

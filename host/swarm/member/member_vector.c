@@ -3,6 +3,8 @@
  *
  * Module: swarm/member. Spec: spec/vector.md.
  */
+#include "fault.h"
+#include "host_member.h"
 #include "swarm_member_private.h"
 
 #include <inttypes.h>

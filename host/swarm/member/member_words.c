@@ -3,13 +3,15 @@
  *
  * Module: swarm/member.
  */
-#include "swarm_member.h"
+#include "host_member.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "swarm_fleet.h"
+#include "fleet_view.h"
+#include "join_file.h"
+#include "link_udp.h"
 
 static void name_contacts(const struct member_status *status,
                           const struct join_file *file, char *out) {

@@ -9,7 +9,12 @@
 #include <stdio.h>
 
 #include "base_collections.h"
-#include "text_codec.h"
+#include "fault.h"
+#include "input.h"
+#include "model_file.h"
+#include "output.h"
+#include "qres/projection.h"
+#include "sample_array.h"
 
 #define DIGEST_PREFIX "qres weights 1"
 #define KEY_DIGITS    20

@@ -7,8 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "swarm_fleet.h"
+#include "certificate_file.h"
 
+#include "neighbouring.h"
 #include "swarm_member_private.h"
 
 #define MILLION      1000000

@@ -1,13 +1,20 @@
 /*
  * swarm_member_private.h: declarations that only this module uses.
  *
- * Module: swarm/member. Other modules include swarm_member.h.
+ * Module: swarm/member.
  */
 #ifndef QRES_HOST_SWARM_MEMBER_PRIVATE_H
 #define QRES_HOST_SWARM_MEMBER_PRIVATE_H
 
+#include "event_log.h"
+#include "neighbouring.h"
+#include "qres/committee.h"
+#include "qres/neighbourhood.h"
 #include "qres/roster.h"
-#include "swarm_member.h"
+#include "swarm_crypto.h"
+
+struct output;
+struct zip_archive;
 
 /* ==== Member vector (member_vector.c) ===================================== */
 
@@ -241,7 +248,7 @@ int event_memory_restore(const struct event_memory *memory, const uint8_t *in,
 /*
  * The part of a member that runs qres/committee.h. private. Spec:
  * spec/committee.md. In a committee swarm, the functions of "Host member" in
- * swarm_member.h call these instead of the gossip node.
+ * host_member.h call these instead of the gossip node.
  */
 
 /* The spare entries hold replaced nodes. */

@@ -3,6 +3,9 @@
  *
  * Module: swarm/member. zlib provides decompression and the checksum.
  */
+#include "fault.h"
+#include "model_file.h"
+#include "output.h"
 #include "swarm_member_private.h"
 
 void zip_archive_free(struct zip_archive *archive) {

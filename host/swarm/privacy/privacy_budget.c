@@ -11,7 +11,9 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "input.h"
+#include "output.h"
 #include "qres/hash.h"
 
 enum {

@@ -6,9 +6,12 @@
 #ifndef QRES_HOST_SWARM_PRIVACY_H
 #define QRES_HOST_SWARM_PRIVACY_H
 
-#include "base_io.h"
+#include <stdbool.h>
+
 #include "qres/fix.h"
 #include "qres/privacy.h"
+
+struct fault;
 
 /* ==== Privacy budget (privacy_budget.c) =================================== */
 

@@ -10,8 +10,10 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
+#include "fault.h"
+#include "input.h"
+#include "output.h"
 #include "swarm_crypto.h"
 
 enum { TEXT_MAX = 8192 }; /* an opening takes up to 13 bytes per value */

@@ -6,10 +6,13 @@
 #ifndef QRES_HOST_SWARM_PROOF_H
 #define QRES_HOST_SWARM_PROOF_H
 
-#include "base_io.h"
+#include <stdbool.h>
+
 #include "qres/hash.h"
 #include "qres/model.h"
 #include "swarm_crypto.h"
+
+struct fault;
 
 /* ==== Commitment (commitment.c) =========================================== */
 

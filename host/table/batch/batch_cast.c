@@ -8,7 +8,7 @@
 #include <float.h>
 #include <math.h>
 
-#include "text_number.h"
+#include "number_format.h"
 
 #define TWO_TO_63 9223372036854775808.0
 

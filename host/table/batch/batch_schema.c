@@ -3,6 +3,7 @@
  *
  * Module: table/batch.
  */
+#include "fault.h"
 #include "table_batch.h"
 
 #include <stdlib.h>

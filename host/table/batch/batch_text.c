@@ -13,8 +13,9 @@
 #include <strings.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "text_number.h"
+#include "digits.h"
+#include "native_only.h"
+#include "number_format.h"
 #include "text_time.h"
 
 #define DAY_S       86400

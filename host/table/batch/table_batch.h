@@ -12,11 +12,12 @@
 #include <stdint.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "qres-scan.h"
 #include "qres-schema.h"
 #include "qres/bits.h"
 #include "qres/front.h"
+
+struct fault;
 
 /* ==== Batch type (batch_type.c) =========================================== */
 

@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "arrow_data.h"
+#include "utf8.h"
 
 #define ARROW_BUFFER_MAX 4 /* of views: validity, views, data, its size */
 

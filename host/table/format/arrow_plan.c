@@ -3,6 +3,8 @@
  *
  * Module: table/format.
  */
+#include "arrow_data.h"
+#include "fault.h"
 #include "table_format_private.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * Module: table/format. Each child and dictionary owns its strings, so that it
  * can be moved out and released alone.
  */
-#include "table_format.h"
+#include "arrow_data.h"
 
 #include <stdio.h>
 #include <stdlib.h>

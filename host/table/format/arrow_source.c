@@ -5,6 +5,8 @@
  * arbitrary. The interface does not state the sizes of buffers, so offsets are
  * trusted once they are in order.
  */
+#include "arrow_data.h"
+#include "fault.h"
 #include "table_format_private.h"
 
 #include <string.h>

@@ -3,6 +3,7 @@
  *
  * Module: table/format.
  */
+#include "arrow_data.h"
 #include "table_format_private.h"
 
 #include <stdio.h>

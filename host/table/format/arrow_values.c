@@ -5,7 +5,8 @@
  */
 #include "table_format_private.h"
 
-#include "base_io.h"
+#include "arrow_data.h"
+#include "fault.h"
 
 struct qres_cell arrow_value_at(const struct qres_cells *cells, unsigned width,
                                 uint64_t row) {

@@ -9,8 +9,10 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
-#include "text_codec.h"
+#include "fault.h"
+#include "format_table.h"
+#include "meaning.h"
+#include "native_only.h"
 #include "text_csv.h"
 
 #define CSV_DETECT_SIZE 65536

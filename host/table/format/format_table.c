@@ -3,12 +3,14 @@
  *
  * Module: table/format.
  */
-#include "table_format.h"
+#include "format_table.h"
 
 #include <string.h>
 #include <strings.h>
 
 #include "base_json.h"
+#include "fault.h"
+#include "output.h"
 
 /*
  * Content is matched from the last entry to the first: CSV accepts any text.

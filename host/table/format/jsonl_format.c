@@ -5,8 +5,8 @@
  */
 #include <math.h>
 
-#include "base_io.h"
 #include "base_json.h"
+#include "native_only.h"
 #include "table_format_private.h"
 
 static int put_json_value(struct format_writer *writer, uint32_t index,
@@ -35,8 +35,7 @@ static int put_json_value(struct format_writer *writer, uint32_t index,
 }
 
 /*
- * As input, JSON Lines is one layout of a text table ("Rewriting as rows" in
- * text_codec.h).
+ * As input, JSON Lines is one layout of a text table (rewrite.h).
  */
 const struct format_entry jsonl_format = {.name = "jsonl",
                                           .extensions = ".jsonl .ndjson ",

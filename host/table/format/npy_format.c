@@ -9,10 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "format_table.h"
+#include "native_only.h"
+#include "sample_array.h"
 #include "table_batch.h"
-#include "table_format.h"
-#include "text_codec.h"
 
 #define NPY_PREFIX_SIZE 12    /* magic, version and length in version 3 */
 #define NPY_HEADER_MAX  10000 /* bytes that np.load() accepts by default */

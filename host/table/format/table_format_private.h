@@ -1,12 +1,13 @@
 /*
  * table_format_private.h: declarations that only this module uses.
  *
- * Module: table/format. Other modules include table_format.h.
+ * Module: table/format.
  */
 #ifndef QRES_HOST_TABLE_FORMAT_PRIVATE_H
 #define QRES_HOST_TABLE_FORMAT_PRIVATE_H
 
-#include "table_format.h"
+#include "arrow_data.h"
+#include "format_table.h"
 
 /* ==== Value printer (value_printer.c) ===================================== */
 

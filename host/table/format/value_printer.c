@@ -6,6 +6,8 @@
 #include "table_format_private.h"
 
 #include "base_collections.h"
+#include "fault.h"
+#include "format_table.h"
 #include "table_batch.h"
 
 void value_printer_prepare(const struct format_writer *writer,

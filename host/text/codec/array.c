@@ -3,7 +3,7 @@
  *
  * Module: text/codec. Spec: spec/table.md 5.
  */
-#include "text_codec.h"
+#include "sample_array.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,8 @@
  * Module: text/codec. A pattern matches anywhere in " lower case words ", so
  * its spaces mark where a word has to begin or end.
  */
-#include "text_codec.h"
+#include "column_role.h"
+#include "text_table.h"
 
 #include <string.h>
 

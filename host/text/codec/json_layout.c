@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "json_table.h"
+#include "rewrite.h"
 
 #define OFFERS_PER_ADOPTION 32
 

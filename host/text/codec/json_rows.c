@@ -9,6 +9,7 @@
 
 #include "base_collections.h"
 #include "base_json.h"
+#include "json_table.h"
 
 int qres_json_line_unescape(struct qres_cell line, struct qres_buffer *out) {
     size_t end = out->size;

@@ -11,8 +11,10 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
 #include "base_json.h"
+#include "fault.h"
+#include "json_table.h"
+#include "rewrite.h"
 #include "text_csv.h"
 
 #define PIECE_SIZE 16384
@@ -189,7 +191,7 @@ static bool has_order(const struct u32_array *order,
 
 /*
  * An object that fits no order is stored verbatim; see "JSON rows" in
- * text_codec.h.
+ * json_table.h.
  */
 static int take_order(struct qres_json_keys *keys) {
     for (uint32_t i = 0; i <= QRES_JSON_ORDERS; i++) {

@@ -9,7 +9,9 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "fault.h"
+#include "native_only.h"
+#include "table_layout.h"
 #include "text_csv.h"
 
 #define SAMPLE_ROWS       64

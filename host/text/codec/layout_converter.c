@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "fault.h"
+#include "table_layout.h"
 #include "text_csv.h"
 
 #define GROUP_ROWS 256

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "qres/bits.h"
+#include "table_layout.h"
 
 #define EDITS_MAX 255
 

@@ -3,6 +3,8 @@
  *
  * Module: text/codec.
  */
+#include "fault.h"
+#include "table_layout.h"
 #include "text_codec_private.h"
 
 #include <string.h>

@@ -8,7 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "table_layout.h"
 #include "text_csv.h"
 
 #define HELD_SIZE_MAX ((size_t)1 << 20)

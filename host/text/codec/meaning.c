@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
-#include "text_number.h"
+#include "meaning.h"
+#include "native_only.h"
+#include "number_format.h"
+#include "number_text.h"
 
 #define DAY_NS   INT64_C(86400000000000)
 #define WORD_MAX 16

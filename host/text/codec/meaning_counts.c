@@ -9,8 +9,9 @@
 
 #include <string.h>
 
-#include "base_io.h"
-#include "text_number.h"
+#include "meaning.h"
+#include "native_only.h"
+#include "number_text.h"
 
 /* One in so many is a slip. */
 #define SLIP 250

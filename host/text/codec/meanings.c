@@ -6,9 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_role.h"
+#include "json_table.h"
+#include "meaning.h"
+#include "number_text.h"
 #include "text_codec_private.h"
 #include "text_csv.h"
-#include "text_number.h"
 #include "text_shape.h"
 
 #define PRINTED_COUNT 128 /* cells at a time */

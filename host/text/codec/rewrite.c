@@ -15,9 +15,10 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "fault.h"
 #include "qres/bits.h"
 #include "qres/file.h"
+#include "rewrite.h"
 #include "text_csv.h"
 #include "text_encoding.h"
 

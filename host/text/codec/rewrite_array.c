@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "rewrite.h"
 #include "text_codec_private.h"
 #include "text_csv.h"
 

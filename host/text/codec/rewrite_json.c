@@ -7,7 +7,8 @@
  * Values keep their bytes, except that quotes in strings are doubled as in CSV.
  * Where members come in several orders one more column says which.
  */
-#include "base_io.h"
+#include "fault.h"
+#include "rewrite.h"
 #include "text_codec_private.h"
 #include "text_csv.h"
 

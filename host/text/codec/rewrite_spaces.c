@@ -9,7 +9,8 @@
  */
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "rewrite.h"
 #include "text_codec_private.h"
 #include "text_csv.h"
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "qres/bits.h"
+#include "small_table.h"
 #include "text_csv.h"
 
 #define SMALL_TEXT_MAX ((size_t)256 << 10)

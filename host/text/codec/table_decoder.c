@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "json_table.h"
 #include "text_codec_private.h"
 #include "text_shape.h"
 

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "meaning.h"
 #include "qres/file.h"
 #include "text_codec_private.h"
 #include "text_csv.h"
-#include "text_number.h"
 #include "text_shape.h"
 
 /* ---- text column --------------------------------------------------------- */

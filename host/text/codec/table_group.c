@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_number.h"
+#include "text_table.h"
 
 int qres_table_group_open(struct qres_table_group *group, uint32_t columns) {
     memset(group, 0, sizeof *group);

@@ -1,12 +1,20 @@
 /*
  * text_codec_private.h: declarations that only this module uses.
  *
- * Module: text/codec. Other modules include text_codec.h.
+ * Module: text/codec.
  */
 #ifndef QRES_HOST_TEXT_CODEC_PRIVATE_H
 #define QRES_HOST_TEXT_CODEC_PRIVATE_H
 
-#include "text_codec.h"
+#include "table_layout.h"
+#include "table_union.h"
+
+struct qres_gap;
+struct qres_json_layout;
+struct qres_meaning_counts;
+struct qres_meanings;
+struct qres_rewrite;
+struct qres_rewriter;
 
 /* ==== Layout format (layout_format.c) ===================================== */
 

@@ -6,8 +6,10 @@
 #include <stdio.h>
 
 #include "text_csv.h"
+#include "fault.h"
+#include "number_text.h"
+#include "table_union.h"
 #include "text_codec_private.h"
-#include "text_number.h"
 
 #define NAMES_LINES_MAX 40 /* of a table, among which known names are sought */
 #define TITLES_MAX      5  /* lines above the names of a short one */

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_codec.h"
+#include "table_union.h"
 #include "text_csv.h"
 
 #define COLUMNS_TRIED 8

@@ -7,8 +7,10 @@
 #include <inttypes.h>
 
 #include "text_csv.h"
+#include "fault.h"
+#include "number_format.h"
+#include "number_text.h"
 #include "text_codec_private.h"
-#include "text_number.h"
 
 #define ROWS_AT_ONCE 1024
 /* Units are sampled in the first so many rows, and then in one of so many. */

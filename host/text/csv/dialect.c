@@ -12,7 +12,6 @@
 #include "base_collections.h"
 #include "qres/bits.h"
 #include "text_csv_private.h"
-#include "text_number.h"
 
 #define PROBE_ROWS       100
 #define SECTION_ROWS_MIN 25

@@ -3,6 +3,7 @@
  *
  * Module: text/csv.
  */
+#include "fault.h"
 #include "text_csv_private.h"
 
 #define VOTE_CERTAIN_ROW (-100000) /* outweighs all other cells */

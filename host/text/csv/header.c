@@ -9,7 +9,8 @@
  */
 #include "text_csv_private.h"
 
-#include "base_io.h"
+#include "fault.h"
+#include "native_only.h"
 
 static bool has_all_columns(const struct head_lines *lines, uint32_t index) {
     return lines->all.items[index].cells == lines->columns;

@@ -7,9 +7,9 @@
 
 #include <string.h>
 
+#include "fault.h"
 #include "qres/file.h"
 #include "text_encoding.h"
-#include "text_number.h"
 
 /* Of the encodings of iconv, these have ASCII among their second bytes. */
 static uint8_t double_byte_layer(const struct text_encoding *encoding) {

@@ -7,7 +7,7 @@
  * with words nearest above it contains the header row, along with any rows of
  * groups, types and units.
  */
-#include "base_io.h"
+#include "native_only.h"
 #include "text_csv_private.h"
 
 #define BLOCK_LINES 24 /* above the last line of words that may be the header */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "utf8.h"
 
 /* Copies the listed names, with one space for each run of white space. */
 static int copy_listed(const struct qres_dialect *dialect,

@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "pattern_page.h"
 #include "text_csv_private.h"
-#include "text_number.h"
 
 #define PAGE_RAW   0
 #define PAGE_MODEL 1

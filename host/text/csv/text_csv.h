@@ -8,13 +8,13 @@
 #define QRES_HOST_TEXT_CSV_H
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "input.h"
 #include "qres/file.h"
 #include "qres/fix.h"
 #include "qres/kernels.h"
 #include "qres/range.h"
 #include "text_encoding.h"
-#include "text_number.h"
+#include "text_table.h"
 
 /* ==== Row reader (row_reader.c) =========================================== */
 

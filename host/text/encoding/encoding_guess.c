@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "base_io.h"
+#include "native_only.h"
 
 #define FIELDS_ENOUGH 32
 

@@ -5,7 +5,8 @@
  */
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "native_only.h"
 #include "text_encoding_private.h"
 
 /* In upper case, without punctuation. */

@@ -10,7 +10,9 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+#include "fault.h"
+#include "input.h"
+#include "native_only.h"
 
 #define PIECE_SIZE 65536
 #define FIELD_MAX  ((size_t)1 << 22) /* longer ones are converted in parts */

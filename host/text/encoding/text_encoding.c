@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
+#include "utf8.h"
 
 /* ---- scanning ----------------------------------------------------------- */
 

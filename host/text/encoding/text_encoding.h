@@ -10,7 +10,9 @@
 #include <stdbool.h>
 
 #include "base_collections.h"
-#include "base_io.h"
+
+struct fault;
+struct input;
 
 /* ==== Text encoding (text_encoding.c) ===================================== */
 

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "base_io.h"
+#include "utf8.h"
 
 #define ODD_BYTE 0xf8 /* begins the stored form of an odd last byte */
 

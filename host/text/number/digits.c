@@ -16,6 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "digits.h"
+#include "number_format.h"
 #include "qres/fix.h"
 
 #define PLACES_MAX QRES_DECIMAL_PLACES_MAX

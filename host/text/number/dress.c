@@ -3,7 +3,7 @@
  *
  * Module: text/number. Spec: spec/table.md 3.4.
  */
-#include "text_number.h"
+#include "number_format.h"
 
 #include <string.h>
 

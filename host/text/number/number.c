@@ -3,6 +3,7 @@
  *
  * Module: text/number. Spec: spec/table.md 3.
  */
+#include "number_format.h"
 #include "text_number_private.h"
 
 #include <math.h>

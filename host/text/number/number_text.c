@@ -3,7 +3,7 @@
  *
  * Module: text/number.
  */
-#include "text_number.h"
+#include "number_text.h"
 
 #include <string.h>
 

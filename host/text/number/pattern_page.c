@@ -3,11 +3,12 @@
  *
  * Module: text/number. Spec: spec/table.md 4.4.
  */
-#include "text_number.h"
+#include "pattern_page.h"
 
 #include <stdlib.h>
 
 #include "qres/transform.h"
+#include "text_table.h"
 
 #define FIELD_TEXT_MAX 20 /* decimal digits of 2^64 - 1 */
 

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "text_number.h"
+#include "number_format.h"
 
 int qres_plain_read(const struct qres_shape *shape,
                     const struct qres_number *number, uint64_t *bits) {

@@ -5,14 +5,16 @@
  * writer's choice, so floating point may find it; that it is within the
  * bound is asked of the cell itself, in float64.
  */
-#include "text_number.h"
+#include "quantum.h"
 
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "digits.h"
 #include "qres/cells.h"
+#include "qres/codec.h"
 #include "qres/fix.h"
 
 #define DIGITS_MIN 1e5 /* of a step: it is so fine below what is allowed */

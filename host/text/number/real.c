@@ -3,14 +3,14 @@
  *
  * Module: text/number. Spec: spec/table.md 3.2.
  *
- * Relies on correctly rounded strtod, strtof and printf, and on the C
- * locale, which the library selects in each of its threads ("C locale" in
- * base_io.h).
+ * Relies on correctly rounded strtod, strtof and printf, and on the C locale,
+ * which the library selects in each of its threads (c_locale.h).
  */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "number_format.h"
 #include "qres/fix.h"
 #include "text_number_private.h"
 

@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+#include "digits.h"
+#include "number_format.h"
 #include "qres/fix.h"
 
 struct qres_binary qres_binary_split(double value, bool narrow) {

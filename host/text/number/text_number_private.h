@@ -1,12 +1,12 @@
 /*
  * text_number_private.h: declarations that only this module uses.
  *
- * Module: text/number. Other modules include text_number.h.
+ * Module: text/number.
  */
 #ifndef QRES_HOST_TEXT_NUMBER_PRIVATE_H
 #define QRES_HOST_TEXT_NUMBER_PRIVATE_H
 
-#include "text_number.h"
+#include "digits.h"
 
 /* ==== Digits (digits.c) =================================================== */
 

@@ -3,7 +3,7 @@
  *
  * Module: text/number. Spec: spec/table.md 3.
  */
-#include "text_number.h"
+#include "digits.h"
 
 /*
  * Each entry consists of plain constants, because linters need half a minute

@@ -6,8 +6,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "number_format.h"
 #include "qres/nudge.h"
-#include "text_number.h"
 
 #define EXACT_MAX ((int64_t)1 << 53)
 

@@ -12,9 +12,9 @@
 #include <float.h>
 #include <string.h>
 
+#include "number_format.h"
 #include "qres/fix.h"
 #include "text_csv.h"
-#include "text_number.h"
 
 #define DAY_SECONDS    86400
 #define WORD_SIZE      8u

@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "number_format.h"
 #include "text_csv.h"
-#include "text_number.h"
 
 #define DIGITS       16 /* that are made of a magnitude */
 #define HALF         8  /* of them are in a word */

@@ -5,7 +5,7 @@
  */
 #include "text_shape_private.h"
 
-#include "base_io.h"
+#include "fault.h"
 #include "qres/bits.h"
 
 int qres_odd_rows_open(struct qres_roll *odd,

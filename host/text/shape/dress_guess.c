@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "text_number.h"
+#include "number_format.h"
 #include "text_shape_private.h"
 
 static void cut(struct qres_cell *cell, size_t before, size_t after) {

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_number.h"
+#include "pattern_page.h"
 #include "text_shape_private.h"
 
 int qres_escapes_add(struct qres_escapes *escapes, uint32_t row,

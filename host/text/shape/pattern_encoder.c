@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text_number.h"
+#include "pattern_page.h"
 
 #define STRINGS_MIN        16
 #define QUICK_RAW_MAX      512 /* bytes that are not worth a model */

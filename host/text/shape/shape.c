@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "number_format.h"
 #include "qres/file.h"
 #include "qres/fix.h"
-#include "text_number.h"
 #include "text_time.h"
 
 static bool is_real(const struct qres_shape *shape) {

@@ -9,8 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "number_format.h"
+#include "number_text.h"
 #include "qres/file.h"
-#include "text_number.h"
 #include "text_shape_private.h"
 
 #define SAMPLE_RUNS 16

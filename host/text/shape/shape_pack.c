@@ -13,8 +13,8 @@
 #include <float.h>
 #include <string.h>
 
+#include "number_format.h"
 #include "qres/bits.h"
-#include "text_number.h"
 #include "text_time.h"
 
 #define EXPONENT_LIMIT 40 /* of the plain notation: 0.00...01 */

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
+#include "number_format.h"
 #include "qres/file.h"
-#include "text_number.h"
 #include "text_shape_private.h"
 #include "text_time.h"
 

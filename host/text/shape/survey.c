@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "text_number.h"
+#include "number_format.h"
 #include "text_shape_private.h"
 
 #define RIVALS 8 /* texts that may be the missing one */

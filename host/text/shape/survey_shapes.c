@@ -5,7 +5,6 @@
  */
 #include <string.h>
 
-#include "text_number.h"
 #include "text_shape_private.h"
 
 static uint8_t highest(const uint32_t counts[QRES_SURVEY_DIGITS]) {

@@ -12,7 +12,6 @@
 #include "base_collections.h"
 #include "qres/nudge.h"
 #include "text_csv.h"
-#include "text_number.h"
 
 /* ==== Cell run (cell_run.c) =============================================== */
 

@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_TEXT_SHAPE_PRIVATE_H
 #define QRES_HOST_TEXT_SHAPE_PRIVATE_H
 
+#include "digits.h"
 #include "text_shape.h"
 
 /* ==== Cell run (cell_run.c) =============================================== */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_io.h"
+#include "fault.h"
 #include "qres/fix.h"
 #include "text_shape.h"
 

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "text_number.h"
+#include "number_format.h"
 
 #define DATE_FORMAT_SIZE 8 /* "%d/%m/%y" */
 

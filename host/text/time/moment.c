@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "text_number.h"
+#include "number_format.h"
 
 #define SECOND_NS   INT64_C(1000000000)
 #define DAY_SECONDS 86400

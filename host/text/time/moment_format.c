@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "text_number.h"
 #include "text_time_private.h"
 
 #define YEAR_1990_S INT64_C(631152000)

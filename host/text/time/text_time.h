@@ -8,16 +8,16 @@
 #define QRES_HOST_TEXT_TIME_H
 
 #include "base_collections.h"
-#include "text_number.h"
+#include "text_table.h"
 
 /* ==== Timestamp parsing (moment.c) ======================================== */
 
 /*
  * Texts as times, by formats like those of strptime. Spec: spec/table.md 7.
  *
- * A shape ("Text tables" in text_number.h) says how a column is coded; what its
- * texts mean as times is found here, for selection by time and for arrays. Both
- * may differ: the coder is free to take 06/01/2025 for the 6th of January.
+ * A shape (text_table.h) says how a column is coded; what its texts mean as
+ * times is found here, for selection by time and for arrays. Both may differ:
+ * the coder is free to take 06/01/2025 for the 6th of January.
  */
 
 #define QRES_MOMENT_FORMAT_SIZE 64

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "text_number.h"
+#include "number_format.h"
 
 #define DAY_SECONDS 86400
 

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "number_format.h"
 #include "qres/fix.h"
-#include "text_number.h"
 
 #define DAY_SECONDS 86400
 

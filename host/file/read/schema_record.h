@@ -1,0 +1,75 @@
+/*
+ * schema_record.h: the stored schema of a text table.
+ *
+ * Module: file/read. Spec: spec/table.md 7.2. The record is a cache: a file
+ * without a current one gives the same results by inference.
+ */
+#ifndef QRES_HOST_SCHEMA_RECORD_H
+#define QRES_HOST_SCHEMA_RECORD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "meaning.h"
+#include "time_columns.h"
+
+/* Bytes of text from which a new file gets a record. */
+#define SCHEMA_RECORD_TEXT_MIN ((uint64_t)4 << 20)
+/* So does one of at least this compressed size, in all and per column. */
+#define SCHEMA_RECORD_FILE_MIN   65536
+#define SCHEMA_RECORD_COLUMN_MIN 8192
+
+/*
+ * Raise it when inference gives other results or keeps other counts. Records
+ * of earlier revisions are ignored, unless their counts show that the change
+ * does not affect them. Those of later revisions are read, but neither verified
+ * nor continued.
+ */
+#define SCHEMA_RECORD_REVISION 3
+
+struct recorded_column {
+    struct qres_meaning meaning;
+    char time_format[QRES_MOMENT_FORMAT_SIZE]; /* "": no timestamps */
+    int32_t zone;                              /* as of time_span_zone */
+    bool is_far; /* a timestamp is outside the range of nanoseconds */
+    bool has_digit_strings; /* JSON strings that look like numbers */
+    /* With has_state: */
+    struct qres_meaning_counts counts;
+    struct time_span span;
+};
+
+struct schema_record {
+    struct recorded_column *columns; /* [column_count]; NULL: no record */
+    uint32_t column_count;
+    uint64_t row_count;
+    uint64_t offset; /* of its chunk, if it was read */
+    struct time_columns times;
+    uint8_t revision;
+    bool has_types; /* the file has a chunk of column_types.c */
+    bool has_state; /* inference can continue with further rows */
+};
+
+/* An empty record of this revision. Returns 0 or QRES_E_MEMORY. */
+int schema_record_open(struct schema_record *record, uint32_t column_count);
+void schema_record_close(struct schema_record *record);
+
+/* Puts the META chunk into an empty buffer. Returns 0 or an error code. */
+int schema_record_pack(struct schema_record *record, struct qres_buffer *out);
+
+/*
+ * Reads the record of a table that has `column_count` columns. Returns
+ * QRES_E_FOUND unless an intact record of a usable revision precedes the
+ * last END of a seekable input, and QRES_E_DATA if it is malformed or does not
+ * cover all rows. After an error record->columns is NULL.
+ */
+int schema_record_read(struct schema_record *record, const struct input *in,
+                       uint32_t column_count);
+
+/*
+ * Compares the record of a file, if it has one, with inference on all rows.
+ * Returns QRES_E_DATA if they differ.
+ */
+int schema_record_verify(const struct input *in, const struct qres_prior *prior,
+                         struct fault *fault);
+
+#endif

@@ -1,0 +1,49 @@
+/*
+ * typed_page.h: converts a typed column to the cells of a page.
+ *
+ * Module: file/read. Turns the values of a column into the cells of a page and
+ * its side data. Spec: spec/table.md 10.2.
+ */
+#ifndef QRES_HOST_TYPED_PAGE_H
+#define QRES_HOST_TYPED_PAGE_H
+
+#include <stdint.h>
+
+#include "qres-files.h"
+#include "text_shape.h"
+
+struct batch_type;
+struct typed_storage;
+
+/* Rows `first` to `first + count - 1` of one column. */
+struct typed_slice {
+    const struct qres_cells *cells;
+    uint64_t first;
+    uint32_t count;
+};
+
+/* Memory that is reused from page to page. Zeroed at first. */
+struct typed_page_work {
+    struct qres_words words;
+    ARRAY(int64_t) numbers; /* of the words, in a shape */
+    struct qres_buffer part;
+    struct qres_text_forms forms;
+};
+
+/*
+ * Fills `cells` [slice->count] and appends what else the column needs to the
+ * side data of its row group. Returns 0 or QRES_E_MEMORY.
+ */
+int typed_page_fill(struct typed_page_work *work, uint32_t column,
+                    const struct typed_storage *storage,
+                    const struct typed_slice *slice, int64_t *cells,
+                    struct qres_buffer *side);
+/*
+ * The remainder that timestamps at regular intervals have in common. Without
+ * it, the page encoder finds the interval as their common divisor.
+ */
+int64_t typed_page_phase(const struct batch_type *type,
+                         const struct typed_slice *slice);
+void typed_page_free(struct typed_page_work *work);
+
+#endif

@@ -1,0 +1,103 @@
+/*
+ * row_time.h: the timestamps and time zones of incoming rows.
+ *
+ * Module: protocol/ingest.
+ */
+#ifndef QRES_HOST_ROW_TIME_H
+#define QRES_HOST_ROW_TIME_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "text_time.h"
+
+struct fault;
+
+/* ==== Time zone (time_zone.c) ============================================= */
+
+/* Converts local time to UTC. No process-wide state, such as TZ, is changed. */
+
+struct time_zone;
+
+/*
+ * `name` is "UTC", "local", an offset such as "+02:00", or an IANA name.
+ * Returns 0, QRES_E_FOUND, QRES_E_DATA or QRES_E_MEMORY.
+ */
+int time_zone_open(struct time_zone **zone, const char *name,
+                   struct fault *fault);
+/* The same for the contents of a TZif file. */
+int time_zone_parse(struct time_zone **zone, struct qres_cell file,
+                    struct fault *fault);
+/* Seconds east of UTC at an instant. A NULL zone is UTC. */
+int32_t time_zone_offset(const struct time_zone *zone, int64_t utc_s);
+/* Accepts NULL. */
+void time_zone_close(struct time_zone *zone);
+
+/* ==== Row time (row_time.c) =============================================== */
+
+/*
+ * Which first cells are timestamps, and which timestamps are wrong. A date with
+ * a time of day is always a timestamp. A bare number such as 1512345678 may as
+ * well be a meter reading, so it needs a name that indicates a timestamp or a
+ * value close to the current time.
+ */
+
+/* Seconds since 1970. */
+struct row_clock {
+    int64_t now_s;
+    /*
+     * The last day that the stream has recorded, or 0. Unnamed numbers since
+     * then are a backlog, however long the recorder was stopped.
+     */
+    int64_t recorded_s;
+};
+
+/*
+ * Reads a timestamp that is likely in `format`, which may be empty, but accepts
+ * any other. `zone` applies if it has none; `near_s` is for time_zone_to_utc().
+ */
+bool row_time_read(const char *format, struct qres_cell cell,
+                   const struct time_zone *zone, int64_t near_s,
+                   int64_t *time_ns);
+
+/* The seconds between the time that a moment shows and another. */
+int64_t row_time_distance(const struct qres_moment *moment, int64_t time_s);
+/* The first of the readings that are nearest to a time. */
+const struct qres_reading *row_time_nearest(const struct qres_reading *readings,
+                                            size_t count, int64_t time_s);
+/* The instant of a moment, with `zone` and `near_s` as above. It saturates. */
+int64_t row_time_utc(const struct qres_moment *moment,
+                     const struct time_zone *zone, int64_t near_s);
+
+/* Zeroed at the start of a stream. */
+struct time_outliers {
+    int64_t first_s; /* of the rows since the last jump forward */
+    int64_t latest_s;
+    uint64_t rows;
+};
+
+/*
+ * Takes the timestamp of the next row and returns how many rows it reveals as
+ * outliers: itself, or the few before it when a device has just set its clock.
+ */
+uint64_t time_outliers_add(struct time_outliers *outliers, int64_t time_s,
+                           int64_t now_s);
+
+/* ==== Stream dates (stream_dates.c) ======================================= */
+
+/*
+ * The order of day and month in a live stream. A row must be stored at once in
+ * the file of its day, so each new date is decided from what has been received
+ * so far. The rules are in spec/inference.md.
+ */
+
+/* Zeroed at the start of a stream. */
+struct stream_dates {
+    struct qres_short_date date; /* of the last row; no mark: there is none */
+    uint8_t order;               /* in which it was read */
+    bool is_certain;
+    bool is_guess_stored; /* rows were stored in an order that is a guess */
+};
+
+#endif

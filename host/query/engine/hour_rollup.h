@@ -1,0 +1,60 @@
+/*
+ * hour_rollup.h: hourly rollups of a stream.
+ *
+ * Module: query/engine.
+ */
+#ifndef QRES_HOST_HOUR_ROLLUP_H
+#define QRES_HOST_HOUR_ROLLUP_H
+
+#include <stdint.h>
+
+#include "value_math.h"
+
+struct fault;
+
+/* ==== Hour rollup (hour_rollup.c) ========================================= */
+
+/*
+ * The summary of one field and hour, and how it is stored. Spec:
+ * spec/rollups.md 2.
+ */
+
+enum rollup_part {
+    ROLLUP_COUNT,
+    ROLLUP_SUM,
+    ROLLUP_REST,
+    ROLLUP_MIN,
+    ROLLUP_MAX,
+    ROLLUP_BOOLEANS,
+    ROLLUP_STRINGS,
+    ROLLUP_PART_COUNT
+};
+
+/* Zeroed is empty. */
+struct hour_rollup {
+    uint64_t count; /* of numbers */
+    uint64_t boolean_count;
+    uint64_t string_count;
+    struct wide_sum sum;
+    struct series_value min;
+    struct series_value max;
+};
+
+/* ==== Rollup update (rollup_update.c) ===================================== */
+
+/* Brings the rollups of a stream up to date. Spec: spec/rollups.md 1. */
+
+/*
+ * Undoes what an interrupted deletion has done to the rollups. Call it before
+ * their sources can change, or the rows of those would count twice.
+ */
+int rollup_recover(const char *state, const char *stream, struct fault *fault);
+/*
+ * Writes the missing rollups of the days before `now_s`, and deletes outdated
+ * ones. If `keep_days` is not 0, every source gets a rollup, and retained ones
+ * expire after so many days. After an error, it continues with the other files.
+ */
+int rollup_update(const char *state, const char *stream, int64_t now_s,
+                  unsigned keep_days, struct fault *fault);
+
+#endif

@@ -1,0 +1,69 @@
+/*
+ * stream_snapshot.h: reads daily files, segments and the log together.
+ *
+ * Module: query/engine. The files and logged rows of a stream at one moment. It
+ * adds day files and rollups to a series_snapshot.
+ */
+#ifndef QRES_HOST_STREAM_SNAPSHOT_H
+#define QRES_HOST_STREAM_SNAPSHOT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "day_files.h"
+#include "row_sink.h"
+#include "series_snapshot.h"
+
+struct time_zone;
+
+/* A day file or the rollup of expired rows. Its rows merge with no others. */
+struct snapshot_file {
+    const char *path;             /* NULL: the rows have expired */
+    struct ns_range times;        /* includes those of its rows */
+    struct segment_reader rollup; /* without a path if there is none */
+};
+
+struct stream_snapshot {
+    struct segment_summary schema; /* tags, and fields with their types */
+    struct time_ranges times;      /* includes those of all rows */
+    struct ns_range span;          /* and of all rollups */
+    struct series_snapshot series;
+    ARRAY(struct segment_reader) rollups; /* of some of its segments */
+    struct time_ranges row_hours;      /* that the log or the others overlap */
+    ARRAY(struct snapshot_file) files; /* those of `paths` first */
+    struct time_zone *zone;
+    struct archive_list paths;
+    /*
+     * Set by a read whose range has rollups of deleted rows that it cannot use.
+     */
+    bool omits_expired;
+};
+
+/*
+ * Opens the files that overlap a time range. A missing stream is empty. The
+ * snapshot must not move. Close it in any case.
+ */
+int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
+                         const char *stream, struct ns_range range,
+                         struct query_control *control);
+/* The same with a choice of `log` and `pins_files`. It sets `logged_range`. */
+int stream_snapshot_open_as(struct stream_snapshot *snapshot,
+                            struct snapshot_request request,
+                            struct query_control *control);
+/*
+ * A zeroed snapshot whose `series` the caller has opened can be read unordered.
+ * This allows those reads to request rollups.
+ */
+void stream_snapshot_add_rollups(struct stream_snapshot *snapshot,
+                                 const char *state, const char *stream);
+/* Reads all or part of that range. Only ROWS_UNORDERED can use rollups. */
+int stream_snapshot_read(struct stream_snapshot *snapshot,
+                         struct ns_range range, enum read_order order,
+                         const struct row_request *request);
+/* The same for the union of snapshots. Rows of different ones do not merge. */
+int stream_snapshot_read_all(struct stream_snapshot *snapshots, size_t count,
+                             struct ns_range range, enum read_order order,
+                             const struct row_request *request);
+void stream_snapshot_close(struct stream_snapshot *snapshot);
+
+#endif

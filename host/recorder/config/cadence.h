@@ -1,0 +1,69 @@
+/*
+ * cadence.h: learns the interval between the rows of a stream.
+ *
+ * Module: recorder/config. Learns how often a stream or device reports, and
+ * when it is due. Spec: spec/alerts.md 4. A pause is the time between two
+ * arrivals, and a gap the time between two timestamps. Both are needed: an
+ * import has short pauses, and a device that uploads batches has short gaps.
+ */
+#ifndef QRES_HOST_CADENCE_H
+#define QRES_HOST_CADENCE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "recorder_alerts.h"
+
+#define SILENCE_MIN_S 60
+#define SILENCE_TEXT  "no data received; check the device and its connection"
+
+#define CADENCE_GAP_RANK    3 /* the two longest gaps may be outages */
+#define CADENCE_RECORD_SIZE (ALERT_TEXT_SIZE + 160)
+#define CADENCE_PATH        "%s/cadence/%s"
+#define CADENCE_STREAM      "-" /* the subject of a stream's own record */
+
+/* Zeroed is a start. */
+struct cadence {
+    int64_t last_s;   /* arrival; 0: none */
+    int64_t oldest_s; /* timestamps; 0: none */
+    int64_t newest_s;
+    int64_t pause_end_s;
+    uint32_t pause_s;      /* the longest recent one */
+    uint32_t next_pause_s; /* the longest since that */
+    /* Gaps are ranked in blocks, so that old ones are forgotten. */
+    uint32_t gaps_s[CADENCE_GAP_RANK]; /* the longest first */
+    uint32_t block_s;                  /* the sum of the block's gaps */
+    uint32_t interval_s;               /* the result of the previous block */
+    uint8_t gap_count;                 /* of the block; it saturates */
+    uint8_t pause_count;               /* it saturates too */
+    bool is_restored;                  /* and no input has arrived since */
+};
+
+void cadence_note_input(struct cadence *cadence, int64_t now_s);
+/* The timestamp of a row that arrived at `now_s`. */
+void cadence_note_time(struct cadence *cadence, int64_t time_s, int64_t now_s);
+
+/* Whether there is enough evidence for the times below. */
+bool cadence_is_known(const struct cadence *cadence);
+/* The same, and not so long ago that the sensor has probably been removed. */
+bool cadence_is_current(const struct cadence *cadence, int64_t now_s);
+/* The last sign of life: an arrival, or the newest timestamp of an import. */
+int64_t cadence_seen_s(const struct cadence *cadence);
+/* The time that it needs to report again after an outage. */
+int64_t cadence_grace_s(const struct cadence *cadence);
+/* Data is missing if there is none for the time after this. */
+int64_t cadence_due_s(const struct cadence *cadence);
+/* Whether that time has passed, and input has also stopped arriving. */
+bool cadence_is_overdue(const struct cadence *cadence, int64_t now_s);
+
+/* Adds what a run before `start_s` saved or stored. */
+void cadence_restore(struct cadence *cadence, const struct cadence *earlier,
+                     int64_t start_s);
+/* Writes a line with its line feed and a NUL byte. Returns its length. */
+size_t cadence_format(const struct cadence *cadence, const char *subject,
+                      char out[CADENCE_RECORD_SIZE]);
+/* Parses a line without its line feed. Returns its subject; NULL if invalid. */
+const char *cadence_parse(const char *line, struct cadence *cadence);
+
+#endif

@@ -1,0 +1,101 @@
+/*
+ * damage_report.h: damage reports, and manifests that reveal lost files.
+ *
+ * Module: store/series.
+ */
+#ifndef QRES_HOST_DAMAGE_REPORT_H
+#define QRES_HOST_DAMAGE_REPORT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base_collections.h"
+
+struct fault;
+
+/* ==== Damage report (damage_report.c) ===================================== */
+
+/*
+ * The known damage and losses of a state directory. Spec: spec/damage.md 4. The
+ * process that finds a problem records it, and recorders and queries read the
+ * list.
+ */
+
+#define DAMAGE_REPORTS_FILE "damage/reports"
+#define DAMAGE_LAST_DAY     99991231
+/* In the answer to a query, with a file and a reason. */
+#define DAMAGE_WARNING "the result may be incomplete: %s: %s; run `qres check`"
+
+enum damage_kind {
+    DAMAGE_UNREADABLE, /* these two end when the file is restored */
+    DAMAGE_MISSING,
+    DAMAGE_LOST, /* ends when the operator accepts it */
+    DAMAGE_KIND_COUNT
+};
+
+extern const char *const damage_kind_names[DAMAGE_KIND_COUNT];
+
+/* The kind and the file identify a report. */
+struct damage_report {
+    enum damage_kind kind;
+    uint32_t first_day; /* of the affected rows, such as 20261220 */
+    uint32_t last_day;
+    char file[384]; /* below the state directory */
+    char reason[200];
+};
+
+ARRAY_STRUCT(damage_list, struct damage_report);
+
+/*
+ * Gets either the error of a skipped part, or a missing file or earlier loss.
+ */
+typedef void damage_callback(void *context, const struct fault *error,
+                             const struct damage_report *loss);
+
+/* The days follow from the name of the file. */
+struct damage_report damage_report_make(enum damage_kind kind, const char *file,
+                                        const char *reason);
+struct damage_report damage_report_of_missing(const char *file);
+/* Sequences of a stream that are neither stored nor logged. */
+struct damage_report damage_report_of_gap(const char *stream, uint64_t count);
+
+bool damage_list_has(const struct damage_list *list, enum damage_kind kind,
+                     const char *file);
+/* Fills an empty list. Damage to the list itself becomes one of its reports. */
+int damage_list_read(struct damage_list *list, const char *state,
+                     struct fault *fault);
+/*
+ * Durably adds reports, and removes those of `ended` that `found` lacks. Writes
+ * nothing if that changes nothing.
+ */
+int damage_list_update(const char *state, const struct damage_list *found,
+                       const struct damage_list *ended, struct fault *fault);
+int damage_record(const char *state, struct damage_report report,
+                  struct fault *fault);
+/*
+ * Records the error of a reader, if possible and if it names a log or begins
+ * with a path below STATE/archive.
+ */
+void damage_record_error(const char *state, int result, const char *text);
+
+/* ==== Manifest (manifest.c) =============================================== */
+
+/*
+ * The names of the files that a stream should have. Spec: spec/damage.md 2. A
+ * manifest only reveals missing files, so it may lag behind or be lost, and
+ * normally needs no sync.
+ */
+
+#define MANIFEST_OF_SERIES "%s/manifest/series/%s"
+#define MANIFEST_OF_DAYS   "%s/manifest/days/%s"
+
+/* Creates the directories of a manifest, if possible. */
+void manifest_prepare(const char *path);
+/* Sorts the names, and writes them unless the manifest already has them. */
+int manifest_write(const char *path, struct string_array *names,
+                   bool has_missing, struct fault *fault);
+/* Before files are removed on purpose: durably keeps only the missing ones. */
+int manifest_reduce(const char *path, const struct string_array *missing,
+                    struct fault *fault);
+
+#endif

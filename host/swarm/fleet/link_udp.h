@@ -1,0 +1,105 @@
+/*
+ * link_udp.h: swarm addresses and sessions over UDP.
+ *
+ * Module: swarm/fleet. Requires libsodium.
+ */
+#ifndef QRES_HOST_LINK_UDP_H
+#define QRES_HOST_LINK_UDP_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/socket.h>
+
+#include "qres/link.h"
+
+/* ==== Link address (link_address.c) ======================================= */
+
+/*
+ * Addresses of the swarm, of the system, and as text. Spec: spec/protocol.md
+ * 8.1.
+ */
+
+/* One that a datagram came from. */
+void link_address_take(struct qres_address *address,
+                       const struct sockaddr *from);
+
+/* "192.0.2.7:7300", "[fe80::1%eth0]:7300". Returns 0, or QRES_E_DATA. */
+QRES_MUST_CHECK int link_address_read(struct qres_address *address,
+                                      const char *text);
+
+/* 1 if it means something on one network link of this machine only. */
+int link_address_is_local(const struct qres_address *address);
+
+enum { LINK_ADDRESS_TEXT = 80 };
+
+void link_address_write(const struct qres_address *address,
+                        char text[LINK_ADDRESS_TEXT]);
+
+/* ==== Link UDP (link_udp.c) =============================================== */
+
+/*
+ * A session on a UDP socket, in a loop of libuv. Needs libuv; not there without
+ * it. Addresses are those of spec/protocol.md 8.1.
+ */
+
+#ifdef QRES_HAVE_UV
+#include <uv.h>
+
+/* Fields belong to link_udp.c. It may not move while it is open. */
+struct link_udp {
+    struct qres_link_session session;
+    struct qres_link_config config; /* of the session */
+    struct qres_link_config host;   /* as it was given */
+    uv_udp_t socket;
+    uv_timer_t timer;
+    uint64_t unsent;     /* datagrams that the system did not take */
+    uint64_t sent_bytes; /* with UDP and IP */
+    uint8_t is_ipv4;     /* 1: of the socket, as this machine lacks IPv6 */
+    uint8_t received[QRES_DATAGRAM_MAX + QRES_LINK_OVERHEAD + 1];
+};
+
+/*
+ * Begins a session on `port` of `host`.
+ *
+ *   config  in  copied; its `effect` receives all but QRES_LINK_SEND
+ *   host    in  a number; NULL for all addresses of this machine
+ *   port    in  0: any
+ *
+ * Returns 0 or an error of libuv; then, too, close it.
+ */
+int link_udp_open(struct link_udp *udp, uv_loop_t *loop,
+                  const struct qres_link_config *config, const char *host,
+                  unsigned port);
+
+/* Says 1 to QRES_DATAGRAM_MAX bytes to an address. */
+void link_udp_send(struct link_udp *udp, const struct qres_address *to,
+                   const uint8_t *bytes, size_t size);
+
+/*
+ * Others see this end at an address. If it is one of this machine, there is no
+ * router between: see qres_link_hide().
+ */
+void link_udp_locate(struct link_udp *udp, const struct qres_address *seen);
+
+/* See qres_link_reconnect(). */
+void link_udp_reconnect(struct link_udp *udp, const struct qres_address *to);
+
+/* See qres_link_revoke(). */
+QRES_MUST_CHECK int
+link_udp_revoke(struct link_udp *udp,
+                const uint8_t revocation[QRES_REVOCATION_SIZE]);
+
+/* See qres_link_drop(). */
+void link_udp_drop(struct link_udp *udp, uint64_t serial);
+
+/*
+ * Forgets all keys and closes its handles; the memory is free again when the
+ * loop has run.
+ */
+void link_udp_close(struct link_udp *udp);
+
+/* Microseconds since 1970, by wall_clock.h. */
+uint64_t link_udp_now(void);
+#endif
+
+#endif

@@ -1,0 +1,103 @@
+/*
+ * json_table.h: finds the objects, keys and cells of JSON text.
+ *
+ * Module: text/codec.
+ */
+#ifndef QRES_HOST_JSON_TABLE_H
+#define QRES_HOST_JSON_TABLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base_collections.h"
+
+struct qres_dialect;
+struct qres_span;
+
+/* ==== JSON layout (json_layout.c) ========================================= */
+
+/*
+ * A fast path for JSON lines that differ only in their values. Most lines
+ * repeat the keys and spacing of an earlier one. If that line was restored from
+ * its cells, such a line will be too, so it needs neither a search for its keys
+ * nor a trial restoration.
+ */
+
+struct qres_rewrite;
+
+/* Zeroed, it matches no line. */
+struct qres_json_layout {
+    struct qres_buffer line;
+    ARRAY(struct layout_leaf)
+    leaves;             /* where its values are, and their columns */
+    uint32_t last_tabs; /* after the last value's cell */
+    uint32_t misses;
+    bool is_nested;      /* so an object is not a value */
+    bool expands_values; /* so an array is not restored from a plain copy */
+};
+
+/* ==== JSON rows (json_rows.c) ============================================= */
+
+/*
+ * Finds the cells of a JSON object that is a malformed row. Spec: spec/table.md
+ * 8.6. An object with a new key, or with an order or spacing that the rewrite
+ * record lacks, is stored verbatim. Readers still return the members that are
+ * columns.
+ */
+
+/*
+ * Finds the cells of a malformed row.
+ *
+ *   text   out  replaced by the text that the spans refer to
+ *   spans  out  [dialect->columns]  empty for an absent member
+ *
+ * Returns QRES_E_RANGE unless the dialect has a json_depth and the row is one
+ * complete object. QRES_E_MEMORY.
+ */
+QRES_MUST_CHECK int qres_json_row_cut(const struct qres_dialect *dialect,
+                                      struct qres_cell row,
+                                      struct qres_buffer *text,
+                                      struct qres_span *spans);
+
+/* ==== JSON survey (json_survey.c) ========================================= */
+
+/*
+ * Reads a whole JSON text to find its objects and all keys. Spec: spec/table.md
+ * 8.2, 8.3 and 8.5. Columns are fixed before the first row, but a key may first
+ * appear in the last one.
+ */
+
+/* Fills `out` from `offset` on, unless the text ends. */
+typedef int qres_json_read(void *context, uint64_t offset, uint8_t *out,
+                           size_t size, size_t *got);
+
+struct qres_json_survey {
+    qres_json_read *read;
+    void *context;
+    struct qres_cell start; /* the first bytes of the text */
+    bool keeps_objects;     /* inner objects are cells, not columns */
+    bool forces_nesting;    /* they are columns, however many keys they have */
+    bool ignores_arrays;
+    bool expects_array; /* even one of a single object, on a single line */
+    bool prefers_lines; /* a single line with an object is not an envelope */
+    /* Results; NULL if there is nothing to report. */
+    const char *refusal; /* why the text is not a table */
+    const char *warning; /* why the table lacks a part of the text */
+    bool drops_objects;  /* the warning is about a truncated or second array */
+    bool is_document;    /* the text is JSON throughout, but not JSON Lines */
+    bool exceeds_limit;  /* the refusal is not a question of the format */
+};
+
+/* Whether a text needs a survey, given what qres_rewrite_detect found. */
+bool qres_json_needs_survey(const struct qres_rewrite *rewrite,
+                            struct qres_cell start);
+/*
+ * Replaces the result of qres_rewrite_detect (`rewrite` and *found) by one that
+ * has all keys, and clears it if the text exceeds a limit. Reads the text up to
+ * three times. Returns QRES_E_MEMORY or an error of `read`.
+ */
+QRES_MUST_CHECK int qres_json_survey(struct qres_json_survey *survey,
+                                     struct qres_rewrite *rewrite, bool *found);
+
+#endif
