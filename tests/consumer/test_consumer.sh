@@ -62,7 +62,7 @@ take_core() {
         "$work/build-taken/consumer_shared"
 }
 
-echo 1..15
+echo 1..16
 libdir=$(cd "$installed" && dirname "$(find . -name 'libqres.a')")
 row "find_package" configure "$version"
 row "build both" "$cmake" --build "$work/build-$version"
@@ -74,6 +74,7 @@ row "files by pkg-config" files_by_pkg_config
 row "a project made for 0.2 finds it" configure 0.2
 row "a project made for 0.3 finds it" configure 0.3
 row "a project made for 0.4 finds it" configure 0.4
+row "a project made for 0.5 finds it" configure 0.5
 row "a later version is refused" refuse configure 99.0
 row "pkg-config" by_pkg_config
 row "pkg-config knows the version" \
