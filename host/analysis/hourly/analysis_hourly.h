@@ -156,16 +156,7 @@ bool series_name_label(struct qres_cell field, struct qres_cell key,
 #define FORECAST_LOOKBACK     48 /* hours */
 #define FORECAST_EXAMPLES_MIN 48 /* for a fit */
 
-/* An hour from which forecasts are made, with what was known in that hour. */
-struct forecast_origin {
-    double value; /* NAN: the hour has none */
-    double scale; /* the recent mean absolute step; 0: no inputs */
-    /* (The value k hours earlier - value) / scale; NAN: unknown. */
-    float past[FORECAST_LOOKBACK + 1];
-    float means[2]; /* of `past` over 24 and 48 hours */
-    bool is_constant;
-    bool has_jump; /* a spike or a change of level dominates the scale */
-};
+struct forecast_origin;
 
 /* ==== Forecast blend (forecast_blend.c) =================================== */
 

@@ -10,6 +10,17 @@
 
 /* ==== Forecast model (forecast_model.c) =================================== */
 
+/* An hour from which forecasts are made, with what was known in that hour. */
+struct forecast_origin {
+    double value; /* NAN: the hour has none */
+    double scale; /* the recent mean absolute step; 0: no inputs */
+    /* (The value k hours earlier - value) / scale; NAN: unknown. */
+    float past[FORECAST_LOOKBACK + 1];
+    float means[2]; /* of `past` over 24 and 48 hours */
+    bool is_constant;
+    bool has_jump; /* a spike or a change of level dominates the scale */
+};
+
 /* Describes hour `index` of hourly values, from it and earlier hours only. */
 void forecast_origin_init(struct forecast_origin *origin, const double *values,
                           size_t index);

@@ -20,6 +20,15 @@ struct schema_record;
 struct unpack_counts;
 struct unpack_job;
 
+/* ==== Typed table (typed_table.c) ========================================= */
+
+/* Where the parts of a column are in the current row group. */
+struct typed_parts {
+    struct file_page page;
+    struct qres_cell presence;   /* empty: missing cells are nulls */
+    struct qres_cell dictionary; /* of strings */
+};
+
 /* ==== Rewritten text (rewritten.c) ======================================== */
 
 /* Writes what is held back. */

@@ -67,12 +67,7 @@ int typed_schema_check(const struct batch_schema *schema, struct fault *fault);
  * spec/table.md 5 and 10.
  */
 
-/* Where the parts of a column are in the current row group. */
-struct typed_parts {
-    struct file_page page;
-    struct qres_cell presence;   /* empty: missing cells are nulls */
-    struct qres_cell dictionary; /* of strings */
-};
+struct typed_parts;
 
 /* Zeroed before its first schema. */
 struct typed_table {

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "file_read_private.h"
 #include "native_only.h"
 #include "progress.h"
 

@@ -44,6 +44,12 @@ int bounds_measure_table(struct bounds *bounds, const struct input *in,
 
 /* ==== Packer (packer.c) =================================================== */
 
+/* Collects the bytes that are read from the input. */
+struct pack_copy {
+    struct qres_buffer *bytes;
+    bool is_on;
+};
+
 /* The parts of pack() by kind of input. */
 int pack_samples(const struct pack_job *job, struct pack_counts *counts,
                  struct fault *fault);

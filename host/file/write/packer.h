@@ -75,11 +75,7 @@ double bound_note_read(const struct qres_column *column);
 struct qres_rewrite;
 struct pack_counts;
 
-/* Collects the bytes that are read from the input. */
-struct pack_copy {
-    struct qres_buffer *bytes;
-    bool is_on;
-};
+struct pack_copy;
 
 /* Like pack_read(), for the rows of a table with a layout column. */
 typedef int pack_convert(void *converter, struct pack_counts *counts, void *out,

@@ -72,14 +72,6 @@ struct day_cells {
     struct qres_buffer room; /* for a string of the current row */
 };
 
-/* The times of a row group, and where it ends. */
-struct day_bounds {
-    struct query_instant first; /* the lowest values of both clocks */
-    struct query_instant last;
-    uint64_t timeless_rows;
-    uint64_t end_row;
-};
-
 /* It must not move while it is open. */
 struct day_reader {
     /* The current row, whose time is clock.previous. */

@@ -38,6 +38,12 @@ bool query_clock_advance(struct query_clock *clock, struct qres_cell cell);
 
 /* ==== Query time (query_time.c) =========================================== */
 
+/* from <= time < to; INT64_MIN and INT64_MAX are open ends. */
+struct query_range {
+    struct query_bound from;
+    struct query_bound to;
+};
+
 static inline bool query_range_overlaps(const struct query_range *range,
                                         struct query_instant first,
                                         struct query_instant last) {
@@ -107,6 +113,14 @@ int query_cell_value(const struct stored_format *format, struct qres_cell cell,
 unsigned query_cell_types(const struct stored_format *format);
 
 /* ==== Day reader (day_reader.c) =========================================== */
+
+/* The times of a row group, and where it ends. */
+struct day_bounds {
+    struct query_instant first; /* the lowest values of both clocks */
+    struct query_instant last;
+    uint64_t timeless_rows;
+    uint64_t end_row;
+};
 
 /* These four return false at the end and after an error. */
 bool day_reader_group(struct day_reader *reader);

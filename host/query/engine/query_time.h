@@ -55,12 +55,6 @@ struct query_bound {
     bool has_zone;
 };
 
-/* from <= time < to; INT64_MIN and INT64_MAX are open ends. */
-struct query_range {
-    struct query_bound from;
-    struct query_bound to;
-};
-
 /* The zone of a stream's timestamps that lack one; NULL if it is not set. */
 int query_time_zone(struct time_zone **zone, const char *state,
                     const char *stream, struct fault *fault);

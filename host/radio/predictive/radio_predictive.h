@@ -23,15 +23,7 @@
 #define PREDICTIVE_FIELD_MAX     (2 * QRES_STREAM_COLUMNS_MAX)
 #define PREDICTIVE_NO_TIME       UINT32_MAX
 
-/* Contains pointers into itself, so it is always allocated. */
-struct predictive_link {
-    struct telemetry_link wire;
-    uint32_t column_count;
-    uint32_t time_column; /* or PREDICTIVE_NO_TIME */
-    /* Of each column's value, then of its status. */
-    struct qres_buffer names[PREDICTIVE_FIELD_MAX];
-    char within[QRES_STREAM_COLUMNS_MAX][32]; /* such as "within 0.05" */
-};
+struct predictive_link;
 
 /* Bit i is set if field i of such a row is a value that is not exact. */
 uint64_t predictive_row_approximate(const struct series_row *row);

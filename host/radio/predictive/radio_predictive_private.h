@@ -10,6 +10,16 @@
 
 /* ==== Predictive link (predictive_link.c) ================================= */
 
+/* Contains pointers into itself, so it is always allocated. */
+struct predictive_link {
+    struct telemetry_link wire;
+    uint32_t column_count;
+    uint32_t time_column; /* or PREDICTIVE_NO_TIME */
+    /* Of each column's value, then of its status. */
+    struct qres_buffer names[PREDICTIVE_FIELD_MAX];
+    char within[QRES_STREAM_COLUMNS_MAX][32]; /* such as "within 0.05" */
+};
+
 /*
  * Parses the payload of a STREAM chunk. `time` names the timestamp column, or
  * is NULL. On an error, `*link` is NULL.

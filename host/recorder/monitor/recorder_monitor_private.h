@@ -59,6 +59,35 @@ void predictor_file_close(struct predictor_file *file);
 
 /* ==== Column learner (column_learner.c) =================================== */
 
+/* Allocate it zeroed, fill in the first four, and call learner_begin(). */
+struct learner {
+    char stream[STREAM_NAME_SIZE];
+    char *column; /* or FIELD{KEY}; allocated */
+    struct predictor_file file;
+    struct qres_mind_desk *desk;
+
+    struct learner *next;
+    const struct learner_node *node; /* that has the state; or NULL */
+    struct qres_mind mind;           /* the state otherwise */
+    struct learner_neuron neuron;    /* or this, with file.neuron */
+    int64_t last;
+    uint64_t samples;       /* in this run */
+    uint64_t saved_samples; /* their number at the last save */
+    uint64_t saved_ms;
+    int64_t awaited_s; /* the stream's first series row; 0: none yet */
+    uint32_t run;      /* samples since the last gap, saturating */
+    uint8_t decimals;
+    bool is_blank;     /* it has learned nothing, so a node's state is better */
+    bool is_inherited; /* from a node, which did not save the unit */
+    bool is_apart;     /* a pause precedes the next sample */
+    bool is_bound;     /* a gauge refers to it */
+    bool is_trained;
+    bool is_reported; /* it was part of a `storm` event that has no `calm` */
+    bool is_unsaved;  /* `is_reported` has changed, or a save failed */
+    bool has_new_anomaly; /* within its storm, since learner_note_event() */
+    bool has_logged_absence;
+};
+
 /* Returns 0 or QRES_E_MEMORY. */
 int learner_begin(struct learner *learner, uint64_t seed);
 /* Frees the learner and what it points to, except its desk. */

@@ -18,6 +18,14 @@
 #include "settings.h"
 #include "wall_clock.h"
 
+/* The child's output. Both processes run the same executable. */
+struct fit_result {
+    struct fault fault; /* why there is no vector, or 0 */
+    char column[HOURLY_NAME_SIZE];
+    size_t known; /* hours with a value */
+    double vector[FORECAST_VECTOR_LENGTH];
+};
+
 #define FIT_RETRY_S   3600
 #define STORE_RETRY_S 60
 #define CYCLE_STEPS   8 /* between submissions: two days by default */

@@ -21,10 +21,7 @@ struct shared_log_record;
  * whatever a checkpoint does in between.
  */
 
-struct logged_field {
-    uint32_t field;        /* in logged_stream.fields */
-    enum series_type type; /* may be SERIES_NULL */
-};
+struct logged_field;
 
 /* The fields and types that many rows share. */
 struct logged_layout {

@@ -143,6 +143,11 @@ int summary_parse(struct segment_summary *summary, const char *note);
 
 /* ==== Series log (series_log.c) =========================================== */
 
+struct logged_field {
+    uint32_t field;        /* in logged_stream.fields */
+    enum series_type type; /* may be SERIES_NULL */
+};
+
 #define LOGGED_MALFORMED "a row in the write-ahead log is malformed"
 
 #define LOGGED_ALL ((struct logged_range){INT64_MIN, INT64_MAX, 0, UINT64_MAX})
