@@ -50,11 +50,6 @@ file(GLOB programs RELATIVE ${PROJECT_SOURCE_DIR}/apps CONFIGURE_DEPENDS
 foreach(program ${programs})
   file(GLOB_RECURSE sources RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
        apps/${program}/*.c)
-  if(program STREQUAL qres) # what `qres bench` measures, and with whom
-    file(GLOB compared RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
-         bench/compare/*.c)
-    list(APPEND sources ${compared})
-  endif()
   qres_select_sources(sources)
   if(program STREQUAL qres-sim AND NOT TARGET qres_simulator)
     set(sources)
@@ -68,8 +63,7 @@ foreach(program ${programs})
     target_compile_definitions(${program} PRIVATE
       _POSIX_C_SOURCE=200809L _FILE_OFFSET_BITS=64
       $<$<BOOL:${QRES_CHECKED}>:QRES_CHECKED>)
-    target_include_directories(${program} PRIVATE apps/${program}
-      $<$<STREQUAL:${program},qres>:${PROJECT_SOURCE_DIR}/bench/compare>)
+    target_include_directories(${program} PRIVATE apps/${program})
     target_link_libraries(${program} PRIVATE ${host_libraries} libqres
                           qres_peers qres_flags)
     if(program STREQUAL qres-sim)

@@ -160,7 +160,6 @@ def main():
     sources = host_sources(root, report)
     check_parts(root, sources, report)
     sim = inner_headers(root / "sim")
-    compare = inner_headers(root / "bench" / "compare")
     for path in tree.files(root, ".c", ".h"):
         parts = path.relative_to(root).parts
         if parts[0] != "tests":
@@ -187,8 +186,8 @@ def main():
                 inner_headers(root / "include")), report)
         elif parts[0] in ("apps", "sim"):
             own = inner_headers(path.parent) | inner_headers(root.joinpath(*parts[:2]))
-            check_above(path, own | host | sim | compare
-                        | inner_headers(root / "include"), report)
+            check_above(path, own | host | sim | inner_headers(root / "include"),
+                        report)
             check_client(path, behind_library, report)
             if parts[0] == "sim":
                 for line, _, name in includes(path):

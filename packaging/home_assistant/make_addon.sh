@@ -14,7 +14,7 @@ fi
 archive=$(mktemp)
 trap 'rm -f "$archive"' EXIT
 tar -cf "$archive" -C "$tree" --exclude node_modules --exclude __pycache__ \
-    CHANGELOG.md CMakeLists.txt LICENSE apps bench/compare bench/peers.csv \
+    CHANGELOG.md CMakeLists.txt LICENSE apps bench/peers.csv \
     bindings/duckdb bindings/wasm cmake core examples/recorder host include \
     packaging samples sim tools web/dist
 mkdir -p "$1"
