@@ -17,6 +17,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 SIMD = ROOT / "include" / "qres" / "simd.h"  # for qres.c only
+INTERNAL = ROOT / "include" / "internal"  # likewise
 INCLUDE = re.compile(r'^#include "([^"]+)"[^\n]*\n', re.MULTILINE)
 SYSTEM = re.compile(r"^#include <([^>]+)>[^\n]*\n", re.MULTILINE)
 MACRO = re.compile(r"^#define (\w+)", re.MULTILINE)
@@ -54,7 +55,8 @@ def doors(order):
 
     for room in order:
         for name in sorted(rooms):
-            if rooms[name] == room and name != SIMD.stem:
+            if (rooms[name] == room and name != SIMD.stem
+                    and not (INTERNAL / f"{name}.h").exists()):
                 place(name)
     return placed
 
@@ -77,7 +79,7 @@ def make_room(room, names, users):
 
     def inner(match):
         path = ROOT / "core" / room / match[1]
-        if match[1].startswith("qres/") or path.name in placed:
+        if match[1].startswith(("qres/", "internal/")) or path.name in placed:
             return ""
         placed.add(path.name)
         return INCLUDE.sub(inner, text(path))
@@ -97,6 +99,19 @@ def make_room(room, names, users):
     return "".join(parts)
 
 
+def make_internal():
+    """The internal headers, each after those that it includes."""
+    placed = set()
+
+    def expand(name):
+        if not name.startswith("internal/") or name in placed:
+            return ""
+        placed.add(name)
+        return INCLUDE.sub(lambda match: expand(match[1]), text(INTERNAL.parent / name))
+
+    return "".join(expand(f"internal/{path.name}") for path in files(INTERNAL, ".h"))
+
+
 def make_source(order):
     names, users = {}, {}
     for room in order:
@@ -104,7 +119,7 @@ def make_source(order):
             names[path] = own_names(text(path))
             for name in names[path]:
                 users.setdefault(name, set()).add(path)
-    body = "".join(make_room(room, names, users) for room in order)
+    body = make_internal() + "".join(make_room(room, names, users) for room in order)
     # System headers stay where they are: some are for one CPU only.
     return '#include "qres.h"\n\n' + INCLUDE.sub("", text(SIMD)) + body
 

@@ -40,7 +40,7 @@ def main():
     root = tree.root_argument()
     report = tree.Report(root)
     sources = tree.files(root / "core", ".c", ".h")
-    for path in sources + tree.files(root / "include/qres", ".h"):
+    for path in sources + sorted((root / "include").glob("*/*.h")):
         code = tree.bare(tree.text(path))
         for number, line in enumerate(code.splitlines(), 1):
             found = FLOAT.search(line)

@@ -34,6 +34,7 @@ UNPORTABLE = re.compile(
     r"|ftello?|tmpfile|tmpnam|mk[sd]temp|realpath|(get|put|set)env|strerror"
     r"|(gm|local|mk)time(_r)?|clock_gettime|nanosleep|strndup|stpcpy)(?=\()"
     r"|\b(_*WIN(32|64)_*|__MINGW\w+|_MSC_VER|__(APPLE|linux|unix|CYGWIN)__)\b")
+CORE_HEADERS = ("qres/", "internal/")  # below include/
 PLATFORM = "host/base/platform/"
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]', re.MULTILINE)
 EXTERNAL = re.compile(r"^(?=\w)[\w *]*?\b([a-z]\w*)(?:\([^;{}]*\) \{|[][\w]* =)",
@@ -54,14 +55,15 @@ def inner_headers(folder):
 
 def check_core(path, room, allowed, doors, report):
     """A file of core, or its door: doors at or below its room only."""
-    own = set() if path.parent.name == "qres" else inner_headers(path.parent)
+    own = set() if path.parents[1].name == "include" else inner_headers(path.parent)
     for line, quoted, name in includes(path):
         if not quoted:
             if name not in FREESTANDING and not path.name.endswith(
                     KERNELS.get(name, "\0")):
                 report.fault(path, line, f"<{name}> is not freestanding")
-        elif name.startswith("qres/"):
-            door = doors.get(name[5:-2], name[5:-2])
+        elif name.startswith(CORE_HEADERS):
+            stem = name.partition("/")[2][:-2]
+            door = doors.get(stem, stem)
             if door not in allowed and door != room:
                 report.fault(path, line, f"{room} may not use {door}")
         elif name not in own:
@@ -71,7 +73,7 @@ def check_core(path, room, allowed, doors, report):
 def check_above(path, own, report):
     """Above core: any door, headers of the folders in own, the system."""
     for line, quoted, name in includes(path):
-        if quoted and not name.startswith("qres/") and name not in own:
+        if quoted and not name.startswith(CORE_HEADERS) and name not in own:
             report.fault(path, line, f'"{name}" belongs to another room')
 
 
@@ -164,7 +166,7 @@ def main():
         parts = path.relative_to(root).parts
         if parts[0] != "tests":
             check_private(path, private, report)
-        if parts[0] == "core" or parts[:2] == ("include", "qres"):
+        if parts[0] == "core" or parts[0] == "include" and len(parts) == 3:
             room = parts[1] if parts[0] == "core" else doors[path.stem]
             if room in rooms:
                 check_core(path, room, rooms[room], doors, report)
@@ -193,6 +195,10 @@ def main():
                 for line, _, name in includes(path):
                     if SIM_FORBIDDEN.search(name):
                         report.fault(path, line, f"sim may not use {name}")
+    for path in tree.public_headers(root):
+        for line, _, name in includes(path):
+            if name.startswith("internal/"):
+                report.fault(path, line, f'"{name}" is not installed')
     for path in tree.portable_files(root):
         if not path.relative_to(root).as_posix().startswith(PLATFORM):
             check_portable(path, report)

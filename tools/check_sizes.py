@@ -25,7 +25,7 @@ HEAD = """# sizes.txt: bytes of the types in the doors, written by
 
 def types(root):
     """Structs and struct typedefs that a door defines."""
-    for door in tree.files(root / "include", ".h"):
+    for door in tree.public_headers(root):
         code = tree.bare(tree.text(door))
         yield from re.findall(r"^(struct qres_\w+) \{", code, re.MULTILINE)
         yield from re.findall(r"^\} (qres_\w+);", code, re.MULTILINE)
@@ -37,7 +37,7 @@ def sizes(root, command, names):
     if not shutil.which(compiler):
         return None
     source = "".join(f'#include "{door}"\n' for door in
-                     tree.files(root / "include", ".h"))
+                     tree.public_headers(root))
     source += "".join(f"char size_{i}[sizeof({name})];\n"
                       for i, name in enumerate(names))
     with tempfile.TemporaryDirectory() as folder:

@@ -77,10 +77,16 @@ def own_names(content):
     return {name for name in names if not name.startswith("qres_")}
 
 
+def public_headers(root):
+    """The headers that are installed."""
+    return [path for path in files(root / "include", ".h")
+            if path.parent.name != "internal"]
+
+
 def door_rooms(root):
-    """Door, without .h -> its room: of its own name, or as it says."""
+    """Public or internal header of the core, without .h -> its module."""
     rooms = {}
-    for path in sorted((root / "include" / "qres").glob("*.h")):
+    for path in sorted((root / "include").glob("*/*.h")):
         said = re.search(r"(?:Module|Room): (\w+)", text(path).split("*/")[0])
         rooms[path.stem] = said[1] if said else path.stem
     return rooms

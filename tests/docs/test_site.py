@@ -37,6 +37,8 @@ def unrendered_markdown(site):
 def undocumented_functions(site):
     """Compares the headings with the declarations, found by another method."""
     for header in (ROOT / "include").rglob("*.h"):
+        if header.parent.name == "internal":
+            continue
         name = header.relative_to(ROOT / "include").with_suffix(".html")
         page = (site / "reference/c" / name).read_text()
         code = re.sub(r"/\*.*?\*/", "", header.read_text(), flags=re.DOTALL)

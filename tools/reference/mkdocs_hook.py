@@ -43,7 +43,8 @@ def added_pages() -> dict[str, str]:
             paths[name] = name
     for path in sorted((ROOT / "include").rglob("*.h")):
         name = path.relative_to(ROOT / "include").as_posix()
-        paths[f"include/{name}"] = f"reference/c/{name.removesuffix('.h')}.md"
+        if not name.startswith("internal/"):
+            paths[f"include/{name}"] = f"reference/c/{name.removesuffix('.h')}.md"
     return paths
 
 
