@@ -292,7 +292,7 @@ static inline void found_kinds(const char *swarm, unsigned first,
     path_of(swarm, "", folder);
     assert_int_equal(swarm_found(&founding, &fault), QRES_OK);
     for (unsigned i = first; i < first + count; i++) {
-        char file[20];
+        char file[24];
 
         (void)snprintf(file, sizeof file, "/node-%02u.join", i + 1);
         path_of(swarm, file, world.hosts[i].path);

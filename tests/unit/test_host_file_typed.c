@@ -31,7 +31,7 @@ static void expect_export(const struct qres_selection *selection,
     must(qres_open(&file, path, NULL, &error));
     must(qres_file_export(file, selection, form, keep_bytes, &text, &error));
     must(qres_buffer_put(&text, "", 1));
-    assert_string_equal(text.data, wanted);
+    assert_string_equal((const char *)text.data, wanted);
     qres_buffer_free(&text);
     qres_file_close(file);
 }

@@ -216,7 +216,7 @@ static void check_line(void **state) {
         forward_line_put(qres_cell_of(test->measurement), &row, &out, &fault),
         test->line[0] != '\0' ? QRES_OK : QRES_E_DATA);
     assert_int_equal(qres_buffer_put(&out, "", 1), QRES_OK);
-    assert_string_equal(out.data, test->line);
+    assert_string_equal((const char *)out.data, test->line);
     qres_buffer_free(&out);
 }
 
