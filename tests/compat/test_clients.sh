@@ -54,6 +54,15 @@ done
 row "a mind of 0.2 wakes" \
     "$work/client_links" "$here/released/0.2/stored/sensor.mind"
 
+stream_links() {
+    cc -std=c11 -Wall -Wextra -Werror -I"$installed/include" \
+        "$here/client_stream_link.c" "$libdir/libqres.a" -o "$work/link" &&
+        for link in "$here"/released/0.5/stored/predictive/links/*; do
+            "$work/link" <"$link"
+        done | diff "$here/released/0.5/links.txt" -
+}
+row "stream links of 0.5 keep their bounds and heartbeats" stream_links
+
 # Inline functions are in the doors, not in the library.
 names() {
     sed -n "s|^$1||; t name; d; :name; s/[[(].*//; s/.*[ *]//p" \

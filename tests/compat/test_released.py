@@ -23,6 +23,7 @@ FROZEN = {
     "0.2": "cddfd11ec8a231b75b838fb807b7309a6afc1ea8e3abd44f5ad80fde9579a43b",
     "0.3": "35b3f62ced92bc3af833815fbc3943c47c608a435f43609c28986e19e25a9cf0",
     "0.4": "13ce748791c3329afab8e038ac318f61b5dc1dd025115d098962bbec591f46fc",
+    "0.5": "a311ead6e41b28bffdcd04b3fccbe5ebe4ac3ad41726ee984861d2e653bd2d8b",
 }
 
 
