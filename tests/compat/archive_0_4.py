@@ -130,11 +130,11 @@ def show_settings(build, work, file):
     return parse_settings(done.stdout)
 
 
-def settings(build, work):
-    """The keys of 0.4, and what --show printed for them, keep their meaning."""
-    shown = parse_settings((STORED / "settings/shown.ini").read_bytes())
+def settings(build, work, stored=STORED):
+    """The keys of a release, and what --show printed for them, keep their meaning."""
+    shown = parse_settings((stored / "settings/shown.ini").read_bytes())
     for name in "added.ini", "shown.ini":
-        lost = shown - show_settings(build, work, STORED / "settings" / name)
+        lost = shown - show_settings(build, work, stored / "settings" / name)
         assert not lost, (name, lost)
 
 

@@ -29,11 +29,17 @@ DAY_S = 86400
 SAMPLES = "/api/v1/streams/{}/samples"
 
 
-def load(name):
+def load(name, stored=STORED):
     """A stored file as text, or as a value if it is JSON."""
-    data = (STORED / name).read_bytes()
+    data = (stored / name).read_bytes()
     text = (gzip.decompress(data) if name.endswith(".gz") else data).decode()
     return json.loads(text) if ".json" in name else text
+
+
+def unpack(path, directory):
+    with tarfile.open(path) as archive:
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall(directory)
 
 
 def assert_same(found, expected, path="result"):
@@ -178,12 +184,10 @@ class Plant(Site):
     # never resolved.
     URL = "http://central.invalid/write?db=plant"
 
-    def __init__(self, build, folder):
+    def __init__(self, build, folder, archive=STORED / "recorder/state.tar.gz"):
         super().__init__(build, folder)
         self.more = load("recorder/more.json")
-        with tarfile.open(STORED / "recorder/state.tar.gz") as archive:
-            archive.extraction_filter = getattr(tarfile, "data_filter", None)
-            archive.extractall(folder)
+        unpack(archive, folder)
 
     def resume(self, target, now_s):
         self.set_clock(now_s)
@@ -201,7 +205,8 @@ class Plant(Site):
     def feed(self):
         """Sends the next hour of input to every source."""
         self.post("/write", self.more["lines"])
-        self.post(SAMPLES.format("pump"), self.more["pump"], "application/x-ndjson")
+        if "pump" in self.more:
+            self.post(SAMPLES.format("pump"), self.more["pump"], "application/x-ndjson")
         self.post(SAMPLES.format("field"), self.more["field"])
         with (self.folder / "oven.csv").open("a") as file:
             file.write(self.more["oven"])

@@ -3,8 +3,8 @@
 
 Usage: test_released_state.py BUILD [CASE...]. Prints TAP. test_released.py checks
 the rows that the stored archives contain; these cases check that they survive.
-The cases of release 0.3 are here, and those of 0.4 in the modules named for it.
-vector_average_0_4 waits for a swarm, and runs only if it is named.
+The cases of release 0.3 are here, and later ones in modules named for their release.
+Cases that start a whole swarm run only if they are named.
 """
 
 import json
@@ -17,7 +17,10 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
 import archive_0_4
+import archive_0_5
 import features_0_4
+import features_0_5
+import swarms_0_5
 import tap
 from released_recorder import (
     STORED,
@@ -133,9 +136,11 @@ def event_log(work):
 
 
 def main():
-    slow = features_0_4.SLOW_CASES if sys.argv[2:] else ()
-    later = [(f"{case.__name__}_0_4", partial(case, BUILD))
-             for case in (*archive_0_4.CASES, *features_0_4.CASES, *slow)]
+    slow = (*features_0_4.SLOW_CASES, *swarms_0_5.CASES) if sys.argv[2:] else ()
+    # The name of a case ends like that of its module, as in backup_0_4.
+    later = [(case.__name__ + case.__module__[-4:], partial(case, BUILD))
+             for case in (*archive_0_5.CASES, *archive_0_4.CASES, *features_0_5.CASES,
+                          *features_0_4.CASES, *slow)]
     return tap.run([crashed_recorder, *later, member, neighbour, event_log, settings],
                    sys.argv[2:], fixture=tap.temporary_directory, parallel=6)
 
