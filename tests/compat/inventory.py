@@ -27,6 +27,9 @@ sys.path.insert(0, str(ROOT / "tools"))
 import tree  # noqa: E402  (its folder is no package)
 
 SHOWN_MAX = 40
+# These depend on the method that a forecast selects, on the disk or on the date.
+VARYING = re.compile(r"\.shares\.|/storage \.(daily_bytes|full_in_s) number|"
+                     r"^metric qres_storage_(daily_bytes|full_seconds)")
 HEAD = """# inventory.txt: what was released, written by tests/compat/inventory.py add.
 # Lines are added. One that is removed or changed breaks somebody's program.
 """
@@ -216,6 +219,7 @@ def has_all_programs(build):
 
 def of_build(build, work):
     import inventory_0_4  # these need the stored files
+    import inventory_0_5
     import inventory_commands
 
     keys = inventory_commands.keys
@@ -227,7 +231,8 @@ def of_build(build, work):
         parts += [options(sim), simulation(sim, work, keys)]
     if has_all_programs(build):
         parts += [inventory_commands.offered(build, work),
-                  inventory_0_4.offered(build, work)]
+                  inventory_0_4.offered(build, work),
+                  inventory_0_5.offered(build, work)]
     return parts
 
 
@@ -240,7 +245,7 @@ def offered(build):
         found.update(values(doors, work), *map(declarations, doors))
         if build:
             found.update(*of_build(build, work))
-    return found
+    return {line for line in found if not VARYING.search(line)}
 
 
 def asked(lines, build):
@@ -254,7 +259,7 @@ def asked(lines, build):
         kinds.append("scenario|shelf|"
                      "(command|action|option|choice|json|column) qres-sim")
     if build and has_all_programs(build):
-        kinds.append("call|report|attack|setting|http|metric")
+        kinds.append("call|report|attack|setting|http|metric|influxql")
     return set(filter(re.compile(f"({'|'.join(kinds)}) ").match, lines))
 
 

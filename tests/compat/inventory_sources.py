@@ -12,7 +12,8 @@ EVENTS = ("storm", "calm", "still", "moves", "silent", "back", "unwritten", "wri
           "new-file", "suspect", "frozen", "missing", "healthy", "joined", "banned",
           "healed", "replaced", "missed", "anomaly", "converged", "expiring", "expired",
           "renewed", "revoked", "forward-failed", "forward-resumed", "forward-rejected",
-          "forward-dropped", "duplicate-site")
+          "forward-dropped", "duplicate-site", "firing", "recovered", "incident",
+          "resolved")
 # Keys of the OpenAPI document that only give it structure.
 STRUCTURE = ("properties", "content", "schema", "responses", "items",
              "application/json")
