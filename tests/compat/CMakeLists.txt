@@ -8,12 +8,17 @@ endif()
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 qres_test(compat.released GROUP main COMMAND ${Python3_EXECUTABLE}
   ${here}/test_released.py $<TARGET_FILE:qres>)
+qres_test(compat.new_files GROUP main COMMAND ${Python3_EXECUTABLE}
+  ${here}/test_new_files.py $<TARGET_FILE:qres>)
 if(TARGET qresd)
   set(cases settings crashed_recorder)
   if(sodium AND http_server AND curl AND TARGET qres-sim)
     set(cases) # all that need no running swarm
     qres_test(compat.vector_swarm GROUP extended COMMAND ${Python3_EXECUTABLE}
       ${here}/test_released_state.py ${PROJECT_BINARY_DIR} vector_average_0_4)
+    qres_test(compat.committee_swarm GROUP extended COMMAND ${Python3_EXECUTABLE}
+      ${here}/test_released_state.py ${PROJECT_BINARY_DIR} committee_model_0_5
+      committee_votes_0_5 privacy_budgets_0_5 shared_noise_0_5)
   endif()
   qres_test(compat.state GROUP main COMMAND ${Python3_EXECUTABLE}
     ${here}/test_released_state.py ${PROJECT_BINARY_DIR} ${cases})
@@ -23,7 +28,7 @@ if(TARGET qresd)
   endif()
 endif()
 if(TARGET qresd AND sodium AND http_server)
-  foreach(release 0.3 0.4)
+  foreach(release 0.3 0.4 0.5)
     qres_test(long.mixed_recorders.${release} LABELS long:mixed-recorders
       TIMEOUT 3600 COMMAND ${Python3_EXECUTABLE}
       ${here}/test_mixed_recorders.py ${PROJECT_BINARY_DIR} ${release})

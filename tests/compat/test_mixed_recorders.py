@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """test_mixed_recorders.py: released recorders and this version form one swarm.
 
-Usage: test_mixed_recorders.py BUILD 0.3|0.4 [OLD-BUILD]. Prints TAP. Without
+Usage: test_mixed_recorders.py BUILD 0.3|0.4|0.5 [OLD-BUILD]. Prints TAP. Without
 OLD-BUILD, it builds that release from the history of this repository.
 """
 
@@ -14,15 +14,19 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "daemon"))
 
+import test_new_files
 from harness import tap
+from masked_swarm import MaskedSwarm
 from stepped_swarm import SteppedSwarm
+from swarms_0_5 import assert_close, pass_step, train
 from test_operations import STRIDE, expiry_s, install, set_clock, start_learning
 from vector_swarm import MODEL, Swarm, calm_readings, free_ports, post_rows, wait_until
 
 BUILD = Path(sys.argv[1]).resolve()
 ROOT = Path(__file__).resolve().parents[2]
 COMMITS = {"0.3": "6396a73a54b3e6c398243bbca3fa7b07fd162dc9",
-           "0.4": "33d22f356dfae7e4c0436fe6ee843f8d9847c0dd"}
+           "0.4": "33d22f356dfae7e4c0436fe6ee843f8d9847c0dd",
+           "0.5": "d1d267f2b5c4adfd70db20f79529ced158ab211f"}
 E_VERSION = -5
 NODES = 6
 ROUNDS = 10  # with a different model each, on which all members must agree
@@ -48,9 +52,10 @@ def versions_agree(work, old):
         for number in swarm.numbers:
             swarm.start(number, "--post", "x", qresd=old if number % 2 else None)
             post_rows(swarm, number, calm_readings(number, 500))
-            # Only this version has the route, so both versions are running.
+            # Release 0.3 lacks the route, which shows that both versions are running.
             routes = swarm.get(number, "/api")["routes"]
-            assert ("GET /api/v1/model" in routes) == (number % 2 == 0)
+            is_0_3 = number % 2 == 1 and sys.argv[2] == "0.3"
+            assert ("GET /api/v1/model" in routes) != is_0_3
         agreed = set()
 
         def count_agreement():
@@ -196,6 +201,45 @@ def old_recorder_refuses_transition_proofs(work, old):
     assert done.returncode == 3 and "node-01.join: corrupt" in done.stderr, done
 
 
+def committee_continues_during_an_upgrade(work, old):
+    """Its members are upgraded one at a time, and each change counts once."""
+    with SteppedSwarm(old.parent, work / "committee", 4, "--vector=200", "--faults=1",
+                      "--aggregation=mean", "--round=3600") as swarm:
+        swarm.build = BUILD
+        for number in swarm.numbers:
+            swarm.start(number, qresd=old)
+        swarm.advance(0.98 * swarm.round_s)
+        changes = {number: [number / 10] * 200 for number in swarm.numbers}
+        model = train(swarm, changes)
+        for number in swarm.numbers:
+            pass_step(swarm)  # models are saved periodically
+            swarm.kill(number)
+            swarm.start(number)
+            assert swarm.get(number, MODEL)["digest"] == model["digest"]
+            pass_step(swarm)
+            model = train(swarm, changes)
+            assert_close(model["weights"], [(number + 1) / 4] * 200, 0.02)
+
+
+def masked_committee_trains_with_both_versions(work, old):
+    """Every member collects one round."""
+    with MaskedSwarm(old.parent, work / "masked", NODES, "--vector=2", "--faults=1",
+                     "--momentum=0", "--bound=1", "--round=3600") as swarm:
+        swarm.build = BUILD
+        for number in swarm.numbers:
+            swarm.start(number, qresd=old if number % 2 else None)
+        swarm.finish_step()
+        for step in range(1, NODES + 1):
+            model = train(swarm, {n: [n / 10, step / 10] for n in swarm.numbers})
+            assert_close(model["weights"], [0.35 * step, step * (step + 1) / 20], 0.05)
+
+
+def old_command_reads_new_files(_, old):
+    for _, case in test_new_files.list_cases(BUILD / "qres", old.with_name("qres")):
+        with tap.temporary_directory() as work:
+            case(work)
+
+
 CASES = {
     "0.3": (versions_agree, old_peers_accept_added_and_renewed_nodes,
             old_members_ignore_census_details, old_recorder_refuses_new_options),
@@ -203,6 +247,8 @@ CASES = {
             old_recorder_refuses_transition_proofs,
             old_masked_swarm_sums_with_both_versions,
             vector_swarm_continues_during_an_upgrade),
+    "0.5": (old_command_reads_new_files, committee_continues_during_an_upgrade,
+            masked_committee_trains_with_both_versions, versions_agree),
 }
 
 
