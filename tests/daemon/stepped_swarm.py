@@ -98,6 +98,8 @@ class SteppedSwarm(Swarm):
         """A recorder may wait for a timer before it exits."""
         for member in self.members.values():
             member.terminate()
+        for control in self.controls.values():
+            control.setblocking(False)
         end = time.monotonic() + HANG_LIMIT_S
         while running := [n for n, p in self.members.items() if p.poll() is None]:
             assert time.monotonic() < end, self.log(running[0])
@@ -105,7 +107,11 @@ class SteppedSwarm(Swarm):
             struct.pack_into("q", self.clock, 0, self.now_us)
             for number in self.controls.keys() & running:
                 with suppress(OSError):
-                    self.controls[number].send(b"?", socket.MSG_DONTWAIT)
+                    self.controls[number].send(b"?")
+                # After a stall, unread reports would fill the socket and block it.
+                with suppress(OSError):
+                    while self.controls[number].recv(1):
+                        pass
             time.sleep(0.02)
         for number, member in self.members.items():
             assert member.returncode == 0 or kind is not None, self.log(number)
