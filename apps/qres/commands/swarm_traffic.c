@@ -3,7 +3,6 @@
  *
  * Program: qres.
  */
-#include "mask_storage.h"
 #include "swarm_traffic.h"
 
 #ifdef QRES_HAVE_SODIUM
@@ -16,6 +15,7 @@
 
 #include "base_cli.h"
 #include "base_collections.h"
+#include "mask_storage.h"
 
 enum { QUANTITY_SIZE = 32, REPORTED_STEPS = 30 };
 
