@@ -238,7 +238,7 @@ def of_build(build, work):
 
 def offered(build):
     """All but Python; without a build, what the doors declare."""
-    doors = sorted((ROOT / "include").rglob("*.h"))
+    doors = tree.public_headers(ROOT)
     found = set(inventory_sources.sizes(ROOT))
     with tempfile.TemporaryDirectory() as folder:
         work = pathlib.Path(folder)

@@ -118,6 +118,7 @@ static int decode_text(const struct output *file, struct output *out,
 }
 
 /* The groups of a file to arrays, which have room for `rows`. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): written through samples */
 static int read_groups(struct file_reader *reader, size_t rows, uint8_t *arrays,
                        struct fault *fault) {
     struct file_samples samples = {.bytes = arrays, .array_rows = rows};
