@@ -11,6 +11,17 @@ get_filename_component(doors ${CMAKE_CURRENT_SOURCE_DIR}/../include ABSOLUTE)
 file(STRINGS ${doors}/qres/base.h version REGEX "define QRES_VERSION_TEXT")
 string(REGEX REPLACE ".*\"(.*)\".*" "\\1" version "${version}")
 
+# With an operating system, a memcpy of a few known bytes must not become a
+# call. Clang ignores -fbuiltin in a freestanding build.
+set(freestanding -ffreestanding)
+if(NOT CMAKE_SYSTEM_NAME STREQUAL Generic)
+  if(CMAKE_C_COMPILER_ID STREQUAL GNU)
+    list(APPEND freestanding -fbuiltin)
+  elseif(CMAKE_C_COMPILER_ID MATCHES Clang)
+    set(freestanding)
+  endif()
+endif()
+
 file(GLOB rooms RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *)
 set(objects)
 foreach(room ${rooms})
@@ -18,9 +29,7 @@ foreach(room ${rooms})
   if(sources)
     add_library(qres_room_${room} OBJECT ${sources})
     target_include_directories(qres_room_${room} PUBLIC ${doors})
-    # A memcpy of a few known bytes is no call, though all is freestanding.
-    target_compile_options(qres_room_${room} PRIVATE -ffreestanding
-      $<$<AND:$<C_COMPILER_ID:GNU>,$<NOT:$<PLATFORM_ID:Generic>>>:-fbuiltin>)
+    target_compile_options(qres_room_${room} PRIVATE ${freestanding})
     target_compile_definitions(qres_room_${room} PRIVATE
       $<$<BOOL:${QRES_CHECKED}>:QRES_CHECKED>)
     target_link_libraries(qres_room_${room} PRIVATE

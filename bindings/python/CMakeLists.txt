@@ -47,11 +47,6 @@ else()
   set(QRES_CHECKED OFF)
   set(INIH_LIBRARY "") # omits the simulator
   add_subdirectory(${tree} tree EXCLUDE_FROM_ALL)
-  # Freestanding, clang would call memcpy even for four bytes.
-  get_directory_property(core DIRECTORY ${tree}/core BUILDSYSTEM_TARGETS)
-  foreach(target ${core})
-    target_compile_options(${target} PRIVATE -fhosted)
-  endforeach()
   set(command $<TARGET_FILE:qres>)
   add_custom_target(command ALL DEPENDS qres qres_duckdb)
 endif()
