@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""join_sources.py: few files that include all sources, for slow checkers.
+"""join_sources.py: few files that include all sources, for checks and builds.
 
 Usage: join_sources.py FOLDER TREE [BUILD]. A checker reads headers for longer
 than the source behind them. So each file in FOLDER includes many sources that
 do not disturb each other, and a finding still has the place of its source.
 With BUILD, the sources are those of its compile_commands.json, and FOLDER gets
 such a list too. Standard library only.
+
+`join_sources.py --list TREE` prints the units of each module for the build: a
+name and the sources, on one line.
 """
 
 import json
@@ -17,11 +20,13 @@ from tree import bare, files, own_names, text
 
 PART = re.compile(
     r"(core|host|(?:tests/)?sim|apps/[^/]+|bindings/duckdb|examples)/.*\.c")
+MODULE = re.compile(r"(core/[^/]+|host/[^/]+/[^/]+|sim|apps/[^/]+)/.*\.c")
 MACRO = re.compile(r"^[ \t]*#[ \t]*define[ \t]+(\w+)", re.MULTILINE)
 INCLUDE = re.compile(r'^#include "(?:.*/)?([^"/]+)"', re.MULTILINE)
 FUNCTION = re.compile(r"\b(\w+)\(")
 # A macro such as SIMD_INLINE may stand for `static`.
 PREFIXED = re.compile(r"^[A-Z][A-Z_0-9]+ [\w\s*]*?\b(?!qres_)(\w+)\(", re.MULTILINE)
+DEFINED = re.compile(r"^(?:\w[\w ]* \**)?(\w+)\(", re.MULTILINE)
 STRUCT = re.compile(r"\bstruct\s+(\w+)\s*[{;]")
 ENUM = re.compile(r"\benum\b[^;{}()]*\{([^}]*)\}")
 # Feature macros must come first, and these libraries define HTTP_GET or OF.
@@ -87,11 +92,11 @@ def read_headers(root):
     return headers
 
 
-def join(paths, root):
+def join(paths, root, pattern=PART):
     """{name: sources}, by part of the tree."""
     parts, headers = {}, read_headers(root)
     for path in paths:
-        part = PART.fullmatch(str(path.relative_to(root)))
+        part = pattern.fullmatch(str(path.relative_to(root)))
         if part:
             source = Source(path, headers)
             groups = parts.setdefault(part[1].replace("/", "-"), [])
@@ -114,9 +119,25 @@ def flags_of(build):
     return flags
 
 
+def list_units(root):
+    """Omits sources that define a function which a test replaces.
+
+    The linker's --wrap intercepts only calls between different objects.
+    """
+    wrapped = {name for path in files(root / "tests", ".c")
+               for name in re.findall(r"__wrap_(\w+)", text(path))}
+    paths = [path for path in files(root, ".c")
+             if wrapped.isdisjoint(DEFINED.findall(text(path)))]
+    for name, sources in join(paths, root, MODULE).items():
+        print(name, *(path.relative_to(root) for path in sources))
+
+
 def main():
+    if len(sys.argv) == 3 and sys.argv[1] == "--list":
+        list_units(Path(sys.argv[2]).resolve())
+        return
     if len(sys.argv) not in (3, 4):
-        sys.exit("usage: join_sources.py FOLDER TREE [BUILD]")
+        sys.exit("usage: join_sources.py FOLDER TREE [BUILD], or --list TREE")
     folder, root = (Path(name).resolve() for name in sys.argv[1:3])
     flags = flags_of(Path(sys.argv[3])) if len(sys.argv) == 4 else {}
     commands = []

@@ -1,0 +1,34 @@
+# cmake/joined_sources.cmake: compiles several sources of a target as one unit.
+#
+# That reads their headers once, and suits builds that are not incremental.
+# tools/join_sources.py chooses sources whose private names do not collide. It
+# runs when CMake does, so configure again if an edit causes a redefinition.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+execute_process(OUTPUT_VARIABLE units COMMAND_ERROR_IS_FATAL ANY COMMAND
+  ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tools/join_sources.py
+  --list ${PROJECT_SOURCE_DIR})
+string(REGEX MATCHALL "[^\n]+" units "${units}")
+foreach(unit ${units})
+  string(REPLACE " " ";" sources ${unit})
+  list(POP_FRONT sources name)
+  list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/)
+  # files.cmake filters the former by name. The latter keep all their warnings.
+  list(FILTER sources EXCLUDE REGEX "${not_exported}|_windows\\.c$")
+  set_property(SOURCE ${sources} DIRECTORY . core PROPERTY UNITY_GROUP ${name})
+endforeach()
+
+# Across sources, these warn of unrelated names and of impossible paths. The
+# preset dev applies them to each source.
+set(pragmas)
+foreach(warning shadow null-dereference array-bounds)
+  string(APPEND pragmas "#pragma GCC diagnostic ignored \"-W${warning}\"\n")
+endforeach()
+
+get_directory_property(core_targets DIRECTORY core BUILDSYSTEM_TARGETS)
+foreach(target ${core_targets} ${host_libraries} ${recorder_libraries}
+        ${programs} qres_simulator)
+  if(TARGET ${target})
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON
+      UNITY_BUILD_MODE GROUP UNITY_BUILD_CODE_BEFORE_INCLUDE "${pragmas}")
+  endif()
+endforeach()
