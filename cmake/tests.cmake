@@ -40,6 +40,12 @@ function(add_unit_test source)
     ${CMOCKA_INCLUDE_DIR})
   target_compile_definitions(${name} PRIVATE QRES_CHECKED
     _POSIX_C_SOURCE=200809L ${slow_build})
+  # Optimising a test takes longer than it saves. The exceptions compile kernels
+  # or inline arithmetic of the core, which must be tested as it is shipped.
+  file(STRINGS ${source} included_sources REGEX "^#include \".*\\.c\"")
+  if(NOT included_sources AND NOT room MATCHES "^(base|bits|fix|lanes|range)$")
+    target_compile_options(${name} PRIVATE -O0)
+  endif()
   set(groups unit unit.${room})
   set(labels unit)
   if(room STREQUAL link) # core/link is tested with the host's libsodium

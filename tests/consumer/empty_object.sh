@@ -7,4 +7,4 @@ compiler=$1
 while [ "$1" != -o ]; do
     shift
 done
-"$compiler" -x c -c /dev/null -o "$2"
+exec "$compiler" -x assembler -Wa,--noexecstack -c /dev/null -o "$2"

@@ -93,7 +93,7 @@ warnings_fail_in_presets() {
 # another target makes. That depends on no code, which takes longest.
 files_by_make() {
     "$cmake" -DCMAKE_C_COMPILER_LAUNCHER="$here/empty_object.sh" \
-        "$work/plain" &&
+        -DCMAKE_RULE_MESSAGES=OFF "$work/plain" &&
         "$cmake" --build "$work/plain" --parallel 2 --target libqres_files
 }
 

@@ -56,7 +56,7 @@ has_soname() {
 take_core() {
     mkdir "$work/taken" && cp -R core include "$work/taken" &&
         "$cmake" -S "$source" -B "$work/build-taken" \
-            -DQRES_TAKEN="$work/taken" &&
+            -DCMAKE_RULE_MESSAGES=OFF -DQRES_TAKEN="$work/taken" &&
         "$cmake" --build "$work/build-taken" &&
         "$work/build-taken/consumer_static" &&
         "$work/build-taken/consumer_shared"
