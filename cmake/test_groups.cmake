@@ -6,10 +6,14 @@
 
 # The target group.NAME builds what the tests with the label group:NAME need.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
-             tools/test_groups.txt)
+             tools/test_groups.txt tools/test_areas.txt tools/test_costs.txt)
 file(STRINGS tools/test_groups.txt test_groups REGEX "^[a-z]")
 list(TRANSFORM test_groups REPLACE " .*" "")
-foreach(group ${test_groups})
+file(STRINGS tools/test_areas.txt area_rules REGEX "^[a-z]")
+list(TRANSFORM area_rules REPLACE "^([a-z]+) .*" "extended-\\1;sanitize-\\1"
+     OUTPUT_VARIABLE area_groups)
+list(REMOVE_DUPLICATES area_groups)
+foreach(group ${test_groups} ${area_groups})
   add_custom_target(group.${group})
   foreach(product libqres libqres_shared ${files_libraries} qres qresd qres-sim
           qres_duckdb qres_documents)
@@ -18,7 +22,14 @@ foreach(group ${test_groups})
     endif()
   endforeach()
 endforeach()
-list(REMOVE_ITEM test_groups sanitize) # reruns the tests of other groups
+
+# Tests with the highest cost start first, so that all processors stay busy to
+# the end. Elapsed time counts too, because some tests mostly wait.
+file(STRINGS tools/test_costs.txt costs REGEX "^[a-z]")
+foreach(line ${costs})
+  string(REGEX MATCH "^([^ ]+) +([0-9]+) +([0-9]+)$" line "${line}")
+  math(EXPR test_cost_${CMAKE_MATCH_1} "${CMAKE_MATCH_2} + ${CMAKE_MATCH_3}")
+endforeach()
 
 # Debian's packages provide NumPy and venv only to Debian's interpreter, which
 # need not be the first on PATH.
@@ -46,29 +57,43 @@ list(APPEND test_environment_changes PATH=path_list_prepend:${test_programs}
 # The limit only catches hangs, and must hold on a machine three times slower.
 set(test_timeout_s 3600)
 
-# qres_test(name GROUP group [LABELS label...] [NEEDS target...] [COST seconds]
+function(find_test_area out name)
+  foreach(rule ${area_rules})
+    string(REGEX MATCH "^([a-z]+) +(.*)$" rule "${rule}")
+    set(${out} ${CMAKE_MATCH_1} PARENT_SCOPE)
+    if(name MATCHES "^(${CMAKE_MATCH_2})")
+      return()
+    endif()
+  endforeach()
+endfunction()
+
+# qres_test(name GROUP group [LABELS label...] [NEEDS target...]
 #           [TIMEOUT seconds] COMMAND program [arg...])
 #
 # A test with a label long:NAME has no group. The group builds the targets that
-# COMMAND names, and those in NEEDS. Tests with the highest COST start first, so
-# that all processors stay busy to the end. The group sanitize reruns main and
-# the fuzz corpora, except tests whose label `check` marks them as independent of
-# the build.
+# COMMAND names, and those in NEEDS. The group sanitize also reruns main, except
+# tests whose label `check` marks them as independent of the build. A test of
+# extended or sanitize is also in the group of its area, such as extended-swarm.
 function(qres_test name)
-  cmake_parse_arguments(test "" "GROUP;COST;TIMEOUT" "LABELS;NEEDS;COMMAND"
-                        ${ARGN})
+  cmake_parse_arguments(test "" "GROUP;TIMEOUT" "LABELS;NEEDS;COMMAND" ${ARGN})
+  if(test_UNPARSED_ARGUMENTS)
+    message(FATAL_ERROR "test ${name}: unknown ${test_UNPARSED_ARGUMENTS}")
+  endif()
   if(test_LABELS MATCHES "(^|;)long:")
     if(test_GROUP)
       message(FATAL_ERROR "test ${name} has both a GROUP and a long: label")
     endif()
   elseif(test_GROUP IN_LIST test_groups)
-    list(APPEND test_LABELS group:${test_GROUP})
     set(groups ${test_GROUP})
-    if((test_GROUP STREQUAL "main" OR "fuzz" IN_LIST test_LABELS)
-       AND NOT "check" IN_LIST test_LABELS)
-      list(APPEND test_LABELS sanitize)
+    if(test_GROUP STREQUAL "main" AND NOT "check" IN_LIST test_LABELS)
       list(APPEND groups sanitize)
     endif()
+    find_test_area(area ${name})
+    if(groups MATCHES "extended|sanitize")
+      list(APPEND groups ${CMAKE_MATCH_0}-${area})
+    endif()
+    list(TRANSFORM groups PREPEND group: OUTPUT_VARIABLE group_labels)
+    list(APPEND test_LABELS ${group_labels} area:${area})
     string(REGEX MATCHALL "TARGET_FILE:[^>]+" named "${test_COMMAND}")
     list(TRANSFORM named REPLACE "^TARGET_FILE:" "")
     list(GET test_COMMAND 0 program)
@@ -88,14 +113,23 @@ function(qres_test name)
   if(NOT test_TIMEOUT)
     set(test_TIMEOUT ${test_timeout_s})
   endif()
+  if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING)
+    list(GET test_COMMAND 0 program)
+    if(TARGET ${program})
+      string(REGEX REPLACE "^[^;]+(.*)" "$<TARGET_FILE:${program}>\\1"
+             test_COMMAND "${test_COMMAND}")
+    endif()
+    string(PREPEND test_COMMAND
+           "${Python3_EXECUTABLE};-IS;${PROJECT_SOURCE_DIR}/tools/cpu_time.py;")
+  endif()
   add_test(NAME ${name} COMMAND ${test_COMMAND}
            WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES
     ENVIRONMENT "${test_environment}"
     ENVIRONMENT_MODIFICATION "${test_environment_changes}"
     TIMEOUT ${test_TIMEOUT} LABELS "${test_LABELS}" SKIP_RETURN_CODE 77)
-  if(test_COST)
-    set_tests_properties(${name} PROPERTIES COST ${test_COST})
+  if(test_cost_${name})
+    set_tests_properties(${name} PROPERTIES COST ${test_cost_${name}})
   endif()
   set_property(GLOBAL APPEND PROPERTY qres_tests ${name})
 endfunction()

@@ -25,13 +25,13 @@ target_link_libraries(read_column PRIVATE qres::files qres_flags)
 qres_test(example.read_column GROUP main COMMAND read_column
           samples/jena.csv "T (degC)" 2016-01-22 2016-01-23)
 set_tests_properties(example.read_column PROPERTIES
-  PASS_REGULAR_EXPRESSION "^-7\\.67\n$")
+  PASS_REGULAR_EXPRESSION "^-7\\.67\n(\n# CPU time: [0-9.]+ s\n)?$")
 add_executable(scan_files scan_files.c)
 target_link_libraries(scan_files PRIVATE qres::files qres_flags)
 qres_test(example.scan_files GROUP main COMMAND scan_files
           "samples/j*.csv" "T (degC)" 10)
 set_tests_properties(example.scan_files PROPERTIES
-  PASS_REGULAR_EXPRESSION "^449 rows\n$")
+  PASS_REGULAR_EXPRESSION "^449 rows\n(\n# CPU time: [0-9.]+ s\n)?$")
 
 if(TARGET qres_host_library AND TARGET qres)
   add_executable(record record.c)

@@ -13,7 +13,7 @@ qres_test(firmware.uplink GROUP firmware
   COMMAND ${Python3_EXECUTABLE} tools/uplink_footprint.py ${options} check)
 # One CPU for every day; the others take the same code and three times as long.
 foreach(command gate exact check)
-  qres_test(firmware.${command} GROUP firmware COST 60
+  qres_test(firmware.${command} GROUP firmware
     COMMAND ${report} --cpu Cortex-M3 ${command})
   set_tests_properties(firmware.${command} PROPERTIES
     RESOURCE_LOCK firmware_build)

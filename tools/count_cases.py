@@ -8,8 +8,9 @@ announced and did not reach have failed. A missing file, and a test that failed
 without a failed row, are failed cases of their own. With --require-all, a
 skipped case fails, unless its reason begins with "not applicable".
 
-Prints the ten slowest tests, an excerpt of each failure and the sum. Exits with
-1 if a case failed or none passed.
+Prints the ten tests with the most CPU time, an excerpt of each failure and the
+sum. Exits with 1 if a case failed or none passed. With --costs, prints a new
+tools/test_costs.txt instead.
 """
 
 import re
@@ -21,6 +22,7 @@ from xml.etree import ElementTree
 
 ROW = re.compile(r"^(ok|not ok) (\d+) ?(?:- )?(.*)$", re.MULTILINE)
 PLAN = re.compile(r"^1\.\.(\d+)$", re.MULTILINE)
+CPU_TIME = re.compile(r"^# CPU time: ([\d.]+) s$", re.MULTILINE)  # from cpu_time.py
 INAPPLICABLE = "# SKIP not applicable"  # no package would make the case run
 # The outcome of a case in several builds is the last of these.
 OUTCOMES = ("skipped", "not applicable", "passed", "failed")
@@ -28,6 +30,7 @@ EXCERPT_LINES = 24
 EXCERPT_COLUMNS = 160
 EXCERPT_COUNT = 5  # further failed tests get one line each
 SKIPPED_COUNT = 20
+COST_MIN_S = 15  # the order of cheaper tests hardly matters
 
 
 @dataclass
@@ -39,6 +42,10 @@ class Test:
     status: str
     seconds: float
     output: str
+
+    @property
+    def cpu_seconds(self) -> float:
+        return sum(float(seconds) for seconds in CPU_TIME.findall(self.output))
 
 
 def read_tests(path: Path) -> list[Test]:
@@ -123,18 +130,32 @@ def print_failures(tests: list[Test]) -> None:
         print(f"  complete output: {log}")
 
 
+def print_costs(tests: list[Test]) -> None:
+    """Prints each test's most expensive run."""
+    print("# test_costs.txt: CPU and elapsed seconds, which order the tests.\n"
+          "# After .ci/run: tools/count_cases.py --costs build/*/*.xml")
+    runs = {test.name: test for test in sorted(tests, key=lambda test: test.cpu_seconds)
+            if test.cpu_seconds + test.seconds >= COST_MIN_S}
+    for name, test in sorted(runs.items()):
+        print(f"{name:36} {test.cpu_seconds:4.0f} {test.seconds:4.0f}")
+
+
 def main() -> int:
     requires_all = "--require-all" in sys.argv
-    tests = [test for name in sys.argv[1:] if name != "--require-all"
+    tests = [test for name in sys.argv[1:] if name not in ("--require-all", "--costs")
              for test in read_tests(Path(name))]
+    if "--costs" in sys.argv:
+        print_costs(tests)
+        return 0
     cases: dict[str, str] = {}
     for test in tests:
         for name, outcome in cases_of(test):
             cases[name] = max(cases.get(name, outcome), outcome, key=OUTCOMES.index)
 
-    print("slowest tests:")
-    for test in sorted(tests, key=lambda test: -test.seconds)[:10]:
-        print(f"{test.seconds:8.0f} s  {test.name} ({test.directory.name})")
+    print(f"CPU time: {sum(test.cpu_seconds for test in tests):.0f} s; the most in:")
+    for test in sorted(tests, key=lambda test: -test.cpu_seconds)[:10]:
+        print(f"{test.cpu_seconds:8.0f} s  {test.name} "
+              f"({test.directory.name}, {test.seconds:.0f} s elapsed)")
     print_failures(tests)
     skipped = sorted(((outcome, name) for name, outcome in cases.items()
                       if outcome in OUTCOMES[:2]), reverse=True)

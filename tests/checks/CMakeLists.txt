@@ -17,7 +17,7 @@ qres_test(check.errors GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE} ${tools}/reference/make_reference.py
           ${PROJECT_BINARY_DIR} --check errors)
 foreach(check float headers stack)
-  qres_test(check.${check} GROUP lint COST 40 LABELS check
+  qres_test(check.${check} GROUP lint LABELS check
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_${check}.py)
 endforeach()
 foreach(check format packages python shell shifts)
@@ -38,11 +38,11 @@ foreach(line ${lines})
     COMMAND ${Python3_EXECUTABLE} ${tools}/check_symbols.py
             ${PROJECT_SOURCE_DIR} ${target})
 endforeach()
-qres_test(check.tidy GROUP lint COST 130 LABELS check
+qres_test(check.tidy GROUP lint LABELS check
   COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR} quick)
 qres_test(check.analyzer LABELS long:analyzer TIMEOUT 3600
   COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR})
-qres_test(check.planted GROUP lint COST 40 LABELS check
+qres_test(check.planted GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_planted.py)
 # Both install the same tools.

@@ -87,9 +87,21 @@ def run(builds, *options):
     return done.returncode, lines[-1]
 
 
+def measures_descendants():
+    """The CPU time of an orphan reaches the costs, and a crash stays a failure."""
+    spin = "while __import__('time').process_time() < 0.3: pass"
+    script = ('orphan=$("$0" -c "$1" >&2 & echo $!)\n'
+              "while kill -0 $orphan 2>/dev/null; do sleep 0.1; done; kill -9 $$")
+    done = subprocess.run([sys.executable, TOOL.with_name("cpu_time.py"), "sh", "-c",
+                           script, sys.executable, spin],
+                          stdout=subprocess.PIPE, text=True)
+    costs = run([[test("a", "fail", done.stdout * 100)]], "--costs")[1].split()
+    return done.returncode == 128 + 9 and costs[0] == "a" and int(costs[1]) >= 25
+
+
 def main():
     failures = 0
-    print(f"1..{len(ROWS) + len(STRICT)}")
+    print(f"1..{len(ROWS) + len(STRICT) + 1}")
     for number, row in enumerate(ROWS + STRICT, 1):
         name, builds, code, sums = row
         options = ["--require-all"] if row in STRICT else []
@@ -99,7 +111,9 @@ def main():
         print(f"{'ok' if got == wanted else 'not ok'} {number} - {name}")
         if got != wanted:
             print(f"# got {got}")
-    sys.exit(1 if failures else 0)
+    is_measured = measures_descendants()
+    print(f"{'ok' if is_measured else 'not ok'} {number + 1} - CPU time of descendants")
+    sys.exit(1 if failures or not is_measured else 0)
 
 
 main()

@@ -16,11 +16,11 @@ target_link_options(qres_faulty PRIVATE
   LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc
   LINKER:--wrap=mkstemp64)
 
-qres_test(cli GROUP main COST 150 NEEDS qres_faulty
+qres_test(cli GROUP main NEEDS qres_faulty
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
           $<TARGET_FILE_DIR:qres>)
 
-qres_test(cli.preambles GROUP extended COST 30
+qres_test(cli.preambles GROUP extended
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_preambles.py
           $<TARGET_FILE_DIR:qres>)
 
@@ -35,7 +35,7 @@ qres_test(cli.manual GROUP docs
 # The examples and option values in the help work with the real programs.
 # The test is about the texts, which are the same with sanitizers.
 if(NOT QRES_SANITIZE)
-  qres_test(cli.help GROUP docs COST 50
+  qres_test(cli.help GROUP docs
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_help.py
             $<TARGET_FILE_DIR:qres>)
 endif()

@@ -35,7 +35,7 @@ if(QRES_REQUIRE_ALL)
 endif()
 # Core as one file is the same core, and quicker to compile.
 set(single ${PROJECT_BINARY_DIR}/amalgamation)
-qres_test(amalgamate GROUP firmware COST 100
+qres_test(amalgamate GROUP firmware
   COMMAND ${Python3_EXECUTABLE} tools/amalgamate.py ${single})
 set_tests_properties(amalgamate PROPERTIES FIXTURES_SETUP amalgamation)
 
@@ -55,7 +55,7 @@ set_tests_properties(amalgamate PROPERTIES FIXTURES_SETUP amalgamation)
 #   wasm32-O2        i386 for the scalar code in 32 bits
 set(daily i386-O1 aarch64-O1 armhf-Os s390x-O1 wasm32-simd-O2)
 function(add_matrix_test name)
-  qres_test(matrix.${name} GROUP firmware COST 50 LABELS matrix
+  qres_test(matrix.${name} GROUP firmware LABELS matrix
     COMMAND ${matrix} ${matrix_options} ${ARGN})
 endfunction()
 

@@ -12,13 +12,13 @@ qres_test(consumer.install GROUP main
 set_tests_properties(consumer.install PROPERTIES FIXTURES_SETUP installed)
 
 get_target_property(soversion libqres_shared SOVERSION)
-qres_test(consumer GROUP packages COST 50
+qres_test(consumer GROUP packages
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_consumer.sh
   ${CMAKE_COMMAND} ${installed} ${PROJECT_VERSION} ${soversion})
 set_tests_properties(consumer PROPERTIES FIXTURES_REQUIRED installed)
 
 # The build itself, as others meet it.
-qres_test(consumer.build GROUP packages COST 60 COMMAND
+qres_test(consumer.build GROUP packages COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_build.sh ${CMAKE_COMMAND}
   ${PROJECT_BINARY_DIR})
 

@@ -6,8 +6,8 @@ endif()
 # recorder_test(name GROUP group [ARGS argument...] [option of qres_test...]):
 # the test daemon.NAME runs test_NAME.py on this build.
 function(recorder_test name)
-  cmake_parse_arguments(test "" "GROUP;COST" "ARGS;NEEDS" ${ARGN})
-  qres_test(daemon.${name} GROUP ${test_GROUP} COST ${test_COST}
+  cmake_parse_arguments(test "" "GROUP" "ARGS;NEEDS" ${ARGN})
+  qres_test(daemon.${name} GROUP ${test_GROUP}
     NEEDS ${test_NEEDS} COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${PROJECT_BINARY_DIR} ${test_ARGS})
 endfunction()
@@ -38,12 +38,12 @@ function(add_faulty_program name program source)
   target_link_options(${name} PRIVATE ${wrapped})
 endfunction()
 
-recorder_test(recorder GROUP main COST 30)
+recorder_test(recorder GROUP main)
 recorder_tests(main sources input_formats query_table retention
   wrong_clock)
 recorder_tests(extended configuration hours command_line device_input predictive
   shared_log)
-recorder_test(durability GROUP extended COST 140 ARGS 12)
+recorder_test(durability GROUP extended ARGS 12)
 recorder_test(uplinks GROUP peers)
 recorder_test(uplink_times GROUP main)
 recorder_test(uplink_journal GROUP peers ARGS 6)
@@ -56,7 +56,7 @@ if(NOT http_server)
   set_property(TEST daemon.predictive APPEND PROPERTY ENVIRONMENT QRES_NO_HTTP=1)
 endif()
 if(NOT QRES_SANITIZE) # as for the other firmware examples
-  recorder_test(predictive_firmware GROUP firmware COST 40)
+  recorder_test(predictive_firmware GROUP firmware)
   set_tests_properties(daemon.predictive_firmware PROPERTIES
     RESOURCE_LOCK board_library)
 endif()
@@ -85,7 +85,7 @@ if(sodium)
   recorder_test(masked GROUP extended NEEDS qresd_faulty)
   recorder_test(shared_noise GROUP extended NEEDS qresd_faulty)
   recorder_test(reputation GROUP extended NEEDS qresd_sybil)
-  recorder_test(story GROUP extended COST 40)
+  recorder_test(story GROUP extended)
   recorder_tests(extended privacy committee_privacy links fleet neighbours)
   long_recorder_test(sybils sybils test_reputation.py long)
   long_recorder_test(masked masked test_masked.py long)
@@ -103,7 +103,7 @@ if(http_server)
     kills_lose_and_duplicate_nothing)
   recorder_test(merge GROUP extended)
   long_recorder_test(merge durability test_merge.py 1)
-  recorder_test(check GROUP extended COST 20)
+  recorder_test(check GROUP extended)
   long_recorder_test(check durability test_check.py 1
     interrupted_repair_destroys_and_hides_nothing crashes_are_no_loss)
   if(pcre2)
@@ -128,7 +128,7 @@ if(http_server)
     long_recorder_test(import influx test_migration.py
       large_import_loses_and_refuses_nothing)
     long_recorder_test(export influx test_migration.py real_exports_are_imported)
-    recorder_test(influxql_reference GROUP peers COST 30)
+    recorder_test(influxql_reference GROUP peers)
   endif()
   if(NOT QRES_SANITIZE) # daemon.influx covers the same routes
     qres_test(daemon.influx_clients GROUP peers
@@ -150,10 +150,10 @@ if(sodium AND http_server)
   long_recorder_test(committee_acceptance training test_committee_acceptance.py 32)
   long_recorder_test(traffic traffic test_traffic.py sweep)
   recorder_test(transition_clients GROUP extended NEEDS qresd_faulty)
-  recorder_test(masked_training GROUP extended COST 20)
-  recorder_test(transition_proofs GROUP extended COST 30 NEEDS qresd_faulty)
+  recorder_test(masked_training GROUP extended)
+  recorder_test(transition_proofs GROUP extended NEEDS qresd_faulty)
   if(NOT QRES_SANITIZE) # daemon.masked_training covers the same code
-    recorder_test(private_training GROUP extended COST 60
+    recorder_test(private_training GROUP extended
       ARGS weather 32 8 --bound 0.04)
     qres_test(daemon.transition_proofs.loss LABELS long:proof-loss
       COMMAND ${Python3_EXECUTABLE}
@@ -165,7 +165,7 @@ if(sodium AND http_server)
     activity 32 16)
   long_recorder_test(traffic.committees traffic test_traffic.py committees)
   recorder_tests(extended committee_seats)
-  recorder_test(firmware_member GROUP firmware COST 60
+  recorder_test(firmware_member GROUP firmware
     NEEDS firmware_member device_crypto)
   long_recorder_test(firmware_member firmware test_firmware_member.py long)
   add_executable(udp_member udp_member.c)
@@ -181,7 +181,7 @@ if(sodium AND http_server)
     long_recorder_test(training.${example} training test_training.py ${example} 16)
   endforeach()
   long_recorder_test(training.pytorch training test_pytorch.py)
-  recorder_test(example_script GROUP extended COST 30 ARGS network_is_plotted)
+  recorder_test(example_script GROUP extended ARGS network_is_plotted)
   long_recorder_test(training.script training test_example_script.py)
 endif()
 
@@ -190,7 +190,7 @@ if(openssl AND curl)
 endif()
 
 if(curl AND mosquitto AND http_server)
-  recorder_test(forward GROUP extended COST 30)
+  recorder_test(forward GROUP extended)
   recorder_tests(peers forward_databases forward_fields forward_mqtt)
   long_recorder_test(forward.kills forward test_forward.py 500
     kills_lose_and_duplicate_nothing)

@@ -4,7 +4,7 @@ if(NOT Python3_FOUND OR NOT TARGET qres OR CMAKE_CROSSCOMPILING
    OR QRES_SANITIZE OR QRES_FUZZ OR CMAKE_C_FLAGS MATCHES --coverage)
   return()
 endif()
-qres_test(docs.shown GROUP docs COST 25
+qres_test(docs.shown GROUP docs
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_documents.py
           ${PROJECT_BINARY_DIR})
 qres_test(docs.site GROUP docs

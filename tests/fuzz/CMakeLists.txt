@@ -1,4 +1,4 @@
-# CMakeLists.txt: fuzz targets; their corpora are replayed by any compiler.
+# CMakeLists.txt: fuzz targets; their corpora are replayed with sanitizers.
 #
 # fuzz_<name>.c is a target and corpus/<name>/ its corpus. Without libFuzzer
 # it is replayed only; with QRES_FUZZ, `check --long` also runs each target
@@ -86,10 +86,13 @@ foreach(source ${targets})
 
   add_executable(${target}_replay ${source} $<TARGET_OBJECTS:replay>)
   link_target(${target}_replay "${library}")
+  if(NOT QRES_SANITIZE)
+    set_target_properties(${target}_replay PROPERTIES EXCLUDE_FROM_ALL ON)
+  endif()
   if(TARGET core.tests AND labels MATCHES core)
     add_dependencies(core.tests ${target}_replay)
   endif()
-  qres_test(fuzz.${name} GROUP extended LABELS ${labels}
+  qres_test(fuzz.${name} GROUP sanitize LABELS ${labels}
     COMMAND ${target}_replay ${corpus})
 
   if(QRES_FUZZ)
@@ -101,6 +104,3 @@ foreach(source ${targets})
               $<TARGET_FILE:${target}> ${corpus})
   endif()
 endforeach()
-
-# Started last, it would run alone for minutes under the sanitizers.
-set_tests_properties(fuzz.transform PROPERTIES COST 100)

@@ -18,7 +18,7 @@ endif()
 if(NOT TARGET qresd)
   return()
 endif()
-qres_test(packages.install GROUP packages COST 40 COMMAND
+qres_test(packages.install GROUP packages COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_packages.sh ${PROJECT_BINARY_DIR})
 if(http_server AND sodium AND Python3_FOUND)
   qres_test(packages.monitoring GROUP packages COMMAND ${Python3_EXECUTABLE}

@@ -226,7 +226,7 @@ if(slow_build)
 else()
   set(random_count 250) # long.tables tries 100,000
 endif()
-qres_test(property.tables GROUP extended COST 80
+qres_test(property.tables GROUP extended
   COMMAND ${random_tables} ${random_count})
 qres_test(long.tables LABELS long:tables TIMEOUT 14400
   COMMAND ${random_tables} 100000 --seed 2 --jobs 2)
@@ -249,7 +249,7 @@ add_executable(table_client table_client.c)
 target_link_libraries(table_client PRIVATE qres_host_library qres_flags)
 set(same_table ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/same_table.py
     $<TARGET_FILE:qres> $<TARGET_FILE:table_client>)
-qres_test(property.same_table GROUP extended COST 25 COMMAND ${same_table})
+qres_test(property.same_table GROUP extended COMMAND ${same_table})
 if(TARGET qresd)
   qres_test(property.same_table.recorder GROUP extended
     COMMAND ${same_table} $<TARGET_FILE:qresd>)
@@ -313,7 +313,7 @@ set(recorded_schemas ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/recorded_schemas.py
     $<TARGET_FILE:record_client>)
 set_seeds(schemas 30)
-qres_test(property.schemas GROUP extended COST 30
+qres_test(property.schemas GROUP extended
   COMMAND ${recorded_schemas} ${schemas} tests/fuzz/corpus/csv
           tests/fuzz/corpus/rewrite)
 qres_test(long.schemas LABELS long:schemas TIMEOUT 7200

@@ -5,10 +5,10 @@ if(NOT Python3_FOUND)
   return()
 endif()
 
-qres_test(reference.golden GROUP main COST 25 LABELS check
+qres_test(reference.golden GROUP main LABELS check
   COMMAND ${Python3_EXECUTABLE} tests/reference/reference_golden.py)
 if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
-  qres_test(reference.differential GROUP extended COST 40
+  qres_test(reference.differential GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_differential.py
             $<TARGET_FILE:qres>)
   qres_test(reference.packets GROUP extended

@@ -29,7 +29,7 @@ add_executable(digest_run digest_run.c)
 target_compile_definitions(digest_run PRIVATE QRES_CHECKED)
 target_link_libraries(digest_run PRIVATE qres_simulator qres_flags)
 if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
-  qres_test(matrix.sim GROUP firmware COST 60 LABELS matrix
+  qres_test(matrix.sim GROUP firmware LABELS matrix
     COMMAND ${Python3_EXECUTABLE} tests/sim/test_platforms.py
             $<TARGET_FILE:digest_run> x86-64-clang-O0 s390x-O1)
 endif()
@@ -44,7 +44,7 @@ if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
 endif()
 
 if(TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
-  qres_test(sim.short_runs GROUP extended COST 100 COMMAND
+  qres_test(sim.short_runs GROUP extended COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> small)
   qres_test(long.short_runs LABELS long:short-runs COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> all)

@@ -17,11 +17,10 @@ endif()
 
 set(folder ${PROJECT_BINARY_DIR}/dashboard)
 set(with_node ${CMAKE_CURRENT_SOURCE_DIR}/with_node.sh ${folder}/node)
-# The high COST starts the fixture early; all other tests wait for it.
-qres_test(web.packages GROUP web COST 100 COMMAND ${with_node}
+qres_test(web.packages GROUP web COMMAND ${with_node}
   ${CMAKE_CURRENT_SOURCE_DIR}/install_packages.sh ${folder})
 set_tests_properties(web.packages PROPERTIES FIXTURES_SETUP npm_packages)
-qres_test(web.build GROUP web COST 40 COMMAND ${with_node}
+qres_test(web.build GROUP web COMMAND ${with_node}
   ${CMAKE_CURRENT_SOURCE_DIR}/build_dashboard.sh ${folder})
 set_tests_properties(web.build PROPERTIES FIXTURES_REQUIRED npm_packages)
 
@@ -29,14 +28,6 @@ set(environment QRES_WEB=${folder}/web QRES_CHROMIUM=${CHROMIUM})
 if(HEADLESS_SHELL)
   list(APPEND environment QRES_HEADLESS_SHELL=${HEADLESS_SHELL})
 endif()
-set(cost_charts 25)
-set(cost_every_page 30)
-set(cost_explore 25)
-set(cost_god 30)
-set(cost_health 35)
-set(cost_hive 25)
-set(cost_shell 35)
-set(cost_sources 25)
 if(TARGET wasm)
   set(needs_example wasm write_typed_tables)
   set(needs_weather wasm_digest)
@@ -49,7 +40,7 @@ endif()
 foreach(test ${tests})
   get_filename_component(name ${test} NAME_WE)
   string(REGEX REPLACE "^test_" "" name ${name})
-  qres_test(web.${name} GROUP web NEEDS ${needs_${name}} COST ${cost_${name}}
+  qres_test(web.${name} GROUP web NEEDS ${needs_${name}}
     COMMAND ${with_node} node --test-reporter=./tests/web/tap_reporter.mjs ${test})
   set_property(TEST web.${name} APPEND PROPERTY ENVIRONMENT ${environment})
   set_tests_properties(web.${name} PROPERTIES FIXTURES_REQUIRED npm_packages)

@@ -39,9 +39,9 @@ add_custom_target(windows_build
 set(system ${Python3_EXECUTABLE} tests/windows/test_windows.py
     ${QRES_WINDOWS_BUILD} ${PROJECT_BINARY_DIR})
 set(cli ${Python3_EXECUTABLE} tests/windows/test_cli.py ${QRES_WINDOWS_BUILD})
-qres_test(windows.system GROUP windows COST 90 NEEDS windows_build
+qres_test(windows.system GROUP windows NEEDS windows_build
   COMMAND ${system})
-qres_test(windows.cli GROUP windows COST 60 COMMAND ${cli})
+qres_test(windows.cli GROUP windows COMMAND ${cli})
 qres_test(long.windows.system LABELS long:windows COMMAND ${system} --long)
 qres_test(long.windows.cli LABELS long:windows COMMAND ${cli} --long)
 
@@ -49,5 +49,5 @@ set(wheel ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh ${Python3_EXECUTABLE}
     ${PROJECT_BINARY_DIR}/windows-wheel/venv tests/windows/wheel_packages.txt
     tests/windows/test_wheel.py ${QRES_WINDOWS_BUILD}
     ${PROJECT_BINARY_DIR}/windows-wheel)
-qres_test(windows.wheel GROUP windows COST 80 COMMAND ${wheel})
+qres_test(windows.wheel GROUP windows COMMAND ${wheel})
 qres_test(long.windows.wheel LABELS long:windows COMMAND ${wheel} --long)

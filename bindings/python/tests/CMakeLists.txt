@@ -13,19 +13,13 @@ endif()
 set(tests ${CMAKE_CURRENT_SOURCE_DIR})
 set(compat ${PROJECT_SOURCE_DIR}/tests/compat)
 set(venv ${PROJECT_BINARY_DIR}/python)
-qres_test(python.wheel GROUP python COST 120 COMMAND ${tests}/install_wheel.sh
+qres_test(python.wheel GROUP python COMMAND ${tests}/install_wheel.sh
   ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${venv})
 set_tests_properties(python.wheel PROPERTIES FIXTURES_SETUP wheel)
 
-set(cost_boundaries 20)
-set(cost_dask 40)
-set(cost_duckdb 30)
-set(cost_package 35)
-set(cost_scan_polars 40)
-
 # python_test(name script [arg...]): runs a script with the installed wheel.
 function(python_test name)
-  qres_test(python.${name} GROUP python COST ${cost_${name}}
+  qres_test(python.${name} GROUP python
     COMMAND ${tests}/run_installed.sh ${venv} ${ARGN})
   set_tests_properties(python.${name} PROPERTIES FIXTURES_REQUIRED wheel)
 endfunction()
