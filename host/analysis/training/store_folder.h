@@ -1,5 +1,5 @@
 /*
- * store_folder.h: stores genes, the models that nodes exchange.
+ * store_folder.h: stores genes (exchangeable models) and reputations.
  *
  * Module: analysis/training.
  */

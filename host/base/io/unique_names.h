@@ -1,9 +1,8 @@
 /*
- * unique_names.h: makes column names unique.
+ * unique_names.h: makes names distinct, for fields, JSON keys and labels.
  *
- * Module: base/io. Makes names distinct, for fields, JSON keys and labels. A
- * repeated name hides a column in JSON, NumPy refuses it, and Prometheus drops
- * a series whose labels repeat those of another.
+ * Module: base/io. A repeated name hides a column in JSON, NumPy refuses it,
+ * and Prometheus drops a series whose labels repeat those of another.
  */
 #ifndef QRES_HOST_UNIQUE_NAMES_H
 #define QRES_HOST_UNIQUE_NAMES_H

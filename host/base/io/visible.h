@@ -1,10 +1,9 @@
 /*
- * visible.h: prints untrusted text safely.
+ * visible.h: prints untrusted text so that it cannot control a terminal.
  *
- * Module: base/io. Prints untrusted text so that it cannot control a terminal.
- * Each byte of a control character (C0, DEL or C1) is printed as \xNN. Names,
- * units and cells come from files, so every message and report that quotes them
- * goes through these functions.
+ * Module: base/io. Each byte of a control character (C0, DEL or C1) is printed
+ * as \xNN. Names, units and cells come from files, so every message and report
+ * that quotes them goes through these functions.
  */
 #ifndef QRES_HOST_VISIBLE_H
 #define QRES_HOST_VISIBLE_H

@@ -1,9 +1,8 @@
 /*
- * column_list.h: parses a list of columns.
+ * column_list.h: parses a list of columns, such as the value of --columns.
  *
- * Module: file/container. Parses a list of columns, such as the value of
- * --columns. An item is a name or a number from 0. Spaces around it are
- * ignored. A name may contain commas, so the longest match is taken.
+ * Module: file/container. An item is a name or a number from 0. Spaces around
+ * it are ignored. A name may contain commas, so the longest match is taken.
  */
 #ifndef QRES_HOST_COLUMN_LIST_H
 #define QRES_HOST_COLUMN_LIST_H

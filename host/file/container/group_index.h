@@ -1,9 +1,9 @@
 /*
  * group_index.h: the positions of a file's row groups.
  *
- * Module: file/container. From the INDEX chunks, and from the heads of chunks
- * where no INDEX tells: in a file of one group, behind a cut, and for the
- * groups that a killed append left behind.
+ * Module: file/container. They come from the INDEX chunks, and from the heads
+ * of chunks where no INDEX tells: in a file of one group, behind a cut, and for
+ * the groups that a killed append left behind.
  */
 #ifndef QRES_HOST_GROUP_INDEX_H
 #define QRES_HOST_GROUP_INDEX_H

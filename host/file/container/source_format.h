@@ -1,11 +1,10 @@
 /*
- * source_format.h: the format of the input that a .qres file was made from.
+ * source_format.h: the format of a .qres file's input, and its stored note.
  *
- * Module: file/container. What a .qres file was made from, and its note about
- * that. The note of the schema is empty for raw samples; else its first byte is
- * enum source_kind, and the kind's own bytes follow: SOURCE_NPY the header of
- * the .npy file as it was, SOURCE_CSV the dialect. One more kind is a table
- * whose text is spelled otherwise: how, then the dialect.
+ * Module: file/container. The note of the schema is empty for raw samples; else
+ * its first byte is enum source_kind, and the kind's own bytes follow:
+ * SOURCE_NPY the header of the .npy file as it was, SOURCE_CSV the dialect. One
+ * more kind is a table whose text is spelled otherwise: how, then the dialect.
  */
 #ifndef QRES_HOST_SOURCE_FORMAT_H
 #define QRES_HOST_SOURCE_FORMAT_H

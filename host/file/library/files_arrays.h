@@ -1,8 +1,8 @@
 /*
  * files_arrays.h: compresses and restores NumPy arrays in memory.
  *
- * Module: file/library. For the Python package, where a call on a short array
- * must take only microseconds: nothing is opened, detected or copied.
+ * Module: file/library. It serves the Python package, where a call on a short
+ * array must take only microseconds: nothing is opened, detected or copied.
  */
 #ifndef QRES_HOST_FILES_ARRAYS_H
 #define QRES_HOST_FILES_ARRAYS_H

@@ -1,9 +1,8 @@
 /*
- * group_scan.h: reads row groups with filters and threads.
+ * group_scan.h: reads row groups of one or more files with filters and threads.
  *
- * Module: file/library. Reads the row groups of one or more files with filters
- * and threads. Both qres_file_read and qres_scan_open are built on it. Design:
- * docs/DESIGN.md.
+ * Module: file/library. Both qres_file_read and qres_scan_open are built on it.
+ * Design: docs/DESIGN.md.
  */
 #ifndef QRES_HOST_GROUP_SCAN_H
 #define QRES_HOST_GROUP_SCAN_H

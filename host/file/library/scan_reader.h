@@ -1,9 +1,8 @@
 /*
  * scan_reader.h: iterates over the batches of a file or a dataset.
  *
- * Module: file/library. One iterator over the batches of a file or a dataset,
- * for the Arrow export and the language bindings. Errors and notices are
- * reported as in qres-files.h.
+ * Module: file/library. It serves the Arrow export and the language bindings.
+ * Errors and notices are reported as in qres-files.h.
  */
 #ifndef QRES_HOST_SCAN_READER_H
 #define QRES_HOST_SCAN_READER_H

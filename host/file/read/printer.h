@@ -28,7 +28,7 @@ struct unconverted;
 /*
  * Walks the chosen rows and columns of a .qres file. printer_next loads one row
  * group and marks its selected rows. The caller then decodes whole columns
- * ("Typed table", "Column numbers") or gets the cells of each row from
+ * (typed_table.h, column_numbers.h) or gets the cells of each row from
  * printer_rows.
  */
 
@@ -192,7 +192,7 @@ bool selection_has_place(const struct printer *printer,
 /* selection_times.c */
 /* Whether the recorded times apply: there are some, and no user override. */
 bool selection_has_recorded_times(const struct printer *printer);
-/* Sets the time format of a column that is not the key; see "Time columns". */
+/* Sets the time format of a column that is not the key; see time_columns.h. */
 int selection_find_format(struct printer *printer, struct table_groups *groups,
                           uint32_t column, bool skips_nulls,
                           struct fault *fault);

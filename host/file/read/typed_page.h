@@ -1,8 +1,7 @@
 /*
- * typed_page.h: converts a typed column to the cells of a page.
+ * typed_page.h: converts a column to the cells of a page and its side data.
  *
- * Module: file/read. Turns the values of a column into the cells of a page and
- * its side data. Spec: spec/table.md 10.2.
+ * Module: file/read. Spec: spec/table.md 10.2.
  */
 #ifndef QRES_HOST_TYPED_PAGE_H
 #define QRES_HOST_TYPED_PAGE_H

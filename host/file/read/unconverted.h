@@ -34,7 +34,7 @@ int unconverted_add(struct unconverted *cells, const struct printer *printer,
                     uint32_t index, struct qres_cell cell, bool is_time);
 /*
  * Sees a cell that is returned as text, and reports its column if that was
- * probably not intended; see "Text doubts". Returns 0 or QRES_E_MEMORY.
+ * probably not intended; see column_numbers.h. Returns 0 or QRES_E_MEMORY.
  */
 int unconverted_add_text(struct unconverted *cells,
                          const struct printer *printer, uint32_t index,

@@ -1,7 +1,7 @@
 /*
  * compress_job.h: compresses an input into a new file.
  *
- * Module: file/write. What "Append job" is for more rows.
+ * Module: file/write. append_job.h adds rows to an existing file.
  */
 #ifndef QRES_HOST_COMPRESS_JOB_H
 #define QRES_HOST_COMPRESS_JOB_H

@@ -1,5 +1,5 @@
 /*
- * packer.h: compresses an input into a .qres file.
+ * packer.h: the encoding steps that compression and append jobs share.
  *
  * Module: file/write.
  */

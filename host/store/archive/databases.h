@@ -1,10 +1,9 @@
 /*
- * databases.h: databases, retention policies and their streams.
+ * databases.h: InfluxDB's databases and retention policies, and their streams.
  *
- * Module: store/archive. InfluxDB's databases and retention policies, and their
- * streams. Spec: spec/database_catalog.md. A stream is either *owned* by one
- * policy of one database, or *shared* by all. Names of databases and policies
- * are unescaped and never NULL; "" means that none was given.
+ * Module: store/archive. Spec: spec/database_catalog.md. A stream is either
+ * *owned* by one policy of one database, or *shared* by all. Names of databases
+ * and policies are unescaped and never NULL; "" means that none was given.
  */
 #ifndef QRES_HOST_DATABASES_H
 #define QRES_HOST_DATABASES_H

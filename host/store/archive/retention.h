@@ -78,7 +78,7 @@ unsigned retention_clock_days(const struct retention_clock *clock,
 
 /*
  * Deletes the oldest files of all streams. The age of a file counts from its
- * day, or from the last arrival of a row if that is later ("Stream catalog").
+ * day, or from the last arrival of a row if that is later (stream_catalog.h).
  */
 
 /* Rows that arrived within this time are never deleted, even after midnight. */

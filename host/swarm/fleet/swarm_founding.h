@@ -140,7 +140,7 @@ int swarm_founding_digits(uint32_t nodes);
 
 /*
  * Makes NAME/authority.key, NAME/node-01.join and on, and their records
- * ("Issuer"). Returns 0, or an error with `fault`; then there is nothing.
+ * (issuer.h). Returns 0, or an error with `fault`; then there is nothing.
  * QRES_E_EXISTS: NAME is there.
  */
 QRES_MUST_CHECK int swarm_found(const struct swarm_founding *founding,
@@ -157,8 +157,8 @@ void swarm_founding_undo(const struct swarm_founding *founding);
 
 /*
  * Chooses the round length and the number of publishers that give the earliest
- * first model while each node sends at most `daily_bytes` ("Traffic model").
- * A committee swarm gets the shortest step with which each node's mean over a
+ * first model while each node sends at most `daily_bytes` (traffic_model.h). A
+ * committee swarm gets the shortest step with which each node's mean over a
  * rotation is within the budget.
  *
  *   founding  in, out  period_s, publishers and start_us are replaced

@@ -1,8 +1,8 @@
 /*
- * traffic_model.h: predicts the traffic of a swarm.
+ * traffic_model.h: predicts a swarm's traffic and its first global model.
  *
- * Module: swarm/fleet. Requires libsodium. Predicts the traffic of a swarm and
- * its first global model. Spec: spec/protocol.md 3, 6.1, 7 and 8; spec/link.md.
+ * Module: swarm/fleet. Requires libsodium. Spec: spec/protocol.md 3, 6.1, 7 and
+ * 8; spec/link.md.
  *
  * The predictions apply when all nodes are running, calm and joined, and the
  * network loses nothing. They include the headers of IPv4, UDP and the link.

@@ -93,7 +93,7 @@ struct mask_claim {
     const uint8_t *proof; /* [rules.proof_size]; not read by `prove` */
 };
 
-/* Who makes and checks such proofs: "Mask norm". */
+/* Who makes and checks such proofs: mask_update.h. */
 struct mask_prover {
     /* Returns 0, or an error. */
     int (*prove)(const void *context, const struct mask_claim *claim,

@@ -103,7 +103,7 @@ struct member_port {
     void *context;
 };
 
-/* What outlives a process: "Member disk". All of it may be missing. */
+/* What outlives a process: member_disk.h. All of it may be missing. */
 struct member_past {
     const uint8_t *spoken; /* what was stored last */
     uint32_t spoken_size;

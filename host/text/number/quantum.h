@@ -1,8 +1,7 @@
 /*
- * quantum.h: rounds values within an error bound.
+ * quantum.h: rounds values as coarsely as an error bound allows.
  *
- * Module: text/number. Values rounded as coarsely as a bound of the error
- * allows. Spec: spec/format.md 4.5.
+ * Module: text/number. Spec: spec/format.md 4.5.
  */
 #ifndef QRES_HOST_QUANTUM_H
 #define QRES_HOST_QUANTUM_H

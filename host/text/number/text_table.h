@@ -165,8 +165,8 @@ enum qres_pad {
 enum qres_print { QRES_PRINT_NONE, QRES_PRINT_F, QRES_PRINT_G, QRES_PRINT_E };
 
 /*
- * What people and programs put round the digits of a number; see "Number
- * decoration".
+ * What people and programs put round the digits of a number; see
+ * number_format.h.
  */
 struct qres_dress {
     uint8_t pad;    /* enum qres_pad, to at least `width` bytes */
