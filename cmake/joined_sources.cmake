@@ -3,7 +3,11 @@
 # That reads their headers once, and suits builds that are not incremental.
 # tools/join_sources.py chooses sources whose private names do not collide. It
 # runs when CMake does, so configure again if an edit causes a redefinition.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.9 COMPONENTS Interpreter)
+if(NOT Python3_FOUND)
+  message(STATUS "python3 not found: sources are compiled separately")
+  return()
+endif()
 execute_process(OUTPUT_VARIABLE units COMMAND_ERROR_IS_FATAL ANY COMMAND
   ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tools/join_sources.py
   --list ${PROJECT_SOURCE_DIR})
