@@ -56,7 +56,7 @@ def doors(order):
     for room in order:
         for name in sorted(rooms):
             if (rooms[name] == room and name != SIMD.stem
-                    and not (INTERNAL / f"{name}.h").exists()):
+                    and (SIMD.parent / f"{name}.h").exists()):
                 place(name)
     return placed
 

@@ -8,7 +8,7 @@ set -eu
 command -v gcovr >/dev/null || exit 77
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$1" # gcov writes into the working folder
-gcovr --root "$root" --filter "$root/core/" --filter "$root/include/qres/" \
+gcovr --root "$root" --filter "$root/core/" --filter "$root/include/(qres|internal)/" \
     --exclude-directories '.*/test_(model_words|lanes_curve|[a-z]+_vectors)\.dir' \
     --exclude-branches-by-pattern '.*QRES_ASSERT.*' \
     --gcov-ignore-parse-errors --txt coverage.txt --print-summary \

@@ -215,7 +215,7 @@ def command_control(options):
 def door_functions():
     """Functions that the doors declare or define, without macros."""
     names = set()
-    for path in sorted(glob.glob(os.path.join(TOP, "include/qres/*.h"))):
+    for path in sorted(glob.glob(os.path.join(TOP, "include/*/*.h"))):
         with open(path) as file:
             text = re.sub(r"/\*.*?\*/", "", file.read(), flags=re.S)
         text = re.sub(r"^#.*?(?<!\\)$", "", text, flags=re.S | re.M)
