@@ -69,7 +69,10 @@ def restart(swarm, number, fault="", *options):
 def corrupt(swarm, fault):
     """Returns the faulty member, which aggregates none of the next five steps."""
     number = swarm.aggregator(swarm.step + 1)
-    restart(swarm, number, fault)
+    # All restart, because the roster is random: a member that keeps stale links to
+    # both contacts may not find the next aggregator in time.
+    for each in swarm.numbers:
+        restart(swarm, each, fault if each == number else "")
     swarm.finish_step()
     return number
 
@@ -144,6 +147,7 @@ def a_forged_parent_stays_out_of_the_sum(swarm):
     log = swarm.log(swarm.aggregator(swarm.step))
     assert f"node {forger} does not use this node's parent model" in log, log
     assert before == {n: scores(swarm, n).get(forger) for n in before}
+    expect_no_blame(swarm, swarm.numbers)
     restart(swarm, forger)
 
 
@@ -203,7 +207,7 @@ def a_late_audit_proof_keeps_its_parent(swarm):
     witness = others(swarm, late)[0]
     run_step(swarm)
     assert swarm.node(witness)["masked"]["owing"] == [late]
-    for number in witness, late:
+    for number in swarm.numbers:
         restart(swarm, number)
     swarm.finish_step()
     train(swarm)
