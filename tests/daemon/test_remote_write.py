@@ -184,7 +184,9 @@ remote_write:
             for time_s, value in each["values"]
         }
 
-    node.wait_for(read_stored)
+    # GROUP BY * over several measurements misses tags that arrive during the query.
+    node.wait_for(lambda: query(site, "SELECT value FROM /.*/", p=TOKEN))
+    assert read_stored()
     (site.node.folder / "broken").touch()
     node.wait_for(lambda: "status 503" in (node.folder / "prometheus.log").read_text())
     before = read_scraped()
