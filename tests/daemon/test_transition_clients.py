@@ -138,6 +138,9 @@ def malformed_parents_are_rejected(swarm):
 def node_status_gives_the_reason_for_distrust(swarm):
     cheat = corrupt(swarm, "proof")
     honest = others(swarm, cheat)
+    for number in honest:  # the restart has changed their HTTP ports
+        if isinstance(swarm.clients[number], PythonClient):
+            swarm.clients[number] = PythonClient(swarm, number)
     status = "node", "status", "--state", f"state{honest[0]}"
     for _ in range(3):
         assert "distrusted" not in swarm.qres(*status)
