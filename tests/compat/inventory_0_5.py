@@ -132,8 +132,10 @@ def served(build, work):
         house.resume(target, WRITTEN_S + 300)
         house.feed()
         house.until(lambda: house.forwarding()["problem"], "a forwarding failure")
-        house.until(lambda: "qres_storage_compression_ratio" in house.request(
-            "GET", "/metrics").text, "the storage report")
+        # Background work adds these metrics after the recorder starts to listen.
+        for name in "qres_storage_compression_ratio", "qres_continuous_queries":
+            house.until(lambda name=name: name in house.request("GET", "/metrics").text,
+                        f"the metric {name}")
         yield remote_write(house)
         yield from routes(house, REQUESTS)
         alert = next(each["id"] for each in house.get("/api/v1/alerts")["alerts"]

@@ -178,6 +178,9 @@ def served(build, work):
           Recorder(build, work, words + join, WRITTEN_S + 3600) as recorder):
         recorder.process.stdin.write(b"time,temp\n" + b"".join(
             b"2016-04-20T00:%02d:00Z,%d.5\n" % (i, i * i % 7) for i in range(40)))
+        # The rows are compressed after their sync.
+        recorder.wait_for(
+            lambda: b"qres_stream_ratio{" in recorder.request("/metrics")[1])
         status = recorder.status(lambda status: status["streams"][0]["rows_safe"] == 40)
         yield from key_lines("report qres node status", status)
         yield from key_lines("report qres node peers", recorder.report("peers"))
