@@ -85,7 +85,9 @@ class SteppedSwarm(Swarm):
         self.start_us = self.now_us = start_us
         (directory / "clock").write_bytes(struct.pack("q", start_us))
         with (directory / "clock").open("r+b") as file:
-            self.clock = mmap.mmap(file.fileno(), 8)
+            # An assignment is one store. struct.pack_into would first write zeros, and
+            # a recorder that reads those sleeps for weeks.
+            self.clock = memoryview(mmap.mmap(file.fileno(), 8)).cast("q")
         self.listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         self.listener.bind(str(directory / "control"))
         self.listener.listen()
@@ -104,7 +106,7 @@ class SteppedSwarm(Swarm):
         while running := [n for n, p in self.members.items() if p.poll() is None]:
             assert time.monotonic() < end, self.log(running[0])
             self.now_us += 20000
-            struct.pack_into("q", self.clock, 0, self.now_us)
+            self.clock[0] = self.now_us
             for number in self.controls.keys() & running:
                 with suppress(OSError):
                     self.controls[number].send(b"?")
@@ -187,7 +189,7 @@ class SteppedSwarm(Swarm):
         end_us = self.start_us + int(until_s * 1000 / self.speed) * 1000
         while self.now_us < end_us:
             self.now_us = min(end_us, self.queue[0][0])
-            struct.pack_into("q", self.clock, 0, self.now_us)
+            self.clock[0] = self.now_us
             due = set()
             while self.queue and self.queue[0][0] <= self.now_us:
                 timer_us, number = heapq.heappop(self.queue)
