@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,6 +31,8 @@ enum { QRESD_EXIT_USAGE = 2, QRESD_EXIT_IO = 3 };
 enum { SIGNALS = 4, OPEN_FILES_WANTED = 32768 };
 
 static uv_signal_t signals[SIGNALS];
+static pthread_t main_thread;
+static bool is_restarting; /* a reload has stopped all services */
 
 static bool check_settings(const struct recorder *recorder) {
     struct qresd_options next = {.settings = calloc(1, sizeof *next.settings)};
@@ -48,12 +51,40 @@ static bool check_settings(const struct recorder *recorder) {
 
 /* ---- signals ------------------------------------------------------------ */
 
+static void mask_signal(int how, int number) {
+    sigset_t set;
+
+    (void)sigemptyset(&set);
+    (void)sigaddset(&set, number);
+    (void)pthread_sigmask(how, &set, NULL);
+}
+
+/* The main thread blocks the signal, so it stays pending across execv(). */
+static void defer_signal(int number) {
+    (void)pthread_kill(main_thread, number);
+}
+
+/*
+ * Closing a handle restores the default action, which would kill a recorder in
+ * the middle of a reload. Signals are deferred to the next start instead,
+ * except SIGHUP: that start reads the configuration anyway.
+ */
 static void close_signals(struct recorder *recorder) {
+    struct sigaction deferral = {.sa_handler = defer_signal,
+                                 .sa_flags = SA_RESTART};
+
+    (void)sigemptyset(&deferral.sa_mask);
+    is_restarting = recorder->is_again;
     for (unsigned i = 0; i < SIGNALS; i++) {
-        if (recorder->is_again && signals[i].signum == SIGHUP) {
-            uv_unref((uv_handle_t *)&signals[i]); /* still heard */
-        } else {
+        if (!is_restarting) {
             uv_close((uv_handle_t *)&signals[i], NULL);
+            continue;
+        }
+        uv_unref((uv_handle_t *)&signals[i]);
+        if (signals[i].signum != SIGHUP) {
+            mask_signal(SIG_BLOCK, signals[i].signum);
+            /* The worker threads do not block it. */
+            (void)sigaction(signals[i].signum, &deferral, NULL);
         }
     }
 }
@@ -65,6 +96,8 @@ static void is_signalled(uv_signal_t *handle, int number) {
         if (!recorder->is_ending) {
             recorder_reload(recorder);
         }
+    } else if (is_restarting) { /* libuv had already queued it */
+        defer_signal(number);
     } else if (number == SIGUSR1) {
         recorder_leave_swarm(recorder);
     } else {
@@ -80,6 +113,7 @@ static int begin(struct recorder *recorder) {
     static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1};
     int bad = uv_loop_init(&recorder->loop);
 
+    main_thread = pthread_self();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN); /* a write fails instead */
     for (unsigned i = 0; i < SIGNALS && bad == 0; i++) {
@@ -87,6 +121,7 @@ static int begin(struct recorder *recorder) {
         bad = uv_signal_init(&recorder->loop, &signals[i]);
         if (bad == 0) {
             bad = uv_signal_start(&signals[i], is_signalled, numbers[i]);
+            mask_signal(SIG_UNBLOCK, numbers[i]);
         }
     }
     if (bad == 0) {
@@ -225,6 +260,7 @@ static int run_recorder(struct recorder *recorder) {
     code = record(recorder);
     recorder_close(recorder);
     if (recorder->is_again) {
+        mask_signal(SIG_BLOCK, SIGHUP);
         listening_hand_on();
         own_program_restart(recorder->words);
         news("cannot restart to reload the configuration: %s; recording has "

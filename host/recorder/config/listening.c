@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
-#include <signal.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -204,14 +203,6 @@ void listening_keep(const uv_handle_t *handle) {
     }
 }
 
-static void hold_hangups(int how) {
-    sigset_t set;
-
-    (void)sigemptyset(&set);
-    (void)sigaddset(&set, SIGHUP);
-    (void)sigprocmask(how, &set, NULL);
-}
-
 void listening_hand_on(void) {
     char numbers[KEPT_MOST * 12] = "";
     size_t size = 0;
@@ -222,7 +213,6 @@ void listening_hand_on(void) {
                                  kept[i]);
     }
     (void)setenv(VARIABLE, numbers, 1);
-    hold_hangups(SIG_BLOCK);
 }
 
 void listening_take_over(void) {
@@ -246,5 +236,4 @@ void listening_settle(void) {
     while (kept_count != 0) {
         (void)close(kept[--kept_count]);
     }
-    hold_hangups(SIG_UNBLOCK);
 }

@@ -25,13 +25,10 @@ int listening_port(int socket);
 /* Before its handle, or itself, is closed: the next start has it. */
 void listening_keep(const uv_handle_t *handle);
 void listening_keep_socket(int socket);
-/*
- * Last thing before execv, and first thing behind it. A SIGHUP in between
- * waits: nobody handles it yet, so it would end the program.
- */
+/* The last call before execv(), and the first call after it. */
 void listening_hand_on(void);
 void listening_take_over(void);
-/* Signals are handled: closes what the new settings did not ask for. */
+/* Closes what the new settings did not ask for. */
 void listening_settle(void);
 
 #endif
