@@ -392,7 +392,8 @@ def waits_for_no_program(node: Node) -> None:
 
 
 # Keeps a socket with the wildcard address on loopback, where it still conflicts
-# with the socket of 127.0.0.1.
+# with the socket of 127.0.0.1. It reports the wildcard address, by which the next
+# reload recognises it. SO_BROADCAST is the marker, because that survives execv().
 LOOPBACK_BIND = """
 #undef _GNU_SOURCE
 #define _DEFAULT_SOURCE
@@ -406,8 +407,15 @@ int bind(int fd, const struct sockaddr *address, socklen_t size) {
     memcpy(&copy, address, size);
     if (v4->sin_family == AF_INET && v4->sin_addr.s_addr == INADDR_ANY) {
         v4->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &(int){1}, sizeof(int));
     }
     return (int)syscall(SYS_bind, fd, &copy, size);
+}
+int getsockname(int fd, struct sockaddr *address, socklen_t *size) {
+    int result = (int)syscall(SYS_getsockname, fd, address, size), is_marked = 0;
+    getsockopt(fd, SOL_SOCKET, SO_BROADCAST, &is_marked, &(socklen_t){sizeof(int)});
+    if (is_marked) ((struct sockaddr_in *)address)->sin_addr.s_addr = INADDR_ANY;
+    return result;
 }
 """
 
@@ -430,15 +438,67 @@ def misses_nothing_while_it_reads_settings(node: Node) -> None:
                 sent += 1
             assert node.stream_status()["name"] == "x"
         node.wait_for(lambda: node.rows()[-1:] == [str(sent - 1)])
-        # Now another socket has that port.
-        path.write_text(f"[stream x]\nudp = 0.0.0.0:{port}\n")
+        # Now another socket has that port. A reload may still be reading the file.
+        (node.folder / "new.ini").write_text(f"[stream x]\nudp = 0.0.0.0:{port}\n")
+        (node.folder / "new.ini").replace(path)
         process.send_signal(signal.SIGHUP)
         node.wait_for(lambda: len(node.status()["streams"]) == 1)
+        process.send_signal(signal.SIGHUP)
+        time.sleep(0.02)  # aims at the reload
         sender.sendto(b"%d" % sent, ("127.0.0.1", port))
         node.wait_for(lambda: node.rows()[-1:] == [str(sent)])
     node.shut_down(process)
     assert "already in use" not in node.said, node.said
     assert node.rows()[1:] == [str(i) for i in range(sent + 1)]
+
+
+# Pauses a reload while the file "before" or "after" exists: on that side of execv().
+PAUSED_RESTART = """
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+static void pause_while(const char *file) {
+    if (access(file, F_OK) == 0 && write(2, "paused\\n", 7) != 7) abort();
+    while (access(file, F_OK) == 0) usleep(1000);
+}
+int execv(const char *path, char *const words[]) {
+    pause_while("before");
+    return (int)syscall(SYS_execve, path, words, environ);
+}
+__attribute__((constructor)) static void start(void) {
+    if (getenv("QRESD_SOCKETS") != NULL) pause_while("after");
+}
+"""
+
+
+def handles_signals_during_a_reload(node: Node) -> None:
+    (port,) = free_ports(1)
+    sent = 0
+
+    def send() -> None:
+        nonlocal sent
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
+            sender.sendto(b"%d" % sent, ("127.0.0.1", port))
+        sent += 1
+
+    for gate in node.folder / "before", node.folder / "after":
+        for number in signal.SIGTERM, signal.SIGINT, signal.SIGUSR1:
+            process = node.start("--udp", f"x={port}",
+                                 preload=compile_library(PAUSED_RESTART))
+            node.hear(process, "recording to")
+            send()  # starts the worker threads, which receive signals too
+            gate.touch()
+            process.send_signal(signal.SIGHUP)
+            node.hear(process, "paused")
+            send()
+            process.send_signal(number)
+            time.sleep(0.05)  # lets a worker thread run
+            gate.unlink()
+            if number == signal.SIGUSR1:
+                process.wait_for_log("(?s)paused.*recording to")
+                process.terminate()
+            assert node.end(process) == 0, (process.returncode, node.said)
+    assert node.rows()[1:] == [str(i) for i in range(sent)]
 
 
 def loses_nothing_when_killed(node: Node) -> None:
@@ -1120,7 +1180,7 @@ CASES: Iterable[Callable[[Node], None]] = (
     takes_datagrams, puts_what_speaks_together_into_a_row,
     refuses_wrong_settings, reads_settings,
     reads_settings_again, says_that_its_clock_is_another, waits_for_no_program,
-    misses_nothing_while_it_reads_settings,
+    misses_nothing_while_it_reads_settings, handles_signals_during_a_reload,
     loses_nothing_when_killed, reads_each_line_once,
     gathers_each_line_once, joins_each_line_of_its_parts_once, joins_every_cell_of_its_parts,
     keeps_all_when_power_fails, knows_what_it_said_when_power_fails,
