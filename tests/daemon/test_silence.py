@@ -186,8 +186,9 @@ def batches_are_remembered(node: Node) -> None:
         start_s, end_s = end_s, site.now()
         site.put(rows("batches", "a", range(start_s, end_s)))
     site.put(rows("room", "a", until(end_s - HOUR, 1, 10)))
+    received_s = site.now()  # a restart before this time would set the clock back
     site.stop()
-    site = Site(node, end_s + 10, 15)
+    site = Site(node, received_s + 10, 15)
     assert ("batches", None) not in site.wait_for(ROOM)
 
 
