@@ -96,7 +96,7 @@ class SteppedSwarm(Swarm):
             STEPPED_CLOCK=str(directory))
         self.preloads = [named_library("stepped_clock")]
 
-    def __exit__(self, kind: object, *rest: object) -> None:
+    def stop_all(self) -> None:
         """A recorder may wait for a timer before it exits."""
         for member in self.members.values():
             member.terminate()
@@ -115,8 +115,7 @@ class SteppedSwarm(Swarm):
                     while self.controls[number].recv(1):
                         pass
             time.sleep(0.02)
-        for number, member in self.members.items():
-            assert member.returncode == 0 or kind is not None, self.log(number)
+        super().stop_all()
 
     def arguments(self, number: int) -> list[str]:
         words = super().arguments(number)

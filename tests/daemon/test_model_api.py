@@ -23,6 +23,7 @@ from types import SimpleNamespace
 import replayed
 from harness import BUILD, HANG_LIMIT_S, swarm_directory, tap, wait_until
 from http_api import API, Listener, check
+from stepped_swarm import SteppedSwarm
 from vector_swarm import MODEL, Swarm, calm_readings, post_rows, receive
 
 TOKEN = "0123456789abcdef"
@@ -357,21 +358,23 @@ def logs_replay(swarm):
 
 
 def averages_a_sharded_vector(swarm):
+    """On a real clock, a member that stalls for one round would lose the whole step."""
     for number in swarm.numbers:
         swarm.start(number, "--record-events", f"node{number}.events")
     centre = [math.sin(index) for index in range(4096)]
     vectors = {number: [value + (number - 3) / 16 for value in centre]
                for number in swarm.numbers}
-    with ThreadPoolExecutor(6) as pool:
-        twin = pool.submit(swarm.post, 1, vectors[1])
-        answers = list(pool.map(swarm.post, vectors, vectors.values()))
-    assert twin.result() == answers[0] and submissions(swarm, 1) == 1
+    waiting = [swarm.send(n, WAIT, body(*vectors[n])) for n in (1, *swarm.numbers)]
+    wait_until(lambda: all(submissions(swarm, n) for n in vectors), "the submissions")
+    swarm.advance_until(lambda: all(swarm.request(n, MODEL)[0] == 200 for n in vectors),
+                        "a model")
+    twin, *answers = map(receive, waiting)
+    assert twin == answers[0] and submissions(swarm, 1) == 1
     assert all(status == 200 and model["members"] == 5 for status, model in answers)
     for _, model in answers:
         expect_near(model["weights"], centre, 1e-3)
-    wait_until(lambda: len({swarm.get(number, MODEL)["digest"]
-                            for number in swarm.numbers}) == 1, "equal digests")
-    swarm.stop(5)
+    assert len({swarm.get(number, MODEL)["digest"] for number in swarm.numbers}) == 1
+    swarm.stop_all()
     assert replayed.read(replayed.replay(
         BUILD / "qres-sim", swarm.directory / "node5.events"), 0)["others"] == 0
 
@@ -458,7 +461,8 @@ def outlasts_idleness(swarm):
         assert word not in swarm.log(2), swarm.log(2)
 
 
-# Name: members, rounds per second, options of `qres swarm init`, cases.
+# Name: members, rounds per second (None for a stepped clock), options of
+# `qres swarm init`, cases.
 GROUPS = {
     "alone": (5, 10, "--vector 3 --norm 10", [
         refuses_privacy, refuses_privacy_at_a_reload, obeys_write_rules,
@@ -468,7 +472,8 @@ GROUPS = {
         idle_swarm_is_healthy, members_get_one_model, tiny_weights_survive,
         reports_convergence, retries_join_a_submission, restart_signs_no_second_update,
         outliers_lose_reputation, model_survives_a_crash, logs_replay]),
-    "shards": (5, 4, "--vector 4096 --no-freshness", [averages_a_sharded_vector]),
+    "shards": (5, None, "--vector 4096 --no-freshness --round 1",
+               [averages_a_sharded_vector]),
     "storm": (5, 5, "--vector 1 --aggregation mean --no-freshness --short-storms",
               [publishes_q8_8_in_a_storm]),
     "forecast": (5, 1, "--forecast", [forecast_swarm_refuses_weights]),
@@ -480,8 +485,9 @@ GROUPS = {
 
 @contextmanager
 def group_swarm(nodes, speed, options):
-    with swarm_directory() as directory, Swarm(
-            BUILD, directory, nodes, *options.split(), speed=speed) as swarm:
+    create = partial(Swarm, speed=speed) if speed else partial(SteppedSwarm, contacts=2)
+    with swarm_directory() as directory, create(
+            BUILD, directory, nodes, *options.split()) as swarm:
         yield swarm
 
 
