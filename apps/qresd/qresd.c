@@ -32,7 +32,6 @@ enum { SIGNALS = 4, OPEN_FILES_WANTED = 32768 };
 
 static uv_signal_t signals[SIGNALS];
 static pthread_t main_thread;
-static bool is_restarting; /* a reload has stopped all services */
 
 static bool check_settings(const struct recorder *recorder) {
     struct qresd_options next = {.settings = calloc(1, sizeof *next.settings)};
@@ -65,26 +64,37 @@ static void defer_signal(int number) {
 }
 
 /*
- * Closing a handle restores the default action, which would kill a recorder in
- * the middle of a reload. Signals are deferred to the next start instead,
- * except SIGHUP: that start reads the configuration anyway.
+ * A reload leaves signals to the next start, which first takes over the sockets
+ * and joins the swarm. SIGHUP needs no deferral, because that start reads the
+ * configuration anyway.
  */
-static void close_signals(struct recorder *recorder) {
+static void defer_signals(void) {
     struct sigaction deferral = {.sa_handler = defer_signal,
                                  .sa_flags = SA_RESTART};
 
     (void)sigemptyset(&deferral.sa_mask);
-    is_restarting = recorder->is_again;
     for (unsigned i = 0; i < SIGNALS; i++) {
-        if (!is_restarting) {
-            uv_close((uv_handle_t *)&signals[i], NULL);
-            continue;
-        }
-        uv_unref((uv_handle_t *)&signals[i]);
         if (signals[i].signum != SIGHUP) {
             mask_signal(SIG_BLOCK, signals[i].signum);
             /* The worker threads do not block it. */
             (void)sigaction(signals[i].signum, &deferral, NULL);
+        }
+    }
+}
+
+static bool is_stop_deferred(void) {
+    sigset_t pending;
+
+    return sigpending(&pending) == 0 && (sigismember(&pending, SIGINT) == 1 ||
+                                         sigismember(&pending, SIGTERM) == 1);
+}
+
+static void close_signals(struct recorder *recorder) {
+    for (unsigned i = 0; i < SIGNALS; i++) {
+        if (recorder->is_again) { /* closing would restore the default action */
+            uv_unref((uv_handle_t *)&signals[i]);
+        } else {
+            uv_close((uv_handle_t *)&signals[i], NULL);
         }
     }
 }
@@ -96,12 +106,14 @@ static void is_signalled(uv_signal_t *handle, int number) {
         if (!recorder->is_ending) {
             recorder_reload(recorder);
         }
-    } else if (is_restarting) { /* libuv had already queued it */
+        if (recorder->is_again) {
+            defer_signals();
+        }
+    } else if (recorder->is_again) { /* libuv had already queued it */
         defer_signal(number);
     } else if (number == SIGUSR1) {
         recorder_leave_swarm(recorder);
     } else {
-        recorder->is_again = false;
         recorder_stop(recorder);
     }
     recorder->is_stopped =
@@ -259,7 +271,8 @@ static int run_recorder(struct recorder *recorder) {
     }
     code = record(recorder);
     recorder_close(recorder);
-    if (recorder->is_again) {
+    /* The next start would exit successfully, and so hide a loss. */
+    if (recorder->is_again && (code == 0 || !is_stop_deferred())) {
         mask_signal(SIG_BLOCK, SIGHUP);
         listening_hand_on();
         own_program_restart(recorder->words);

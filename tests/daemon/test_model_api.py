@@ -205,6 +205,16 @@ def answers_waiters_when_it_stops(swarm):
     expect_error(receive(waiting), 503, "stopping", "stopping")
 
 
+def leaves_during_a_reload(swarm):
+    swarm.start(2)
+    member = swarm.members[2]
+    member.send_signal(signal.SIGHUP)
+    member.wait_for_log("reloading")
+    member.send_signal(signal.SIGUSR1)
+    member.wait_for_log("(?s)reloading.*listening on.*leaving the swarm")
+    expect_error(swarm.post(2, [4, 0, 0]), 503, "left", "/api/swarm/start")
+
+
 # ---- six members -------------------------------------------------------------
 
 
@@ -467,7 +477,7 @@ GROUPS = {
     "alone": (5, 10, "--vector 3 --norm 10", [
         refuses_privacy, refuses_privacy_at_a_reload, obeys_write_rules,
         rejects_invalid_requests, explains_a_timeout, keeps_one_submission_at_a_time,
-        limits_waiting_clients, answers_waiters_when_it_stops]),
+        limits_waiting_clients, answers_waiters_when_it_stops, leaves_during_a_reload]),
     "training": (6, 10, "--vector 3 --no-freshness", [
         idle_swarm_is_healthy, members_get_one_model, tiny_weights_survive,
         reports_convergence, retries_join_a_submission, restart_signs_no_second_update,

@@ -28,6 +28,7 @@ from harness import (
     KILLS,
     Node,
     compile_library,
+    controlled_disk,
     count,
     free_ports,
     main,
@@ -369,8 +370,8 @@ def waits_for_no_program(node: Node) -> None:
     hook.write_text("#!/bin/sh\necho $$ >>told\nexec sleep 1000\n")
     hook.chmod(0o755)
     told = node.folder / "told"
-    (node.folder / "a").write_text("t\n" + count(0, 2000))
     process = node.start("--follow", "x=a", "--exec", str(hook), file_size_limit=100)
+    (node.folder / "a").write_text("t\n" + count(0, 2000))  # once the limit applies
     unlimited = (resource.RLIM_INFINITY, resource.RLIM_INFINITY)
     try:
         node.wait_for(lambda: told.exists() and told.read_text())
@@ -481,24 +482,41 @@ def handles_signals_during_a_reload(node: Node) -> None:
             sender.sendto(b"%d" % sent, ("127.0.0.1", port))
         sent += 1
 
-    for gate in node.folder / "before", node.folder / "after":
+    library = compile_library(PAUSED_RESTART) + ":" + controlled_disk(node)
+    for gate in (node.folder / name for name in ("slow", "before", "after")):
         for number in signal.SIGTERM, signal.SIGINT, signal.SIGUSR1:
-            process = node.start("--udp", f"x={port}",
-                                 preload=compile_library(PAUSED_RESTART))
+            process = node.start("--udp", f"x={port}", preload=library)
             node.hear(process, "recording to")
             send()  # starts the worker threads, which receive signals too
-            gate.touch()
-            process.send_signal(signal.SIGHUP)
-            node.hear(process, "paused")
+            if gate.name == "slow":  # the reload waits for the sync of that row
+                process.send_signal(signal.SIGHUP)
+                node.hear(process, "reloading")
+                gate.touch()
+                time.sleep(0.05)  # lets it stop reading the socket
+            else:
+                gate.touch()
+                process.send_signal(signal.SIGHUP)
+                node.hear(process, "paused")
             send()
             process.send_signal(number)
             time.sleep(0.05)  # lets a worker thread run
             gate.unlink()
             if number == signal.SIGUSR1:
-                process.wait_for_log("(?s)paused.*recording to")
+                process.wait_for_log("(?s)reloading.*recording to")
                 process.terminate()
             assert node.end(process) == 0, (process.returncode, node.said)
     assert node.rows()[1:] == [str(i) for i in range(sent)]
+
+
+def reports_a_loss_when_stopped_during_a_reload(node: Node) -> None:
+    process = node.start("--follow", "x=a", file_size_limit=100)
+    (node.folder / "a").write_text("n,m\n" + count(0, 2000))
+    node.hear(process, "writing failed")
+    process.send_signal(signal.SIGHUP)
+    node.hear(process, "reloading")
+    (node.folder / "a").unlink()  # another start would have nothing to write
+    process.terminate()
+    assert node.end(process) == 3, node.said
 
 
 def loses_nothing_when_killed(node: Node) -> None:
@@ -530,9 +548,9 @@ def reads_each_line_once(node: Node) -> None:
     """A file grows and is moved away while its recorder is killed."""
     rng = random.Random(9)
     log = node.folder / "log"
-    log.write_text("a,b\n")
+    log.write_text("a,b\n0,0\n")  # a header that stays alone is stored as text too
     preload = node.slow_disk(100)
-    rows: list[str] = []
+    rows = ["0,0"]
     words: list[str] = []
     for number in range(KILLS // 2):
         process = node.start("--follow", f"x={log}", preload=preload)
@@ -611,8 +629,9 @@ def joins_each_line_of_its_parts_once(node: Node) -> None:
     start = datetime(2026, 3, 1, tzinfo=timezone.utc)
     kept: dict[str, list[str]] = {"a": [], "b": [], "a.text": []}
     for name in "ab":
-        (node.folder / name).write_text("time,v,w\n")
-    sent = 0
+        kept[name].append(f"{start:%FT%TZ},0,{name == 'a' or ''}")
+        (node.folder / name).write_text(f"time,v,w\n{kept[name][0]}\n")
+    sent = 1
     for _ in range(max(3, KILLS // 4)):
         process = node.start(*words, preload=preload)
         end = time.monotonic() + rng.uniform(0.1, 2.5)
@@ -1181,6 +1200,7 @@ CASES: Iterable[Callable[[Node], None]] = (
     refuses_wrong_settings, reads_settings,
     reads_settings_again, says_that_its_clock_is_another, waits_for_no_program,
     misses_nothing_while_it_reads_settings, handles_signals_during_a_reload,
+    reports_a_loss_when_stopped_during_a_reload,
     loses_nothing_when_killed, reads_each_line_once,
     gathers_each_line_once, joins_each_line_of_its_parts_once, joins_every_cell_of_its_parts,
     keeps_all_when_power_fails, knows_what_it_said_when_power_fails,
