@@ -188,6 +188,8 @@ def batches_are_remembered(node: Node) -> None:
     site.put(rows("room", "a", until(end_s - HOUR, 1, 10)))
     received_s = site.now()  # a restart before this time would set the clock back
     site.stop()
+    # At this speed, a slow write makes the first batch look like an old import.
+    shutil.rmtree(node.state / "alerts", ignore_errors=True)
     site = Site(node, received_s + 10, 15)
     assert ("batches", None) not in site.wait_for(ROOM)
 

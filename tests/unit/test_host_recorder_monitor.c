@@ -338,6 +338,21 @@ static void long_pause_is_forgotten(void **state) {
     assert_int_equal(cadence_due_s(&cadence), now_s + 600);
 }
 
+static void first_batches_are_not_overdue(void **state) {
+    struct cadence cadence = {0};
+    int64_t time_s = START_S - 3600;
+
+    (void)state;
+    for (int64_t now_s = START_S; now_s < START_S + 400; now_s += 100) {
+        cadence_note_input(&cadence, now_s);
+        for (; time_s < now_s; time_s++) {
+            cadence_note_time(&cadence, time_s, now_s);
+        }
+        assert_false(cadence_is_overdue(&cadence, now_s + 100));
+    }
+    assert_int_equal(cadence_due_s(&cadence), time_s + 1000);
+}
+
 static void wrong_clock_is_judged_by_arrivals(void **state) {
     static const int64_t offsets_s[] = {-START_S + 1, -5 * 3600, 7200, START_S};
 
@@ -577,6 +592,7 @@ int main(void) {
     ROWS_TEST(&rows, slow_device_is_silent_after_a_sweep);
     ROWS_TEST(&rows, repeated_row_does_not_revive_a_restored_device);
     ROWS_TEST(&rows, long_pause_is_forgotten);
+    ROWS_TEST(&rows, first_batches_are_not_overdue);
     ROWS_TEST(&rows, wrong_clock_is_judged_by_arrivals);
     ROWS_TABLE(&rows, late_rows_are_counted, deliveries);
     ROWS_TEST(&rows, backlog_of_a_pause_is_not_late);
