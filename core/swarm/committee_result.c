@@ -41,11 +41,11 @@ static uint32_t count_contributors(const uint8_t *result) {
     return count;
 }
 
-static int lists_contributor(const uint8_t *result, uint32_t number) {
+int qres_committee_lists(const uint8_t *result, uint32_t contributor) {
     for (size_t i = 0; i < qres_load16(result + RESULT_AT_RUNS); i++) {
         const uint8_t *run = result + RESULT_HEADER_SIZE + i * RESULT_RUN_SIZE;
 
-        if (number - qres_load32(run) <= run[4]) {
+        if (contributor - qres_load32(run) <= run[4]) {
             return 1;
         }
     }
@@ -191,7 +191,7 @@ void qres_committee_adopt(struct qres_committee *member,
     member->events |= QRES_COMMITTEE_MODEL | QRES_COMMITTEE_UNSAVED;
     if (member->has_submission && member->submitted_height != 0 &&
         member->submitted_height <= member->height &&
-        lists_contributor(result, self->number)) {
+        qres_committee_lists(result, self->number)) {
         member->has_submission = 0;
         member->events |= QRES_COMMITTEE_INCLUDED;
     }

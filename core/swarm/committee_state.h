@@ -62,12 +62,14 @@ struct committee_peer {
     struct qres_certificate certificate;
     struct qres_address address; /* zeros if it has sent nothing */
     uint8_t strikes;             /* failures as the source of a result */
+    uint8_t is_repeating;        /* its last two updates have the same change */
     uint32_t number;
     uint32_t heard; /* step of its last datagram, plus 1 */
     struct {
         uint32_t served; /* bytes of objects */
         uint32_t hinted; /* bytes of addresses */
         uint16_t held;   /* bytes of its update, which is valid if complete */
+        uint16_t height; /* low bits, of the result that its sender held */
         uint8_t is_timely;
         uint8_t is_wanted;  /* the update is being fetched from a proposer */
         uint8_t is_pinned;  /* the entry is in use */
@@ -360,7 +362,11 @@ const uint8_t *qres_committee_update(const struct qres_committee *member,
 /* Appends the next piece of a peer's update, or returns 0. */
 int qres_committee_collect(struct qres_committee *member,
                            struct committee_peer *peer,
-                           const struct committee_piece *piece);
+                           const struct committee_piece *piece,
+                           uint32_t sender_height);
+/* Whether the member's result may already include a peer's update (2.1). */
+int qres_committee_is_outdated(const struct qres_committee *member,
+                               const struct committee_peer *peer);
 void qres_committee_run_update(struct qres_committee *member);
 void qres_committee_on_push(struct qres_committee *member,
                             const struct committee_message *message);
@@ -391,6 +397,7 @@ qres_committee_layout(const struct qres_training *training, size_t runs);
 struct committee_layout
 qres_committee_layout_of(const struct qres_committee *member,
                          const uint8_t *result);
+int qres_committee_lists(const uint8_t *result, uint32_t contributor);
 /* Checks the header and the runs of a result, which may lack coefficients. */
 int qres_committee_is_well_formed(const struct qres_committee *member,
                                   const uint8_t *result, size_t size);

@@ -25,6 +25,15 @@ const uint8_t *qres_committee_update(const struct qres_committee *member,
                : NULL;
 }
 
+int qres_committee_is_outdated(const struct qres_committee *member,
+                               const struct committee_peer *peer) {
+    return !member->config.training.is_masked && peer->is_repeating &&
+           member->height != 0 &&
+           peer->step.height != (uint16_t)member->height &&
+           qres_committee_lists(committee_view(member, AREA_RESULT),
+                                peer->number);
+}
+
 static size_t unsigned_update_size(const struct qres_committee *member) {
     return committee_update_size(&member->config.training) -
            QRES_SIGNATURE_SIZE;
@@ -82,10 +91,12 @@ static void sign_submission(struct qres_committee *member) {
     size_t size = unsigned_update_size(member);
     uint8_t text[COMMITTEE_SIGNED_SIZE];
 
+    self->is_repeating = member->submitted_height != 0;
     memcpy(update, committee_view(member, AREA_SUBMISSION), size);
     make_update_text(member, self->number, update, text);
     signer->sign(signer->context, text, sizeof text, update + size);
     self->step.held = (uint16_t)(size + QRES_SIGNATURE_SIZE);
+    self->step.height = (uint16_t)member->height;
     self->step.is_timely = 1;
     step->has_update = 1;
     if (step->rank != RANK_NONE) {
@@ -122,6 +133,7 @@ static void push_update(struct qres_committee *member, const uint8_t *update,
 }
 
 void qres_committee_run_update(struct qres_committee *member) {
+    const struct committee_peer *self = committee_view(member, AREA_PEERS);
     const struct committee_step *step = &member->step;
     const uint8_t *update;
 
@@ -135,8 +147,9 @@ void qres_committee_run_update(struct qres_committee *member) {
                               qres_committee_time(member, PHASE_SEND))) {
         sign_submission(member);
     }
-    update = qres_committee_update(member, committee_view(member, AREA_PEERS));
-    if (!step->has_update || update == NULL) {
+    update = qres_committee_update(member, self);
+    if (!step->has_update || update == NULL ||
+        qres_committee_is_outdated(member, self)) {
         return;
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
@@ -183,9 +196,21 @@ static int is_valid_update(struct qres_committee *member,
                           sizeof text, update + unsigned_update_size(member));
 }
 
+/* Whether a piece equals the bytes that it replaces, except for a signature. */
+static int is_repeated_piece(const struct qres_committee *member,
+                             const uint8_t *update,
+                             const struct committee_piece *piece) {
+    size_t size = unsigned_update_size(member);
+    size_t rest = piece->offset < size ? size - piece->offset : 0;
+
+    return memcmp(update + piece->offset, piece->bytes,
+                  piece->count < rest ? piece->count : rest) == 0;
+}
+
 int qres_committee_collect(struct qres_committee *member,
                            struct committee_peer *peer,
-                           const struct committee_piece *piece) {
+                           const struct committee_piece *piece,
+                           uint32_t sender_height) {
     size_t size = committee_update_size(&member->config.training);
     uint8_t *update = committee_area(member, AREA_UPDATES);
 
@@ -194,6 +219,8 @@ int qres_committee_collect(struct qres_committee *member,
         return 0;
     }
     update += update_offset(member, peer);
+    peer->is_repeating = (piece->offset == 0 || peer->is_repeating) &&
+                         is_repeated_piece(member, update, piece);
     memcpy(update + piece->offset, piece->bytes, piece->count);
     peer->step.held = (uint16_t)(piece->offset + piece->count);
     if (peer->step.held == size && !is_valid_update(member, peer, update)) {
@@ -202,6 +229,7 @@ int qres_committee_collect(struct qres_committee *member,
         return 0;
     }
     if (peer->step.held == size) {
+        peer->step.height = (uint16_t)sender_height;
         member->step.updates++;
     }
     return 1;
@@ -220,7 +248,8 @@ void qres_committee_on_push(struct qres_committee *member,
         return;
     }
     /* An author with two updates must not displace the proposed one. */
-    if (!peer->step.is_wanted && qres_committee_collect(member, peer, &piece)) {
+    if (!peer->step.is_wanted &&
+        qres_committee_collect(member, peer, &piece, message->height)) {
         peer->step.is_timely |=
             peer->step.held == size &&
             member->now_us < qres_committee_time(member, PHASE_TIMELY);

@@ -128,6 +128,11 @@ static int is_other_update(struct qres_committee *member,
                                  qres_load32(proposal_entry(member, index) + 4);
 }
 
+static int is_expected(const struct qres_committee *member,
+                       const struct committee_peer *peer) {
+    return peer->step.is_timely && !qres_committee_is_outdated(member, peer);
+}
+
 static int is_acceptable_list(struct qres_committee *member, size_t count) {
     const struct qres_training *training = &member->config.training;
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
@@ -143,11 +148,11 @@ static int is_acceptable_list(struct qres_committee *member, size_t count) {
             return 0;
         }
         previous = number;
-        listed += peer != NULL && peer->step.is_timely &&
+        listed += peer != NULL && is_expected(member, peer) &&
                   !is_other_update(member, peer, i);
     }
     for (uint32_t i = 0; i < member->peer_count; i++) {
-        timely += peers[i].step.is_timely;
+        timely += (size_t)is_expected(member, &peers[i]);
     }
     return count >= committee_quorum(training) &&
            timely - listed <= training->faults + timely / 8;
@@ -322,6 +327,7 @@ static size_t sort_authors(struct qres_committee *member) {
         size_t at = count;
 
         if (qres_committee_update(member, &peers[i]) == NULL ||
+            qres_committee_is_outdated(member, &peers[i]) ||
             qres_committee_is_revoked(member, peers[i].number)) {
             continue;
         }

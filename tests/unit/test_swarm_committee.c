@@ -191,6 +191,69 @@ static void replaced_submission_stays_pending(void **state) {
     assert_true(status_of(2).has_submission);
 }
 
+/* Some of seven nodes sign in step 1 before they have the result of step 0. */
+static const struct late_case {
+    const char *name;
+    uint8_t late;   /* one bit per node; node 1 proposes in step 1 */
+    uint8_t phases; /* of step 1 without that result */
+} late_cases[] = {
+    {"late contributor counts once", 0x10, 8},
+    {"late voter counts once", 0x04, 8},
+    {"late proposer counts once", 0x02, 8},
+    {"three late contributors count once", 0x70, 8},
+    {"contributor without the result counts once", 0x10, NET_STEP},
+};
+
+/* Runs step 0. Only the nodes that receive its result submit again. */
+static void withhold_first_result(uint8_t late) {
+    open_swarm(7);
+    drop(PIECE, ALL, late);
+    net_step(&net);
+    assert_int_equal(contributors_of(0), 0x7f);
+    for (unsigned i = 0; i < 7; i++) {
+        if ((late >> i & 1) == 0) {
+            assert_int_equal(net_submit(&nodes[i], 12), 0);
+        }
+    }
+}
+
+static void check_late_result(void **state) {
+    const struct late_case *row = *state;
+
+    withhold_first_result(row->late);
+    net_run(&net, row->phases);
+    drop(0, 0, 0);
+    net_run(&net, NET_STEP - row->phases);
+    assert_int_equal(model_of(0).step, 1);
+    assert_int_equal(contributors_of(0), 0x7f & ~row->late);
+    net_step(&net);
+    expect_result(2, 0x7f);
+}
+
+static void new_change_of_a_late_member_counts(void **state) {
+    (void)state;
+    withhold_first_result(0x10);
+    assert_int_equal(net_submit(&nodes[4], 12), 0);
+    net_run(&net, 8);
+    drop(0, 0, 0);
+    net_run(&net, NET_STEP - 8);
+    expect_result(1, 0x7f);
+}
+
+static void outdated_update_is_not_retransmitted(void **state) {
+    (void)state;
+    withhold_first_result(0x10);
+    net_run(&net, 4);
+    drop(0, 0x10, ALL);
+    net_run(&net, 1);
+    drop(PUSH, 0x10, ALL);
+    net_run(&net, 24);
+    assert_true(nodes[4].events & QRES_COMMITTEE_INCLUDED);
+    drop(0, 0, 0);
+    net_run(&net, NET_STEP - 29);
+    assert_int_equal(contributors_of(0), 0x6f);
+}
+
 static void open_masked_swarm(unsigned count) {
     open_swarm(0);
     for (unsigned i = 0; i < count; i++) {
@@ -922,6 +985,9 @@ int main(void) {
     ROWS_TEST(&rows, steps_add_the_mean_and_momentum);
     ROWS_TEST(&rows, submissions_wait_for_a_quorum);
     ROWS_TEST(&rows, replaced_submission_stays_pending);
+    ROWS_TABLE(&rows, check_late_result, late_cases);
+    ROWS_TEST(&rows, new_change_of_a_late_member_counts);
+    ROWS_TEST(&rows, outdated_update_is_not_retransmitted);
     ROWS_TEST(&rows, masked_step_needs_equal_changes);
     ROWS_TEST(&rows, masked_mean_counts_once);
     ROWS_TEST(&rows, late_result_includes_a_masked_mean);
