@@ -69,7 +69,7 @@ struct committee_peer {
         uint32_t served; /* bytes of objects */
         uint32_t hinted; /* bytes of addresses */
         uint16_t held;   /* bytes of its update, which is valid if complete */
-        uint16_t height; /* low bits, of the result that its sender held */
+        uint16_t height; /* low bits, of the result that its author held */
         uint8_t is_timely;
         uint8_t is_wanted;  /* the update is being fetched from a proposer */
         uint8_t is_pinned;  /* the entry is in use */
@@ -362,8 +362,7 @@ const uint8_t *qres_committee_update(const struct qres_committee *member,
 /* Appends the next piece of a peer's update, or returns 0. */
 int qres_committee_collect(struct qres_committee *member,
                            struct committee_peer *peer,
-                           const struct committee_piece *piece,
-                           uint32_t sender_height);
+                           const struct committee_piece *piece);
 /* Whether the member's result may already include a peer's update (2.1). */
 int qres_committee_is_outdated(const struct qres_committee *member,
                                const struct committee_peer *peer);

@@ -209,8 +209,7 @@ static int is_repeated_piece(const struct qres_committee *member,
 
 int qres_committee_collect(struct qres_committee *member,
                            struct committee_peer *peer,
-                           const struct committee_piece *piece,
-                           uint32_t sender_height) {
+                           const struct committee_piece *piece) {
     size_t size = committee_update_size(&member->config.training);
     uint8_t *update = committee_area(member, AREA_UPDATES);
 
@@ -219,7 +218,9 @@ int qres_committee_collect(struct qres_committee *member,
         return 0;
     }
     update += update_offset(member, peer);
-    peer->is_repeating = (piece->offset == 0 || peer->is_repeating) &&
+    /* A proposer that serves an update must not be able to outdate it. */
+    peer->is_repeating = !peer->step.is_wanted &&
+                         (piece->offset == 0 || peer->is_repeating) &&
                          is_repeated_piece(member, update, piece);
     memcpy(update + piece->offset, piece->bytes, piece->count);
     peer->step.held = (uint16_t)(piece->offset + piece->count);
@@ -229,7 +230,6 @@ int qres_committee_collect(struct qres_committee *member,
         return 0;
     }
     if (peer->step.held == size) {
-        peer->step.height = (uint16_t)sender_height;
         member->step.updates++;
     }
     return 1;
@@ -248,8 +248,8 @@ void qres_committee_on_push(struct qres_committee *member,
         return;
     }
     /* An author with two updates must not displace the proposed one. */
-    if (!peer->step.is_wanted &&
-        qres_committee_collect(member, peer, &piece, message->height)) {
+    if (!peer->step.is_wanted && qres_committee_collect(member, peer, &piece)) {
+        peer->step.height = (uint16_t)message->height;
         peer->step.is_timely |=
             peer->step.held == size &&
             member->now_us < qres_committee_time(member, PHASE_TIMELY);

@@ -225,7 +225,7 @@ static void route_piece(struct qres_committee *member,
             qres_committee_find(member, piece->subject);
 
         if (author != NULL && author->step.is_wanted &&
-            qres_committee_collect(member, author, piece, message->height)) {
+            qres_committee_collect(member, author, piece)) {
             qres_committee_settle(proposal);
         }
     } else if (piece->object == OBJECT_CERTIFICATE &&

@@ -8,15 +8,7 @@
 
 #include <stdio.h>
 
-#include "../conformance/committee_net.h"
-
-enum { QUERY = 1, STATUS, PUSH, ACK, GET, PIECE, VOTE };
-enum { RESULT, PROPOSAL, UPDATE, CERTIFICATE };
-enum { AT_BODY = 9, AT_PIECE = 18, ALL = 0xff };
-enum {
-    UPDATE_SIZE =
-        2 + QRES_CHANGE_SIZE(NET_COEFFICIENTS, 8) + QRES_SIGNATURE_SIZE
-};
+#include "committee_fixture.h"
 
 /* Offsets in a result with one run of contributors. */
 enum {
@@ -26,97 +18,7 @@ enum {
     RESULT_SIZE = AT_VOTES + 3 * VOTE_SIZE + 4 * NET_COEFFICIENTS
 };
 
-/* Drops the matching datagrams, or flips bits in them. */
-struct fault {
-    uint8_t type; /* 0: any */
-    uint8_t from; /* one bit per node */
-    uint8_t to;
-    uint8_t object; /* of a PIECE */
-    uint8_t at;
-    uint8_t flip; /* 0: drop */
-};
-
-static struct committee_net net;
-static struct net_node *const nodes = net.nodes;
-static struct fault fault;
-static unsigned votes[NET_NODES_MAX]; /* received from others */
-static unsigned pieces[CERTIFICATE + 1];
-static uint8_t updates[NET_NODES_MAX][UPDATE_SIZE]; /* last sent */
 static uint8_t saved[NET_SAVED_SIZE];
-
-static int apply_fault(void *context, struct net_datagram *datagram) {
-    uint8_t *bytes = datagram->bytes;
-
-    (void)context;
-    votes[datagram->to] += bytes[0] == VOTE && datagram->size > AT_BODY;
-    if (bytes[0] == PIECE) {
-        pieces[bytes[AT_BODY]]++;
-    } else if (bytes[0] == PUSH) {
-        memcpy(updates[datagram->from] + qres_load16(bytes + AT_BODY),
-               bytes + AT_BODY + 2, datagram->size - AT_BODY - 2);
-    }
-    if ((fault.from >> datagram->from & fault.to >> datagram->to & 1) == 0 ||
-        (fault.type != 0 && fault.type != bytes[0]) ||
-        (fault.type == PIECE && fault.object != bytes[AT_BODY])) {
-        return 1;
-    }
-    bytes[fault.at] ^= fault.flip;
-    return fault.flip != 0;
-}
-
-static void drop(uint8_t type, uint8_t from, uint8_t to) {
-    fault = (struct fault){.type = type, .from = from, .to = to};
-}
-
-static void open_swarm(unsigned count) {
-    net_open(&net, count);
-    net.filter = apply_fault;
-    drop(0, 0, 0);
-    memset(votes, 0, sizeof votes);
-    memset(pieces, 0, sizeof pieces);
-}
-
-static struct qres_committee_model model_of(unsigned node) {
-    struct qres_committee_model model;
-
-    (void)qres_committee_get_model(nodes[node].member, &model);
-    return model;
-}
-
-static struct qres_committee_status status_of(unsigned node) {
-    struct qres_committee_status status;
-
-    qres_committee_get_status(nodes[node].member, &status);
-    return status;
-}
-
-/* One bit per node; 0 without a model. */
-static unsigned contributors_of(unsigned node) {
-    unsigned set = 0;
-
-    for (uint32_t i = 0; i < model_of(node).contributors; i++) {
-        set |= 1u << (qres_committee_contributor(nodes[node].member, i) - 1);
-    }
-    return set;
-}
-
-/* All running nodes hold the same result. */
-static void expect_result(uint32_t step, unsigned contributors) {
-    const struct qres_committee_model expected = model_of(1);
-
-    assert_int_equal(contributors_of(1), contributors);
-    assert_int_equal(expected.step, step);
-    for (unsigned i = 0; i < NET_NODES_MAX; i++) {
-        if (nodes[i].member != NULL) {
-            const struct qres_committee_model model = model_of(i);
-
-            assert_memory_equal(model.digest, expected.digest,
-                                sizeof model.digest);
-            assert_memory_equal(model.coefficients, expected.coefficients,
-                                NET_COEFFICIENTS * sizeof(int32_t));
-        }
-    }
-}
 
 static void seal_saved(size_t size) {
     qres_store32(saved + size - 4, qres_crc32c(0, saved, size - 4));
@@ -164,142 +66,6 @@ static void steps_add_the_mean_and_momentum(void **state) {
     net_step(&net);
     expect_result(2, 0x1f);
     assert_int_equal(model_of(4).coefficients[0], 36 + 36 + 18);
-}
-
-static void submissions_wait_for_a_quorum(void **state) {
-    (void)state;
-    open_swarm(4);
-    assert_int_equal(net_submit(&nodes[0], 1) | net_submit(&nodes[1], 2), 0);
-    net_run(&net, NET_STEP / 2);
-    assert_int_equal(net_submit(&nodes[3], 6), 0); /* too late for this step */
-    net_run(&net, NET_STEP / 2);
-    expect_result(0, 0);
-    net_run(&net, NET_STEP);
-    expect_result(1, 0x0b);
-    assert_int_equal(model_of(2).coefficients[0], 3);
-    assert_false(nodes[2].events & QRES_COMMITTEE_INCLUDED);
-}
-
-static void replaced_submission_stays_pending(void **state) {
-    (void)state;
-    open_swarm(4);
-    net_submit_all(&net);
-    net_run(&net, 32);
-    assert_int_equal(net_submit(&nodes[2], 100), 0);
-    net_run(&net, NET_STEP - 32);
-    assert_int_equal(model_of(2).coefficients[0], 30);
-    assert_true(status_of(2).has_submission);
-}
-
-/* Some of seven nodes sign in step 1 before they have the result of step 0. */
-static const struct late_case {
-    const char *name;
-    uint8_t late;   /* one bit per node; node 1 proposes in step 1 */
-    uint8_t phases; /* of step 1 without that result */
-} late_cases[] = {
-    {"late contributor counts once", 0x10, 8},
-    {"late voter counts once", 0x04, 8},
-    {"late proposer counts once", 0x02, 8},
-    {"three late contributors count once", 0x70, 8},
-    {"contributor without the result counts once", 0x10, NET_STEP},
-};
-
-/* Runs step 0. Only the nodes that receive its result submit again. */
-static void withhold_first_result(uint8_t late) {
-    open_swarm(7);
-    drop(PIECE, ALL, late);
-    net_step(&net);
-    assert_int_equal(contributors_of(0), 0x7f);
-    for (unsigned i = 0; i < 7; i++) {
-        if ((late >> i & 1) == 0) {
-            assert_int_equal(net_submit(&nodes[i], 12), 0);
-        }
-    }
-}
-
-static void check_late_result(void **state) {
-    const struct late_case *row = *state;
-
-    withhold_first_result(row->late);
-    net_run(&net, row->phases);
-    drop(0, 0, 0);
-    net_run(&net, NET_STEP - row->phases);
-    assert_int_equal(model_of(0).step, 1);
-    assert_int_equal(contributors_of(0), 0x7f & ~row->late);
-    net_step(&net);
-    expect_result(2, 0x7f);
-}
-
-static void new_change_of_a_late_member_counts(void **state) {
-    (void)state;
-    withhold_first_result(0x10);
-    assert_int_equal(net_submit(&nodes[4], 12), 0);
-    net_run(&net, 8);
-    drop(0, 0, 0);
-    net_run(&net, NET_STEP - 8);
-    expect_result(1, 0x7f);
-}
-
-static void outdated_update_is_not_retransmitted(void **state) {
-    (void)state;
-    withhold_first_result(0x10);
-    net_run(&net, 4);
-    drop(0, 0x10, ALL);
-    net_run(&net, 1);
-    drop(PUSH, 0x10, ALL);
-    net_run(&net, 24);
-    assert_true(nodes[4].events & QRES_COMMITTEE_INCLUDED);
-    drop(0, 0, 0);
-    net_run(&net, NET_STEP - 29);
-    assert_int_equal(contributors_of(0), 0x6f);
-}
-
-static void open_masked_swarm(unsigned count) {
-    open_swarm(0);
-    for (unsigned i = 0; i < count; i++) {
-        nodes[i].config.training.is_masked = 1;
-        net_start(&nodes[i]);
-    }
-}
-
-static void masked_step_needs_equal_changes(void **state) {
-    (void)state;
-    open_masked_swarm(NET_SEATS);
-    net_step(&net);
-    expect_result(0, 0);
-    net_run(&net, 1);
-    net_submit_all(&net);
-    assert_int_equal(net_submit(&nodes[3], 12), 0);
-    net_run(&net, NET_STEP);
-    assert_int_equal(model_of(2).coefficients[0], 12);
-}
-
-/* Three nodes miss the step, and would suffice to certify the next one. */
-static void masked_mean_counts_once(void **state) {
-    (void)state;
-    open_masked_swarm(7);
-    drop(PUSH, 0x70, ALL);
-    for (unsigned i = 0; i < 7; i++) {
-        assert_int_equal(net_submit(&nodes[i], 12), 0);
-    }
-    net_run(&net, NET_STEP);
-    drop(0, 0, 0);
-    net_run(&net, 2 * NET_STEP);
-    expect_result(0, 0x0f);
-}
-
-static void late_result_includes_a_masked_mean(void **state) {
-    (void)state;
-    open_masked_swarm(5);
-    drop(PIECE, ALL, 0x10);
-    for (unsigned i = 0; i < 5; i++) {
-        assert_int_equal(net_submit(&nodes[i], 12), 0);
-    }
-    net_run(&net, NET_STEP + 1);
-    assert_false(nodes[4].events & QRES_COMMITTEE_INCLUDED);
-    drop(0, 0, 0);
-    net_run(&net, NET_STEP);
-    assert_true(nodes[4].events & QRES_COMMITTEE_INCLUDED);
 }
 
 /* ---- votes --------------------------------------------------------------- */
@@ -983,14 +749,6 @@ int main(void) {
 
     ROWS_TEST(&rows, committee_slides_over_all_seats);
     ROWS_TEST(&rows, steps_add_the_mean_and_momentum);
-    ROWS_TEST(&rows, submissions_wait_for_a_quorum);
-    ROWS_TEST(&rows, replaced_submission_stays_pending);
-    ROWS_TABLE(&rows, check_late_result, late_cases);
-    ROWS_TEST(&rows, new_change_of_a_late_member_counts);
-    ROWS_TEST(&rows, outdated_update_is_not_retransmitted);
-    ROWS_TEST(&rows, masked_step_needs_equal_changes);
-    ROWS_TEST(&rows, masked_mean_counts_once);
-    ROWS_TEST(&rows, late_result_includes_a_masked_mean);
     ROWS_TABLE(&rows, check_vote, vote_cases);
     ROWS_TABLE(&rows, check_list, list_cases);
     ROWS_TEST(&rows, long_proposal_is_fetched_in_pieces);
