@@ -11,6 +11,9 @@ import struct
 import sys
 import zipfile
 from datetime import datetime
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "spec/reference"))
 
 from committee_swarm import POLICY, CommitteeSwarm
 from harness import (
@@ -25,6 +28,7 @@ from harness import (
     wait_until,
 )
 from http_api import check_answer
+from store import slot
 from vector_swarm import MODEL, Swarm, calm_readings, post_rows, receive
 
 SMALL = "--vector", "3", "--faults", "1"
@@ -245,6 +249,12 @@ def votes_only_after_a_sync(directory):
             model = swarm.common_model(QUORUM, model["step"] if model else -1)
 
 
+def saved_body(path):
+    """Empty until the save is complete: the body is written before its header."""
+    found = slot(path.read_bytes())
+    return b"" if isinstance(found, str) else found[2]
+
+
 def restart_keeps_the_model_and_the_vote(directory):
     with CommitteeSwarm(BUILD, directory, 4, *SMALL) as swarm:
         swarm.start_all(numbers=QUORUM)
@@ -252,7 +262,7 @@ def restart_keeps_the_model_and_the_vote(directory):
         model = step(swarm)
         saved = list(directory.glob("state1/swarm/*/model.?"))
         values = struct.pack("<3i", *(int(w * 2**20) for w in model["weights"]))
-        wait_until(lambda: any(values in path.read_bytes() for path in saved), "a save")
+        wait_until(lambda: any(values in saved_body(path) for path in saved), "a save")
         for number in QUORUM:
             swarm.kill(number)
         assert stored_vote(swarm, 1) > model["step"]
