@@ -28,7 +28,8 @@ EXAMPLE, NODES = (sys.argv[2], int(sys.argv[3])) if sys.argv[2:] else ("classifi
 OPTIONS = {"classifier": "--vector 52", "shards": "--vector 4232",
            "network": "--model ../initial.npz --round 10"}[EXAMPLE].split()
 STEPS = 20 if EXAMPLE == "network" else 5  # the classifier stops by itself
-SPEED = 2 if sys.argv[2:] else 4  # of the clock
+# Of the clock. A stall of several rounds may fork the model (spec/vector.md 5).
+SPEED = 2
 EXAMPLES = swarm_package.ROOT / "examples" / "python"
 PYTHON = swarm_package.find_python()
 KILLED, LATE = 2, NODES  # the killed member is one of the two contacts
