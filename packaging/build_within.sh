@@ -20,7 +20,7 @@ eval "$(dpkg-architecture -a"$architecture" -s 2>/dev/null)"
 
 emulator=
 set -- -DCMAKE_BUILD_TYPE=Release -DCMAKE_INSTALL_PREFIX=/usr \
-    -DBUILD_TESTING=OFF
+    -DBUILD_TESTING=OFF -DQRES_JOIN_SOURCES=ON
 if [ "$DEB_HOST_ARCH" != "$DEB_BUILD_ARCH" ]; then
     case $architecture in
     arm64) emulator=qemu-aarch64-static ;;

@@ -45,6 +45,7 @@ if(QRES_REUSE_BUILD)
 else()
   set(QRES_PROGRAMS ON)
   set(QRES_CHECKED OFF)
+  set(QRES_JOIN_SOURCES ON)
   set(INIH_LIBRARY "") # omits the simulator
   add_subdirectory(${tree} tree EXCLUDE_FROM_ALL)
   set(command $<TARGET_FILE:qres>)
