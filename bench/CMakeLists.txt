@@ -1,58 +1,58 @@
 # CMakeLists.txt: figures on the public sets, where they are at hand.
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
-  qres_test(bench.sets LABELS long:sets TIMEOUT 1800
+  qres_test(bench.sets LABELS bench:sets TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_sets.py
             $<TARGET_FILE:qres> --check)
-  qres_test(bench.summary LABELS long:sets TIMEOUT 1800
+  qres_test(bench.summary LABELS bench:sets TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_summary.py
             $<TARGET_FILE:qres> --check)
-  qres_test(bench.tables LABELS long:sets TIMEOUT 600
+  qres_test(bench.tables LABELS bench:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_tables.py
             $<TARGET_FILE:qres> --check)
-  qres_test(bench.exports LABELS long:sets TIMEOUT 600
+  qres_test(bench.exports LABELS bench:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_exports.py
             $<TARGET_FILE:qres>)
-  qres_test(bench.packets LABELS long:sets TIMEOUT 600
+  qres_test(bench.packets LABELS bench:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_packets.py
             $<TARGET_FILE:qres>)
 
-  qres_test(bench.uplink LABELS long:sets TIMEOUT 3600
+  qres_test(bench.uplink LABELS bench:sets TIMEOUT 3600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_uplink.py
             $<TARGET_FILE_DIR:qres>)
 
-  qres_test(bench.stream LABELS long:sets TIMEOUT 1800
+  qres_test(bench.stream LABELS bench:sets TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_stream.py
             $<TARGET_FILE:qres> --check)
 
-  qres_test(bench.bound LABELS long:sets TIMEOUT 1800
+  qres_test(bench.bound LABELS bench:sets TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_bound.py
             $<TARGET_FILE:qres> --check)
 
-  qres_test(bench.anomalies LABELS long:sets TIMEOUT 600
+  qres_test(bench.anomalies LABELS bench:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_anomalies.py
             $<TARGET_FILE:qres> --check)
 
-  qres_test(bench.anomaly_events LABELS long:sets TIMEOUT 1200
+  qres_test(bench.anomaly_events LABELS bench:sets TIMEOUT 1200
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_anomaly_events.py
             $<TARGET_FILE:qres> --check)
 
-  qres_test(bench.warnings LABELS long:sets TIMEOUT 600
+  qres_test(bench.warnings LABELS bench:sets TIMEOUT 600
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_warnings.py $<TARGET_FILE:qres>)
 
-  qres_test(bench.regimes LABELS long:sets TIMEOUT 600
+  qres_test(bench.regimes LABELS bench:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_regimes.py
             $<TARGET_FILE:qres> --check)
 
-  qres_test(bench.still LABELS long:sets TIMEOUT 600
+  qres_test(bench.still LABELS bench:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_still.py
             $<TARGET_FILE:qres> --check)
 
-  qres_test(bench.watch_low_cost LABELS long:sets TIMEOUT 1800
+  qres_test(bench.watch_low_cost LABELS bench:sets TIMEOUT 1800
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/stations/run_low_cost.py
             $<TARGET_FILE:qres> --check)
 
-  qres_test(bench.predictors LABELS long:sets TIMEOUT 600
+  qres_test(bench.predictors LABELS bench:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_predictors.py
             $<TARGET_FILE:qres> --check)
 
@@ -74,7 +74,7 @@ if(TARGET qres_host_training AND NOT CMAKE_CROSSCOMPILING)
   add_executable(train_prior train_prior.c)
   target_link_libraries(train_prior PRIVATE qres_host_training libqres qres_flags)
   if(Python3_FOUND AND TARGET qres)
-    qres_test(bench.prior LABELS long:sets TIMEOUT 1800
+    qres_test(bench.prior LABELS bench:sets TIMEOUT 1800
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_prior.py
               $<TARGET_FILE:qres> $<TARGET_FILE:train_prior>)
   endif()
@@ -86,7 +86,7 @@ if(TARGET qres_host_training AND TARGET qres_host_crypto
   add_executable(swarm_prior swarm_prior.c share.c)
   target_link_libraries(swarm_prior PRIVATE qres_host_training qres_host_crypto
     libqres qres_flags m)
-  qres_test(bench.swarm_prior LABELS long:sets TIMEOUT 600
+  qres_test(bench.swarm_prior LABELS bench:sets TIMEOUT 600
     COMMAND swarm_prior ../shared/data/jena_2016h1.csv)
 endif()
 
@@ -102,7 +102,7 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
   add_executable(merging merging.c merging_attacks.c merging_rules.c)
   target_link_libraries(merging PRIVATE libqres qres_flags m)
   if(Python3_FOUND)
-    qres_test(bench.merging LABELS long:merging TIMEOUT 600
+    qres_test(bench.merging LABELS bench:merging TIMEOUT 600
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_merging.py
               $<TARGET_FILE:merging> --check)
   endif()
@@ -115,7 +115,7 @@ if(Python3_FOUND AND TARGET qres_host_privacy AND NOT CMAKE_CROSSCOMPILING)
                              ${PROJECT_SOURCE_DIR}/core/swarm)
   target_link_libraries(noise_accuracy PRIVATE qres_host_privacy libqres
                         qres_flags m)
-  qres_test(bench.noise_accuracy LABELS long:sets TIMEOUT 600
+  qres_test(bench.noise_accuracy LABELS bench:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/run_noise_accuracy.py
             $<TARGET_FILE:noise_accuracy>)
@@ -124,7 +124,7 @@ if(Python3_FOUND AND TARGET qres_host_privacy AND NOT CMAKE_CROSSCOMPILING)
   add_executable(private_steps private_steps.c)
   target_link_libraries(private_steps PRIVATE qres_host_privacy libqres
                         qres_flags m)
-  qres_test(bench.private_training LABELS long:federated TIMEOUT 1800
+  qres_test(bench.private_training LABELS bench:federated TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/run_private_training.py
             $<TARGET_FILE:private_steps> --check)
@@ -153,7 +153,7 @@ if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
 endif()
 
 if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
-  qres_test(bench.bottleneck LABELS long:sets TIMEOUT 600
+  qres_test(bench.bottleneck LABELS bench:sets TIMEOUT 600
     COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/run_bottleneck.py
             $<TARGET_FILE:qres> --check)
@@ -172,7 +172,7 @@ endif()
 if(Python3_FOUND AND TARGET qres_host_hourly AND NOT CMAKE_CROSSCOMPILING)
   add_executable(forecast_fleet forecast_fleet.c)
   target_link_libraries(forecast_fleet PRIVATE qres_host_hourly qres_flags)
-  qres_test(bench.forecast LABELS long:sets TIMEOUT 1800
+  qres_test(bench.forecast LABELS bench:sets TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_forecast.py
             $<TARGET_FILE:forecast_fleet> --check)
 endif()
@@ -187,7 +187,7 @@ endif()
 
 # Swarms of 1,000 to 10,000 nodes.
 if(Python3_FOUND AND TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
-  qres_test(bench.scale LABELS long:scale TIMEOUT 7200
+  qres_test(bench.scale LABELS bench:scale TIMEOUT 7200
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_scale.py
             $<TARGET_FILE:qres-sim>)
 endif()
@@ -196,11 +196,11 @@ endif()
 if(Python3_FOUND AND TARGET qresd AND TARGET libqres_shared
    AND CMAKE_SYSTEM_NAME STREQUAL Linux AND NOT CMAKE_CROSSCOMPILING
    AND NOT QRES_SANITIZE)
-  qres_test(bench.federated LABELS long:federated TIMEOUT 1800
+  qres_test(bench.federated LABELS bench:federated TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_federated.py
             ${PROJECT_BINARY_DIR} --check)
   # Also skipped without the dataset in $QRES_HAPT.
-  qres_test(bench.large_models LABELS long:federated TIMEOUT 1800
+  qres_test(bench.large_models LABELS bench:federated TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_federated.py
             ${PROJECT_BINARY_DIR} --large --check)
 endif()
@@ -208,17 +208,17 @@ endif()
 # The recorder beside VictoriaMetrics and InfluxDB; skipped without them.
 if(Python3_FOUND AND TARGET qresd AND CMAKE_SYSTEM_NAME STREQUAL Linux
    AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
-  qres_test(bench.ingest LABELS long:ingest TIMEOUT 1800
+  qres_test(bench.ingest LABELS bench:ingest TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_ingest.py
             ${PROJECT_BINARY_DIR} --check)
-  qres_test(bench.forward LABELS long:forward TIMEOUT 1800
+  qres_test(bench.forward LABELS bench:forward TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_forward.py
             ${PROJECT_BINARY_DIR})
-  qres_test(bench.sensor_check LABELS long:ingest TIMEOUT 1800
+  qres_test(bench.sensor_check LABELS bench:ingest TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/run_sensor_check.py ${PROJECT_BINARY_DIR})
   if(TARGET qres_host_fleet)
-    qres_test(bench.evolution LABELS long:sets TIMEOUT 1800
+    qres_test(bench.evolution LABELS bench:sets TIMEOUT 1800
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_evolution.py ${PROJECT_BINARY_DIR}
               --check)
   endif()

@@ -70,18 +70,20 @@ endfunction()
 # qres_test(name GROUP group [LABELS label...] [NEEDS target...]
 #           [TIMEOUT seconds] COMMAND program [arg...])
 #
-# A test with a label long:NAME has no group. The group builds the targets that
-# COMMAND names, and those in NEEDS. The group sanitize also reruns main, except
-# tests whose label `check` marks them as independent of the build. A test of
-# extended or sanitize is also in the group of its area, such as extended-swarm.
+# The group builds the targets that COMMAND names, and those in NEEDS. The group
+# sanitize also reruns main, except tests whose label `check` marks them as
+# independent of the build. A test of extended or sanitize is also in the group
+# of its area, such as extended-swarm. A test with a label long:NAME, soak:NAME
+# or bench:NAME has no group, and belongs to the ./check option of that name.
 function(qres_test name)
   cmake_parse_arguments(test "" "GROUP;TIMEOUT" "LABELS;NEEDS;COMMAND" ${ARGN})
   if(test_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "test ${name}: unknown ${test_UNPARSED_ARGUMENTS}")
   endif()
-  if(test_LABELS MATCHES "(^|;)long:")
+  if(test_LABELS MATCHES "(^|;)(long|soak|bench):")
     if(test_GROUP)
-      message(FATAL_ERROR "test ${name} has both a GROUP and a long: label")
+      message(FATAL_ERROR "test ${name} has both a GROUP and a "
+                          "${CMAKE_MATCH_2}: label")
     endif()
   elseif(test_GROUP IN_LIST test_groups)
     set(groups ${test_GROUP})
@@ -121,6 +123,10 @@ function(qres_test name)
     endif()
     string(PREPEND test_COMMAND
            "${Python3_EXECUTABLE};-IS;${PROJECT_SOURCE_DIR}/tools/cpu_time.py;")
+    if(QRES_SANITIZE OR NOT test_GROUP)
+      string(PREPEND test_COMMAND
+             "${PROJECT_SOURCE_DIR}/tools/unless_passed.sh;${name};")
+    endif()
   endif()
   add_test(NAME ${name} COMMAND ${test_COMMAND}
            WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
@@ -132,4 +138,15 @@ function(qres_test name)
     set_tests_properties(${name} PROPERTIES COST ${test_cost_${name}})
   endif()
   set_property(GLOBAL APPEND PROPERTY qres_tests ${name})
+endfunction()
+
+# qres_sized_test(name label long_size soak_size program [argument...])
+#
+# Registers long.NAME and soak.NAME, in which the respective size, such as a
+# number of seeds or kills, replaces {size}.
+function(qres_sized_test name label long_size soak_size)
+  string(REPLACE {size} ${long_size} command "${ARGN}")
+  qres_test(long.${name} LABELS long:${label} COMMAND ${command})
+  string(REPLACE {size} ${soak_size} command "${ARGN}")
+  qres_test(soak.${name} LABELS soak:${label} TIMEOUT 86400 COMMAND ${command})
 endfunction()

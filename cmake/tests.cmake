@@ -115,8 +115,9 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
     foreach(source ${unit_tests})
       add_unit_test(${source})
     endforeach()
-    qres_test(long.uplink_links LABELS long:uplink TIMEOUT 3600 COMMAND
-      ${CMAKE_COMMAND} -E env UPLINK_SEEDS=100 $<TARGET_FILE:test_host_uplink_links>)
+    qres_sized_test(uplink_links uplink 10 100
+      ${CMAKE_COMMAND} -E env UPLINK_SEEDS={size}
+      $<TARGET_FILE:test_host_uplink_links>)
     target_sources(test_prior PRIVATE bench/share.c)
     target_include_directories(test_prior PRIVATE bench)
     # Once more, as a firmware may compile windows (qres/window.h).

@@ -24,3 +24,5 @@ foreach(command exact check)
   qres_test(long.firmware.${command} LABELS long:firmware TIMEOUT 3600
     COMMAND ${report} ${command})
 endforeach()
+set_tests_properties(long.firmware.gate long.firmware.exact long.firmware.check
+  PROPERTIES RESOURCE_LOCK firmware_build)

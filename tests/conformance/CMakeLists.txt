@@ -49,11 +49,10 @@ set_tests_properties(amalgamate PROPERTIES FIXTURES_SETUP amalgamation)
 #   rv32             armhf for 32 bits and small tables, wasm32 for no system
 #   riscv64          aarch64
 #   ppc32            s390x for the order of bytes, i386 for 32 bits
-#   cortex-m0, -m3   the same; firmware.gate runs core on a Cortex-M3, and
-#                    matrix.cortex-m0.core compiles it
+#   cortex-m3        cortex-m0; firmware.gate also runs core on a Cortex-M3
 #   cortex-m4, -m33  armhf, which has their instructions for signals
 #   wasm32-O2        i386 for the scalar code in 32 bits
-set(daily i386-O1 aarch64-O1 armhf-Os s390x-O1 wasm32-simd-O2)
+set(daily i386-O1 aarch64-O1 armhf-Os cortex-m0-Os s390x-O1 wasm32-simd-O2)
 function(add_matrix_test name)
   qres_test(matrix.${name} GROUP firmware LABELS matrix
     COMMAND ${matrix} ${matrix_options} ${ARGN})
@@ -80,11 +79,6 @@ foreach(target ${targets})
       ${matrix_options} run ${target})
   endif()
 endforeach()
-
-add_matrix_test(cortex-m0.core --build ${single} --single-file ${single}/qres.c
-  core cortex-m0-Os)
-set_tests_properties(matrix.cortex-m0.core PROPERTIES
-  FIXTURES_REQUIRED amalgamation)
 
 foreach(target x86-64-gcc-O2 x86-64-clang-O2)
   qres_test(amalgamation.${target} LABELS long:matrix COMMAND ${matrix}

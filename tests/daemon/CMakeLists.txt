@@ -21,9 +21,17 @@ endfunction()
 
 # long_recorder_test(name label script [argument...])
 function(long_recorder_test name label script)
-  qres_test(long.${name} LABELS long:${label} TIMEOUT 21600
+  qres_test(long.${name} LABELS long:${label}
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script}
             ${PROJECT_BINARY_DIR} ${ARGN})
+endfunction()
+
+# sized_recorder_test(name label script long_size soak_size [case...]): the
+# script's first argument is a number of kills or seeds, or a stride.
+function(sized_recorder_test name label script long_size soak_size)
+  qres_sized_test(${name} ${label} ${long_size} ${soak_size}
+    ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script}
+    ${PROJECT_BINARY_DIR} {size} ${ARGN})
 endfunction()
 
 # add_faulty_program(name program source function...): a copy of the program in
@@ -47,11 +55,11 @@ recorder_test(durability GROUP extended ARGS 12)
 recorder_test(uplinks GROUP peers)
 recorder_test(uplink_times GROUP main)
 recorder_test(uplink_journal GROUP peers ARGS 6)
-long_recorder_test(recorder recorder test_recorder.py 1000
+sized_recorder_test(recorder recorder test_recorder.py 100 1000
   loses_nothing_when_killed reads_each_line_once gathers_each_line_once
   keeps_all_when_power_fails codes_old_days_anew)
 long_recorder_test(durability durability test_durability.py 1)
-long_recorder_test(uplink_journal uplink-journal test_uplink_journal.py 200)
+sized_recorder_test(uplink_journal uplink-journal test_uplink_journal.py 40 200)
 if(NOT http_server)
   set_property(TEST daemon.predictive APPEND PROPERTY ENVIRONMENT QRES_NO_HTTP=1)
 endif()
@@ -67,8 +75,8 @@ if(mosquitto)
     recorder_tests(peers rules)
   endif()
   recorder_test(uplink_acceptance GROUP firmware ARGS 2)
-  long_recorder_test(uplink.acceptance uplink test_uplink_acceptance.py 60)
-  long_recorder_test(mqtt mqtt test_mqtt_delivery.py 1000
+  sized_recorder_test(uplink.acceptance uplink test_uplink_acceptance.py 8 60)
+  sized_recorder_test(mqtt mqtt test_mqtt_delivery.py 100 1000
     kills_lose_and_duplicate_nothing keeps_alive_between_rare_syncs
     small_mqtt_5_window_does_not_limit_the_rate)
 endif()
@@ -89,17 +97,18 @@ if(sodium)
   recorder_tests(extended privacy committee_privacy links fleet neighbours)
   long_recorder_test(sybils sybils test_reputation.py long)
   long_recorder_test(masked masked test_masked.py long)
-  long_recorder_test(links links test_links.py 1000)
-  long_recorder_test(wire links measure_links.py 8 100)
+  sized_recorder_test(links links test_links.py 100 1000)
+  qres_test(bench.wire LABELS bench:links COMMAND ${Python3_EXECUTABLE}
+    tests/daemon/measure_links.py ${PROJECT_BINARY_DIR} 8 100)
   long_recorder_test(neighbours neighbours test_neighbours.py long)
-  long_recorder_test(member member test_member.py 1000)
+  sized_recorder_test(member member test_member.py 100 1000)
 endif()
 
 if(http_server)
   recorder_tests(main query series_storage web orphans)
   recorder_tests(extended compaction_transforms webhooks http_readers)
   recorder_tests(peers influx http_clients)
-  long_recorder_test(influx influx test_influx.py 1000
+  sized_recorder_test(influx influx test_influx.py 100 1000
     kills_lose_and_duplicate_nothing)
   recorder_test(merge GROUP extended)
   long_recorder_test(merge durability test_merge.py 1)
@@ -114,7 +123,7 @@ if(http_server)
     recorder_test(into_reference GROUP peers)
     long_recorder_test(into durability test_into.py 1000)
     recorder_test(storage_model GROUP extended ARGS 1)
-    long_recorder_test(storage_model storage-model test_storage_model.py 200)
+    sized_recorder_test(storage_model storage-model test_storage_model.py 10 200)
     recorder_test(influxql GROUP main)
     recorder_test(influxql_databases GROUP main)
     recorder_test(rollups GROUP extended)
@@ -192,7 +201,7 @@ endif()
 if(curl AND mosquitto AND http_server)
   recorder_test(forward GROUP extended)
   recorder_tests(peers forward_databases forward_fields forward_mqtt)
-  long_recorder_test(forward.kills forward test_forward.py 500
+  sized_recorder_test(forward.kills forward test_forward.py 60 500
     kills_lose_and_duplicate_nothing)
   long_recorder_test(forward.sites forward test_forward_mqtt.py
     twenty_gateways_survive_restarts)

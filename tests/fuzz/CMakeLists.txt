@@ -1,7 +1,7 @@
 # CMakeLists.txt: fuzz targets; their corpora are replayed with sanitizers.
 #
 # fuzz_<name>.c is a target and corpus/<name>/ its corpus. Without libFuzzer
-# it is replayed only; with QRES_FUZZ, `check --long` also runs each target
+# it is replayed only; with QRES_FUZZ, `check --soak` also runs each target
 # QRES_FUZZ_SECONDS long (600) under its own label.
 if(NOT hosted OR CMAKE_CROSSCOMPILING)
   return()
@@ -99,7 +99,7 @@ foreach(source ${targets})
     add_executable(${target} ${source})
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
     link_target(${target} "${library}")
-    qres_test(long.fuzz.${name} LABELS long:fuzz-${name} TIMEOUT 90000
+    qres_test(soak.fuzz.${name} LABELS soak:fuzz-${name} TIMEOUT 90000
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_fuzz.sh
               $<TARGET_FILE:${target}> ${corpus})
   endif()

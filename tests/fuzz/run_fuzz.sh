@@ -31,7 +31,7 @@ table=build/corpus/results.md
 [ -e $table ] || cat >$table <<'END'
 # Fuzzing results
 
-Written by `tests/fuzz/run_fuzz.sh`, which `./check --long` runs.
+Written by `tests/fuzz/run_fuzz.sh`, which `./check --soak` runs.
 
 Each row is the latest recorded libFuzzer run of one target. *Edges* is the number
 of control-flow edges covered. *Findings* shows the first error reported, if any.

@@ -26,7 +26,8 @@ target_link_libraries(mutate PRIVATE qres_host_library qres_flags)
 foreach(way decoder restore)
   qres_test(property.mutate.${way} GROUP main
     COMMAND mutate ${way} 6000)
-  qres_test(long.mutate.${way} LABELS long:mutate TIMEOUT 7200
+  qres_test(long.mutate.${way} LABELS long:mutate COMMAND mutate ${way} 100000)
+  qres_test(bench.mutate.${way} LABELS bench:mutate
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_mutate.sh $<TARGET_FILE:mutate>
             ${way})
 endforeach()
@@ -52,9 +53,9 @@ qres_test(long.stream_faults LABELS long:stream_faults TIMEOUT 3600
   COMMAND stream_faults 1000000)
 
 if(TARGET test_host_uplink_timeline) # requires cmocka
-  qres_test(long.uplink_times LABELS long:uplink_times TIMEOUT 3600
-    COMMAND ${CMAKE_COMMAND} -E env UPLINK_SEEDS=20000
-            $<TARGET_FILE:test_host_uplink_timeline>)
+  qres_sized_test(uplink_times uplink_times 2000 200000
+    ${CMAKE_COMMAND} -E env UPLINK_SEEDS={size}
+    $<TARGET_FILE:test_host_uplink_timeline>)
 endif()
 
 add_executable(lattices lattices.c)
@@ -72,22 +73,20 @@ add_executable(related related.c)
 target_link_libraries(related PRIVATE libqres qres_flags m)
 target_include_directories(related PRIVATE ${PROJECT_SOURCE_DIR}/tests/support)
 qres_test(property.related GROUP extended COMMAND related ${relations})
-qres_test(long.related LABELS long:related TIMEOUT 7200 COMMAND related 100000)
+qres_sized_test(related related 2000 100000 related {size})
 
 add_executable(programs programs.c)
 target_link_libraries(programs PRIVATE libqres qres_flags)
 target_include_directories(programs PRIVATE
   ${PROJECT_SOURCE_DIR}/tests/support)
 qres_test(property.programs GROUP extended COMMAND programs ${programs})
-qres_test(long.programs LABELS long:programs TIMEOUT 7200
-  COMMAND programs 3000000)
+qres_sized_test(programs programs 500000 3000000 programs {size})
 
 add_executable(evolution evolution.c)
 target_link_libraries(evolution PRIVATE libqres qres_flags)
 qres_test(property.evolution GROUP extended
   COMMAND evolution ${evolutions})
-qres_test(long.evolution LABELS long:evolution TIMEOUT 7200
-  COMMAND evolution 1000)
+qres_sized_test(evolution evolution 160 1000 evolution {size})
 
 add_executable(dreams dreams.c)
 target_link_libraries(dreams PRIVATE libqres qres_flags)
@@ -96,14 +95,13 @@ qres_test(property.dreams GROUP extended COMMAND dreams ${dreams})
 add_executable(minds minds.c)
 target_link_libraries(minds PRIVATE libqres qres_flags)
 qres_test(property.minds GROUP extended COMMAND minds ${minds})
-qres_test(long.minds LABELS long:minds TIMEOUT 7200 COMMAND minds 300)
+qres_sized_test(minds minds 80 300 minds {size})
 
 add_executable(reputations reputations.c)
 target_link_libraries(reputations PRIVATE libqres qres_flags)
 qres_test(property.reputations GROUP extended
   COMMAND reputations ${reputations})
-qres_test(long.reputations LABELS long:reputations TIMEOUT 7200
-  COMMAND reputations 5000)
+qres_sized_test(reputations reputations 100 5000 reputations {size})
 
 add_executable(robust_training robust_training.c)
 target_link_libraries(robust_training PRIVATE libqres qres_flags m)
@@ -120,8 +118,7 @@ foreach(row "masking masked_lies" "proof changed_proofs")
     target_include_directories(${name} PRIVATE ../fuzz ../unit)
     target_link_libraries(${name} PRIVATE qres_host_${room} qres_flags)
     qres_test(property.${name} GROUP extended COMMAND ${name} ${changes})
-    qres_test(long.${name} LABELS long:${name} TIMEOUT 14400
-      COMMAND ${name} 1000000)
+    qres_sized_test(${name} ${name} 30000 1000000 ${name} {size})
   endif()
 endforeach()
 
@@ -130,8 +127,7 @@ if(TARGET qres_host_proof)
   add_executable(honest_proofs honest_proofs.c)
   target_link_libraries(honest_proofs PRIVATE qres_host_proof qres_flags)
   qres_test(property.honest_proofs GROUP extended COMMAND honest_proofs 16)
-  qres_test(long.honest_proofs LABELS long:honest_proofs TIMEOUT 14400
-    COMMAND honest_proofs 10000)
+  qres_sized_test(honest_proofs honest_proofs 160 10000 honest_proofs {size})
 endif()
 
 # What a proof hides decides nothing.
@@ -224,12 +220,12 @@ set(random_tables ${Python3_EXECUTABLE}
 if(slow_build)
   set(random_count 100)
 else()
-  set(random_count 250) # long.tables tries 100,000
+  set(random_count 250)
 endif()
 qres_test(property.tables GROUP extended
   COMMAND ${random_tables} ${random_count})
-qres_test(long.tables LABELS long:tables TIMEOUT 14400
-  COMMAND ${random_tables} 100000 --seed 2 --jobs 2)
+qres_sized_test(tables tables 1500 100000
+  ${random_tables} {size} --seed 2 --jobs 2)
 
 # Sizes next to the boundaries of row groups, batches and files.
 add_executable(library_client library_client.c)
@@ -241,8 +237,7 @@ if(slow_build)
 else()
   qres_test(property.boundaries GROUP extended COMMAND ${boundaries} 2)
 endif()
-qres_test(long.boundaries LABELS long:boundaries TIMEOUT 7200
-  COMMAND ${boundaries} 300 2)
+qres_sized_test(boundaries boundaries 12 300 ${boundaries} {size} 2)
 
 # Every reader gets the same table from the same input.
 add_executable(table_client table_client.c)
@@ -262,8 +257,7 @@ qres_test(property.array_layouts GROUP main
 set(error_bounds ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/error_bounds.py $<TARGET_FILE:qres>)
 qres_test(property.error_bounds GROUP main COMMAND ${error_bounds} 1)
-qres_test(long.error_bounds LABELS long:error_bounds TIMEOUT 7200
-  COMMAND ${error_bounds} 500 1)
+qres_sized_test(error_bounds error_bounds 20 500 ${error_bounds} {size} 1)
 
 # Error codes and wild readings in `qres watch`.
 qres_test(property.wild_sensors GROUP main COMMAND ${Python3_EXECUTABLE}
@@ -288,16 +282,14 @@ set(random_joins ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/random_joins.py $<TARGET_FILE:qres>)
 qres_test(property.joins GROUP extended
   COMMAND ${random_joins} 100)
-qres_test(long.joins LABELS long:joins TIMEOUT 7200
-  COMMAND ${random_joins} 20000 --first 1000)
+qres_sized_test(joins joins 2000 20000 ${random_joins} {size} --first 1000)
 
 # Rows by time, against what Python makes of the times.
 set(time_selection ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/time_selection.py $<TARGET_FILE:qres>)
 qres_test(property.times GROUP extended
   COMMAND ${time_selection} 40)
-qres_test(long.times LABELS long:times TIMEOUT 7200
-  COMMAND ${time_selection} 5000 100)
+qres_sized_test(times times 800 5000 ${time_selection} {size} 100)
 
 # Transformed pages, on tables with each kind of structure.
 qres_test(property.structured GROUP extended
@@ -316,8 +308,7 @@ set_seeds(schemas 30)
 qres_test(property.schemas GROUP extended
   COMMAND ${recorded_schemas} ${schemas} tests/fuzz/corpus/csv
           tests/fuzz/corpus/rewrite)
-qres_test(long.schemas LABELS long:schemas TIMEOUT 7200
-  COMMAND ${recorded_schemas} 20000 samples)
+qres_sized_test(schemas schemas 300 20000 ${recorded_schemas} {size} samples)
 
 # More than memory holds; the rows come from a program, as fast as they go.
 add_executable(rows rows.c)
@@ -327,7 +318,8 @@ set(long_stream ${Python3_EXECUTABLE}
     $<TARGET_FILE:rows>)
 qres_test(property.long_stream GROUP extended
   COMMAND ${long_stream} 24)
-qres_test(long.stream LABELS long:stream TIMEOUT 14400
+qres_test(long.stream LABELS long:stream COMMAND ${long_stream} 300)
+qres_test(bench.large_stream LABELS bench:large-stream TIMEOUT 14400
   COMMAND ${long_stream} 10000 --results bench/results/stream.md)
 
 add_executable(privacy_audit privacy_audit.c)

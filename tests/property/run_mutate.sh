@@ -17,7 +17,7 @@ mkdir -p bench/results
 [ -e $table ] || cat >$table <<'END'
 # Decoding corrupt files
 
-Written by `tests/property/run_mutate.sh`, which `./check --long` runs.
+Written by `tests/property/run_mutate.sh`, which `./check --bench` runs.
 
 Valid files are corrupted in eleven ways and then decoded, either by the streaming
 decoder (`decoder`) or as `qres decompress` does it (`restore`). Decoding must stay

@@ -65,8 +65,7 @@ if(TARGET qres_host_uplink AND NOT CMAKE_CROSSCOMPILING)
   set(uplink ${Python3_EXECUTABLE} tests/reference/reference_uplink.py
       $<TARGET_FILE:reference_uplink_driver>)
   qres_test(reference.uplink GROUP extended COMMAND ${uplink} 25)
-  qres_test(long.reference.uplink TIMEOUT 3600 LABELS long:reference
-    COMMAND ${uplink} 1000)
+  qres_sized_test(reference.uplink reference 150 1000 ${uplink} {size})
 endif()
 
 # An interpreter cannot load a library that is built with a sanitizer.

@@ -50,13 +50,13 @@ if(TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
     ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> all)
   qres_test(sim.sim_manual GROUP docs COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/sim_manual.sh $<TARGET_FILE:qres-sim>)
-  qres_test(long.soak LABELS long:soak TIMEOUT 7200
-    COMMAND qres-sim soak --minutes 60)
+  qres_sized_test(random_faults random-faults 1 60
+    qres-sim soak --minutes {size})
   if(Python3_FOUND)
-    qres_test(long.seeds LABELS long:seeds TIMEOUT 86400
+    qres_test(soak.seeds LABELS soak:seeds TIMEOUT 86400
       COMMAND ${Python3_EXECUTABLE} tests/sim/seeds.py
               $<TARGET_FILE:qres-sim> 20)
-    qres_test(long.calm_days LABELS long:calm-days TIMEOUT 43200
+    qres_test(soak.calm_days LABELS soak:calm-days TIMEOUT 43200
       COMMAND ${Python3_EXECUTABLE} tests/sim/seeds.py
               $<TARGET_FILE:qres-sim> 100 calm-day 95)
   endif()

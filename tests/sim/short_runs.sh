@@ -122,7 +122,7 @@ if [ "$size" != small ] &&
     echo "# it did not say what newcomers kept"
     failed=1
 fi
-for run in surrounded at-once open; do # long.seeds also varies the shift
+for run in surrounded at-once open; do # soak.seeds also varies the shift
     check "sybils-$run" 0 run sybil-50 --nodes 40 --seed 2 --only $run
 done
 check insiders 0 run turning-insiders --nodes 40

@@ -32,7 +32,7 @@ if(NOT Python3_FOUND OR NOT TARGET qres OR CMAKE_CROSSCOMPILING OR slow_build)
 endif()
 add_custom_target(windows_build
   COMMAND ${CMAKE_COMMAND} --preset windows -B ${QRES_WINDOWS_BUILD}
-          --no-warn-unused-cli
+          -DQRES_WERROR=${QRES_WERROR} --no-warn-unused-cli
   COMMAND ${CMAKE_COMMAND} --build ${QRES_WINDOWS_BUILD} -t all windows_tests
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} VERBATIM)
 

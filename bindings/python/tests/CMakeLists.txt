@@ -24,10 +24,7 @@ function(python_test name)
   set_tests_properties(python.${name} PROPERTIES FIXTURES_REQUIRED wheel)
 endfunction()
 
-# It compiles the whole library again.
-qres_test(python.sdist LABELS long:python COMMAND ${tests}/run_installed.sh
-  ${venv} ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
-set_tests_properties(python.sdist PROPERTIES FIXTURES_REQUIRED wheel)
+python_test(sdist ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
 python_test(wheel_size ${tests}/wheel_size.py)
 python_test(inventory ${compat}/inventory.py python)
 file(GLOB scripts CONFIGURE_DEPENDS ${compat}/client_*.py)
@@ -54,9 +51,30 @@ foreach(version 1.4.5 1.5.6 2.0.0)
   set_tests_properties(python.duckdb_${version} PROPERTIES FIXTURES_REQUIRED wheel)
 endforeach()
 
-qres_test(long.python LABELS long:python TIMEOUT 14400
-  COMMAND ${tests}/run_long.sh ${venv} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
-set_tests_properties(long.python PROPERTIES FIXTURES_REQUIRED wheel)
+# long_python_test(name [VARIABLE=value...] program [argument...])
+function(long_python_test name)
+  qres_test(long.python.${name} LABELS long:python COMMAND env ${ARGN})
+  set_tests_properties(long.python.${name} PROPERTIES FIXTURES_REQUIRED wheel)
+endfunction()
+
+set(run ${tests}/run_installed.sh ${venv})
+set(product ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
+long_python_test(frames ${run} ${tests}/test_frames.py 2000)
+long_python_test(arrow_random ${run} ${tests}/test_arrow_random.py --frames 2000)
+long_python_test(convert_memory ${run} ${tests}/convert_memory.py)
+long_python_test(boundaries ${run} ${tests}/test_boundaries.py --seeds 10)
+foreach(name convert_xlsx scan_polars dask)
+  long_python_test(${name} QRES_MUTATIONS=3000 QRES_SEEDS=10
+    ${run} ${tests}/test_${name}.py ${product})
+endforeach()
+foreach(name duckdb datasets random_datasets)
+  long_python_test(${name} QRES_MUTATIONS=3000 QRES_SEEDS=20
+    ${run} ${tests}/test_${name}.py ${product})
+endforeach()
+foreach(version 1.4.0 1.5.0 1.5.6 2.0.0)
+  long_python_test(duckdb_${version} QRES_MUTATIONS=3000 QRES_SEEDS=3
+    ${tests}/with_duckdb.sh ${venv} ${version} ${product})
+endforeach()
 qres_test(long.duckdb_api LABELS long:python
   COMMAND ${Python3_EXECUTABLE}
           ${PROJECT_SOURCE_DIR}/bindings/duckdb/tests/check_duck_api.py)
