@@ -357,7 +357,8 @@ bool database_resolve_stream(const char *state, const char *typed,
         return true;
     }
     if (stream_name_is_internal(stream)) {
-        (void)snprintf(suffix, sizeof suffix, "%s", strrchr(stream, '.'));
+        (void)snprintf(suffix, sizeof suffix, "%.*s", (int)sizeof suffix - 1,
+                       strrchr(stream, '.'));
         stream[strlen(stream) - strlen(suffix)] = '\0';
     }
     if (!is_stream_present(state, stream)) {
