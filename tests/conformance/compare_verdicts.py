@@ -12,14 +12,14 @@ Exit code 77: a tool or a mirror is missing.
 from __future__ import annotations
 
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TOP / "tools"))
+sys.path[:0] = str(TOP / "tools"), str(TOP / "tests/support")
 import platforms
+from debian_packages import Missing, unpack
 
 DEBIAN = {"aarch64-O2": "arm64", "armhf-O2": "armhf", "s390x-O2": "s390x"}
 TESTS = "proof_norm", "proof_forgeries"
@@ -27,38 +27,12 @@ ROOMS = ("swarm/proof", "swarm/crypto", "base/json", "base/io",
          "base/collections", "base/platform")
 
 
-class Missing(Exception):
-    pass
-
-
-def fetch_sodium(folder: Path, architecture: str) -> Path:
-    """Below the result are the headers and the library. Lists of packages are kept apart
-    from those of the machine, which need not know the architecture."""
-    root = folder / "sodium"
-    if not list(root.glob("usr/lib/*/libsodium.a")):
-        for name in "lists/partial", "cache/archives/partial":
-            (folder / name).mkdir(parents=True, exist_ok=True)
-        apt = ["apt-get", "-q", "-o", f"APT::Architecture={architecture}",
-               "-o", f"APT::Architectures::={architecture}",
-               "-o", f"Dir::State::lists={folder}/lists",
-               "-o", f"Dir::Cache={folder}/cache", "-o", "APT::Sandbox::User="]
-        for words in ["update"], ["download", "libsodium-dev"]:
-            if subprocess.run([*apt, *words], cwd=folder, check=False).returncode != 0:
-                raise Missing(f"libsodium-dev:{architecture}")
-        (package,) = folder.glob("libsodium-dev_*.deb")
-        subprocess.run(["dpkg-deb", "-x", package, root], check=True)
-        for name in "lists", "cache":
-            shutil.rmtree(folder / name)
-    return root / "usr"
-
-
 def run_target(folder: Path, name: str) -> None:
     target = next(each for each in platforms.targets() if each.name == name)
     missing = target.missing()
-    if missing is not None or shutil.which("apt-get") is None:
-        raise Missing(missing or "apt-get")
-    folder.mkdir(parents=True, exist_ok=True)
-    sodium = fetch_sodium(folder, DEBIAN[name])
+    if missing is not None:
+        raise Missing(missing)
+    sodium = unpack(folder / "sodium", ["libsodium-dev"], architecture=DEBIAN[name])
     (library,) = sodium.glob("lib/*/libsodium.a")
     command = [target.compiler, "-std=c11", *target.flags, "-ffunction-sections",
                "-D_POSIX_C_SOURCE=200809L", "-D_FILE_OFFSET_BITS=64",

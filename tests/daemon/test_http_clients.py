@@ -255,6 +255,18 @@ def accepts_a_request_byte_by_byte():
         assert response(client).json() == {"rows": 1, "safe": True}
 
 
+def accepts_bare_line_feeds_and_unescaped_utf8():
+    """As a request that is written by hand in a sensor's firmware."""
+    with recorder("--influx", "yes") as it, connect(it) as client:
+        client.sendall("POST /write?db=Küche HTTP/1.1\nHost: localhost\n"
+                       "Content-Length: 9\n\nm a=21.5\n".encode())
+        assert response(client).status == 204
+        query = "/query?db=K%C3%BCche&q=SELECT+a+AS+%22Tür%22+FROM+m"
+        client.sendall(head("GET", query, {}))
+        (series,) = response(client).json()["results"][0]["series"]
+        assert (series["columns"][1], series["values"][0][1]) == ("Tür", 21.5), series
+
+
 def finishes_a_batch_after_half_close():
     """As `nc -N` sends it. The recorder syncs this batch in three slices."""
     body = b"".join(b"m a=1 %d\n" % (1797760800 + i) for i in range(20001))
@@ -420,6 +432,7 @@ CASES = (
     limits_the_head,
     rejects_ambiguous_framing,
     accepts_a_request_byte_by_byte,
+    accepts_bare_line_feeds_and_unescaped_utf8,
     names_allowed_methods,
     finishes_a_batch_after_half_close,
     accepts_configured_hosts,

@@ -43,6 +43,8 @@ struct http_syntax {
     struct line_breaks breaks;
     bool in_value;
     bool has_head;
+    bool has_target;        /* only with llhttp, like the next */
+    bool is_break_withheld; /* until it is known not to fold a header line */
 };
 
 static int stop(struct http_syntax *syntax, enum http_progress progress) {
@@ -124,6 +126,11 @@ static int on_name(library_parser *parser, const char *bytes, size_t size) {
 }
 
 static int on_value(library_parser *parser, const char *bytes, size_t size) {
+    /* http-parser does not check the first byte. */
+    if (size != 0 && bytes[0] != '\t' &&
+        ((unsigned char)bytes[0] < ' ' || bytes[0] == 0x7f)) {
+        return stop(parser->data, HTTP_MALFORMED);
+    }
     return add_header_text(parser->data, true, bytes, size);
 }
 
@@ -171,6 +178,9 @@ static const library_settings settings = {.on_url = on_target,
 
 static void init_parser(library_parser *parser) {
     llhttp_init(parser, HTTP_REQUEST, &settings);
+#if LLHTTP_VERSION_MAJOR * 100 + LLHTTP_VERSION_MINOR >= 901
+    llhttp_set_lenient_spaces_after_chunk_size(parser, 1);
+#endif
 }
 
 static int on_complete(library_parser *parser) {
@@ -178,12 +188,58 @@ static int on_complete(library_parser *parser) {
     return HPE_PAUSED;
 }
 
+/*
+ * Translates what http-parser and InfluxDB accept, but llhttp 9 does not: bare
+ * LFs, folded header lines, and unescaped UTF-8 in the target. The library's
+ * own option for bare LFs misreads the end of the request line in version 9.2.
+ */
+static llhttp_errno_t feed_head_byte(struct http_syntax *syntax, char byte) {
+    library_parser *parser = &syntax->parser;
+    bool follows_break = syntax->is_break_withheld;
+    bool in_target = syntax->target.size != 0 && !syntax->has_target;
+    llhttp_errno_t error = HPE_OK;
+
+    if (byte == '\r') {
+        return HPE_OK; /* check_breaks() requires an LF after it */
+    }
+    if (follows_break && byte != ' ' && byte != '\t') {
+        error = llhttp_execute(parser, "\r\n", 2);
+    }
+    syntax->has_target |= in_target && (byte == ' ' || byte == '\n');
+    syntax->is_break_withheld =
+        byte == '\n' && !follows_break && syntax->headers.size != 0;
+    if (error != HPE_OK || syntax->is_break_withheld) {
+        return error;
+    }
+    if (byte == '\n') {
+        return llhttp_execute(parser, "\r\n", 2);
+    }
+    if (in_target && ((byte & 0x80) != 0 || byte == '\t' || byte == '\f')) {
+        error = llhttp_execute(parser, "{", 1); /* valid in the same places */
+        if (error == HPE_OK) {
+            syntax->target.data[syntax->target.size - 1] = (uint8_t)byte;
+        }
+        return error;
+    }
+    return llhttp_execute(parser, &byte, 1);
+}
+
 static int run_parser(library_parser *parser, const char *bytes, size_t size,
                       size_t *used) {
-    llhttp_errno_t error = llhttp_execute(parser, bytes, size);
+    struct http_syntax *syntax = parser->data;
+    llhttp_errno_t error = HPE_OK;
+    size_t at = 0;
 
-    *used = error == HPE_PAUSED ? (size_t)(llhttp_get_error_pos(parser) - bytes)
-                                : size;
+    while (error == HPE_OK && at < size && !syntax->has_head) {
+        error = feed_head_byte(syntax, bytes[at++]);
+    }
+    if (error == HPE_OK && at < size) {
+        error = llhttp_execute(parser, bytes + at, size - at);
+        if (error == HPE_PAUSED) {
+            at = (size_t)(llhttp_get_error_pos(parser) - bytes);
+        }
+    }
+    *used = error == HPE_PAUSED ? at : size;
     return (int)error;
 }
 
