@@ -304,7 +304,7 @@ static void report_committee(const struct swarm_founding *founding,
     printf("created swarm %s: %u nodes, training steps of %u s", founding->name,
            (unsigned)founding->nodes, (unsigned)founding->period_s);
     if (founding->period_s > SWARM_HOUR_S) {
-        printf(" (%.4g h)", (double)founding->period_s / SWARM_HOUR_S);
+        printf(" (%.4g h)", founding->period_s / (double)SWARM_HOUR_S);
     }
     putchar('\n');
     report_training(founding);

@@ -8,7 +8,13 @@
 #include "base_os.h"
 #include "fault.h"
 
-#define LIBRARY_NAME           "libmosquitto.so.1"
+#ifdef __APPLE__
+#define LIBRARY_NAME "libmosquitto.1.dylib"
+#define PACKAGE_NAME "mosquitto"
+#else
+#define LIBRARY_NAME "libmosquitto.so.1"
+#define PACKAGE_NAME "libmosquitto1"
+#endif
 #define OPENSSL_INIT_NO_ATEXIT 0x00080000 /* as in openssl/crypto.h */
 
 static struct mqtt_library functions;
@@ -42,7 +48,7 @@ int mqtt_library_load(struct fault *fault) {
     handle = dlopen(LIBRARY_NAME, RTLD_NOW | RTLD_NODELETE);
     if (handle == NULL) {
         return fault_set(fault, QRES_E_FOUND,
-                         "%.140s; install the package libmosquitto1",
+                         "%.140s; install the package " PACKAGE_NAME,
                          dlerror());
     }
     disable_openssl_cleanup(handle);

@@ -9,7 +9,11 @@
 #define QRES_MQTT_LIBRARY_H
 
 #include <mosquitto.h>
+#if LIBMOSQUITTO_VERSION_NUMBER >= 2001000
+#include <mosquitto/mqtt_protocol.h>
+#else
 #include <mqtt_protocol.h>
+#endif
 
 struct fault;
 
