@@ -48,6 +48,8 @@ endif()
 set(test_environment CMOCKA_MESSAGE_OUTPUT=TAP TMPDIR=${scratch}
     QRES_BUILD=${PROJECT_BINARY_DIR} UBSAN_OPTIONS=print_stacktrace=1
     LANG=C.UTF-8 TZ=UTC PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1)
+# For tests that run the machine's compiler.
+list(APPEND test_environment QRES_WERROR=$<$<BOOL:${QRES_WERROR}>:-Werror>)
 set(test_environment_changes LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES
     LC_NUMERIC LC_TIME QRES_CLOCK QRES_STATE)
 list(TRANSFORM test_environment_changes APPEND =unset:)

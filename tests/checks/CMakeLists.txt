@@ -51,6 +51,9 @@ set_tests_properties(check.python check.planted PROPERTIES
 qres_test(check.counting GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_counting.py)
+qres_test(check.script GROUP lint LABELS check
+  COMMAND ${Python3_EXECUTABLE}
+          ${CMAKE_CURRENT_SOURCE_DIR}/test_check_script.py)
 qres_test(check.size_report GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_size_report.py)
