@@ -77,7 +77,7 @@ def rows_of(output: str) -> list[tuple[str, str]]:
         outcome = "passed" if verdict == "ok" else "failed"
         if skip and not name:
             # cmocka prints the name in place of a reason. Its tests run no tools:
-            # they are skipped without a CPU feature, IPv6 or optional test vectors.
+            # they are skipped without a CPU feature or IPv6.
             name, outcome = reason, "not applicable"
         elif skip:
             outcome = "not applicable" if INAPPLICABLE in text else "skipped"

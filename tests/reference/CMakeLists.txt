@@ -74,6 +74,9 @@ if(TARGET libqres_shared AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
   qres_test(reference.quick GROUP main
     COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_quick.py
             $<TARGET_FILE:qres> $<TARGET_FILE:libqres_shared>)
+  qres_test(reference.blake3 GROUP peers
+    COMMAND ${Python3_EXECUTABLE} tests/reference/reference_blake3.py
+            $<TARGET_FILE:libqres_shared>)
   qres_test(reference.anomaly GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_anomaly.py
             $<TARGET_FILE:libqres_shared>)

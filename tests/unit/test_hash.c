@@ -4,14 +4,12 @@
  * Tests: room hash. Spec: spec/arithmetic.md 3.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "qres/hash.h"
 #include "rows.h"
 
-/* All vectors of the authors of BLAKE3, where they lie beside the tree. */
-#define VECTORS "../shared/vectors/blake3.json"
+/* tests/reference/reference_blake3.py compares more sizes with b3sum. */
 #define GOLDEN  "tests/golden/1.0/blake3.txt"
 #define KEY     "whats the Elvish word for friend"
 #define CONTEXT "BLAKE3 2019-12-27 16:29:52 test vectors context"
@@ -202,42 +200,6 @@ static size_t read_vectors(void) {
     return count;
 }
 
-/* The hexadecimal text behind `"key": "`, from *cursor on. */
-static const char *find_text(const char **cursor, const char *key) {
-    char pattern[40];
-    const char *found;
-
-    (void)snprintf(pattern, sizeof pattern, "\"%s\": \"", key);
-    found = strstr(*cursor, pattern);
-    assert_non_null(found);
-    *cursor = found + strlen(pattern);
-    assert_true(strspn(*cursor, "0123456789abcdef") == HEX_SIZE);
-    return *cursor;
-}
-
-static void gives_all_official_vectors(void **state) {
-    static char text[65536];
-    const char *cursor = text;
-    size_t cases = 0;
-    FILE *file = fopen(VECTORS, "r");
-
-    (void)state;
-    if (file == NULL) {
-        skip();
-    }
-    text[fread(text, 1, sizeof text - 1, file)] = '\0';
-    (void)fclose(file);
-    while ((cursor = strstr(cursor, "\"input_len\": ")) != NULL) {
-        size_t size = strtoul(cursor + 13, NULL, 10);
-
-        check_vector(0, size, find_text(&cursor, "hash"));
-        check_vector(1, size, find_text(&cursor, "keyed_hash"));
-        check_vector(2, size, find_text(&cursor, "derive_key"));
-        cases++;
-    }
-    assert_int_equal(cases, 35);
-}
-
 /* Any division of the input and of the output gives the same bytes. */
 static void pieces_make_the_same_hash(void **state) {
     uint64_t seed = 22;
@@ -323,7 +285,6 @@ int main(void) {
     for (size_t i = 0; i < count; i++) {
         rows_add(&rows, vectors[i].name, gives_vector, &vectors[i]);
     }
-    ROWS_TEST(&rows, gives_all_official_vectors);
     ROWS_TEST(&rows, pieces_make_the_same_hash);
     ROWS_TEST(&rows, short_messages_have_the_same_hash);
     ROWS_TEST(&rows, output_reaches_far_offsets);
