@@ -89,7 +89,7 @@ warnings_fail_in_presets() {
         flags preset | grep -e ' -Werror '
 }
 
-# What ./demo builds, with make: it is stricter than ninja about files that
+# A plain build uses make: it is stricter than ninja about files that
 # another target makes. That depends on no code, which takes longest.
 files_by_make() {
     "$cmake" -DCMAKE_C_COMPILER_LAUNCHER="$here/empty_object.sh" \
