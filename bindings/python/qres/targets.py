@@ -9,6 +9,7 @@ import errno
 import io
 import os
 import posixpath
+import sys
 import uuid
 from collections.abc import Iterator
 from typing import IO, Any, Optional, Union
@@ -30,6 +31,22 @@ def is_file_object(target: Any) -> bool:
     return hasattr(target, "write") and not isinstance(target, os.PathLike)
 
 
+def sync_descriptor(descriptor: int) -> None:
+    """As platform_sync: on macOS, fsync leaves the data in the drive's cache."""
+    if sys.platform == "darwin":
+        import fcntl
+        try:
+            fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
+            return
+        except OSError as error:
+            # Some file systems lack the request. After any other error, a successful
+            # fsync would hide the loss of data.
+            if error.errno not in (errno.ENOTSUP, errno.ENOTTY, errno.EINVAL,
+                                   errno.ENODEV, errno.EBADF):
+                raise
+    os.fsync(descriptor)
+
+
 def sync_path(path: str) -> None:
     if IS_WINDOWS and os.path.isdir(path):  # Python cannot open it
         if lib.platform_sync_directory(os.fsencode(path)) != 0:
@@ -37,7 +54,7 @@ def sync_path(path: str) -> None:
         return
     descriptor = os.open(path, os.O_RDWR if IS_WINDOWS else os.O_RDONLY)
     try:
-        os.fsync(descriptor)
+        sync_descriptor(descriptor)
     except OSError as error:
         if error.errno != errno.EINVAL:  # not supported for this directory
             raise

@@ -4,6 +4,7 @@
 Usage: test_sinks.py TREE QRES. Prints TAP.
 """
 
+import errno
 import functools
 import gzip
 import io
@@ -21,7 +22,7 @@ import numpy as np
 import pandas as pd
 import polars as pl
 import qres
-from frame_checks import rejected, run_module
+from frame_checks import posix_only, rejected, run_module
 from moto.server import ThreadedMotoServer
 from polars.testing import assert_frame_equal
 from qres.dask_writing import DirectoryWriter
@@ -263,6 +264,22 @@ def test_command_names_a_url_as_the_cause(directory):
         done = subprocess.run([sys.argv[2], *words], cwd=directory, text=True,
                               capture_output=True)
         assert done.returncode == 3 and "URLs are not supported" in done.stderr, done
+
+
+@posix_only("fcntl")
+def test_full_sync_on_macos(directory):
+    for code, fsync_count in (0, 0), (errno.ENOTSUP, 1), (errno.EIO, 0):
+        failure, raised = OSError(code, "failed") if code else None, None
+        with (mock.patch("sys.platform", "darwin"), mock.patch("os.fsync") as fsync,
+              mock.patch("fcntl.F_FULLFSYNC", 51, create=True),
+              mock.patch("fcntl.fcntl", side_effect=failure) as control):
+            try:
+                qres.targets.sync_path(str(directory))
+            except OSError as error:
+                raised = error
+        control.assert_called_once_with(mock.ANY, 51)
+        assert fsync.call_count == fsync_count
+        assert raised is (failure if code == errno.EIO else None)
 
 
 if __name__ == "__main__":
