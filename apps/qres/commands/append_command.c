@@ -157,9 +157,13 @@ static void warn_of_rows(const struct appending *task, const char *path,
     dataset_check_append(path, task->options->prior, task->job.index.rows,
                          &warnings);
     for (uint32_t i = 0; i < task->attempts->retry.columns.count; i++) {
-        say("%s: rewrote the file, because column \"%s\" had no values and "
-            "now has another type",
-            path, task->attempts->retry.columns.fields[i].name);
+        const struct batch_schema *changed = &task->attempts->retry.columns;
+
+        say("%s: rewrote the file, because column \"%s\" %s", path,
+            changed->fields[i].name,
+            changed->types[i].type == QRES_LOGICAL_DECIMAL
+                ? "requires more digits for the new values"
+                : "had no values and now has another type");
     }
     if (warnings.timeless[0] != '\0') {
         say("%s: warning: %s", path, warnings.timeless);

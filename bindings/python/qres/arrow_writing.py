@@ -17,6 +17,7 @@ from .listing import PathLike
 from .names import stored_names
 from .table_files import File, append_target
 from .tables import Rows, Table
+from .values import SCALE_MAX
 
 # Formats by the classes of appending.py.
 CLASSES = {"numbers": r"[bcCsSiIlLefg]|d:.*", "strings": r"v?[uU]",
@@ -128,6 +129,12 @@ def matches(name: str, field: ArrowField, file: File) -> bool:
         file, place) and re.fullmatch(r"[belL]|d:.*|td.", field.format))
     if may_change and not file.has_values(target.name):
         return False  # see takes_new_type
+    if target.logical.type == "decimal" and field.format.startswith("d:"):
+        precision, scale = map(int, field.format[2:].split(",")[:2])
+        own = target.logical
+        if scale > own.scale or (0 < own.precision <= SCALE_MAX
+                                 and precision - scale > own.precision - own.scale):
+            return False  # see wider_decimal
     has_zone = re.fullmatch(r"ts.:.+", field.format) is not None
     return (re.fullmatch(CLASSES[class_of(target.dtype, target.logical)], field.format)
             is not None and has_zone == (target.zone is not None)

@@ -1,11 +1,12 @@
-"""retyping.py: appends that add a column, or give one without values a new type.
+"""retyping.py: appends that add a column, or change its type or flavor.
 
-The format allows a column only to widen, so the library rewrites the file
-(host/file/dataset/file_dataset.h).
+The format allows only a plain column to widen, and fixes the note, so the library
+rewrites the file (host/file/dataset/file_dataset.h).
 """
 
 import contextlib
 import os
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any, Optional
@@ -15,7 +16,10 @@ from .calls import Calls
 from .columns import Column, Lent
 from .errors import QresError
 from .listing import PathLike
+from .logical import Logical
 from .table_files import File
+
+DECIMAL_PRECISION = 38  # as in typed_append_widen_decimal
 
 
 @dataclass
@@ -27,17 +31,54 @@ class NewTypes:
     adds_columns: bool = False
 
 
-def describe_types(file: File, columns: dict[int, Column]) -> NewTypes:
-    """`columns` are by their place in the file."""
-    if not columns or not file.is_typed:
+def wider_decimal(column: Column, stored: Logical) -> Optional[Logical]:
+    """The type that new decimals require, or None if the stored one suffices."""
+    if not column.logical.type == stored.type == "decimal":
+        return None
+    counts, scale = column.values[~column.nulls()], column.logical.scale
+    while scale > stored.scale and not (counts % 10).any():
+        counts, scale = counts // 10, scale - 1
+    largest = max(int(counts.max(initial=0)), -int(counts.min(initial=0)))
+    limit = 10 ** (stored.precision or DECIMAL_PRECISION)
+    if scale <= stored.scale and largest * 10 ** (stored.scale - scale) < limit:
+        return None
+    return Logical("decimal", precision=max(stored.precision, DECIMAL_PRECISION),
+                   scale=max(scale, stored.scale))
+
+
+def decimal_flavor(flavor: str, logical: Logical) -> str:
+    bits = 256 if "decimal256" in flavor else 128
+    return re.sub(r"decimal\d+\(.*?\)",
+                  f"decimal{bits}({logical.precision}, {logical.scale})", flavor)
+
+
+def describe_types(file: File, columns: list[Column], retyped: dict[int, Column]
+                   ) -> NewTypes:
+    """`retyped` are those of the new columns that replace a type, by their place."""
+    if not file.is_typed:
         return NewTypes()
-    note = replace(file.note, flavors=list(file.note.flavors), traits={
-        place: one for place, one in file.note.traits.items() if place not in columns})
-    for place, column in columns.items():
-        note.flavors[place] = column.flavor
+    flavors, changed = list(file.note.flavors), list(retyped.values())
+    note = replace(file.note, flavors=flavors, traits={
+        place: one for place, one in file.note.traits.items() if place not in retyped})
+    for place, column in retyped.items():
+        if column.flavor != "object" or not flavors[place].startswith("object:"):
+            flavors[place] = column.flavor
         if "labels" in column.traits:
             note.traits[place] = column.traits
-    return NewTypes(list(columns.values()), note.pack() if note.is_python else None)
+    for column in columns:
+        place = file.places.get(column.name, -1)
+        if place < 0 or place in retyped:
+            continue
+        stored = file.fields[place]
+        if wider := wider_decimal(column, stored.logical):
+            changed.append(Column(column.name, column.values[:0], logical=wider))
+            flavors[place] = decimal_flavor(flavors[place], wider)
+        # The first null of a column of objects decides how its nulls are restored.
+        if (flavors[place] == "object" and column.flavor.startswith("object:")
+                and not file.may_have(stored.name, "null")):
+            flavors[place] = column.flavor
+    is_changed = changed or flavors != file.note.flavors
+    return NewTypes(changed, note.pack() if note.is_python and is_changed else None)
 
 
 @contextlib.contextmanager
@@ -47,7 +88,7 @@ def changed_copy(path: PathLike, calls: Calls, plan: Any, columns: list[Column],
 
     `plan` has the fields of the columns, and `change` members of struct merge_request.
     """
-    if not columns:
+    if not columns and not change.get("note"):
         yield path
         return
     lent, place = Lent(), ffi.new("struct merge_job **")

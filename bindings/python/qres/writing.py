@@ -12,7 +12,7 @@ from .arrow_writing import Source, append_directly, is_arrow
 from .bounds import Bound, bound_text
 from .calls import Calls, Progress
 from .columns import Column, Lent
-from .errors import DataError, QresError, UsageError, notify
+from .errors import DataError, FileError, QresError, UsageError, notify
 from .frames import columns_of
 from .lazy_frames import as_stream
 from .listing import PathLike, is_absent, scratch_directory
@@ -58,7 +58,7 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
         added = {column.name: column.dtype for column in columns
                  if add_columns and column.name not in file.stored}
         places = {name: i for i, name in enumerate(added, len(file.stored))}
-        types = describe_types(file, retyped)
+        types = describe_types(file, columns, retyped)
         types.adds_columns = bool(added)
         return bound_text(max_error, columns, [*file.stored, *added],
                           file.places | places, dtypes | added, file.is_typed), types
@@ -132,13 +132,26 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     plan.plan.max_error = calls.text(bounds)
     if mode != lib.QRES_APPEND:
         plan.plan.note = calls.text(note.pack())
-    changed = types.columns + [one for one in columns if types.adds_columns
-                               and all(one is not other for other in types.columns)]
-    options, changes = calls.options(threads=threads), Plan(calls, changed)
-    with changed_copy(path, calls, changes.plan, changed, adds_columns_only=True,
-                      retyped_count=len(types.columns), note=calls.text(types.note),
-                      options=options[0]) as target:
-        push(target, calls, plan, columns, rows.pop(), options)
+    push_with_types(path, calls, plan, columns, types, calls.options(threads=threads))
+
+
+def push_with_types(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
+                    types: NewTypes, options: Any) -> None:
+    retyped = {one.name for one in types.columns}
+    changed = types.columns + [one for one in columns
+                               if types.adds_columns and one.name not in retyped]
+    changes, rows = Plan(calls, changed), len(columns[0].values)
+    # A new note is optional, so a file that cannot be replaced still gets the rows.
+    stored = count_rows(path) if types.note and not changed else None
+    try:
+        with changed_copy(path, calls, changes.plan, changed, adds_columns_only=True,
+                          retyped_count=len(types.columns), note=calls.text(types.note),
+                          options=options[0]) as target:
+            push(target, calls, plan, columns, rows, options)
+    except (FileError, DataError):
+        if stored is None or count_rows(path) != stored:
+            raise
+        push(path, calls, plan, columns, rows, options)
 
 
 def declare_types(calls: Calls, appender: Any, columns: list[Column]) -> None:
@@ -263,7 +276,9 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
 
     Either all rows are appended or none. Columns are matched by name, and values are
     converted to the types of the existing columns. A column without values takes the
-    type of the new ones, for which the file is rewritten atomically.
+    type of the new ones, a decimal column gains the digits that new decimals require,
+    and a column of objects records its first kind of null, such as `pandas.NA`. For
+    these changes, the file is rewritten atomically.
 
     If the new rows lack timestamps, or stored rows lie within their time range, they
     are appended, and a `Notice` follows.

@@ -10,13 +10,14 @@ import subprocess
 import sys
 from decimal import Decimal
 from pathlib import Path
+from unittest import mock
 
 import numpy as np
 import pandas as pd
 import polars as pl
 import pyarrow as pa
 import qres
-from frame_checks import noticed, posix_only, read, rejected, run_module
+from frame_checks import noticed, posix_only, read, rejected, run_module, same
 
 INPUTS = (lambda frame: frame, pl.from_pandas,
           lambda frame: pa.Table.from_pandas(frame, preserve_index=False))
@@ -200,6 +201,77 @@ def test_empty_column_receives_text(directory):
     second.assign(note=["ERR", *range(len(second) - 1)]).to_csv("new.csv", index=False)
     assert 'cannot hold "ERR"' in command("append", "t.qres", "new.csv", check=False)
     assert Path("t.qres").read_bytes() == before
+
+
+# ---- decimals and kinds of null ---------------------------------------------
+
+def prices(*texts):
+    return pd.DataFrame({"n": 1, "price": [text and Decimal(text) for text in texts]})
+
+
+def merge_rows(rows):
+    qres.write("new.qres", rows)
+    command("merge", "t.qres", "new.qres")
+
+
+def test_decimals_gain_digits(directory):
+    os.chdir(directory)
+    first = prices("1.5", None)
+    narrow = first.astype({"price": pd.ArrowDtype(pa.decimal128(2, 1))})
+    appends = [lambda rows, convert=convert: qres.append("t.qres", convert(rows))
+               for convert in INPUTS]
+    for start in (*(convert(first) for convert in INPUTS), narrow, pa.table(narrow),
+                  first.astype({"price": "category"})):
+        for append in *appends, append_text, merge_rows:
+            qres.write("t.qres", start)
+            expected = [Decimal("1.5")]
+            for text, scale in ("-123", 1), ("1.2500", 2), ("123456789012.345678", 6):
+                append(prices(text, None))
+                expected.append(Decimal(text))
+                table = qres.open("t.qres")
+                assert table.fields[1].logical.scale == scale
+                found = table.to_arrow()["price"].drop_null().to_pylist()
+                assert found == expected, (found, start, append)
+                assert table.to_pandas()["price"].dropna().tolist() == expected
+    qres.write("t.qres", narrow)
+    qres.append("t.qres", prices("1.25").assign(more=2), add_columns=True)
+    assert read("t.qres")["price"].dtype == pd.ArrowDtype(pa.decimal128(38, 2))
+    assert "requires more digits" in append_text(prices("1.125").assign(more=2))
+
+
+def test_failed_widening_keeps_the_file(directory):
+    os.chdir(directory)
+    qres.write("t.qres", prices("1000000000000.5"))
+    inode = os.stat("t.qres").st_ino
+    qres.append("t.qres", prices("2.500"))
+    assert os.stat("t.qres").st_ino == inode
+    for rows in prices("0.000000001"), {"price": [0.25]}:
+        with rejected(directory, "cannot hold"):
+            qres.append("t.qres", rows)
+    with rejected(directory, "disk full"), mock.patch(
+            "qres.writing.push", side_effect=qres.FileError("disk full")):
+        qres.append("t.qres", prices("0.25"))
+
+
+def test_first_null_is_appended(directory):
+    path = directory / "t.qres"
+    for null in pd.NA, pd.NaT, np.nan:
+        for value in "a", b"a", 1, Decimal("1.5"):
+            for cells, cut in ([value, null], 1), ([null, value], 1), ([null], 0):
+                frame = pd.DataFrame({"n": 1, "v": pd.Series(cells, dtype=object)})
+                qres.write(path, frame[:cut], level="fast")
+                magic = path.read_bytes()[:8]
+                qres.append(path, frame[cut:])
+                same(read(path), frame)
+                assert path.read_bytes()[:8] == magic
+    frame = pd.DataFrame({"v": ["a", None, pd.NA]}, dtype=object)
+    qres.write(path, frame[:2])
+    qres.append(path, frame[2:])
+    assert read(path)["v"].tolist() == ["a", None, None]
+    qres.write(path, frame[:1])
+    with mock.patch("qres.writing.changed_copy", side_effect=qres.FileError("no room")):
+        qres.append(path, frame[2:].reset_index(drop=True))
+    assert read(path)["v"].tolist() == ["a", None]
 
 
 # ---- time ranges ------------------------------------------------------------

@@ -356,7 +356,8 @@ struct merge_request {
     uint64_t field_count;
     /*
      * So many fields, which come first, are new types for columns of a typed
-     * table. QRES_E_RANGE if one of these columns has a value.
+     * table. QRES_E_RANGE if one of these columns has a value, unless it is a
+     * decimal that gains digits and still holds its values.
      */
     uint32_t retyped_count;
     const char *note; /* of a typed table; NULL keeps that of the file */

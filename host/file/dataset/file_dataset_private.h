@@ -184,7 +184,7 @@ int merge_notice(struct merge_job *merge, const char *format, ...)
 static inline bool merge_has_result(const struct merge_job *merge) {
     return !merge->request.adds_columns_only ||
            merge->result.added_columns != 0 ||
-           merge->request.retyped_count != 0;
+           merge->request.retyped_count != 0 || merge->request.note != NULL;
 }
 
 static inline bool merge_needs_times(const struct merge_job *merge) {

@@ -132,7 +132,7 @@ static int configure_writer(struct merge_job *merge) {
         .group = request->group_rows,
         .crew = qres_threads_crew(merge->threads),
         .format = QRES_FORMAT_NEWEST};
-    if (request->retyped_count != 0) {
+    if (request->retyped_count != 0 || request->note != NULL) {
         RETURN_IF_ERROR(keep_append_level(merge));
     }
     return request->plan.level == NULL
@@ -327,7 +327,7 @@ static int write_merge_result(struct merge_job *merge) {
     RETURN_IF_ERROR(open_merge_target(merge));
     RETURN_IF_ERROR(merge_open_input(merge, 0, &merge->first));
     RETURN_IF_ERROR(keep_new_fields(merge));
-    if (merge->request.adds_columns_only && merge->input_count == 1 &&
+    if (!merge_has_result(merge) && merge->input_count == 1 &&
         merge->fields.count == 0) {
         return QRES_OK;
     }

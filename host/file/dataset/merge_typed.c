@@ -230,6 +230,10 @@ static int survey_field(struct typed_merge *typed, uint32_t field) {
         view.type.kind != QRES_TEXT) {
         return reject_merged_value(typed, field, find_first_value(&view));
     }
+    /* A text table is read as float64, which would round long decimals. */
+    if (result == QRES_E_RANGE && typed->texts == NULL) {
+        result = typed_append_widen_decimal(logical, &view, &typed->scratch);
+    }
     for (size_t i = 0; i < count && result == QRES_E_RANGE; i++) {
         result =
             cast_merged_field(typed, field, &wider[i], &typed->scratch, &row);
@@ -747,6 +751,12 @@ static int write_typed_result(struct typed_merge *typed) {
                : QRES_OK;
 }
 
+static bool is_wider_decimal(const struct qres_logical *type,
+                             const struct qres_logical *own) {
+    return type->type == QRES_LOGICAL_DECIMAL && own->type == type->type &&
+           type->scale >= own->scale && type->precision >= own->precision;
+}
+
 static int apply_requested_field(struct typed_merge *typed, uint32_t index) {
     struct merge_job *merge = typed->merge;
     const struct qres_field *field = &merge->fields.fields[index];
@@ -761,8 +771,9 @@ static int apply_requested_field(struct typed_merge *typed, uint32_t index) {
         typed->requested[index] = exists ? column : typed->schema.count;
         return exists ? QRES_OK : add_merged_column(typed, field, type);
     }
-    while (column != COLUMN_NONE &&
-           typed->has_values[column]) { /* a namesake */
+    /* Skips namesakes whose type cannot change. */
+    while (column != COLUMN_NONE && typed->has_values[column] &&
+           !is_wider_decimal(type, &typed->schema.types[column])) {
         column = column_union_take(&typed->names, qres_cell_of(field->name),
                                    NAMES_EXACT);
     }
@@ -773,6 +784,12 @@ static int apply_requested_field(struct typed_merge *typed, uint32_t index) {
                          field->name);
     }
     typed->requested[index] = column;
+    if (is_wider_decimal(type, &typed->schema.types[column])) {
+        typed->schema.types[column].precision = type->precision;
+        typed->schema.types[column].scale = type->scale;
+        typed->schema.types[column].origin = NULL;
+        return QRES_OK;
+    }
     typed->is_retyped[column] = true;
     set_merged_type(typed, column, field, type);
     if (typed->schema.fields[column].unit == NULL) {

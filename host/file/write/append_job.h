@@ -91,8 +91,8 @@ struct typed_rows {
 
 /*
  * What an append of text leaves, with QRES_E_STATE, if columns without values
- * require unrelated types. The caller rewrites the file ("Merge job" in
- * file_dataset.h), appends `text` and frees both members.
+ * require unrelated types, or decimals more digits. The caller rewrites the
+ * file ("Merge job" in file_dataset.h), appends `text` and frees both members.
  */
 struct typed_retry {
     struct batch_schema columns;
@@ -114,6 +114,14 @@ int typed_append_check_unit(const struct qres_field *stored,
 /* Lists the types that a column may widen to, narrowest first. */
 size_t typed_append_wider_types(const struct batch_type *type,
                                 struct batch_type wider[WIDER_TYPES_MAX]);
+/*
+ * Gives a decimal `type` at least 38 digits and the first scale, from its own
+ * on, that holds the decimals or strings of `view`, and replaces `out` by them.
+ * Stored rows must then be rewritten. QRES_E_RANGE if there is no such type.
+ */
+int typed_append_widen_decimal(struct qres_logical *type,
+                               const struct batch_view *view,
+                               struct batch_column *out);
 /* Returns QRES_E_RANGE with a message about a value that does not fit. */
 int typed_append_reject(const struct batch_schema *schema, uint32_t column,
                         const struct batch_view *view, size_t row,

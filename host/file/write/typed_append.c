@@ -216,6 +216,38 @@ size_t typed_append_wider_types(const struct batch_type *type,
     return count;
 }
 
+int typed_append_widen_decimal(struct qres_logical *type,
+                               const struct batch_view *view,
+                               struct batch_column *out) {
+    enum { WIDE_PRECISION = 38, SCALE_MAX = 18 };
+    struct batch_type wider = {.kind = QRES_I64,
+                               .logical = QRES_LOGICAL_DECIMAL,
+                               .precision = type->precision > WIDE_PRECISION
+                                                ? (uint8_t)type->precision
+                                                : WIDE_PRECISION,
+                               .scale = (uint8_t)type->scale};
+    int result = QRES_E_RANGE;
+
+    /* The rounding error of a float would use up the column's range. */
+    if (type->type != QRES_LOGICAL_DECIMAL ||
+        (view->type.logical != QRES_LOGICAL_DECIMAL &&
+         view->type.kind != QRES_TEXT)) {
+        return QRES_E_RANGE;
+    }
+    for (; result == QRES_E_RANGE && wider.scale <= SCALE_MAX; wider.scale++) {
+        size_t row;
+
+        RETURN_IF_ERROR(batch_column_reset(out, wider.kind));
+        result = batch_cast(view, &wider, out, &row);
+        if (result == QRES_OK) {
+            type->precision = wider.precision;
+            type->scale = wider.scale;
+            type->origin = NULL;
+        }
+    }
+    return result;
+}
+
 static int widen_column(const struct append_job *job,
                         struct batch_schema *schema, uint32_t column,
                         const struct batch_view *view, struct batch_column *out,
@@ -273,6 +305,8 @@ static int note_retyped(struct batch_schema *list,
         .kind = field->kind,
         .zone = field->zone};
     list->types[at] = schema->types[column];
+    list->types[at].categories = NULL; /* the list outlives `schema` */
+    list->types[at].category_count = 0;
     list->count = at + 1;
     return list->lacks_memory ? QRES_E_MEMORY : QRES_OK;
 }
@@ -316,6 +350,19 @@ static int retype_column(const struct append_job *job,
         field->kind = choices[i].kind;
         field->zone = choices[i].zone;
         schema->types[column] = logical;
+    }
+    return result;
+}
+
+/* Finds a type that the column can have only in a rewritten file. */
+static int plan_column_rewrite(const struct append_job *job,
+                               struct batch_schema *schema, uint32_t column,
+                               const struct batch_view *view,
+                               struct batch_column *out, struct fault *fault) {
+    int result = typed_append_widen_decimal(&schema->types[column], view, out);
+
+    if (result == QRES_E_RANGE) {
+        result = retype_column(job, schema, column, view, out, fault);
     }
     return result == QRES_OK
                ? note_retyped(&job->retry->columns, schema, column)
@@ -389,7 +436,8 @@ int typed_append_conform(const struct append_job *job,
         }
         if (NATIVE_ONLY(result == QRES_E_RANGE && job != NULL &&
                         job->retry != NULL)) {
-            result = retype_column(job, schema, i, view, &out->of[i], fault);
+            result =
+                plan_column_rewrite(job, schema, i, view, &out->of[i], fault);
         }
         if (result == QRES_E_RANGE) {
             (void)typed_append_reject(schema, i, view, row, rows->first_row,
