@@ -1,0 +1,1 @@
+import{$t as e}from"./index-0f-UflRh.js";e();
