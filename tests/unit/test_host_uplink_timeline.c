@@ -735,6 +735,31 @@ static void test_overlapping_faults(void **state) {
     }
 }
 
+/* No other test covers the rules that these need, so all builds run all. */
+static void test_faults_that_hide_each_other(void **state) {
+    static const uint32_t seeds[] = {
+        48738,  /* a pause of less than a period, then a shorter period */
+        61318,  /* misdated frames continue an earlier boot */
+        85992,  /* a doubtful timeline ends in a backlog */
+        115950, /* rows are squeezed after a pause that may be a reboot */
+        117927, /* the start of a backlog confirms a misdated timeline */
+        122470, /* a wrong clock while the wander is high */
+        122491, /* a frame fills the gap that a pause of 256 rows left */
+        124110, /* drift through two backlogs */
+        128070, /* a short pause is taken for drift */
+        138586, /* a pause after five lost frames is taken for a reboot */
+        159486, /* a short pause within a repaired frame */
+        160845, /* the timeline is corrected after a doubtful frame */
+        162127, /* misdated frames are on time for an earlier boot */
+        212787, /* a boot begins in 1980, then its period gets shorter */
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
+        assert_true(passes(seeds[i]));
+    }
+}
+
 static void test_random_histories(void **state) {
     uint64_t first = from_environment("UPLINK_SEED", 1);
     uint64_t count = from_environment("UPLINK_SEEDS", 200 / THINNED);
@@ -780,6 +805,7 @@ int main(void) {
     ROWS_TEST(&rows, test_clock_is_not_set);
     ROWS_TEST(&rows, test_clock_is_set_back);
     ROWS_TEST(&rows, test_overlapping_faults);
+    ROWS_TEST(&rows, test_faults_that_hide_each_other);
     ROWS_TEST(&rows, test_random_histories);
     return rows_run("uplink_timeline", &rows);
 }

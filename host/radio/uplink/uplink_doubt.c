@@ -14,6 +14,7 @@
 #define MARGIN_NS    3e9   /* for the jitter of a timeline, and rounding */
 #define DRIFT_RATE   1e-15 /* of the period per ns: 0.36 % per hour */
 #define DRIFT_RANGE  0.02  /* of the period */
+#define ROW_MODULUS  256   /* of the shortest row number */
 
 static double period_ns(const struct uplink_entry *entry) {
     return (double)entry->timeline.period_ns;
@@ -50,6 +51,24 @@ static bool is_crystal(const struct uplink_boot *boot, int64_t measured_ns) {
            UPLINK_CRYSTAL_ERROR;
 }
 
+/*
+ * A frame in its period is stored without moving the timeline, which may thus
+ * be off by the lateness of the last stored frame already.
+ */
+static double bound_offset(const struct uplink_pending *pending) {
+    const struct uplink_entry *stored;
+    double offset_ns;
+
+    if (pending->first == 0) {
+        return 0;
+    }
+    stored = pending->boot->entries[pending->first - 1];
+    offset_ns =
+        fabs(uplink_line_lateness(uplink_line_of(&pending->timeline),
+                                  uplink_sent_row(stored), stored->arrival_ns));
+    return offset_ns <= usual_error_ns(stored) ? offset_ns : 0;
+}
+
 /* A clock may drift unseen between two prompt frames, or beyond one. */
 static double bound_drift(const struct uplink_pending *pending,
                           const struct uplink_decision *decision,
@@ -68,8 +87,20 @@ static double bound_drift(const struct uplink_pending *pending,
     behind_ns = (double)(uplink_end_row(frame) -
                          uplink_end_row(boot->entries[pending->first - 1])) *
                 step_ns;
-    /* The end of a backlog may be punctual by chance. */
-    if (ahead_ns < 0 || is_in_backlog(last[-1], last[0], step_ns)) {
+    /*
+     * The end of a backlog may be punctual by chance. Then nothing limits the
+     * drift of the period since it was measured, at the timeline's row.
+     */
+    if (is_in_backlog(last[-1], last[0], step_ns)) {
+        double age_ns = fmax(behind_ns, (double)(uplink_end_row(frame) - 1 -
+                                                 pending->timeline.row) *
+                                            step_ns);
+
+        return bound_offset(pending) +
+               behind_ns *
+                   fmin(DRIFT_RATE * (age_ns - behind_ns / 2), DRIFT_RANGE);
+    }
+    if (ahead_ns < 0) {
         ahead_ns = behind_ns;
     }
     return fmin(DRIFT_RATE * behind_ns * ahead_ns / 2,
@@ -125,6 +156,55 @@ static double bound_neighbours(const struct uplink_pending *pending,
            (index == 0 ? 2 : 1);
 }
 
+/* A frame without an arrival may contain the pause that delays the next one. */
+static double bound_untimed(const struct uplink_pending *pending,
+                            const struct uplink_decision *decision,
+                            size_t index) {
+    for (size_t i = index + 1; i < decision->end; i++) {
+        const struct uplink_entry *next = pending->boot->entries[i];
+
+        if (has_arrival(next)) {
+            double late_ns =
+                uplink_line_lateness(uplink_line_of(&decision->timeline),
+                                     uplink_sent_row(next), next->arrival_ns);
+
+            return late_ns <= bound_ends(pending, decision) ? late_ns : 0;
+        }
+    }
+    return 0;
+}
+
+/* Drift is spread over all rows, but may be a pause before the first one. */
+static double bound_pause(const struct uplink_pending *pending,
+                          const struct uplink_decision *decision) {
+    const struct uplink_entry *frame = pending->boot->entries[pending->first];
+
+    return fmin(bound_shift(pending, uplink_line_of(&decision->timeline), 0),
+                uplink_line_lateness(uplink_line_of(&pending->timeline),
+                                     uplink_sent_row(frame),
+                                     frame->arrival_ns));
+}
+
+/* How much of the error of the doubtful frame before it a frame may share. */
+static double bound_inherited(const struct uplink_pending *pending,
+                              const struct uplink_decision *decision,
+                              size_t index) {
+    struct uplink_entry *const *frames = pending->boot->entries;
+    struct uplink_line later = uplink_line_of(&decision->timeline);
+    double error_ns = (double)frames[index - 1]->uncertainty_ns;
+
+    /* A backlog may have been taken for the new period. */
+    if (is_in_backlog(
+            frames[index - 1], frames[index],
+            fmax(later.period_ns, (double)pending->timeline.period_ns))) {
+        return error_ns;
+    }
+    /* The first rows start from the stored time that the decision corrects. */
+    return index == pending->first
+               ? fmin(error_ns, bound_shift(pending, later, 0))
+               : 0;
+}
+
 double uplink_doubt_bound(const struct uplink_pending *pending,
                           const struct uplink_decision *decision, size_t index,
                           int64_t last_ns) {
@@ -143,7 +223,8 @@ double uplink_doubt_bound(const struct uplink_pending *pending,
     double own_ns =
         has_arrival(frame)
             ? residual_ns(frame, last_ns, line.period_ns)
-            : fmax(shift_ns, index != 0 ? (double)before->uncertainty_ns : 0);
+            : fmax(fmax(shift_ns, bound_untimed(pending, decision, index)),
+                   index != 0 ? (double)before->uncertainty_ns : 0);
     double before_ns =
         index == 0 ? 0
         : has_arrival(before)
@@ -152,9 +233,9 @@ double uplink_doubt_bound(const struct uplink_pending *pending,
     double error_ns = fmax(fabs(own_ns), fabs(before_ns));
 
     if (index != 0 && is_doubtful(before)) { /* it may be punctual by chance */
-        error_ns = fmax(error_ns, is_in_backlog(before, frame, line.period_ns)
-                                      ? (double)before->uncertainty_ns
-                                      : -2 * own_ns);
+        error_ns =
+            fmax(error_ns,
+                 fmax(bound_inherited(pending, decision, index), -2 * own_ns));
     }
     if (decision->uncertainty_ns <= usual_ns &&
         shift_ns <= usual_ns + UPLINK_PERIOD_CHANGE * rows * line.period_ns &&
@@ -164,13 +245,20 @@ double uplink_doubt_bound(const struct uplink_pending *pending,
             error_ns <= shift_ns + drift_ns + bound_ends(pending, decision)
                 ? error_ns
                 : shift_ns;
+        if (index == pending->first && own_ns > usual_ns / 4) {
+            error_ns = fmax(error_ns, bound_pause(pending, decision));
+        }
     } else if (error_ns > usual_ns) {
         error_ns = fmax(error_ns, bound_neighbours(pending, index, line));
     }
     if (pending->first == 0 && decision->uncertainty_ns > usual_ns) {
         drift_ns += shift_ns; /* the expected period may be the right one */
     }
-    return fmax(fmax(error_ns, drift_ns), decision->uncertainty_ns);
+    if (decision->uncertainty_ns != 0) {
+        error_ns =
+            fmax(error_ns, decision->uncertainty_ns + bound_offset(pending));
+    }
+    return fmax(error_ns, drift_ns);
 }
 
 /* ---- reports ------------------------------------------------------------ */
@@ -255,7 +343,7 @@ static int64_t gap_between(const struct uplink_entry *before,
                            const struct uplink_entry *entry) {
     int64_t gap = uplink_gap_between(before, entry);
 
-    return gap % 256 == 0 ? 0 : gap;
+    return gap % ROW_MODULUS == 0 ? 0 : gap;
 }
 
 static bool continues(const struct uplink_entry *before,
@@ -280,6 +368,29 @@ static double lateness(const struct uplink_entry *before,
                period_ns(before);
 }
 
+/* Whether it is on time after `before` by the low bits of its row number. */
+static bool is_on_time_if_wrapped(const struct uplink_entry *before,
+                                  const struct uplink_entry *entry) {
+    double wrap_ns = ROW_MODULUS * period_ns(before);
+    double late_ns = lateness(before, entry);
+
+    return wrap_ns != 0 && late_ns > wrap_ns / 2 &&
+           fabs(remainder(late_ns, wrap_ns)) <=
+               usual_error_ns(before) +
+                   DRIFT_RANGE * entry->count * period_ns(before);
+}
+
+/* Whether the next placed frame shows that this one waited in a backlog. */
+static bool has_waited(const struct uplink_list *placed, size_t index) {
+    const struct uplink_entry *entry = placed->items[index];
+    const struct uplink_entry *next =
+        placed->items[index + (index + 1 != placed->count)];
+
+    return next->boot == entry->boot && has_arrival(next) &&
+           uplink_sent_row(next) > uplink_sent_row(entry) &&
+           is_in_backlog(entry, next, period_ns(entry));
+}
+
 /* If a timeline rests on few frames, those that contradict it may be right. */
 static void doubt_young_timeline(struct uplink_doubts *doubts, size_t last,
                                  double shift_ns) {
@@ -289,14 +400,18 @@ static void doubt_young_timeline(struct uplink_doubts *doubts, size_t last,
 
     for (;; first--) {
         const struct uplink_entry *entry = placed->items[first];
-        bool is_off =
-            fabs(residual_ns(entry, entry->last_ns, period_ns(entry))) >
-            usual_error_ns(entry);
+        double late_ns = residual_ns(entry, entry->last_ns, period_ns(entry));
+        bool is_off = fabs(late_ns) > usual_error_ns(entry);
         size_t before = is_off && first != last
                             ? SIZE_MAX
                             : find_adjacent(placed, entry, -1);
 
-        count += has_arrival(entry) && !is_off;
+        /* An early frame that was taken for misdated may be right too. */
+        if (has_arrival(entry) && uplink_has(entry, UPLINK_STORED) &&
+            !is_doubtful(entry) && shift_ns > usual_error_ns(entry)) {
+            shift_ns = fmax(shift_ns, -late_ns);
+        }
+        count += has_arrival(entry) && !is_off && !has_waited(placed, first);
         if (count > YOUNG_FRAMES || uplink_has(entry, UPLINK_TRIMMED)) {
             return;
         }
@@ -345,6 +460,45 @@ static void remember_jump(struct uplink_device *device,
         .certain_rows = count_certain(&device->stats)};
 }
 
+/* Whether it was received after a frame of a later boot. */
+static bool follows_later_boot(const struct uplink_list *placed, size_t index) {
+    const struct uplink_entry *entry = placed->items[index];
+
+    for (size_t i = index + 1; i < placed->count; i++) {
+        const struct uplink_entry *other = placed->items[i];
+
+        if (other->boot != entry->boot && other->order < entry->order &&
+            !uplink_has(other, UPLINK_REPAIRED)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A frame that is placed before ones received earlier may belong after them. */
+static void doubt_overtaken(struct uplink_doubts *doubts, size_t earlier,
+                            size_t later) {
+    const struct uplink_list *placed = &doubts->device->lists[UPLINK_PLACED];
+    const struct uplink_entry *before = placed->items[earlier];
+    const struct uplink_entry *entry = placed->items[later];
+
+    if (before->boot > entry->boot && uplink_has(entry, UPLINK_DELAYED)) {
+        raise_doubt(doubts, later, later,
+                    residual_ns(entry, entry->last_ns, period_ns(entry)));
+    }
+    /* The gap that it fills may be a pause that was taken for lost rows. */
+    if (before->boot == entry->boot && later < earlier && has_arrival(before) &&
+        is_on_time_if_wrapped(before, entry)) {
+        raise_doubt(doubts, later, later,
+                    (double)(entry->arrival_ns - entry->first_ns));
+    }
+    /* If `before` is a misdated frame of a later boot, so is its successor. */
+    if (before->boot == entry->boot && is_doubtful(before) &&
+        follows_later_boot(placed, earlier)) {
+        raise_doubt(doubts, later, later, (double)before->uncertainty_ns);
+    }
+}
+
 /* Compares two placed frames that were received in succession. */
 static void review(struct uplink_doubts *doubts, size_t earlier, size_t later) {
     struct uplink_entry *const *entries =
@@ -369,15 +523,15 @@ static void review(struct uplink_doubts *doubts, size_t earlier, size_t later) {
     if (!uplink_has(entry, UPLINK_STORED)) {
         return;
     }
-    if (before->boot > entry->boot && uplink_has(entry, UPLINK_DELAYED)) {
-        raise_doubt(doubts, later, later,
-                    residual_ns(entry, entry->last_ns, period_ns(entry)));
-    }
+    doubt_overtaken(doubts, earlier, later);
     if (!continues(before, entry) ||
         !(is_doubtful(entry) || are_apart(before, entry))) {
         return;
     }
-    if (are_apart(before, entry) && (gap == 0 || shift_ns < 0)) {
+    /* A boot that lacks its first frames may be a pause after lost ones. */
+    if (are_apart(before, entry) &&
+        (gap == 0 || shift_ns < 0 ||
+         (before->boot != entry->boot && !uplink_is_first_frame(entry)))) {
         raise_doubt(doubts, later, later,
                     fabs(shift_ns) + entry->count * period_ns(before));
         if (shift_ns > usual_error_ns(entry)) {

@@ -25,6 +25,8 @@
 #define WANDER_DECAY  0.9  /* per frame */
 #define SMOOTHING     300  /* jitters, over which the period is averaged */
 
+#define BACKLOG_MAX_NS 3.156e17 /* 10 years; more shows a wrong date */
+
 /* The latest arrivals that the timeline does not include yet, oldest first. */
 struct evidence {
     const struct uplink_pending *pending;
@@ -340,6 +342,11 @@ static bool has_grown(const struct evidence *evidence, size_t index,
         copysign(1, rate) * (lateness(line, frame) - lateness(line, before));
     double slack_ns = evidence->jitter_ns / 2 + 2 * evidence->wander * step;
 
+    /* However much the period wanders, a steep step that stays is no drift. */
+    if (fabs(rate) > DRIFT_MAX && !is_in_period(line, before) &&
+        growth_ns < fabs(rate) * step / 4 - evidence->jitter_ns / 2) {
+        return false;
+    }
     return growth_ns >= fabs(rate) * step / 2 - slack_ns &&
            growth_ns <= 4 * fabs(rate) * step + slack_ns;
 }
@@ -387,6 +394,12 @@ static bool has_knee(const struct evidence *evidence,
                          span_ns(evidence->line, first));
 }
 
+/* Such a timeline may end in a backlog, whose rest then meets it. */
+static bool is_timeline_doubtful(const struct uplink_pending *pending) {
+    return (double)pending->boot->entries[pending->first - 1]->uncertainty_ns >
+           uplink_usual_error_ns((double)pending->timeline.period_ns);
+}
+
 /* A new period, a pause of the sensor, or a clock that was set. */
 static bool follow_change(const struct evidence *evidence,
                           struct uplink_decision *decision) {
@@ -403,10 +416,14 @@ static bool follow_change(const struct evidence *evidence,
     }
     late_ns = lateness(evidence->line, latest(evidence));
     is_knee = has_knee(evidence, &found);
-    speed_max =
-        is_knee && found.oldest[0] == 0 ? SPEEDUP_MAX : UPLINK_BACKLOG_SPEED;
+    speed_max = is_knee && found.oldest[0] == 0 &&
+                        !is_timeline_doubtful(evidence->pending)
+                    ? SPEEDUP_MAX
+                    : UPLINK_BACKLOG_SPEED;
     if (found.line.period_ns <
-        period_ns * (late_ns > 0 ? 1 - UPLINK_CLOCK_ERROR : 1 / speed_max)) {
+        period_ns * (late_ns > 0 && late_ns < BACKLOG_MAX_NS
+                         ? 1 - UPLINK_CLOCK_ERROR
+                         : 1 / speed_max)) {
         return false; /* a backlog that is catching up */
     }
     if (!is_knee && found.count < (-late_ns > uplink_usual_error_ns(period_ns)

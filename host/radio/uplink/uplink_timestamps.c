@@ -140,6 +140,11 @@ static bool store_frame(struct storing *storing, const struct uplink_boot *boot,
     const int64_t *times_ns = storing->times.times_ns;
     bool is_newest = true;
 
+    /* Squeezing the rows adds to the error of an ambiguous placement. */
+    if (!uplink_has(entry, UPLINK_CLOCKED)) {
+        storing->times.uncertainty_ns =
+            fmax(storing->times.uncertainty_ns, (double)entry->uncertainty_ns);
+    }
     if (!uplink_row_times_fit(device, boot->begin + index,
                               (double)timeline->period_ns, &storing->times)) {
         give_up(storing, boot->begin + index);
@@ -161,10 +166,7 @@ static bool store_frame(struct storing *storing, const struct uplink_boot *boot,
                                          : &device->stats.received_rows) +=
         entry->count;
     uplink_doubt_note(&storing->doubts, boot->begin + index,
-                      uplink_has(entry, UPLINK_CLOCKED)
-                          ? storing->times.uncertainty_ns
-                          : fmax(storing->times.uncertainty_ns,
-                                 (double)entry->uncertainty_ns));
+                      storing->times.uncertainty_ns);
     for (size_t i = boot->begin + index + 1;
          i < storing->placed->count && is_newest; i++) {
         is_newest = !is_stored(storing->placed->items[i]);
