@@ -58,7 +58,7 @@ recorder_test(uplink_journal GROUP peers ARGS 6)
 sized_recorder_test(recorder recorder test_recorder.py 100 1000
   loses_nothing_when_killed reads_each_line_once gathers_each_line_once
   keeps_all_when_power_fails codes_old_days_anew)
-long_recorder_test(durability durability test_durability.py 1)
+sized_recorder_test(durability durability test_durability.py 5 1)
 sized_recorder_test(uplink_journal uplink-journal test_uplink_journal.py 40 200)
 if(NOT http_server)
   set_property(TEST daemon.predictive APPEND PROPERTY ENVIRONMENT QRES_NO_HTTP=1)
