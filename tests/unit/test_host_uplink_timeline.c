@@ -696,7 +696,9 @@ static size_t count_missing(void) {
 }
 
 static uint64_t from_environment(const char *name, uint64_t otherwise) {
-    return getenv(name) != NULL ? strtoull(getenv(name), NULL, 10) : otherwise;
+    const char *text = getenv(name);
+
+    return text != NULL ? strtoull(text, NULL, 10) : otherwise;
 }
 
 /* Plays a history, and prints what is wrong with the outcome. */
@@ -752,12 +754,21 @@ static void test_faults_that_hide_each_other(void **state) {
         160845, /* the timeline is corrected after a doubtful frame */
         162127, /* misdated frames are on time for an earlier boot */
         212787, /* a boot begins in 1980, then its period gets shorter */
+        248636, /* repaired frames precede an early change of period */
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
         assert_true(passes(seeds[i]));
     }
+}
+
+/* Row 90 joins an old boot. The parity that repairs row 98 rebuilds it too. */
+static void test_stray_frame_is_stored_once(void **state) {
+    (void)state;
+    assert_true(passes(170891));
+    assert_int_equal(count_missing(), 0);
+    assert_true(got.times_ns[98] != 0);
 }
 
 static void test_random_histories(void **state) {
@@ -806,6 +817,7 @@ int main(void) {
     ROWS_TEST(&rows, test_clock_is_set_back);
     ROWS_TEST(&rows, test_overlapping_faults);
     ROWS_TEST(&rows, test_faults_that_hide_each_other);
+    ROWS_TEST(&rows, test_stray_frame_is_stored_once);
     ROWS_TEST(&rows, test_random_histories);
     return rows_run("uplink_timeline", &rows);
 }

@@ -489,6 +489,12 @@ void uplink_doubt_note_jump(struct uplink_doubts *doubts,
                             const struct uplink_decision *decision);
 
 void uplink_doubt_report(struct uplink_doubts *doubts);
+/*
+ * Whether a wrong arrival time may have put `entry` in the wrong boot: it is
+ * doubtful, and was received after a frame of another boot at `begin` or later.
+ */
+bool uplink_doubt_is_stray(const struct uplink_list *placed, size_t begin,
+                           const struct uplink_entry *entry);
 
 /* ==== Uplink event (uplink_event.c) ======================================= */
 

@@ -460,11 +460,12 @@ static void remember_jump(struct uplink_device *device,
         .certain_rows = count_certain(&device->stats)};
 }
 
-/* Whether it was received after a frame of a later boot. */
-static bool follows_later_boot(const struct uplink_list *placed, size_t index) {
-    const struct uplink_entry *entry = placed->items[index];
-
-    for (size_t i = index + 1; i < placed->count; i++) {
+bool uplink_doubt_is_stray(const struct uplink_list *placed, size_t begin,
+                           const struct uplink_entry *entry) {
+    if (!is_doubtful(entry)) {
+        return false;
+    }
+    for (size_t i = begin; i < placed->count; i++) {
         const struct uplink_entry *other = placed->items[i];
 
         if (other->boot != entry->boot && other->order < entry->order &&
@@ -493,8 +494,8 @@ static void doubt_overtaken(struct uplink_doubts *doubts, size_t earlier,
                     (double)(entry->arrival_ns - entry->first_ns));
     }
     /* If `before` is a misdated frame of a later boot, so is its successor. */
-    if (before->boot == entry->boot && is_doubtful(before) &&
-        follows_later_boot(placed, earlier)) {
+    if (before->boot == entry->boot &&
+        uplink_doubt_is_stray(placed, earlier + 1, before)) {
         raise_doubt(doubts, later, later, (double)before->uncertainty_ns);
     }
 }

@@ -288,14 +288,17 @@ static void drop_held_twin(struct uplink_device *device,
 static int insert_solution(struct uplink_receiver *receiver,
                            struct uplink_device *device,
                            const struct system *system) {
+    const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
     const struct uplink_boot *boot = &system->boot;
 
     for (size_t i = 0; i < system->count; i++) {
         const struct equation *equation = &system->equations[i];
         int64_t slot = solved_slot(system, equation);
         const struct uplink_entry *adjacent[2];
+        const struct uplink_entry *twin;
         struct uplink_entry *entry;
         struct uplink_fit fit;
+        bool fits;
 
         if (slot == 0 || find_adjacent(boot, slot, adjacent) == 0) {
             continue;
@@ -304,11 +307,17 @@ static int insert_solution(struct uplink_receiver *receiver,
         if (entry == NULL) {
             return QRES_E_MEMORY;
         }
+        fits = uplink_entry_decode(entry, boot->schema, &receiver->rows) ==
+                   QRES_OK &&
+               fit_adjacent(boot, entry, slot, &fit);
+        twin = uplink_list_twin(placed, entry);
+        if (fits && twin != NULL &&
+            uplink_doubt_is_stray(placed, boot->begin, twin)) {
+            free(entry); /* the parity is right, and may repair other frames */
+            continue;
+        }
         device->needs_repair = true;
-        if (uplink_entry_decode(entry, boot->schema, &receiver->rows) !=
-                QRES_OK ||
-            !fit_adjacent(boot, entry, slot, &fit) ||
-            uplink_list_twin(&device->lists[UPLINK_PLACED], entry) != NULL) {
+        if (!fits || twin != NULL) {
             distrust(system, equation);
             free(entry);
             return QRES_OK;

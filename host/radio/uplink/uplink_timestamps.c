@@ -287,6 +287,13 @@ static struct uplink_timeline fill_gap(struct storing *storing,
         error_ns =
             fmax(error_ns, (double)boot->entries[index - 1]->uncertainty_ns);
     }
+    /* Before a doubtful start, the period may have been the schema's. */
+    if (index == 0 &&
+        error_ns > uplink_usual_error_ns((double)timeline.period_ns)) {
+        error_ns +=
+            (double)(next->row - entry->row) *
+            fabs((double)(timeline.period_ns - boot->schema->period_ns));
+    }
     timeline.row = next->row;
     timeline.time_ns = next->first_ns;
     early_ns = earliness(entry, uplink_line_of(&timeline));
@@ -535,20 +542,35 @@ void uplink_store(struct uplink_receiver *receiver,
     }
 }
 
+/*
+ * How many frames precede the window. Parity may rebuild a stray frame in its
+ * true boot, so the window grows, to at most twice its size, to recognise it.
+ */
+static size_t count_expired(const struct uplink_list *placed, size_t group) {
+    size_t kept = WINDOW_FRAMES + UPLINK_SUM_COUNT * group;
+    size_t count = placed->count > kept ? placed->count - kept : 0;
+
+    for (size_t i = count > kept ? count - kept : 0; i < count; i++) {
+        if (group != 0 &&
+            uplink_doubt_is_stray(placed, count, placed->items[i])) {
+            return i;
+        }
+    }
+    return count;
+}
+
 void uplink_forget(const struct uplink_receiver *receiver,
                    struct uplink_device *device) {
     struct uplink_list *placed = &device->lists[UPLINK_PLACED];
     size_t stored_count = find_unstored(placed, 0);
-    size_t kept = WINDOW_FRAMES;
     const struct uplink_schema *schema;
     size_t count;
 
-    if (placed->count <= kept || stored_count == 0) {
+    if (placed->count <= WINDOW_FRAMES || stored_count == 0) {
         return;
     }
     schema = receiver->schemas[placed->items[placed->count - 1]->bytes[0]];
-    kept += schema != NULL ? UPLINK_SUM_COUNT * (size_t)schema->group : 0;
-    count = placed->count > kept ? placed->count - kept : 0;
+    count = count_expired(placed, schema != NULL ? schema->group : 0);
     /* The last stored frame has the timeline for those that wait. */
     count = count < stored_count ? count : stored_count - 1;
     for (size_t i = 0; i < count; i++) {
