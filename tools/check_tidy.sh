@@ -9,6 +9,11 @@ tools=$(cd "$(dirname "$0")" && pwd)
 build=$1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+# The analyser follows paths only in the main file of a unit.
+if grep -q /Unity/ "$build/compile_commands.json"; then
+    build=$work/separate
+    cmake -S "$tools/.." -B "$build" >/dev/null
+fi
 checks='' sources='/(core|host|sim|apps|bindings/duckdb)/.*\.c$'
 if [ "${2:-}" = quick ]; then
     "$tools/join_sources.py" "$work" "$tools/.." "$build"
