@@ -136,6 +136,8 @@ find_program(VALGRIND valgrind)
 mark_as_advanced(VALGRIND_INCLUDE_DIR VALGRIND)
 if(TARGET qres_host_proof AND VALGRIND_INCLUDE_DIR AND VALGRIND
    AND NOT QRES_SANITIZE)
+  # A suppression names a function that is inlined.
+  target_compile_options(qres_host_proof PRIVATE $<$<CONFIG:Release>:-g1>)
   add_executable(secret_branches secret_branches.c)
   target_include_directories(secret_branches SYSTEM PRIVATE
     ${VALGRIND_INCLUDE_DIR})

@@ -149,7 +149,7 @@ FAULTS = [
           r"memcmp\(bytes \+ MASK_BODY, partners, MASK_HASH_SIZE\) != 0", "0",
           "two_lists_of_partners", "liars"),
     Fault("uploads with any proof", UPDATE,
-          r"prover->verify\(prover->context, claims, count\) == QRES_OK", "1",
+          r"prover->verify\(prover->context, claims, count\)", "QRES_OK",
           "upload_without_a_good_proof", "liars"),
     Fault("any sum", UPDATE,
           r"return point_equal\(&expected, &total->commitments\) \?",

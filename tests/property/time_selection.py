@@ -84,8 +84,9 @@ class Table:
     def pick(self, low, high):
         """The rows between two times; naive ones are of the row's clock."""
         def within(time):
-            here = time if low.tzinfo else time.replace(tzinfo=None)
-            return low <= here < high
+            if low.tzinfo:  # within one zone, Python would compare wall clocks
+                return low.timestamp() <= time.timestamp() < high.timestamp()
+            return low <= time.replace(tzinfo=None) < high
         return [row for row, time in zip(self.rows, self.times)
                 if within(time)]
 
@@ -97,7 +98,7 @@ def check(qres, draw, folder):
     group = draw.choice(["200", "1000", "16384"])
     subprocess.run([qres, "compress", "-q", "-f", "--level", "0", "--group",
                     group, f"{folder}/t.csv"], check=True)
-    low, high = sorted(draw.sample(table.times, 2))
+    low, high = sorted(draw.sample(table.times, 2), key=datetime.datetime.timestamp)
     if table.has_zone and draw.random() < 0.6:
         zone = draw.choice([datetime.timezone.utc, table.zone])
         low, high = low.astimezone(zone), high.astimezone(zone)
