@@ -173,8 +173,10 @@ if(sodium AND http_server)
   endif()
   long_recorder_test(private_training.512 training test_private_training.py
     weather 512 2)
-  long_recorder_test(private_training.activity training test_private_training.py
-    activity 32 16)
+  # Skipped without the dataset in $QRES_HAPT.
+  qres_test(bench.private_activity LABELS bench:federated TIMEOUT 21600
+    COMMAND ${Python3_EXECUTABLE} tests/daemon/test_private_training.py
+            ${PROJECT_BINARY_DIR} activity 32 16)
   long_recorder_test(traffic.committees traffic test_traffic.py committees)
   recorder_tests(extended committee_seats)
   recorder_test(firmware_member GROUP firmware
