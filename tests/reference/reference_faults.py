@@ -90,7 +90,7 @@ MUTANTS = 10
 class Core:
     """A copy of core with a small program; a fault compiles what it alters."""
 
-    def __init__(self, compiler, library, scratch):
+    def __init__(self, compiler, scratch):
         self.compiler = compiler
         self.scratch = scratch
         self.tree = tempfile.mkdtemp(dir=scratch)
@@ -103,9 +103,11 @@ class Core:
                 with open(path, encoding="utf-8") as file:
                     self.sources[path] = file.read()
         self.reads = {}  # object's source: files that it is made of
-        linked = self.members(main, library)
-        self.objects = {path: self.compile(path) for path in self.sources
-                        if path == main or os.path.basename(path) in linked}
+        objects = {path: self.compile(path) for path in self.sources
+                   if path.endswith(".c")}
+        linked = self.trace_link(objects[main], objects.values())
+        self.objects = {path: made for path, made in objects.items()
+                        if os.path.basename(made) in linked}
 
     def run(self, *arguments):
         done = subprocess.run([self.compiler, *arguments],
@@ -114,11 +116,12 @@ class Core:
             raise AssertionError(done.stderr.decode()[:500])
         return done.stdout
 
-    def members(self, main, library):
-        """Names of the files of core that the program is linked with."""
-        traced = self.run(f"-I{self.tree}/include", main, library, "-o",
-                          os.devnull, "-Wl,--trace,--trace").decode()
-        return set(re.findall(r"(\w+\.c)\.o\b", traced))
+    def trace_link(self, main, objects):
+        """The linker's list of the objects that the program requires."""
+        library = os.path.join(self.scratch, "core.a")
+        subprocess.run(["ar", "rcs", library, *objects], check=True)
+        return self.run(main, library, "-o", os.devnull,
+                        "-Wl,--trace,--trace").decode()
 
     def compile(self, path):
         """The object of a file as it is now; one text is compiled once."""
@@ -362,7 +365,7 @@ def main(arguments):
                   for i, name in enumerate(faults.names)]
         cases += [("changed pages are noticed", faults.noticed, ())]
         if is_planting:
-            core = Core(compiler, os.path.abspath(library), scratch)
+            core = Core(compiler, scratch)
             cases += [(f"planted in C: {name}", faults.planted,
                        (core, old, new)) for name, old, new in FAULTS]
         for name, case, given in cases:
