@@ -355,8 +355,7 @@ def run_all(options: argparse.Namespace) -> Counter[str]:
             counts, losses = waiting.pop(0).result()
             total += counts
             tell(losses, total)
-        for each in waiting:
-            each.cancel()
+        pool.shutdown(cancel_futures=True)  # Future.cancel can hang it in 3.11
     return total
 
 

@@ -50,8 +50,8 @@ if(TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
     ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> all)
   qres_test(sim.sim_manual GROUP docs COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/sim_manual.sh $<TARGET_FILE:qres-sim>)
-  qres_sized_test(random_faults random-faults 1 60
-    qres-sim soak --minutes {size})
+  qres_test(soak.random_faults LABELS soak:random-faults TIMEOUT 7200
+    COMMAND qres-sim soak --minutes 60)
   if(Python3_FOUND)
     qres_test(soak.seeds LABELS soak:seeds TIMEOUT 86400
       COMMAND ${Python3_EXECUTABLE} tests/sim/seeds.py
