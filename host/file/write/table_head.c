@@ -43,7 +43,9 @@ static int preamble_look(struct qres_buffer *look,
     if (qres_buffer_put(look, NULL, QRES_LONG_LOOK_SIZE) != QRES_OK) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
-    memcpy(look->data, job->before, size);
+    if (job->before != NULL) {
+        memcpy(look->data, job->before, size);
+    }
     result = input_read(job->in, look->data + size, QRES_LONG_LOOK_SIZE - size,
                         &got, fault);
     job->before = look->data;
@@ -421,6 +423,13 @@ static int compare(const struct table_head *head, const struct pack_job *job,
                          "the preamble lists other columns than that of the "
                          "existing file; compress the input to a new file");
     }
+    if (follow->row != 0 && follow->units == 0 && job->watches_layout) {
+        return fault_set(
+            fault, QRES_E_DATA,
+            "line %u may be a row or part of a preamble; use --header none "
+            "with --skip LINES to set the first data row",
+            (unsigned)follow->row);
+    }
     return follow->units == 0
                ? QRES_OK
                : fault_set(fault, QRES_E_DATA,
@@ -509,7 +518,8 @@ int table_head_follow(struct table_head *head, struct pack_job *job,
         result = compare(head, job, fault);
     }
     head->start.dialect = &head->dialect;
-    head->start.skip = head->follow.skip;
+    /* Input that cannot be refused keeps the lines that may be rows. */
+    head->start.skip = head->follow.row == 0 ? head->follow.skip : 0;
     head->start.joins = table_head_joins(head);
     job->start = &head->start;
     return fault->result != QRES_OK ? result : explain(result, fault);

@@ -302,6 +302,35 @@ static bool is_certain(const struct qres_layout_tracker *tracker,
            (seen->has_time_name && (seen->numbers == 0 || seen->cells > 2));
 }
 
+/*
+ * Whether a line differs from the rows in one cell at most, as "BD,unit6" does
+ * below "82,unit2". Nulls and text in a text column are no evidence of names.
+ */
+static bool resembles_rows(const struct qres_layout_tracker *tracker) {
+    const struct qres_split_line *line = &tracker->line;
+    uint32_t misfits = 0;
+
+    if (line->row.cells != order_count(tracker)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < line->filled; i++) {
+        struct qres_cell cell = qres_split_name(line, i);
+        unsigned own = column_at(tracker, i)->form;
+        unsigned form = form_at(line, i);
+
+        if (form == QRES_CELL_EMPTY || form == own || own == QRES_CELL_EMPTY ||
+            own == QRES_CELL_WORD) {
+            continue;
+        }
+        if (own == QRES_CELL_TIME || qres_cell_is_name(cell) ||
+            qres_cell_is_time_name(cell)) {
+            return false;
+        }
+        misfits++;
+    }
+    return misfits <= 1;
+}
+
 /* Words where every row has values; the next row has to confirm it. */
 static bool is_possible(const struct qres_layout_tracker *tracker,
                         const struct evidence *seen) {
@@ -310,7 +339,8 @@ static bool is_possible(const struct qres_layout_tracker *tracker,
            count_values(&tracker->line) == 0 &&
            (qres_form_is_value(column_at(tracker, 0)->form) ||
             column_at(tracker, tracker->key)->form == QRES_CELL_TIME) &&
-           (seen->known != 0 || !is_preamble(tracker));
+           (seen->known != 0 ||
+            (!is_preamble(tracker) && !resembles_rows(tracker)));
 }
 
 static bool is_units(const struct qres_split_line *line) {

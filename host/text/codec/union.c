@@ -129,6 +129,23 @@ static const char *missing_ending(const struct qres_buffer *text) {
     return last == '\n' ? "" : last != '\r' && at - size == 2 ? "\r\n" : "\n";
 }
 
+/* The preamble of a later table is dropped, so it must not contain rows. */
+static int protect_rows(const struct qres_dialect *first,
+                        struct union_rows *rows, struct qres_dialect *own) {
+    struct qres_cell text = qres_buffer_view(&rows->reader.text);
+    uint32_t line;
+
+    qres_dialect_keep_rows(first, own);
+    line = qres_dialect_find_row(
+        first, own, qres_cell_after(text, rows->detected_head_size));
+    return line == 0
+               ? QRES_OK
+               : fault_set(rows->fault, QRES_E_DATA,
+                           "line %u may be a row or part of a preamble; use "
+                           "--header or --skip to set the first data row",
+                           (unsigned)line);
+}
+
 static int detect_own_dialect(const struct qres_union *table,
                               struct union_rows *rows,
                               struct qres_dialect *own) {
@@ -147,8 +164,8 @@ static int detect_own_dialect(const struct qres_union *table,
     }
     rows->detected_head_size = own->head.size;
     if (result == QRES_OK && !is_chosen && table->layouts.count != 0) {
-        qres_dialect_keep_rows(&table->layouts.items[table->titled].dialect,
-                               own);
+        result = protect_rows(&table->layouts.items[table->titled].dialect,
+                              rows, own);
     }
     qres_dialect_free(&trial);
     text->size -= strlen(ending);

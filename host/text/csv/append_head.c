@@ -183,6 +183,106 @@ static bool is_row(const struct qres_dialect *dialect, struct qres_cell line) {
            !has_line(head_of(dialect, 0), line);
 }
 
+/* Whether the first cells have one role, and so have most pairs of cells. */
+static bool has_roles_of(struct qres_cell line, struct qres_cell row,
+                         uint8_t separator) {
+    struct qres_cell cell;
+    struct qres_cell other;
+    uint32_t count = 0;
+    uint32_t same = 0;
+
+    while (qres_line_next_bare(&line, separator, &cell) &&
+           qres_line_next_bare(&row, separator, &other)) {
+        enum qres_cell_role role = qres_cell_role_of(cell);
+
+        same += role == QRES_ROLE_NULL || role == qres_cell_role_of(other);
+        if (same == 0) {
+            return false;
+        }
+        count++;
+    }
+    return same * 2 > count;
+}
+
+static struct qres_cell key_of(struct qres_cell line, uint8_t separator) {
+    struct qres_cell key = {0};
+
+    (void)qres_line_next_bare(&line, separator, &key);
+    return key;
+}
+
+/* Whether a word is the first cell of a line in the table's preamble. */
+static bool is_known_key(const struct qres_dialect *dialect,
+                         struct qres_cell key, uint8_t separator) {
+    struct qres_cell head = qres_line_unmarked(head_of(dialect, 0));
+
+    for (size_t at = 0; at < head.size;) {
+        if (qres_cell_same(key,
+                           key_of(qres_text_next_line(head, &at), separator))) {
+            return qres_cell_role_of(key) == QRES_ROLE_WORD;
+        }
+    }
+    return false;
+}
+
+static bool is_present(struct qres_cell cell) {
+    return qres_cell_form_of(cell) != QRES_CELL_EMPTY;
+}
+
+/* `is_longer`: the preamble with this line has more lines than the table's. */
+static bool may_be_row(const struct qres_dialect *dialect,
+                       struct qres_cell line, struct qres_cell rows,
+                       bool is_longer) {
+    uint8_t separator = dialect->separator != 0 ? dialect->separator : '\n';
+    struct qres_cell key = key_of(line, separator);
+    bool is_title = qres_cell_is_name(key) &&
+                    qres_line_numbers(line, separator) == 0; /* site,Mill */
+    size_t at = 0;
+
+    if (qres_line_marker_size(line) != 0 ||
+        qres_line_count_if(line, separator, is_present) * 2 <=
+            dialect->columns ||
+        !is_row(dialect, line) || is_known_key(dialect, key, separator)) {
+        return false;
+    }
+    if (is_longer && qres_line_numbers(key, '\n') != 0) {
+        return true;
+    }
+    for (unsigned i = 0; i < LAST_LINES && at < rows.size; i++) {
+        struct qres_cell row = qres_text_next_line(rows, &at);
+
+        if (has_roles_of(line, row, separator) && is_row(dialect, row) &&
+            (!is_title || qres_cell_same(key, key_of(row, separator)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t qres_dialect_find_row(const struct qres_dialect *dialect,
+                               const struct qres_dialect *own,
+                               struct qres_cell rows) {
+    struct qres_cell head = qres_line_unmarked(head_of(own, 0));
+    struct qres_cell known = qres_line_unmarked(head_of(dialect, 0));
+    bool is_longer = qres_dialect_lines(own) > qres_dialect_lines(dialect);
+    uint32_t names = qres_dialect_header(own);
+    size_t known_at = 0;
+    size_t at = 0;
+
+    for (uint32_t number = 1; at < head.size; number++) {
+        struct qres_cell line = qres_text_next_line(head, &at);
+        bool is_same =
+            known_at < known.size &&
+            qres_cell_same(line, qres_text_next_line(known, &known_at));
+
+        if (!is_same && number != names &&
+            may_be_row(dialect, line, rows, is_longer)) {
+            return number;
+        }
+    }
+    return 0;
+}
+
 /*
  * The first lines again where nothing in them tells that they are names. Behind
  * a row they are no head: a logger that began again wrote them there.
@@ -411,6 +511,8 @@ int qres_dialect_append(const struct qres_dialect *dialect,
         if (!own.header || own.separator != dialect->separator) {
             follow->other_separator = find_other_separator(dialect, last, text);
         }
+        follow->row =
+            is_told(choice) ? 0 : qres_dialect_find_row(dialect, &own, last);
         follow->has_other_list = qres_name_lists_conflict(dialect, &own);
         if (own.header && dialect->header) {
             uint32_t names = qres_dialect_header(&own);

@@ -78,6 +78,10 @@ static struct probe probe_rows(const struct qres_cut *cut, const uint8_t *text,
     for (size_t at = 0; probe.rows < PROBE_ROWS && at < size &&
                         qres_row_cut(&row, cut, text + at, size - at, NULL, 0);
          at += row.size) {
+        if (!qres_line_has_unquoted((struct qres_cell){text + at, row.size},
+                                    cut->separator)) {
+            row.cells = 1;
+        }
         counts[probe.rows++] = row.cells;
         probe.crlf += row.ending == QRES_ENDING_CRLF;
         probe.lf += row.ending == QRES_ENDING_LF;
@@ -421,6 +425,19 @@ static bool find_empty_toa5(struct qres_dialect *dialect, struct qres_cut *cut,
     return true;
 }
 
+/* Whether all lines above a run are delimited like its rows. */
+static bool is_inside_table(const struct qres_dialect *dialect,
+                            struct qres_cell text,
+                            const struct qres_data_run *run) {
+    for (size_t at = 0; at < run->from;) {
+        if (qres_row_count_cells(qres_line_next(text, &at),
+                                 dialect->separator) != dialect->columns) {
+            return false;
+        }
+    }
+    return dialect->columns > 1;
+}
+
 /* Finds the delimiter and the preamble, from header->rows_from on. */
 static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
                        struct qres_header *header, struct qres_cell text) {
@@ -459,7 +476,8 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
         return result;
     }
     if (!dialect->is_located) {
-        header->rows_from += run.above;
+        header->rows_from +=
+            is_inside_table(dialect, rest, &run) ? 0 : run.above;
         return find_header(header, cut, dialect->columns, text.text, text.size);
     }
     *header = (struct qres_header){from + found.rows_from, from + found.from,

@@ -101,6 +101,7 @@ struct qres_append_head {
     size_t skip;             /* bytes that are no rows */
     uint32_t lines;          /* the same in lines */
     uint32_t strange;        /* the first of them that the table lacks; or 0 */
+    uint32_t row;            /* the first that may be a data row; 0: none */
     uint32_t units;          /* a line below the names that is another; or 0 */
     uint32_t columns;        /* that most rows have */
     uint32_t other;          /* the first column whose name is another */
@@ -125,6 +126,14 @@ QRES_MUST_CHECK int qres_dialect_append(const struct qres_dialect *dialect,
                                         struct qres_cell last,
                                         struct qres_cell text,
                                         struct qres_append_head *follow);
+
+/*
+ * The first line of the preamble of `own` that may be a row of the table, from
+ * 1; 0 if there is none. `rows` is a sample of rows. See spec/inference.md 10.
+ */
+uint32_t qres_dialect_find_row(const struct qres_dialect *dialect,
+                               const struct qres_dialect *own,
+                               struct qres_cell rows);
 
 /*
  * Shortens the head of a text that goes on a table where it may have rows: only

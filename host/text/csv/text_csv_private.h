@@ -46,6 +46,8 @@ size_t qres_cell_names_label_size(struct qres_cell cell);
 
 /* ==== Text line (text_line.c) ============================================= */
 
+/* Whether the delimiter occurs outside quoted cells, unlike in: 1 "a, b" 2. */
+bool qres_line_has_unquoted(struct qres_cell line, uint8_t separator);
 /* Whether most cells of `first` are also in `line`, in any order. */
 bool qres_lines_share_names(struct qres_cell first, struct qres_cell line,
                             uint8_t separator);

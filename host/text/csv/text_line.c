@@ -173,9 +173,31 @@ bool qres_line_is_remark(struct qres_cell line) {
             qres_line_numbers(line, QRES_BLANKS) != 0);
 }
 
+bool qres_line_has_unquoted(struct qres_cell line, uint8_t separator) {
+    const uint8_t *first = memchr(line.text, separator, line.size);
+    bool is_quoted = false;
+
+    for (size_t i = 0; first != NULL && i < line.size; i++) {
+        if (line.text[i] == separator && !is_quoted) {
+            return true;
+        }
+        if (line.text[i] != '"') {
+            continue;
+        }
+        /* The inch marks in 5",6" and 5 ",6 " do not open a cell. */
+        if (!is_quoted && i != 0 && line.text[i - 1] != '"' &&
+            (line.text[i - 1] != ' ' ||
+             qres_cell_byte(line, i + 1) == separator)) {
+            return true;
+        }
+        is_quoted = !is_quoted;
+    }
+    return is_quoted;
+}
+
 uint8_t qres_line_guess_separator(struct qres_cell line) {
     for (const char *each = QRES_SEPARATORS; *each != '\0'; each++) {
-        if (memchr(line.text, *each, line.size) != NULL) {
+        if (qres_line_has_unquoted(line, (uint8_t)*each)) {
             return qres_line_first_separator(line, each, false);
         }
     }
