@@ -152,6 +152,7 @@ static void plan_lie(struct ghost *ghost, struct ghost_plan *plan,
     plan->lie = ghost->scenario->masks.audits != 0
                     ? ghost_lie_count
                     : 1 + ghost->lies++ % (ghost_lie_count - 1);
+    QRES_ASSERT(round->count != 0);
     plan->liar = round->aggregator;
     if (ghost_lies[plan->lie].type != MASK_PARTNERS &&
         ghost_lies[plan->lie].type != MASK_MANIFEST &&

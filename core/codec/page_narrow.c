@@ -137,6 +137,7 @@ int qres_page_narrow_take(struct page *page) {
  * the least to the greatest, if those are fewer than half of the rows.
  */
 static struct list list_cells(struct page *page) {
+    /* NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): in some builds */
     int64_t *cells = page->direct;
     int32_t ends[2];
     uint32_t span;

@@ -116,6 +116,7 @@ static int try_unit(const struct windows *windows, uint64_t step,
  */
 static int try_near(const struct windows *windows, uint64_t factor,
                     int32_t exponent, struct qres_front *best) {
+    /* NOLINTNEXTLINE(clang-analyzer-core.DivideZero): factor is not 0 */
     uint64_t is_up = 3 * (factor / (factor & (0 - factor))) >> 1 & 1;
     uint64_t least = UINT64_MAX;
     uint64_t divisor = 1;

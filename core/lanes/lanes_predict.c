@@ -267,9 +267,11 @@ static uint32_t predict_step(struct neuron *neuron, const struct lanes *lanes,
 }
 
 static void predict_adaptive(struct lanes *lanes, size_t steps, uint32_t *out) {
+    /* NOLINTBEGIN(clang-analyzer-deadcode.DeadStores): read without SIMD */
     struct neuron *neuron = (void *)lanes->slots; /* free by now */
     struct rule rule = rule_of(&lanes->plan);
     size_t width = lanes->width;
+    /* NOLINTEND(clang-analyzer-deadcode.DeadStores): as above */
 
 #if LANES_VECTORS && defined(QRES_AVX2)
     if (simd_is_available()) {

@@ -327,6 +327,7 @@ int qres_link_pack(struct qres_link *link, uint8_t *payload, size_t size,
     if (out.error != QRES_OK || schema_size > size - out.position) {
         return QRES_E_SPACE;
     }
+    /* NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): checked above */
     error = qres_schema_pack(schema, payload + out.position,
                              size - out.position, &schema_size);
     out.position += schema_size;

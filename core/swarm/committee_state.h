@@ -218,6 +218,7 @@ struct committee_piece {
 
 static inline void *committee_area(struct qres_committee *member,
                                    enum committee_area area) {
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): never NULL */
     return (uint8_t *)member + member->areas[area];
 }
 

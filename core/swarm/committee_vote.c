@@ -12,6 +12,7 @@ static uint64_t proposal_time(const struct qres_committee *member,
     unsigned span = PHASE_PROPOSE_LAST - PHASE_PROPOSE;
 
     return qres_committee_time(
+        /* NOLINTNEXTLINE(clang-analyzer-core.DivideZero): at least 1 */
         member, PHASE_PROPOSE + span * rank / member->config.training.faults);
 }
 

@@ -253,7 +253,7 @@ static int make(struct joined **joined, const struct options *options,
     *joined = joined_make(options->operand_count, &head.choice);
     return *joined != NULL ? text_encoding_choose(&(*joined)->encoding,
                                                   options->encoding, fault)
-                           : fault_set(fault, QRES_E_MEMORY, "out of memory");
+                           : fault_memory(fault);
 }
 
 enum exit_code joining_open(struct joined **joined,

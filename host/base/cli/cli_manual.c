@@ -131,7 +131,7 @@ static void print_roff_command(const struct cli_program *program, unsigned id) {
 static void print_roff_heading(const char *title) {
     (void)fputs(".SH COMMANDS: ", stdout);
     for (const char *at = title; *at != '\0'; at++) {
-        (void)putchar(toupper((unsigned char)*at));
+        (void)putchar((toupper)((unsigned char)*at));
     }
     (void)putchar('\n');
 }

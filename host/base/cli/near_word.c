@@ -11,6 +11,10 @@
 
 #define WORD_MOST 64
 
+static int lower_case(char letter) {
+    return tolower((unsigned char)letter);
+}
+
 /* Letters to add, drop or change to make one word of the other. */
 static size_t distance(const char *a, size_t a_size, const char *b,
                        size_t b_size) {
@@ -24,8 +28,8 @@ static size_t distance(const char *a, size_t a_size, const char *b,
 
         row[0] = line + 1;
         for (size_t i = 1; i <= b_size; i++) {
-            size_t best = corner + (tolower((unsigned char)a[line]) !=
-                                    tolower((unsigned char)b[i - 1]));
+            size_t best =
+                corner + (lower_case(a[line]) != lower_case(b[i - 1]));
 
             best = row[i] + 1 < best ? row[i] + 1 : best;
             best = row[i - 1] + 1 < best ? row[i - 1] + 1 : best;

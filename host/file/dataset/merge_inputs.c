@@ -298,6 +298,7 @@ static int add_corrections(struct input_lister *lister,
     const char *const *files;
     const char *keyed;
 
+    QRES_ASSERT(merge->request.path_count != 0);
     for (size_t i = 0; i < merge->request.path_count; i++) {
         const char *const paths[] = {merge->request.paths[i], NULL};
 

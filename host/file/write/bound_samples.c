@@ -88,7 +88,7 @@ int bound_samples_open(struct bound_samples *samples, struct pack_job *job,
     samples->notes = calloc(count, BOUND_NOTE_SIZE);
     result = samples->quanta != NULL && samples->notes != NULL
                  ? bounds_read(&bounds, &job->choice, &schema, fault)
-                 : fault_set(fault, QRES_E_MEMORY, "out of memory");
+                 : fault_memory(fault);
     if (result == QRES_OK) {
         result = bounds_measure_samples(&bounds, job->in, start,
                                         (enum qres_type)columns[0].type, fault);

@@ -119,6 +119,7 @@ static int compare_general_cells(struct qres_column_cells *cells,
             offsets[row] = 0;
         }
     }
+    QRES_ASSERT(offsets != NULL || cells->ulp_offsets.size == 0);
     /* No other cell may have a ULP offset or an escape. */
     for (size_t row = 0; row < cells->ulp_offsets.size; row++) {
         if (cells->ulp_offsets.data[row] != 0) {

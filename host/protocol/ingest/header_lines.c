@@ -108,6 +108,7 @@ int header_lines_name_clock(struct lines *lines) {
     size_t size = header_lines_clock_size(line);
     struct qres_buffer named = {0};
 
+    QRES_ASSERT(line.text != NULL);
     if (csv_output_plain(&named, line.text[size - 1] == 'M'
                                      ? "time_of_day am_pm"
                                      : "time_of_day") != QRES_OK ||

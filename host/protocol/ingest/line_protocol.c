@@ -290,6 +290,7 @@ static bool scan_tag(struct scan *scan) {
     if (scan->mode != SCAN_BUILD) {
         return true;
     }
+    QRES_ASSERT(builder != NULL);
     series_builder_tag(builder, name, value);
     return builder->tags.count == scan->tag_count ||
            builder->fault.result != QRES_OK ||

@@ -187,6 +187,7 @@ struct gathered_row {
 };
 
 /* Zeroed, but for the first two, is a start. */
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist */
 struct lines {
     lines_put *put;
     void *context;

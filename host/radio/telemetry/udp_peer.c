@@ -176,6 +176,7 @@ size_t udp_peer_hear(struct udp_peer *peer, int64_t until_ms, uint8_t *frame) {
         if (got < 0 && is_refusal(errno)) {
             note_refusal(peer);
             refusals++;
+            QRES_ASSERT(peer->count != 0);
             peer->at = (peer->at + 1) % peer->count;
             if (refusals < peer->count) {
                 (void)!send(peer->sockets[peer->at], peer->frame, peer->size,

@@ -234,6 +234,7 @@ struct alert *alert_copy(const struct alert *alert) {
 static void unlink_alert(struct alert **link) {
     struct alert *alert = *link;
 
+    QRES_ASSERT(alert != NULL);
     *link = alert->next;
     free(alert);
 }

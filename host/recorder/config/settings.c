@@ -104,6 +104,7 @@ static bool share_names(const char *part, const char *other) {
 static bool is_apart(const struct settings *settings,
                      const struct stream_setting *part,
                      char reason[REASON_SIZE]) {
+    QRES_ASSERT(part->part != NULL);
     for (size_t i = 0; i < settings->count; i++) {
         const struct stream_setting *other = &settings->streams[i];
 

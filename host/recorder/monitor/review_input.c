@@ -64,6 +64,7 @@ static struct reviewed_sensor *find_sensor(struct sensor_review *review,
     if (number >= review->sensors.count) {
         return NULL;
     }
+    QRES_ASSERT(review->sensors.items != NULL);
     sensor = &review->sensors.items[number];
     sensor->device = pair[0];
     sensor->field = pair[1];

@@ -51,6 +51,7 @@ bool line_marks_put(struct line_marks *marks, struct line_mark mark) {
     uint64_t last;
 
     if (marks->list == NULL) {
+        QRES_ASSERT(marks->count == 0);
         marks->list = malloc(LINE_MARKS_MAX * sizeof *marks->list);
     }
     if (marks->list == NULL || marks->count == LINE_MARKS_MAX) {

@@ -192,6 +192,7 @@ static int open_link(void **state, const struct forward_config *config,
     if (curl_library_load(&link->curl, fault) != QRES_OK) {
         return fault->result;
     }
+    /* NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): it was loaded */
     link->handle = link->curl.easy_init();
     return link->handle != NULL && set_options(link)
                ? QRES_OK

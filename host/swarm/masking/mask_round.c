@@ -324,6 +324,7 @@ static void name_round(struct mask_round *round) {
 }
 
 void mask_round_move(struct mask_round *round, uint32_t number) {
+    QRES_ASSERT(round->count != 0);
     round->number = number;
     round->aggregator = (uint8_t)(number % round->count);
     name_round(round);

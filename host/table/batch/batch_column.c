@@ -327,6 +327,7 @@ int batch_columns_lend(struct batch_columns *columns, size_t row_count) {
 }
 
 void batch_columns_free(struct batch_columns *columns) {
+    QRES_ASSERT(columns->of != NULL || columns->count == 0);
     for (uint32_t i = 0; i < columns->count; i++) {
         batch_column_free(&columns->of[i]);
     }

@@ -205,6 +205,7 @@ static int tell_odd(struct qres_table_decoder *decoder, uint32_t row,
     decoder->cell_row = row;
     for (uint32_t i = 0; i < decoder->dialect->columns && result == QRES_OK;
          i++) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): reserved */
         struct qres_cell cell = {line.text + spans[i].from, spans[i].size};
 
         decoder->cell_column = i;

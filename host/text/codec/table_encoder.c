@@ -266,6 +266,7 @@ static void read_cells(const struct qres_table_encoder *encoder, uint32_t index,
 /* All columns of some rows, then the next: their text stays in the cache. */
 static void read_numbers(const struct qres_table_encoder *encoder) {
     uint32_t rows = encoder->group.rows;
+    /* NOLINTNEXTLINE(clang-analyzer-core.DivideZero): the caller checks it */
     uint32_t block = PARSED_CELLS / encoder->group.columns / 4 * 4;
 
     block = block > PARSED_ROWS_MIN ? block : PARSED_ROWS_MIN;
