@@ -40,6 +40,9 @@ target_compile_options(qres_flags INTERFACE
   -Wstrict-prototypes -Wmissing-prototypes -Wcast-qual -Wcast-align -Wundef
   -Wvla -Wswitch-enum -Wformat=2 -Wnull-dereference
   $<$<BOOL:${QRES_WERROR}>:-Werror>)
+# In C11 an enumeration constant is an int, and may be used like any other.
+target_compile_options(qres_flags INTERFACE
+  $<$<C_COMPILER_ID:Clang,AppleClang>:-Wno-enum-float-conversion>)
 
 if(QRES_SANITIZE)
   add_compile_options(-fsanitize=${QRES_SANITIZE} -fno-sanitize-recover=all
