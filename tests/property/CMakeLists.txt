@@ -239,7 +239,7 @@ if(slow_build)
 else()
   qres_test(property.boundaries GROUP extended COMMAND ${boundaries} 2)
 endif()
-qres_sized_test(boundaries boundaries 12 300 ${boundaries} {size} 2)
+qres_sized_test(boundaries boundaries 48 300 ${boundaries} {size} 2)
 
 # Every reader gets the same table from the same input.
 add_executable(table_client table_client.c)
@@ -306,9 +306,8 @@ target_link_libraries(record_client PRIVATE qres_host_library qres_flags)
 set(recorded_schemas ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/recorded_schemas.py
     $<TARGET_FILE:record_client>)
-set_seeds(schemas 30)
 qres_test(property.schemas GROUP extended
-  COMMAND ${recorded_schemas} ${schemas} tests/fuzz/corpus/csv
+  COMMAND ${recorded_schemas} 30 tests/fuzz/corpus/csv
           tests/fuzz/corpus/rewrite)
 qres_sized_test(schemas schemas 300 20000 ${recorded_schemas} {size} samples)
 
