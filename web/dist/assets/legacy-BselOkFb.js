@@ -1,1 +1,0 @@
-import{$t as e}from"./index-0f-UflRh.js";e();
