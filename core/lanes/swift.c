@@ -161,6 +161,7 @@ static int put_words(const uint32_t *tokens, size_t count,
             size += 2;
             state >>= 16;
         }
+        /* NOLINTNEXTLINE(clang-analyzer-core.DivideZero): at least 1 */
         state = (state / share << SWIFT_BITS) + state % share + low;
     }
     if (room - size < 4) {

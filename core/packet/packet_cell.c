@@ -98,9 +98,11 @@ int qres_packet_range_get(struct qres_packet_state *state, uint32_t index,
         int done =
             state->link->ears->get(state, index, special ? NULL : &x, in);
 
+        /* NOLINTBEGIN(clang-analyzer-core.CallAndMessage): 1 means x is set */
         if (done != 0) {
             return done < 0 ? done
                             : qres_packet_restore(channel, column, x, cell);
+            /* NOLINTEND(clang-analyzer-core.CallAndMessage): as above */
         }
     }
     if (special) {

@@ -115,8 +115,10 @@ static inline uint32_t
 qres_policy_shards(const struct qres_swarm_policy *policy) {
     uint32_t length = qres_policy_length(policy);
 
+    /* NOLINTBEGIN(clang-analyzer-core.DivideZero): at least 1 */
     return length <= policy->dimension ? 1
                                        : (length - 1) / policy->dimension + 1;
+    /* NOLINTEND(clang-analyzer-core.DivideZero): as above */
 }
 
 /* Returns L, the rounds per training step; 1 except in a vector swarm. */

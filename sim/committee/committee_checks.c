@@ -57,6 +57,7 @@ void sim_committee_record_vote(struct sim_trainer *voter,
         return;
     }
     memcpy(first.digest, digest, sizeof first.digest);
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): just reserved */
     ledger->is_incomplete |= ARRAY_PUSH(&ledger->ballots, first) != QRES_OK;
 }
 

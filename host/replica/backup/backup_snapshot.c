@@ -416,6 +416,7 @@ static struct snapshot_unit *find_snapshot_unit(const struct state_walk *walk,
                                                 const char *name) {
     uint32_t number = name_table_find(&walk->names, name_before(name, "./"));
 
+    QRES_ASSERT(number == NAME_NONE || walk->units.items != NULL);
     if (number == NAME_NONE || !walk->units.items[number].is_followed) {
         number = name_table_find(&walk->names, name_before(name, "/"));
     }
