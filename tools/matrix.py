@@ -3,6 +3,7 @@
 
     matrix.py [options] [run]        every target against the golden digest
     matrix.py [options] run TARGET   one target
+    matrix.py core TARGET            only compiles core for it
     matrix.py control [ROW]          the negative control must differ
     matrix.py coverage               lines of core and functions of the doors
                                      that the program reaches
@@ -306,6 +307,16 @@ def command_check(options):
     return 0
 
 
+def command_core(options):
+    """Warnings and undefined symbols of core on one target."""
+    target = next(row for row in targets() if row.name in options.name)
+    if target.missing():
+        print("matrix: no " + target.missing())
+        return 1 if options.require_all else SKIPPED
+    core_object(target, options)
+    return 0
+
+
 def command_list(options):
     if options.name == ["control"]:
         names = list(WITNESSES)
@@ -316,7 +327,8 @@ def command_list(options):
 
 
 def main():
-    commands = {"run": command_run, "control": command_control,
+    commands = {"run": command_run, "core": command_core,
+                "control": command_control,
                 "coverage": command_coverage,
                 "check": command_check, "list": command_list}
     parser = argparse.ArgumentParser(
