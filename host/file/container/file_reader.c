@@ -322,6 +322,7 @@ static int take_prior(struct file_reader *reader,
                         "cannot read PRIOR chunk: %s",
                         qres_result_text(result));
     }
+    QRES_ASSERT(chunk.view.payload != NULL);
     memcpy(reader->prior_payload, chunk.view.payload, chunk.view.payload_size);
     result = qres_prior_unpack(&reader->own_prior, reader->prior_payload,
                                chunk.view.payload_size);
@@ -453,6 +454,7 @@ int file_reader_next(struct file_reader *reader, struct file_chunk *chunk,
     reader->offset += reader->current;
     reader->current = 0;
     chunk->offset = reader->offset;
+    chunk->view.size = 0; /* a read error does not set it */
     look_ahead(reader);
     result = take_chunk(reader, chunk, fault);
     reader->current = chunk->view.size;
