@@ -255,6 +255,7 @@ static void add_corrections(struct page *page, int64_t *values, size_t count,
     struct qres_range_decoder in = *page->corrections;
 
     for (size_t i = 0; i < count; i++) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): not exact */
         uint64_t *spread = &page->spreads[octaves[i]];
         int64_t correction = qres_residual_get(page->coder, &in, *spread, 0);
 

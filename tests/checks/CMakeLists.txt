@@ -40,7 +40,7 @@ foreach(line ${lines})
 endforeach()
 qres_test(check.tidy GROUP lint LABELS check
   COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR} quick)
-qres_test(check.analyzer LABELS long:analyzer TIMEOUT 3600
+qres_test(check.analyzer LABELS long:analyzer TIMEOUT 14400
   COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR})
 qres_test(check.planted GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}

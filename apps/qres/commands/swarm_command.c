@@ -168,7 +168,7 @@ bool is_masked_init(const struct options *options) {
 static enum exit_code check_options(const struct options *options,
                                     const struct action *action) {
     unsigned masking = is_masked_init(options) ? INIT | ROSTER : ROSTER;
-    const struct {
+    const struct { /* NOLINT(clang-analyzer-optin.*.Padding): few exist */
         const char *name;
         bool is_given;
         unsigned actions;

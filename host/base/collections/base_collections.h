@@ -40,6 +40,7 @@ static inline uint8_t qres_cell_byte(struct qres_cell cell, size_t at) {
 
 static inline bool qres_cell_same(struct qres_cell a, struct qres_cell b) {
     return a.size == b.size &&
+           /* NOLINTNEXTLINE(clang-analyzer-core.NonNull*): size is not 0 */
            (a.size == 0 || memcmp(a.text, b.text, a.size) == 0);
 }
 

@@ -565,6 +565,7 @@ static void move_columns(struct stream_monitor *monitor,
     struct name_table names = {0};
     struct qres_cell name;
 
+    QRES_ASSERT(old != NULL || monitor->column_count == 0);
     for (size_t i = monitor->column_count; i-- > 1;) {
         uint32_t number = name_table_add(&names, old[i].name);
 

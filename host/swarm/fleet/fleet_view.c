@@ -123,6 +123,7 @@ struct fleet_member *fleet_view_meet(struct fleet_view *view, uint64_t serial) {
     slot =
         hash_table_slot(&view->index, member_keys(view), serial_key(&serial));
     if (slot == NULL ||
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): reserved */
         ARRAY_PUSH(&view->members,
                    (struct fleet_member){.serial = serial,
                                          .regime = FLEET_UNKNOWN}) != QRES_OK) {

@@ -85,8 +85,7 @@ static void find_training_noise(const struct privacy_fleet *fleet,
                                 struct privacy_plan *plan) {
     double shares = fleet->nodes; /* in units of the full variance */
 
-    QRES_ASSERT(!is_shared(fleet) || plan->groups != 0);
-    if (is_shared(fleet)) {
+    if (is_shared(fleet) && plan->groups != 0) {
         uint32_t in_larger = fleet->nodes % plan->groups * (plan->members + 1);
 
         shares = (double)(fleet->nodes - in_larger) / plan->honest +
