@@ -21,7 +21,7 @@ def run(*words, **options):
 def build_tree(build, source=ROOT, **variables):
     """Builds the default targets. Searches are confined to BUILD/root."""
     variables = {"BUILD_TESTING": "OFF", "CMAKE_C_FLAGS": "-O0 -g0",
-                 "CMAKE_FIND_ROOT_PATH": build / "root",
+                 "QRES_JOIN_SOURCES": "ON", "CMAKE_FIND_ROOT_PATH": build / "root",
                  "CMAKE_FIND_ROOT_PATH_MODE_LIBRARY": "ONLY",
                  "CMAKE_FIND_ROOT_PATH_MODE_INCLUDE": "ONLY", **variables}
     run("cmake", "-S", source, "-B", build, "-G", "Ninja",

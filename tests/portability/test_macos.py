@@ -30,13 +30,20 @@ def check_binary(path, cpu):
     assert header == (MACH_O_MAGIC, CPU_TYPES[cpu]), (path, header)
 
 
+def sources_of(unit):
+    if unit.parent.name != "Unity":
+        return [unit.name]
+    return re.findall(r'#include ".*/(.*)"', unit.read_text())
+
+
 def build_for_macos(work, cpu, **variables):
     build_tree(work, CMAKE_TOOLCHAIN_FILE=make_toolchain(work, f"{cpu}-macos.11.0"),
                QRES_WERROR="ON", **variables)
     # A direct call would not flush the drive's cache.
     imports = run("llvm-nm-14", "-uA", *work.glob("**/*.dir/**/*.c.o"))
-    callers = re.findall(r"(?m)(\w+\.c)\.o:.* _f(?:data)?sync$", imports)
-    assert set(callers) == {"platform_posix.c"}, callers
+    units = re.findall(r"(?m)^(.*)\.o:.* _f(?:data)?sync$", imports)
+    callers = {source for unit in units for source in sources_of(Path(unit))}
+    assert callers == {"platform_posix.c"}, callers
 
 
 def links_and_installs(cpu, work):
