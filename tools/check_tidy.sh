@@ -1,8 +1,9 @@
 #!/bin/sh
 # check_tidy.sh: clang-tidy finds nothing in core, host, sim and apps.
-# Usage: check_tidy.sh BUILD [quick]; BUILD holds compile_commands.json.
+# Usage: check_tidy.sh BUILD [quick|NODES]; BUILD holds compile_commands.json.
 # `quick` leaves out the analyser of paths, which takes far longer than all
-# others together, and reads many sources as one.
+# others together, and reads many sources as one. NODES limits the states that
+# the analyser explores in each function.
 set -eu
 command -v run-clang-tidy-14 >/dev/null || exit 77
 tools=$(cd "$(dirname "$0")" && pwd)
@@ -14,15 +15,19 @@ if grep -q /Unity/ "$build/compile_commands.json"; then
     build=$work/separate
     cmake -S "$tools/.." -B "$build" >/dev/null
 fi
-checks='' sources='/(core|host|sim|apps|bindings/duckdb)/.*\.c$'
+options='' sources='/(core|host|sim|apps|bindings/duckdb)/.*\.c$'
 if [ "${2:-}" = quick ]; then
     "$tools/join_sources.py" "$work" "$tools/.." "$build"
     cp "$tools/../.clang-tidy" "$work"
-    checks='-checks=-clang-analyzer-*,-bugprone-suspicious-include'
+    options='-checks=-clang-analyzer-*,-bugprone-suspicious-include'
     build=$work sources=''
+elif [ $# = 2 ]; then
+    options=$(printf ' -extra-arg=-Xclang -extra-arg=%s' -analyzer-config "max-nodes=$2")
 fi
+set -f
+# shellcheck disable=SC2086 # one word per option
 if run-clang-tidy-14 -quiet -j "$(nproc)" -p "$build" \
-    ${checks:+"$checks"} "$sources" >"$work/log" 2>&1; then
+    $options "$sources" >"$work/log" 2>&1; then
     echo "clang-tidy: 0 faults"
 else
     # Strip colours; a finding in a door is repeated by each file.

@@ -40,8 +40,10 @@ foreach(line ${lines})
 endforeach()
 qres_test(check.tidy GROUP lint LABELS check
   COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR} quick)
-qres_test(check.analyzer LABELS long:analyzer TIMEOUT 14400
-  COMMAND ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR})
+# Clang's own limits for its shallow and deep modes.
+qres_sized_test(analyzer analyzer 75000 225000
+  ${tools}/check_tidy.sh ${PROJECT_BINARY_DIR} {size})
+set_tests_properties(long.analyzer PROPERTIES TIMEOUT 14400)
 qres_test(check.planted GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_planted.py)
