@@ -141,8 +141,9 @@ static int protect_rows(const struct qres_dialect *first,
     return line == 0
                ? QRES_OK
                : fault_set(rows->fault, QRES_E_DATA,
-                           "line %u may be a row or part of a preamble; use "
-                           "--header or --skip to set the first data row",
+                           "line %u may be a row or part of a preamble; move "
+                           "rows below the header row, or use --header or "
+                           "--skip to drop a preamble",
                            (unsigned)line);
 }
 

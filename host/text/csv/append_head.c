@@ -12,6 +12,8 @@
 #define TOP_LINES  40 /* of the text that are looked at */
 #define LAST_LINES 60 /* rows of the table below them */
 
+#define UNIX_TIME_SIZE_MIN 10
+
 /* ---- lines ----------------------------------------------------------- */
 
 static bool has_line(struct qres_cell text, struct qres_cell line) {
@@ -229,29 +231,76 @@ static bool is_present(struct qres_cell cell) {
     return qres_cell_form_of(cell) != QRES_CELL_EMPTY;
 }
 
-/* `is_longer`: the preamble with this line has more lines than the table's. */
-static bool may_be_row(const struct qres_dialect *dialect,
-                       struct qres_cell line, struct qres_cell rows,
-                       bool is_longer) {
-    uint8_t separator = dialect->separator != 0 ? dialect->separator : '\n';
-    struct qres_cell key = key_of(line, separator);
+/* Whether both lines have a timestamp in one column, and in one format. */
+static bool has_timestamp_of(struct qres_cell line, struct qres_cell row,
+                             uint8_t separator) {
+    struct qres_cell cell;
+    struct qres_cell other;
+
+    while (qres_line_next_bare(&line, separator, &cell) &&
+           qres_line_next_bare(&row, separator, &other)) {
+        enum qres_cell_role role = qres_cell_role_of(cell);
+
+        if (role != qres_cell_role_of(other)) {
+            return false;
+        }
+        if (qres_cell_alike(cell, other) &&
+            (role == QRES_ROLE_DATE ||
+             (role == QRES_ROLE_NUMBER && cell.size == other.size &&
+              cell.size >= UNIX_TIME_SIZE_MIN))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A line of the input's preamble, beside the table's preamble. */
+struct preamble_line {
+    struct qres_cell text;
+    struct qres_cell stored; /* the table's line with the same number */
+    bool is_longer;          /* the input's preamble has more lines */
+    bool is_below_labels;    /* which the table's preamble has too */
+};
+
+static bool may_be_row(const struct qres_dialect *dialect, uint8_t separator,
+                       const struct preamble_line *line,
+                       struct qres_cell rows) {
+    struct qres_cell text = line->text;
+    struct qres_cell key = key_of(text, separator);
     bool is_title = qres_cell_is_name(key) &&
-                    qres_line_numbers(line, separator) == 0; /* site,Mill */
+                    qres_line_numbers(text, separator) == 0; /* site,Mill */
+    bool is_delimited = qres_cell_has(text, separator);
+    bool has_all_cells = is_row(dialect, text);
+    bool is_full =
+        has_all_cells &&
+        qres_line_count_if(text, separator, is_present) * 2 > dialect->columns;
     size_t at = 0;
 
-    if (qres_line_marker_size(line) != 0 ||
-        qres_line_count_if(line, separator, is_present) * 2 <=
-            dialect->columns ||
-        !is_row(dialect, line) || is_known_key(dialect, key, separator)) {
+    if (qres_line_marker_size(text) != 0 ||
+        has_line(head_of(dialect, 0), text) ||
+        is_known_key(dialect, key, separator) ||
+        (line->is_below_labels && !line->is_longer &&
+         has_roles_of(text, line->stored, separator))) {
         return false;
     }
-    if (is_longer && qres_line_numbers(key, '\n') != 0) {
+    if (line->is_longer && is_full && qres_line_numbers(key, '\n') != 0) {
+        return true;
+    }
+    if (line->is_longer && qres_cell_role_of(key) == QRES_ROLE_NUMBER &&
+        (has_all_cells ||
+         (is_delimited && qres_dialect_header(dialect) == 1))) {
         return true;
     }
     for (unsigned i = 0; i < LAST_LINES && at < rows.size; i++) {
         struct qres_cell row = qres_text_next_line(rows, &at);
 
-        if (has_roles_of(line, row, separator) && is_row(dialect, row) &&
+        if (is_delimited && has_timestamp_of(text, row, separator) &&
+            (line->is_longer ||
+             !has_timestamp_of(line->stored, row, separator))) {
+            return true;
+        }
+        if (is_full && has_roles_of(text, row, separator) &&
+            is_row(dialect, row) &&
             (!is_title || qres_cell_same(key, key_of(row, separator)))) {
             return true;
         }
@@ -262,23 +311,34 @@ static bool may_be_row(const struct qres_dialect *dialect,
 uint32_t qres_dialect_find_row(const struct qres_dialect *dialect,
                                const struct qres_dialect *own,
                                struct qres_cell rows) {
+    uint8_t separator = dialect->separator != 0 ? dialect->separator : '\n';
     struct qres_cell head = qres_line_unmarked(head_of(own, 0));
     struct qres_cell known = qres_line_unmarked(head_of(dialect, 0));
-    bool is_longer = qres_dialect_lines(own) > qres_dialect_lines(dialect);
+    struct preamble_line line = {.is_longer = qres_dialect_lines(own) >
+                                              qres_dialect_lines(dialect)};
     uint32_t names = qres_dialect_header(own);
     size_t known_at = 0;
     size_t at = 0;
 
     for (uint32_t number = 1; at < head.size; number++) {
-        struct qres_cell line = qres_text_next_line(head, &at);
-        bool is_same =
-            known_at < known.size &&
-            qres_cell_same(line, qres_text_next_line(known, &known_at));
+        bool is_same;
 
+        line.text = qres_text_next_line(head, &at);
+        line.stored = known_at < known.size
+                          ? qres_text_next_line(known, &known_at)
+                          : qres_cell_of("");
+        is_same = qres_cell_same(line.text, line.stored);
         if (!is_same && number != names &&
-            may_be_row(dialect, line, rows, is_longer)) {
+            may_be_row(dialect, separator, &line, rows)) {
             return number;
         }
+        line.is_below_labels =
+            is_same && number < names && dialect->columns > 1 &&
+            qres_line_numbers(line.text, separator) == 0 &&
+            qres_line_count_if(line.text, separator, is_present) ==
+                dialect->columns &&
+            !qres_cell_same(key_of(line.text, separator),
+                            qres_dialect_column(dialect, 0));
     }
     return 0;
 }
