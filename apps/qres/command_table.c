@@ -60,7 +60,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "table may be in a different order, and some may be missing.\n"
          "Only the end of FILE is modified, so existing rows survive a crash. "
          "If FILE is truncated, the data after its last intact row group is "
-         "discarded first. With --add-columns, a new column causes an atomic "
+         "discarded first. A new column (--add-columns) or a new column "
+         "type, such as a finer decimal, causes an atomic "
          "rewrite of FILE.",
          2, 2, "qres append weather.qres day2.csv\n"},
     [COMMAND_MERGE] =

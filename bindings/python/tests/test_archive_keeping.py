@@ -253,6 +253,15 @@ def test_failed_widening_keeps_the_file(directory):
         qres.append("t.qres", prices("0.25"))
 
 
+def test_rounding_error_does_not_widen(directory):
+    os.chdir(directory)
+    qres.write("t.qres", prices("1.5"))
+    prices(str(0.1 + 0.2)).to_csv("new.csv", index=False)
+    assert "cannot hold" in command("append", "t.qres", "new.csv", check=False)
+    append_text(prices("100.25"))
+    assert read("t.qres")["price"].tolist() == [Decimal("1.5"), Decimal("100.25")]
+
+
 def test_first_null_is_appended(directory):
     path = directory / "t.qres"
     for null in pd.NA, pd.NaT, np.nan:

@@ -219,7 +219,7 @@ size_t typed_append_wider_types(const struct batch_type *type,
 int typed_append_widen_decimal(struct qres_logical *type,
                                const struct batch_view *view,
                                struct batch_column *out) {
-    enum { WIDE_PRECISION = 38, SCALE_MAX = 18 };
+    enum { WIDE_PRECISION = 38, SCALE_MAX = 18, TEXT_SCALE_MAX = 9 };
     struct batch_type wider = {.kind = QRES_I64,
                                .logical = QRES_LOGICAL_DECIMAL,
                                .precision = type->precision > WIDE_PRECISION
@@ -243,6 +243,10 @@ int typed_append_widen_decimal(struct qres_logical *type,
             type->precision = wider.precision;
             type->scale = wider.scale;
             type->origin = NULL;
+        }
+        /* So would a printed one, such as 0.30000000000000004. */
+        if (view->type.kind == QRES_TEXT && wider.scale >= TEXT_SCALE_MAX) {
+            break;
         }
     }
     return result;
