@@ -114,8 +114,8 @@ static const struct cli_section help_sections[] = {
                              "anomaly-shape predictor watch-days"},
     {"HTTP and dashboard", "http http-hosts dashboard max-body max-rate "
                            "max-query-seconds max-query-points"},
-    {"HTTP security", "token-file read-token-file token-always http-read-only "
-                      "tls-cert-file tls-key-file"},
+    {"HTTP security", "token-file read-token-file write-token-file "
+                      "token-always http-read-only tls-cert-file tls-key-file"},
     {"MQTT", "mqtt mqtt-events mqtt-naming mqtt-client-id "
              "mqtt-credentials-file mqtt-ca-file mqtt-cert-file mqtt-key-file"},
     {"Battery devices", "uplinks schema uplink-port max-devices link"},

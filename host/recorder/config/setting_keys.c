@@ -580,8 +580,9 @@ const struct setting_key setting_keys[] = {
      .check = check_hosts,
      .help = "further host names by which HTTP clients reach the recorder, "
              "separated by commas",
-     .details = "Clients may send them as `Host`. Examples are the names of a "
-                "proxy, a container or a DNS alias."},
+     .details = "Examples are the names of a proxy, a container or a DNS "
+                "alias. A request with a valid token may use any name, but a "
+                "browser asks for the token only under a known name."},
     {"uplinks", "STREAM", TOPIC_UPLINK, BOOLEAN_BY(uplink_settings_put_enabled),
      OF_STREAM(uplinks.is_enabled),
      .help = "the source of the stream carries uplink frames instead of rows, "
@@ -708,6 +709,12 @@ const struct setting_key setting_keys[] = {
      .help = "raise an alert while a condition holds, as in 'freezer: "
              "kitchen:temp{device=f1} > -15 for 10m'; may be repeated",
      .details = "See [Alert rules](../guides/alerting.md#write-a-rule)."},
+    {"write-token-file", "FILE", TOPIC_HTTP, TEXT("path"), OF(write_token_file),
+     .help = "also accept the token in FILE, but only to add rows and create "
+             "missing databases; requires --token-file",
+     .details =
+         "Give it to devices. See "
+         "[Tokens](../guides/run-the-recorder.md#allow-remote-clients)."},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

@@ -134,9 +134,10 @@ struct settings {
                      node has the next port */
     char *speaks; /* "STREAM:COLUMN" that the node learns from; or NULL */
     char *http;   /* where requests are answered; NULL: nowhere */
-    char *token_file;      /* what each of them must bring; or NULL */
-    char *read_token_file; /* a token that changes nothing; or NULL */
-    char *tls_cert_file;   /* NULL: plain HTTP */
+    char *token_file;       /* what each of them must bring; or NULL */
+    char *read_token_file;  /* a token that changes nothing; or NULL */
+    char *write_token_file; /* a token that only adds rows; or NULL */
+    char *tls_cert_file;    /* NULL: plain HTTP */
     char *tls_key_file;
     char *sync;       /* an interval */
     char *http_hosts; /* comma-separated; or NULL */

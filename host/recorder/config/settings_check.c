@@ -75,6 +75,10 @@ static bool check_http(const struct settings *settings,
         return refuse(reason, "read-token-file requires token-file, without "
                               "which every client can write");
     }
+    if (settings->write_token_file != NULL && settings->token_file == NULL) {
+        return refuse(reason, "write-token-file requires token-file, without "
+                              "which every client can read and delete");
+    }
     if ((settings->tls_cert_file == NULL) != (settings->tls_key_file == NULL)) {
         return refuse(reason, "HTTPS requires both tls-cert-file and "
                               "tls-key-file, which may name the same file");
