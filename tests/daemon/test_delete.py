@@ -138,8 +138,9 @@ def emptying_a_database_keeps_shared_streams(node):
         write(server, ["m n=3 3"], "db=a")
         assert "were skipped" in send(server, text, db="a").text
         assert cells(server, "SELECT n FROM m") == [1, 2]
-    assert cells(server, "DELETE WHERE id = 'a'; SELECT n FROM m", db="a") == [2]
-    assert cells(server, "DELETE FROM m; SELECT n FROM m", db="a") == []
+    assert cells(server, "CREATE DATABASE b; DELETE WHERE time > 0", db="b") == []
+    assert cells(server, "DELETE WHERE id = 'a'; SELECT n FROM m", db="b") == [2]
+    assert cells(server, "DELETE FROM m; SELECT n FROM m", db="b") == []
     server.stop()
 
 

@@ -113,6 +113,78 @@ def a_single_namespace_accepts_any_name(node):
     server.stop()
 
 
+def named_streams(server, text, verb, **parameters):
+    (message,) = result(server, text, **parameters)["messages"]
+    assert verb in message["text"], message
+    return message["text"].split(": ")[-1].split(", ")
+
+
+def a_database_deletes_its_own_measurement(node):
+    assert node.record(f"time,v\n{T0},1\n", *QUIET) == 0
+    server = Influx(node, *QUIET)
+    write(server, ["m,id=a v=2 2"], "db=a&rp=p")
+    write(server, ["m,id=a v=1 1", "n,id=a v=1 1"])
+    for name, stream in ("m", "m@@"), ("n", "n"):
+        for text in (
+            f"DROP MEASUREMENT {name}",
+            f"DELETE FROM {name} WHERE time > 0",
+            f"DROP SERIES FROM /{name}/ WHERE id = 'a'",
+        ):
+            write(server, [f"{name},id=a v=2 2"], "db=a&rp=p")
+            for _ in range(2):
+                assert named_streams(server, text, "skipped", db="a") == [stream]
+                assert cells(server, f"SELECT v FROM {name}") == [1], text
+    write(server, ["m v=3 3"], "db=a")
+    text = "CREATE DATABASE b; DELETE FROM m, x"
+    assert named_streams(server, text, "applied", db="b") == ["m@@", "x"]
+    assert cells(server, "SELECT v FROM m, x") == [3]
+    server.stop()
+
+
+def replies_name_all_shared_streams(node):
+    (node.state / "archive").mkdir(parents=True)  # a single namespace
+    server = Influx(node, *QUIET)
+    names = [f"{'m' * 80}{i}" for i in range(10, 30)]
+    write(server, [f"{name},id=a v=1 1" for name in names], "db=a")
+    assert named_streams(server, "DELETE FROM /m/", "skipped", db="a") == names
+    assert named_streams(server, "DELETE WHERE id = 'a'", "applied", db="a") == names
+    assert cells(server, "SELECT v FROM /m/") == []
+    server.stop()
+
+
+def an_unknown_database_is_only_read(node):
+    server = Influx(node, *QUIET)
+    write(server, ["m v=1 1", "one v=1 1", "two v=1 1"], "db=a")
+    write(server, ["m v=10 1", "two v=10 1"], "db=a&rp=long")
+    write(server, ["m v=100 1", "both v=100 1"], "db=b")
+    write(server, ["both v=5 1", "shared v=5 1"])
+    for source, database, error in (
+        ("typo..m", "a", "not found: typo"),
+        ("typo..both", "a", "not found: typo"),
+        ("typo..absent", "a", "not found: typo"),
+        ("shared, typo.././", "a", "not found: typo"),
+        ("(SELECT v FROM typo..m)", "a", "not found: typo"),
+        ("m", "A", "not found: A"),
+        ("m", "", "name required"),
+    ):
+        found = result(server, f"SELECT v INTO a..m FROM {source}", db=database)
+        assert error in found.get("error", ""), (source, found)
+    for source, database, total, is_mixed in (
+        ("m", "a", 1, False),
+        ("m", "A", 111, True),
+        ("(SELECT v FROM A..m)", "a", 111, True),
+        ("two", "A", 11, True),
+        ("one", "A", 1, False),
+        ("both", "A", 105, False),
+    ):
+        text = f"SELECT v INTO a..c FROM qres..shared; SELECT sum(v) FROM {source}"
+        found = result(server, text, db=database)
+        assert found["series"][0]["values"] == [[0, total]], found
+        assert ("not found: A;" in str(found.get("messages"))) == is_mixed, found
+    assert "mixes" in send(server, "SHOW MEASUREMENTS ON A").text
+    server.stop()
+
+
 def only_writers_change_databases(node):
     changes = (
         "DROP DATABASE a",
@@ -150,6 +222,9 @@ if __name__ == "__main__":
                 a_union_answers_as_one_stream,
                 many_measurements_share_the_log,
                 a_single_namespace_accepts_any_name,
+                a_database_deletes_its_own_measurement,
+                replies_name_all_shared_streams,
+                an_unknown_database_is_only_read,
                 only_writers_change_databases,
             ]
         )

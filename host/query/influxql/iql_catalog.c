@@ -77,9 +77,9 @@ struct stream_search {
     struct iql_query *query;
     const struct iql_statement *statement;
     const struct database_catalog *databases;
-    const char *database;             /* of the current source */
-    const char *policy;               /* NULL: all */
-    char reached[DATABASE_NAME_SIZE]; /* by a deletion that names no database */
+    const char *database;        /* of the current source */
+    const char *policy;          /* NULL: all */
+    struct stream_owner reached; /* through a missing or unknown name */
 };
 
 static void release_found_streams(void *memory) {
@@ -106,44 +106,70 @@ static void add_found_stream(struct iql_query *query, struct iql_streams *found,
     }
 }
 
-/* A missing or mistyped name must not delete the rows of every database. */
-static void check_deletion_reach(struct stream_search *search,
-                                 const char *stream) {
-    struct iql_query *query = search->query;
-    struct stream_owner owner;
+/* A missing or mistyped name must not delete or copy every database. */
+static void check_change_reach(const struct stream_search *search,
+                               const struct stream_owner *owner) {
+    const char *reached = search->reached.database;
 
-    if (stream_owner_read(query->request->state, stream, &owner,
-                          &query->control.fault) != QRES_OK ||
-        owner.database[0] == '\0' ||
-        strcmp(owner.database, search->database) == 0 ||
-        iql_catalog_is_dropped(search->databases, owner.database)) {
-        return;
-    }
     if (search->database[0] != '\0') {
-        iql_fail(query, "database not found: %s", search->database);
-    } else if (search->reached[0] != '\0' &&
-               strcmp(search->reached, owner.database) != 0) {
+        iql_fail(search->query, "database not found: %s", search->database);
+    } else if (reached[0] != '\0' && strcmp(reached, owner->database) != 0) {
         iql_fail(
-            query,
+            search->query,
             "database name required: the statement applies to %.48s and %.48s",
-            search->reached, owner.database);
+            reached, owner->database);
     }
-    memcpy(search->reached, owner.database, sizeof search->reached);
 }
 
-/* Such a stream counts as shared. SELECT INTO must not copy it unnoticed. */
-static void report_unknown_owner(struct iql_query *query, const char *stream) {
+static void warn_of_mixed_owners(const struct stream_search *search,
+                                 const struct stream_owner *owner) {
+    const struct stream_owner *reached = &search->reached;
+
+    if (reached->database[0] != '\0' &&
+        (strcmp(reached->database, owner->database) != 0 ||
+         (search->policy != NULL &&
+          strcmp(reached->policy, owner->policy) != 0))) {
+        iql_warn(search->query,
+                 "database not found: %s; the result mixes several databases "
+                 "or retention policies, so use a name from SHOW DATABASES",
+                 search->database);
+    }
+}
+
+static void check_stream_owner(struct stream_search *search,
+                               const char *stream) {
+    struct iql_query *query = search->query;
+    bool is_deletion = search->statement->kind == IQL_OTHER;
+    bool is_change = is_deletion || query->is_storing;
+    bool is_named =
+        search->databases->is_separate && search->database[0] != '\0';
     struct stream_owner owner;
     struct fault cause = {0};
 
-    if (stream_owner_read(query->request->state, stream, &owner, &cause) !=
-        QRES_OK) {
+    if (!is_change && !is_named) {
+        return;
+    }
+    (void)stream_owner_read(query->request->state, stream, &owner,
+                            is_deletion ? &query->control.fault : &cause);
+    /* Such a stream counts as shared. INTO must not copy it unnoticed. */
+    if (cause.result != QRES_OK) {
         iql_warn(query,
                  "%s, so the result may include rows of another database; run "
                  "`qres check`",
                  cause.reason);
         query->control.damage = cause;
     }
+    if (owner.database[0] == '\0' ||
+        strcmp(owner.database, search->database) == 0 ||
+        iql_catalog_is_dropped(search->databases, owner.database)) {
+        return;
+    }
+    if (is_change) {
+        check_change_reach(search, &owner);
+    } else {
+        warn_of_mixed_owners(search, &owner);
+    }
+    search->reached = owner;
 }
 
 /* InfluxDB's errors. A shared stream is visible under any name, however. */
@@ -151,11 +177,14 @@ static void check_source_names(const struct stream_search *search,
                                const struct string_array *streams) {
     const struct database *database =
         database_find(search->databases, search->database);
+    bool must_exist =
+        (search->query->is_storing && search->database[0] != '\0') ||
+        iql_catalog_is_dropped(search->databases, search->database);
 
     if (!search->databases->is_separate || search->policy == NULL ||
         (database != NULL
              ? database_find_policy(database, search->policy) != NULL
-             : !iql_catalog_is_dropped(search->databases, search->database))) {
+             : !must_exist)) {
         return;
     }
     for (size_t i = 0; i < streams->count; i++) {
@@ -211,12 +240,7 @@ static void search_source(struct stream_search *search,
         if (!iql_selects(query, pattern, name)) {
             continue;
         }
-        if (search->statement->kind == IQL_OTHER) {
-            check_deletion_reach(search, streams.items[i]);
-        } else if (search->databases->is_separate &&
-                   search->database[0] != '\0') {
-            report_unknown_owner(query, streams.items[i]);
-        }
+        check_stream_owner(search, streams.items[i]);
         add_found_stream(query, search->statement->streams, name,
                          streams.items[i]);
     }

@@ -16,6 +16,15 @@
 #include "wall_clock.h"
 
 #define FIELD_CONDITION "fields not supported in WHERE clause during deletion"
+#define SHARED_WARNING                                                         \
+    "the deletion was applied to streams that all databases share: "
+#define UNNAMED_WARNING                                                        \
+    "streams that all databases share were skipped; to delete their rows, "    \
+    "name each measurement in FROM: "
+#define SHADOWED_WARNING                                                       \
+    "streams that all databases share were skipped, because this database "    \
+    "has its own measurement of that name; to delete their rows, use a "       \
+    "database that never had one: "
 
 struct delete_plan {
     struct iql_query *query;
@@ -23,6 +32,10 @@ struct delete_plan {
     struct stream_deletion deletion;
     struct name_table names; /* in the condition, unless marked as tags */
     struct name_table streams;
+    struct name_table shared; /* those of `streams` that the reply names */
+    struct qres_buffer shared_warning;
+    struct qres_buffer unnamed_warning;
+    struct qres_buffer shadowed_warning;
     struct series_key_reader reader;
     uint64_t purge_end_ms;
 };
@@ -156,7 +169,7 @@ static void refuse_field_names(struct delete_plan *plan) {
     stream_snapshot_close(&rows);
 }
 
-/* ---- execution ---------------------------------------------------------- */
+/* ---- shared streams ------------------------------------------------------- */
 
 /*
  * Whether the statement selects a measurement only as a part of its database,
@@ -178,30 +191,84 @@ static bool selects_by_database(struct delete_plan *plan,
             select_deleted_key(plan, qres_cell_of("")));
 }
 
-/* Emptying or trimming a database must keep the rows of other sources. */
+static void name_in_warning(struct delete_plan *plan,
+                            struct qres_buffer *warning, const char *opening,
+                            const char *stream) {
+    char name[STREAM_NAME_SIZE];
+
+    stream_name_list(plan->deletion.state, stream, name);
+    (void)iql_check(plan->query,
+                    state_file_print(warning, "%s%s",
+                                     warning->size == 0 ? opening : ", ",
+                                     name));
+}
+
+/* Frees the text. iql_warn() would truncate a long list of streams. */
+static void add_stream_warning(struct iql_query *query,
+                               struct qres_buffer *warning) {
+    if (warning->size != 0) {
+        (void)iql_add_name(query, &query->warnings, qres_buffer_view(warning));
+    }
+    qres_buffer_free(warning);
+}
+
+/* A shared stream belongs to the database "". */
+static bool belongs_to_database(struct delete_plan *plan,
+                                struct qres_cell stream, const char *database) {
+    struct stream_owner owner;
+
+    return stream_owner_read(plan->deletion.state, (const char *)stream.text,
+                             &owner, &plan->query->control.fault) == QRES_OK &&
+           strcmp(owner.database, database) == 0;
+}
+
+/* Without any database, there is nothing to share a stream with. */
+static bool involves_databases(struct delete_plan *plan) {
+    const struct database_catalog *catalog = iql_catalog_databases(plan->query);
+
+    return catalog != NULL &&
+           (!catalog->is_separate || catalog->databases.count != 0 ||
+            iql_catalog_database(plan->query, plan->statement)[0] != '\0');
+}
+
+/*
+ * A deletion in a database must keep the rows of other sources. An emptied
+ * stream still counts as the database's own, so that a statement which is
+ * repeated after an error does not move on to the shared one.
+ */
 static void add_deleted_measurement(struct delete_plan *plan,
                                     struct qres_cell measurement) {
     struct iql_query *query = plan->query;
-    bool keeps_shared = selects_by_database(plan, measurement);
+    const char *database = iql_catalog_database(query, plan->statement);
     struct name_table streams = {0};
+    bool has_own = false;
 
     iql_catalog_streams(query, plan->statement, measurement, &streams);
+    for (uint32_t i = 0; i < streams.count && database[0] != '\0'; i++) {
+        has_own |=
+            belongs_to_database(plan, name_table_at(&streams, i), database);
+    }
     for (uint32_t i = 0; i < streams.count && iql_is_ok(query); i++) {
         struct qres_cell stream = name_table_at(&streams, i);
-        struct stream_owner owner;
 
-        if (keeps_shared &&
-            stream_owner_read(plan->deletion.state, (const char *)stream.text,
-                              &owner, &query->control.fault) == QRES_OK &&
-            owner.database[0] == '\0') {
-            iql_warn(query, "streams that all databases share were skipped; to "
-                            "delete their rows, name each measurement in FROM");
+        if (!involves_databases(plan) ||
+            !belongs_to_database(plan, stream, "")) {
+            (void)iql_add_name(query, &plan->streams, stream);
+        } else if (has_own) {
+            name_in_warning(plan, &plan->shadowed_warning, SHADOWED_WARNING,
+                            (const char *)stream.text);
+        } else if (selects_by_database(plan, measurement)) {
+            name_in_warning(plan, &plan->unnamed_warning, UNNAMED_WARNING,
+                            (const char *)stream.text);
         } else {
             (void)iql_add_name(query, &plan->streams, stream);
+            (void)iql_add_name(query, &plan->shared, stream);
         }
     }
     name_table_free(&streams);
 }
+
+/* ---- execution ---------------------------------------------------------- */
 
 static void list_deleted_streams(struct delete_plan *plan) {
     struct name_table measurements = {0};
@@ -223,7 +290,13 @@ static void check_planned_stream(struct delete_plan *plan) {
 }
 
 static void delete_planned_stream(struct delete_plan *plan) {
-    (void)stream_delete(&plan->deletion, &plan->query->control.fault);
+    const char *stream = plan->deletion.stream;
+
+    if (stream_delete(&plan->deletion, &plan->query->control.fault) ==
+            QRES_OK &&
+        name_table_find(&plan->shared, qres_cell_of(stream)) != NAME_NONE) {
+        name_in_warning(plan, &plan->shared_warning, SHARED_WARNING, stream);
+    }
 }
 
 /* The rows are deleted already, so a failure is only a warning. */
@@ -276,6 +349,10 @@ void iql_delete(struct iql_query *query, struct iql_statement *statement,
     visit_planned_streams(&plan, check_planned_stream);
     visit_planned_streams(&plan, delete_planned_stream);
     visit_planned_streams(&plan, purge_planned_stream);
+    add_stream_warning(query, &plan.shared_warning);
+    add_stream_warning(query, &plan.shadowed_warning);
+    add_stream_warning(query, &plan.unnamed_warning);
+    name_table_free(&plan.shared);
     name_table_free(&plan.names);
     name_table_free(&plan.streams);
 }

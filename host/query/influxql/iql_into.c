@@ -272,7 +272,9 @@ uint64_t iql_store_result(struct iql_query *query,
     }
     iql_catalog_close(query); /* an earlier snapshot has reported its damage */
     resolve_into_target(query, statement);
+    query->is_storing = true;
     plan = iql_is_ok(query) ? iql_plan(query, statement) : NULL;
+    query->is_storing = false;
     if (plan != NULL && plan->fill == FILL_NULL) {
         plan->fill = FILL_NONE; /* not even count() stores empty buckets */
     }

@@ -34,6 +34,7 @@ struct iql_query {
     struct iql_catalog *catalog;
     uint64_t point_count; /* of the current statement */
     unsigned regex_count;
+    bool is_storing; /* the sources being planned are those of INTO */
     struct name_table warnings; /* of the current statement */
 };
 
