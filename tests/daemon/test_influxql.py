@@ -17,7 +17,7 @@ from urllib.parse import urlencode
 
 from harness import main
 from influx_recorder import TOKEN, Influx
-from influxql_command import QUIET, T0, command, values
+from influxql_command import QUIET, T0, command, result, values
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded;charset=UTF-8"}
 
@@ -204,6 +204,71 @@ def one_word_does_not_hide_the_readings_of_a_day(node):
     assert values(node.state, "SELECT sum(p) FROM x") == [[47 * 1003.25]]
 
 
+def mixed_columns_get_a_warning(node):
+    cells = ['v="ERR",n=1i,on=t', 'v=21.5,n=2.5,on="?"', "v=22"]
+    server = Influx(node)
+    post(server, "CREATE DATABASE home")
+    server.write("\n".join(f"mix,d=a {x} {T0 + i}" for i, x in enumerate(cells)))
+    server.write(f'two,d=a v=1 {T0}\ntwo,d=b v="off" {T0}')
+    mixed, buckets = ["ERR", 21.5, 22], "FROM mix GROUP BY time(1s) fill(none)"
+    for text, expected, cast in (
+        ("v FROM mix", mixed, "v::float"),
+        (f"last(v) AS t {buckets}", mixed, "v::float"),
+        ("* FROM (SELECT v FROM mix)", mixed, "v::float"),
+        ('"on" FROM mix', [True, "?"], '"on"::boolean'),
+        (f"last(v::float) {buckets}", [21.5, 22], None),
+        (f"v FROM mix WHERE time > {T0}s", [21.5, 22], None),
+        ("n FROM mix", [1, 2.5], None),
+        ("v FROM two GROUP BY d", [1, "off"], None),
+        ("v INTO copy FROM mix", [3], None),
+    ):
+        answer = post(server, f"SELECT {text}", "/query?db=home")[1]
+        assert [x[1] for each in answer["series"] for x in each["values"]] == expected
+        warnings = [each["text"] for each in answer.get("messages", [])]
+        assert len(warnings) == bool(cast) and all(cast in x for x in warnings), answer
+    server.stop()
+
+
+def long_lists_match_as_sets(node):
+    names = ["room_0000_temp", "room_3999_temp", "room_4000_temp", "a.b", "axb", "ü/|"]
+    record(node, [f"m,d={name} v={2**i} {T0}000000000" for i, name in enumerate(names)])
+    rooms = [f"room_{i:04}_temp" for i in range(4000)]
+    listed = "|".join(rooms)
+    for condition, total in (
+        (f"d =~ /^({listed})$/", 3),
+        (f"d !~ /^({listed})$/", 60),
+        (rf"d =~ /^(?:{listed}|a\.b|ü\/\||ax)$/", 43),
+        (f"d =~ /^{'$|^'.join(rooms[1000:])}$/", 2),
+        (f"absent =~ /^({listed}|)$/", 63),
+        (r"d =~ /^(a\.b)$/", 8),
+        ("d =~ /^(a.b|c)$/", 24),
+        (r"d =~ /^(a\wb|c)$/", 16),
+        ("d =~ /^ax|temp$/", 23),
+        ("d =~ /^axb$|/", 63),
+    ):
+        found = values(node.state, f"SELECT sum(v) FROM m WHERE {condition}")
+        assert found == [[total]], (condition[-40:], found)
+    refused = command(node.state, f"SELECT v FROM m WHERE d =~ /{listed}/")
+    assert "/^(a|b)$/, with punctuation escaped" in refused.stderr
+
+
+def tag_values_are_filtered_by_value(node):
+    keys = ["k,r=east,h=a", "k,r=west,h=east", "own,r=north,value=east", "own,r=east"]
+    record(node, [f"{key} value=1 {T0}000000000" for key in keys])
+    for rest, expected in (
+        ("k WITH KEY = r WHERE value = 'east'", ["r=east"]),
+        ("k WITH KEY = r WHERE value !~ /^east$/", ["r=west"]),
+        ("k WITH KEY IN (r, h) WHERE value =~ /^east$/", ["h=east", "r=east"]),
+        ("k WITH KEY = r WHERE value =~ /st/ AND h = 'a'", ["r=east"]),
+        ("k WITH KEY = r WHERE 'west' = value OR h = 'a'", ["r=east", "r=west"]),
+        ("k WITH KEY = r WHERE value::tag = 'east'", []),
+        ("k, own WITH KEY = r WHERE value = 'east'", ["r=east", "r=north"]),
+    ):
+        series = result(node.state, f"SHOW TAG VALUES FROM {rest}").get("series", [])
+        found = ["=".join(row) for each in series for row in each["values"]]
+        assert found == expected, (rest, found)
+
+
 def results_beyond_influxdb(node):
     """The differences that docs/reference/influxql.md lists."""
     record(
@@ -260,6 +325,9 @@ CASES = [
     command_prints_tables,
     plain_rows_are_fields,
     one_word_does_not_hide_the_readings_of_a_day,
+    mixed_columns_get_a_warning,
+    long_lists_match_as_sets,
+    tag_values_are_filtered_by_value,
     results_beyond_influxdb,
 ]
 

@@ -8,6 +8,12 @@
 /* What an expression refers to. */
 enum { USES_TAG = 1, USES_FIELD = 2, USES_RESULT = 4 };
 
+static bool is_listed_value(const struct iql_plan *plan,
+                            const struct iql_node *node) {
+    return plan->statement->kind == IQL_SHOW_TAG_VALUES && node->cast == 0 &&
+           qres_cell_same(node->name, qres_cell_of("value"));
+}
+
 /*
  * A field takes precedence over a tag. In a condition, an unknown name is a
  * tag.
@@ -23,7 +29,9 @@ static unsigned bind_name(struct iql_plan *plan, struct iql_node *node,
             : node->cast == 0 && !is_field && (is_tag || is_condition)) {
         node->kind = is_condition ? IQL_TAG : IQL_SELECTED_TAG;
         node->type = is_tag ? SERIES_STRING : SERIES_NULL;
-        node->slot = iql_add_name(plan->query, &plan->tags, node->name);
+        node->slot = iql_add_name(plan->query, &plan->tags,
+                                  is_listed_value(plan, node) ? IQL_LISTED_VALUE
+                                                              : node->name);
         return USES_TAG;
     }
     node->kind = IQL_FIELD;
@@ -144,39 +152,16 @@ static void set_binary_type(struct iql_plan *plan, struct iql_node *node) {
 
 /* ---- conditions --------------------------------------------------------- */
 
-/*
- * The only text that /^TEXT$/ matches, as dashboards write a variable; or "".
- */
-static struct qres_cell literal_of(struct iql_query *query,
-                                   struct qres_cell pattern) {
-    uint8_t *text = iql_allocate(query, pattern.size, NULL);
-    size_t size = 0;
-
-    if (text == NULL || pattern.size < 3 || pattern.text[0] != '^' ||
-        pattern.text[pattern.size - 1] != '$') {
-        return qres_cell_of("");
-    }
-    for (size_t i = 1; i + 1 < pattern.size; i++) {
-        if (pattern.text[i] == '\\' &&
-            strchr("-./:", pattern.text[i + 1]) != NULL) {
-            i++;
-        } else if (strchr("\\^$.|?*+()[]{}", pattern.text[i]) != NULL) {
-            return qres_cell_of("");
-        }
-        text[size++] = pattern.text[i];
-    }
-    return (struct qres_cell){text, size};
-}
-
 static void add_tag_hint(struct iql_plan *plan, const struct iql_node *term) {
     struct qres_cell value = {0};
 
     if (term->kind != IQL_BINARY || term->left->kind != IQL_TAG ||
+        is_listed_value(plan, term->left) ||
         plan->tag_hint_count == IQL_TAG_HINT_MAX) {
         return;
     }
     if (term->operation == IQL_MATCH) {
-        value = literal_of(plan->query, term->right->name);
+        value = iql_regex_literal(term->right->regex);
     } else if (term->operation == IQL_EQUAL &&
                term->right->value.type == SERIES_STRING) {
         value = term->right->value.text;

@@ -122,8 +122,8 @@ static struct iql_group *find_group(struct iql_groups *groups,
                : NULL;
 }
 
-static const struct series_value *read_tags(const struct iql_plan *plan,
-                                            struct qres_cell key) {
+static struct series_value *read_tags(const struct iql_plan *plan,
+                                      struct qres_cell key) {
     struct series_value *tags = allocate_counted(
         plan->query, plan->tags.count * sizeof *tags + key.size);
     struct series_key_reader reader;

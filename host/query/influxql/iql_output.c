@@ -157,6 +157,57 @@ static void put_series_head(struct iql_output *output) {
     }
 }
 
+/* Grafana gives a column the type of its first value, and drops the others. */
+static void warn_if_mixed(const struct iql_plan *plan,
+                          const struct iql_node *column, unsigned types) {
+    bool has_numbers = (types & NUMERIC_TYPES) != 0;
+    bool has_booleans = (types >> SERIES_BOOLEAN & 1) != 0;
+    bool has_strings = (types >> SERIES_STRING & 1) != 0;
+    struct iql_printer field = {.query = plan->query};
+
+    if (has_numbers + has_booleans + has_strings != 2) {
+        return;
+    }
+    if (column->kind == IQL_RESULT) {
+        column = iql_calls(plan)[column->slot].argument;
+    }
+    iql_print_name(&field,
+                   column->kind == IQL_FIELD ? column->name : column->alias);
+    if (iql_append_zeros(plan->query, &field.text, 1) != NULL) {
+        const char *name = (const char *)field.text.data;
+        const char *kept = has_numbers ? "numbers" : "Booleans";
+
+        iql_warn(
+            plan->query,
+            "field %s has both %s and %s, and clients such as Grafana show "
+            "only the type that comes first; select %s::%s for the %s",
+            name, kept, has_strings ? "strings" : "Booleans", name,
+            has_numbers ? "float" : "boolean", kept);
+    }
+    qres_buffer_free(&field.text);
+}
+
+static void track_types(struct iql_output *output,
+                        const struct series_value *values) {
+    const struct iql_plan *plan = output->table.plan;
+    const struct iql_node *column = output->table.columns;
+
+    if (output->is_new_key) {
+        output->types.count = 0;
+        (void)iql_check(output->query,
+                        ARRAY_PAD(&output->types, plan->column_count));
+    }
+    for (size_t i = 0; i < output->types.count && column != NULL;
+         i++, column = column->next) {
+        uint32_t *types = &output->types.items[i];
+
+        if ((*types >> values[i].type & 1) == 0) {
+            *types |= 1u << values[i].type;
+            warn_if_mixed(plan, column, *types);
+        }
+    }
+}
+
 static void put_array(struct iql_output *output, int64_t time_ns,
                       const struct series_value *values) {
     if (output->is_new_key) {
@@ -166,6 +217,7 @@ static void put_array(struct iql_output *output, int64_t time_ns,
         put(output, ",[");
     }
     if (output->table.plan != NULL) {
+        track_types(output, values);
         put_time(output, time_ns);
         put(output, ",");
     }
@@ -338,4 +390,5 @@ void iql_output_close(struct iql_output *output) {
     flush(output);
     qres_buffer_free(&output->text);
     qres_buffer_free(&output->key);
+    ARRAY_FREE(&output->types);
 }

@@ -2,7 +2,8 @@
  * iql_regex.c: regular expressions, with a limit on the work of a match.
  *
  * Module: query/influxql. PCRE2 accepts the syntax of Go that dashboards use,
- * such as (?i) and \d.
+ * such as (?i) and \d. It compiles about 32 KB at most, so the lists that
+ * dashboards make of a variable's values are matched as sets instead.
  */
 #include "iql_syntax.h"
 
@@ -11,13 +12,16 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
+#include "utf8.h"
+
 #define REGEX_COUNT_MAX 1000 /* in a request */
 #define MATCH_STEPS_MAX 100000
 #define MATCH_HEAP_KIB  256
 
 struct iql_regex {
     struct qres_cell pattern;
-    pcre2_code *code;
+    struct name_table literals;
+    pcre2_code *code; /* NULL: exactly the literals match */
     pcre2_match_data *match;
     pcre2_match_context *limits;
 };
@@ -28,6 +32,63 @@ static void release_regex(void *memory) {
     pcre2_match_context_free(regex->limits);
     pcre2_match_data_free(regex->match);
     pcre2_code_free(regex->code);
+    name_table_free(&regex->literals);
+}
+
+static bool skip_syntax(struct qres_cell *rest, const char *syntax) {
+    size_t size = strlen(syntax);
+
+    if (rest->size < size || memcmp(rest->text, syntax, size) != 0) {
+        return false;
+    }
+    *rest = (struct qres_cell){rest->text + size, rest->size - size};
+    return true;
+}
+
+/* Unescapes the characters up to the first one that has a special meaning. */
+static struct qres_cell take_literal(struct qres_cell *rest, uint8_t *out) {
+    static const char punctuation[] = " !\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~";
+    size_t size = 0;
+
+    while (rest->size != 0) {
+        size_t at = rest->size > 1 && rest->text[0] == '\\' &&
+                    strchr(punctuation, rest->text[1]) != NULL;
+        size_t step = rest->text[0] < 0x80
+                          ? 1
+                          : utf8_sequence_size(rest->text, rest->size);
+
+        if (step == 0 ||
+            (at == 0 && strchr("\\^$.|?*+()[]{}", rest->text[0]) != NULL)) {
+            break;
+        }
+        memcpy(out + size, rest->text + at, step);
+        size += step;
+        rest->text += at + step;
+        rest->size -= at + step;
+    }
+    return (struct qres_cell){out, size};
+}
+
+/* Returns whether the pattern is ^a$, ^(a|b)$ or an alternation of those. */
+static bool collect_literals(struct iql_query *query, struct iql_regex *regex) {
+    struct qres_cell rest = regex->pattern;
+    uint8_t *text = iql_allocate(query, rest.size, NULL);
+
+    while (text != NULL && skip_syntax(&rest, "^")) {
+        bool is_group = skip_syntax(&rest, "(?:") || skip_syntax(&rest, "(");
+
+        do {
+            (void)iql_add_name(query, &regex->literals,
+                               take_literal(&rest, text));
+        } while (is_group && skip_syntax(&rest, "|"));
+        if (!skip_syntax(&rest, is_group ? ")$" : "$")) {
+            return false;
+        }
+        if (!skip_syntax(&rest, "|")) {
+            return rest.size == 0;
+        }
+    }
+    return false;
 }
 
 /* Rewrites what only Go accepts: a leading ^*, and the hyphen in [\w-.]. */
@@ -68,6 +129,9 @@ struct iql_regex *iql_regex_compile(struct iql_query *query,
         return NULL;
     }
     regex->pattern = pattern;
+    if (collect_literals(query, regex)) {
+        return iql_is_ok(query) ? regex : NULL;
+    }
     regex->code = pcre2_compile(
         source.text, source.size,
         PCRE2_UTF | PCRE2_MATCH_INVALID_UTF | PCRE2_DOLLAR_ENDONLY |
@@ -75,9 +139,13 @@ struct iql_regex *iql_regex_compile(struct iql_query *query,
         &error, &offset, NULL);
     if (regex->code == NULL) {
         (void)pcre2_get_error_message(error, message, sizeof message);
-        iql_fail(query,
-                 "error parsing query: invalid regular expression /%.*s/: %s",
-                 IQL_SHOWN(pattern), (const char *)message);
+        iql_fail(
+            query,
+            "error parsing query: invalid regular expression /%.*s/: %s%s",
+            IQL_SHOWN(pattern), (const char *)message,
+            error == PCRE2_ERROR_PATTERN_TOO_LARGE
+                ? "; write a long list as /^(a|b)$/, with punctuation escaped"
+                : "");
         return NULL;
     }
     regex->match = pcre2_match_data_create(1, NULL);
@@ -98,6 +166,9 @@ bool iql_regex_match(struct iql_query *query, const struct iql_regex *regex,
     if (!iql_check(query, query_control_check(&query->control))) {
         return false;
     }
+    if (regex->code == NULL) {
+        return name_table_find(&regex->literals, text) != NAME_NONE;
+    }
     result = pcre2_match(regex->code, text.text, text.size, 0, 0, regex->match,
                          regex->limits);
     if (result < 0 && result != PCRE2_ERROR_NOMATCH) {
@@ -107,6 +178,12 @@ bool iql_regex_match(struct iql_query *query, const struct iql_regex *regex,
                         IQL_SHOWN(regex->pattern));
     }
     return result >= 0;
+}
+
+struct qres_cell iql_regex_literal(const struct iql_regex *regex) {
+    return regex->code == NULL && regex->literals.count == 1
+               ? name_table_at(&regex->literals, 0)
+               : qres_cell_of("");
 }
 
 #else
@@ -124,6 +201,11 @@ bool iql_regex_match(struct iql_query *query, const struct iql_regex *regex,
     (void)regex;
     (void)text;
     return false;
+}
+
+struct qres_cell iql_regex_literal(const struct iql_regex *regex) {
+    (void)regex;
+    return qres_cell_of("");
 }
 
 #endif

@@ -23,6 +23,9 @@ struct listing {
     struct iql_output *output;
     struct iql_groups groups; /* evaluates the condition once per key */
     struct qres_cell measurement;
+    const struct iql_node *value_condition; /* if it uses `value`; or NULL */
+    uint32_t value_slot;
+    bool has_value_tag; /* which `value` then refers to */
     bool has_many_tables;
     struct name_table rows;
     struct qres_buffer text;
@@ -129,6 +132,23 @@ static bool is_listed_key(const struct listing *listing,
     return (node != NULL) != listing->statement->excludes_keys;
 }
 
+static bool is_wanted_value(struct listing *listing, struct qres_cell key,
+                            struct qres_cell value) {
+    struct series_key_reader reader;
+    struct series_value *tags;
+
+    if (listing->value_condition == NULL || !iql_is_ok(listing->query)) {
+        return true;
+    }
+    tags = iql_groups_find(&listing->groups, key).tags;
+    tags[listing->value_slot] = value_of_text(
+        listing->has_value_tag
+            ? series_key_value(&reader, key, qres_cell_of("value"))
+            : value);
+    return iql_holds((struct iql_scope){.query = listing->query, .tags = tags},
+                     listing->value_condition);
+}
+
 static void add_key(struct listing *listing, struct qres_cell key) {
     enum iql_statement_kind kind = listing->statement->kind;
     struct series_key_reader reader;
@@ -147,7 +167,8 @@ static void add_key(struct listing *listing, struct qres_cell key) {
         } else if (kind == IQL_SHOW_TAG_KEYS) {
             (void)iql_add_name(listing->query, &listing->rows, tag.name);
         } else if (kind == IQL_SHOW_TAG_VALUES &&
-                   is_listed_key(listing, tag.name)) {
+                   is_listed_key(listing, tag.name) &&
+                   is_wanted_value(listing, key, tag.value)) {
             /* InfluxDB counts a value of several tags once. */
             add_pair(listing,
                      listing->statement->cardinality != CARDINALITY_NONE
@@ -182,11 +203,24 @@ static void read_keys(struct listing *listing, const struct iql_plan *plan) {
                                         .tags = plan->tag_hints,
                                         .tag_count = plan->tag_hint_count,
                                         .rollup_parts = 1u << ROLLUP_COUNT};
+    struct iql_plan of_keys = *plan;
 
-    listing->groups = (struct iql_groups){.plan = plan};
+    listing->value_slot = name_table_find(&plan->tags, IQL_LISTED_VALUE);
+    if (listing->value_slot != NAME_NONE) {
+        listing->value_condition = plan->key_condition;
+        of_keys.key_condition = NULL;
+    }
+    listing->has_value_tag = false;
+    for (size_t i = 0; i < snapshots.count; i++) {
+        listing->has_value_tag |=
+            name_table_find(&snapshots.items[i].schema.tags,
+                            qres_cell_of("value")) != NAME_NONE;
+    }
+    listing->groups = (struct iql_groups){.plan = &of_keys};
     (void)stream_snapshot_read_all(snapshots.items, snapshots.count,
                                    plan->range, ROWS_UNORDERED, &request);
     iql_groups_free(&listing->groups);
+    listing->groups.plan = NULL;
 }
 
 /* ---- statements --------------------------------------------------------- */

@@ -113,6 +113,8 @@ struct iql_regex *iql_regex_compile(struct iql_query *query,
 /* False also after an error. */
 bool iql_regex_match(struct iql_query *query, const struct iql_regex *regex,
                      struct qres_cell text);
+/* The only text that a pattern such as /^TEXT$/ matches; or "". */
+struct qres_cell iql_regex_literal(const struct iql_regex *regex);
 
 /* ==== InfluxQL syntax ===================================================== */
 

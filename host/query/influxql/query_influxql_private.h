@@ -128,6 +128,9 @@ const char *iql_type_name(enum series_type type);
 #define IQL_COLUMN_MAX    8192 /* of a statement */
 #define IQL_TAG_HINT_MAX  8
 
+/* The slot of `value` in SHOW TAG VALUES has a name that no tag can have. */
+#define IQL_LISTED_VALUE ((struct qres_cell){(const uint8_t *)"", 1})
+
 /*
  * An aggregate of a field, transformations of it, or the one inside the others.
  */
@@ -351,6 +354,7 @@ struct iql_output {
     bool is_skipping;      /* the current series, because of SLIMIT */
     uint64_t series_count; /* of the table */
     struct qres_buffer key;
+    struct u32_array types;  /* in the series, by column: a bit for each */
     struct qres_buffer text; /* not yet written */
     size_t statement_start;  /* in `text`; SIZE_MAX once it has been written */
 };
@@ -497,7 +501,7 @@ struct iql_group {
 
 struct iql_key {
     struct iql_group *group; /* NULL: the condition excludes the key */
-    const struct series_value *tags;
+    struct series_value *tags;
 };
 
 /* Zeroed but for the plan. Part of its memory is allocated from the query. */
