@@ -80,6 +80,7 @@ nav:
       - reference/errors.md
       - reference/input-formats.md
       - reference/data-types.md
+      - reference/state-directory.md
       - reference/limits.md
       - reference/compatibility.md
       - reference/scenarios.md

@@ -14,10 +14,12 @@ import json
 import os
 import re
 import resource
+import runpy
 import select
 import shutil
 import socket
 import subprocess
+import sys
 import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
@@ -30,6 +32,38 @@ from typing import Any, Self, TypeVar
 HANG_LIMIT_S = 300
 
 T = TypeVar("T")
+
+_ROOT = Path(__file__).resolve().parents[2]
+_STATE_PAGE = runpy.run_path(str(_ROOT / "tools/reference/state_page.py"))
+STATE_TABLE = _STATE_PAGE["read_entries"](_ROOT)
+_own_paths: set[str] = set()  # that the test itself has created
+
+
+def _note_own_path(event: str, arguments: tuple[Any, ...]) -> None:
+    if event == "open" and arguments[2] & os.O_CREAT:
+        _own_paths.add(str(arguments[0]))
+    elif event in ("os.rename", "os.link", "os.symlink"):
+        _own_paths.add(str(arguments[1]))
+
+
+sys.addaudithook(_note_own_path)
+
+
+def unlisted_files(state: Path) -> list[str]:
+    """The files that programs have created although state_table.c lacks them."""
+    found = []
+    for directory, inner, names in os.walk(state):
+        inner[:] = [name for name in inner if f"{directory}/{name}" not in _own_paths]
+        below = f"{directory}/"[len(str(state)) + 1 :]
+        starts = ("*", below[:3])
+        entries = [entry for entry in STATE_TABLE if entry.path.startswith(starts)]
+        found += [
+            below + name
+            for name in names
+            if f"{directory}/{name}" not in _own_paths
+            and not any(entry.matches(below + name) for entry in entries)
+        ]
+    return found
 
 
 def wait_until(
@@ -232,7 +266,7 @@ class Recorder:
     """A state directory in the working directory `folder`, and its qresd processes.
 
     The methods apply to `process`, the one started last. Leaving the `with` block
-    kills all that still run.
+    kills all that still run, and fails if the state directory has an unlisted file.
     """
 
     def __init__(
@@ -255,6 +289,9 @@ class Recorder:
         for process in self.started:
             process.kill()
             process.wait()
+        if sys.exc_info()[0] is None and self.started:
+            unlisted = unlisted_files(self.state)
+            assert not unlisted, f"add these files to state_table.c: {unlisted}"
 
     def start(
         self,

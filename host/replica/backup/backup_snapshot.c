@@ -31,11 +31,6 @@
 #define HELD_SMALL_SIZE     4096 /* not worth a descriptor */
 #define CLOCK_GRAIN_S       2    /* of file times, at worst */
 
-/* Directories with an entry per stream, read before and after the logs. */
-static const char *const source_areas[] = {"follow", "uplinks", "predictive",
-                                           NULL};
-static const char *const row_areas[] = {"archive", "rollups", "arrivals", NULL};
-
 /* Its content is in `bytes` or behind `fd`, unless it is stored already. */
 struct held_file {
     char *path;
@@ -260,19 +255,10 @@ static int hold_steadily(struct state_walk *walk, struct snapshot_unit *unit,
 
 /* ---- trees -------------------------------------------------------------- */
 
-static bool is_left_out(const char *path) {
-    static const char *const patterns[] = {
-        "*/.*",          "*.qres~",         "watched/*:last", "run",
-        "manifest",      "damage/files",    "lost+found",     "*/lost+found",
-        BACKUP_META,     ("." BACKUP_META), "wal/*.wal",      "backup-time",
-        ".backup-time.*"};
+static bool is_left_out(const char *path, bool is_empty) {
+    enum copy_phase phase = state_entry_find(path, is_empty)->phase;
 
-    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
-        if (backup_path_is(path, patterns[i])) {
-            return true;
-        }
-    }
-    return false;
+    return phase == COPY_NEVER || phase == COPY_RECORDS;
 }
 
 /* Whether a change of the file invalidates what was read of its unit. */
@@ -323,7 +309,7 @@ static int visit_source_file(struct state_walk *walk,
                              const struct stat *facts) {
     const char *table;
 
-    if (facts->st_size == 0 && backup_path_is(path, "*[./]lock")) {
+    if (facts->st_size == 0 && is_left_out(path, true)) {
         return QRES_OK;
     }
     if (walk->purpose == WALK_SIGN) {
@@ -380,7 +366,7 @@ static int walk_source(struct state_walk *walk, struct snapshot_unit *unit,
     struct stat facts;
     int result;
 
-    if (is_left_out(path)) {
+    if (is_left_out(path, false)) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(
@@ -423,20 +409,20 @@ static struct snapshot_unit *find_snapshot_unit(const struct state_walk *walk,
     return number != NAME_NONE ? &walk->units.items[number] : NULL;
 }
 
-static int add_snapshot_units(struct state_walk *walk,
-                              const char *const *areas) {
+static int add_snapshot_units(struct state_walk *walk, enum copy_phase phase) {
     int result = QRES_OK;
 
-    for (; *areas != NULL && result == QRES_OK; areas++) {
-        const struct snapshot_unit unit = {.is_followed =
-                                               strcmp(*areas, "follow") == 0};
+    for (struct state_area area = {.phase = phase};
+         result == QRES_OK && state_area_next(&area);) {
+        const struct snapshot_unit unit = {
+            .is_followed = strcmp(area.name, "follow") == 0};
         struct dir_list entries;
         struct stat facts;
         const char *name;
 
         RETURN_IF_ERROR(examine_source(
-            walk, STATE_PATH("%s/%s", walk->state, *areas), &facts));
-        result = list_source(walk, *areas, &entries);
+            walk, STATE_PATH("%s/%s", walk->state, area.name), &facts));
+        result = list_source(walk, area.name, &entries);
         while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
             if (name[0] != '.' && find_snapshot_unit(walk, name) == NULL) {
                 result = name_table_add(
@@ -471,25 +457,26 @@ static void clear_state_walk(struct state_walk *walk) {
 }
 
 /* Walks the units that are not done. */
-static int walk_areas(struct state_walk *walk, const char *const *areas,
+static int walk_areas(struct state_walk *walk, enum copy_phase phase,
                       enum walk_purpose purpose) {
     int result = QRES_OK;
 
     walk->purpose = purpose;
-    for (; *areas != NULL && result == QRES_OK; areas++) {
+    for (struct state_area area = {.phase = phase};
+         result == QRES_OK && state_area_next(&area);) {
         struct dir_list entries;
         const char *name;
 
-        result = list_source(walk, *areas, &entries);
+        result = list_source(walk, area.name, &entries);
         if (result == QRES_OK && purpose == WALK_HOLD) {
-            result = hold_path(walk, &walk->rest, *areas);
+            result = hold_path(walk, &walk->rest, area.name);
         }
         while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
             struct snapshot_unit *unit = find_snapshot_unit(walk, name);
 
             if (unit != NULL && !unit->is_done) {
-                result =
-                    walk_source(walk, unit, STATE_PATH("%s/%s", *areas, name));
+                result = walk_source(walk, unit,
+                                     STATE_PATH("%s/%s", area.name, name));
             }
         }
         dir_list_close(&entries);
@@ -497,11 +484,13 @@ static int walk_areas(struct state_walk *walk, const char *const *areas,
     return result;
 }
 
-static bool is_area_in(const char *name, const char *const *areas) {
-    while (*areas != NULL && strcmp(*areas, name) != 0) {
-        areas++;
+static bool is_area_in(const char *name, enum copy_phase phase) {
+    for (struct state_area area = {.phase = phase}; state_area_next(&area);) {
+        if (strcmp(area.name, name) == 0) {
+            return true;
+        }
     }
-    return *areas != NULL;
+    return false;
 }
 
 static int walk_other_files(struct state_walk *walk) {
@@ -511,8 +500,8 @@ static int walk_other_files(struct state_walk *walk) {
 
     walk->purpose = WALK_HOLD;
     while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
-        if (!is_area_in(name, source_areas) && !is_area_in(name, row_areas) &&
-            strcmp(name, "databases") != 0) {
+        if (!is_area_in(name, COPY_SOURCES) && !is_area_in(name, COPY_ROWS) &&
+            !is_area_in(name, COPY_LAST)) {
             result = walk_source(walk, &walk->rest, name);
         }
     }
@@ -550,8 +539,8 @@ static int sign_units(struct state_walk *walk) {
         unit->first_signature = unit->signature;
         unit->signature = 0;
     }
-    RETURN_IF_ERROR(walk_areas(walk, source_areas, WALK_SIGN));
-    return walk_areas(walk, row_areas, WALK_SIGN);
+    RETURN_IF_ERROR(walk_areas(walk, COPY_SOURCES, WALK_SIGN));
+    return walk_areas(walk, COPY_ROWS, WALK_SIGN);
 }
 
 /* `*changed` becomes the name of a unit that needs another round, or NULL. */
@@ -560,7 +549,7 @@ static int run_snapshot_round(struct state_walk *walk, bool is_strict,
     struct shared_log_selection all = {0};
 
     RETURN_IF_ERROR(sign_units(walk));
-    RETURN_IF_ERROR(walk_areas(walk, source_areas, WALK_HOLD));
+    RETURN_IF_ERROR(walk_areas(walk, COPY_SOURCES, WALK_HOLD));
     RETURN_IF_ERROR(shared_log_select(walk->state, &all, hold_log_record, walk,
                                       walk->fault));
     if (all.damage.result != QRES_OK) {
@@ -573,7 +562,7 @@ static int run_snapshot_round(struct state_walk *walk, bool is_strict,
         unit->is_torn |=
             unit->is_followed && unit->signature != unit->first_signature;
     }
-    RETURN_IF_ERROR(walk_areas(walk, row_areas, WALK_HOLD));
+    RETURN_IF_ERROR(walk_areas(walk, COPY_ROWS, WALK_HOLD));
     RETURN_IF_ERROR(sign_units(walk));
     *changed = NULL;
     for (uint32_t i = 0; i < walk->units.count; i++) {
@@ -596,8 +585,8 @@ static int hold_state(struct state_walk *walk) {
 
     clear_state_walk(walk);
     RETURN_IF_ERROR(walk_other_files(walk));
-    RETURN_IF_ERROR(add_snapshot_units(walk, source_areas));
-    RETURN_IF_ERROR(add_snapshot_units(walk, row_areas));
+    RETURN_IF_ERROR(add_snapshot_units(walk, COPY_SOURCES));
+    RETURN_IF_ERROR(add_snapshot_units(walk, COPY_ROWS));
     for (unsigned i = 0; changed != NULL; i++) {
         if (i == SNAPSHOT_ROUNDS_MAX) {
             return fault_set(
@@ -610,7 +599,11 @@ static int hold_state(struct state_walk *walk) {
     }
     walk->purpose = WALK_HOLD;
     RETURN_IF_ERROR(hold_path(walk, &walk->rest, "wal"));
-    return walk_source(walk, &walk->rest, "databases");
+    for (struct state_area area = {.phase = COPY_LAST};
+         state_area_next(&area);) {
+        RETURN_IF_ERROR(walk_source(walk, &walk->rest, area.name));
+    }
+    return QRES_OK;
 }
 
 /*
@@ -691,8 +684,8 @@ static int store_log_image(const struct state_walk *walk, const char *path,
 }
 
 static int copy_state(struct state_walk *walk) {
-    RETURN_IF_ERROR(add_snapshot_units(walk, row_areas));
-    RETURN_IF_ERROR(walk_areas(walk, row_areas, WALK_PRECOPY));
+    RETURN_IF_ERROR(add_snapshot_units(walk, COPY_ROWS));
+    RETURN_IF_ERROR(walk_areas(walk, COPY_ROWS, WALK_PRECOPY));
     RETURN_IF_ERROR(hold_state_between_deletes(walk));
     RETURN_IF_ERROR(store_snapshot_unit(walk, &walk->rest));
     for (size_t i = 0; i < walk->units.count; i++) {

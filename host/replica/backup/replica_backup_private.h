@@ -159,6 +159,52 @@ int backup_job_store(struct backup_job *job, const char *path,
 /* Fills `job->next` with a consistent snapshot, and stores its files. */
 int backup_job_snapshot(struct backup_job *job);
 
+/* ==== State table (state_table.c) ========================================= */
+
+enum state_sync { SYNC_ALWAYS, SYNC_NAME /* only that matters */, SYNC_NEVER };
+
+/* The steps of spec/backup_format.md 3. */
+enum copy_phase {
+    COPY_NEVER,
+    COPY_FIRST,
+    COPY_SOURCES, /* in directories with an entry per stream */
+    COPY_RECORDS,
+    COPY_ROWS, /* the same */
+    COPY_LAST
+};
+
+struct state_entry {
+    /*
+     * A shell pattern. A final slash includes all below it, and two initial
+     * stars stand for any directory.
+     */
+    const char *path;
+    enum state_sync sync;
+    enum copy_phase phase;
+    const struct file_kind *kind; /* NULL: it is not verified */
+    const char *contents;         /* for the manual */
+    const char *shape;   /* a regular expression, up to the first zero byte */
+    const char *removal; /* its consequence; NULL: no repair by removal */
+    bool is_loss;        /* the operator has to accept that */
+    bool may_be_blank;   /* a crash can leave it empty, or zeros at its start */
+    bool is_lock;        /* matches only empty files: a stream may be "lock" */
+};
+
+/* The last entry has no path, and stands for the files of other programs. */
+extern const struct state_entry state_table[];
+
+/* The first entry that matches a path below the state directory. */
+const struct state_entry *state_entry_find(const char *path, bool is_empty);
+
+/* Visits the top directories of a phase. Start with only `phase` set. */
+struct state_area {
+    enum copy_phase phase;
+    size_t next;
+    char name[32];
+};
+
+bool state_area_next(struct state_area *area);
+
 /* ==== File kinds ========================================================== */
 
 /*
@@ -177,7 +223,10 @@ struct file_kind {
     /* Returns 0, QRES_E_FOUND if the file is gone, or its damage. */
     int (*verify)(const struct examined_file *file, struct fault *damage);
     int (*repair)(struct examined_file *file, struct fault *fault);
-    bool is_table; /* a .qres file */
+    bool is_table;  /* a .qres file */
+    bool is_listed; /* by its stream or the logs, instead of by its pattern */
+    /* For verify_content(). A zero byte follows the bytes. */
+    bool (*accepts)(const struct state_entry *entry, struct qres_cell bytes);
 };
 
 extern const struct file_kind segment_file_kind;
@@ -191,6 +240,12 @@ extern const struct file_kind owner_file_kind;
 extern const struct file_kind continuous_file_kind;
 extern const struct file_kind pins_file_kind;
 extern const struct file_kind tombstone_file_kind;
+extern const struct file_kind zone_file_kind;
+extern const struct file_kind patterned_file_kind; /* has the entry's shape */
+extern const struct file_kind sealed_file_kind; /* ends with a checksum line */
+extern const struct file_kind summed_file_kind; /* ends with its CRC-32C */
+extern const struct file_kind batch_file_kind;
+extern const struct file_kind updates_file_kind;
 
 static inline const char *examined_name(const struct examined_file *file) {
     return file->path + strlen(file->state) + 1;

@@ -6,16 +6,15 @@
 #include "replica_backup_private.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "continuous_list.h"
 #include "databases.h"
 #include "day_files.h"
 #include "directories.h"
 #include "file_wal.h"
 #include "hour_rollup.h"
-#include "pin_list.h"
 #include "qres/hash.h"
 #include "stream_catalog.h"
 #include "wall_clock.h"
@@ -106,19 +105,20 @@ static bool repair_examined(struct state_check *check,
 }
 
 /* Returns false if the file remains damaged. */
-static bool examine_path(struct state_check *check,
-                         const struct file_kind *kind, const char *stream,
+static bool examine_path(struct state_check *check, const char *stream,
                          const char *path) {
     struct examined_file file = {check->state, stream, path, ""};
     const char *name = examined_name(&file);
-    bool is_quick = (check->is_audit || check->skips_tables) &&
+    const struct file_kind *kind = state_entry_find(name, false)->kind;
+    bool is_quick = kind != NULL && (check->is_audit || check->skips_tables) &&
                     kind->is_table &&
                     !damage_list_has(&check->known, DAMAGE_UNREADABLE, name);
     enum failure_cause cause;
     struct fault damage;
     struct stat facts;
 
-    if (is_quick && (check->skips_tables || !is_audit_due(check, name))) {
+    if (kind == NULL ||
+        (is_quick && (check->skips_tables || !is_audit_due(check, name)))) {
         return true;
     }
     if (stat(path, &facts) == 0) {
@@ -153,12 +153,10 @@ static void examine_sources(struct state_check *check,
         const struct catalog_file *file = &catalog->files.items[i];
 
         if (catalog_is_segment(file)) {
-            (void)examine_path(check, &segment_file_kind, catalog->stream,
-                               file->path);
-        } else if (examine_path(check, &tail_file_kind, catalog->stream,
+            (void)examine_path(check, catalog->stream, file->path);
+        } else if (examine_path(check, catalog->stream,
                                 STATE_PATH("%s-tail", file->path))) {
-            (void)examine_path(check, &day_file_kind, catalog->stream,
-                               file->path);
+            (void)examine_path(check, catalog->stream, file->path);
         }
     }
 }
@@ -172,11 +170,9 @@ static void examine_rollups(struct state_check *check,
 
         if (path == NULL) {
             (void)fault_memory(&check->fault);
-        } else if (file->retained_day != 0) {
-            (void)examine_path(check, &retained_file_kind, catalog->stream,
-                               path);
-        } else if (file->size != 0 && !check->is_audit) {
-            (void)examine_path(check, &rollup_file_kind, catalog->stream, path);
+        } else if (file->retained_day != 0 ||
+                   (file->size != 0 && !check->is_audit)) {
+            (void)examine_path(check, catalog->stream, path);
         }
         free(path);
     }
@@ -243,10 +239,13 @@ static void examine_stream(struct state_check *check, const char *stream) {
     struct fault fault = {0};
 
     check->stream_count += !stream_name_is_internal(stream);
-    (void)examine_path(check, &tombstone_file_kind, stream,
+    (void)examine_path(check, stream,
                        STATE_PATH(TOMBSTONES_PATH, check->state, stream));
-    (void)examine_path(check, &owner_file_kind, stream,
+    (void)examine_path(check, stream,
                        STATE_PATH(STREAM_OWNER_PATH, check->state, stream));
+    (void)examine_path(
+        check, stream,
+        STATE_PATH("%s/archive/%s/time-zone", check->state, stream));
     if (stream_catalog_read(&catalog, check->state, stream, &unlisted,
                             &unlisted) != QRES_OK &&
         unlisted.result != QRES_E_FOUND) {
@@ -307,12 +306,43 @@ static void examine_streams(struct state_check *check) {
     name_table_free(&seen);
 }
 
+/* `pattern` is the part of the entry's path that is to follow `path`. */
+/* NOLINTNEXTLINE(misc-no-recursion): the pattern bounds it */
+static void examine_matches(struct state_check *check,
+                            const struct state_entry *entry, const char *path,
+                            const char *pattern) {
+    size_t size = strcspn(pattern, "/");
+    const char *first = STATE_PATH("%.*s", (int)size, pattern);
+    const char *rest = pattern + size + (pattern[size] == '/');
+    struct dir_list entries;
+    struct stat facts;
+    const char *name;
+
+    if (size == 0) {
+        if (state_entry_find(path + strlen(check->state) + 1,
+                             stat(path, &facts) == 0 && facts.st_size == 0) ==
+            entry) {
+            (void)examine_path(check, NULL, path);
+        }
+    } else if (strpbrk(first, "*[") == NULL) {
+        examine_matches(check, entry, STATE_PATH("%s/%s", path, first), rest);
+    } else if (dir_list_open(&entries, path)) {
+        while ((name = dir_list_next(&entries)) != NULL) {
+            if (fnmatch(first, name, FNM_PERIOD) == 0 &&
+                strcmp(name, "lost+found") != 0) {
+                examine_matches(check, entry, STATE_PATH("%s/%s", path, name),
+                                rest);
+            }
+        }
+        dir_list_close(&entries);
+    }
+}
+
 static int examine_log(void *context, const char *file, struct fault *fault) {
     struct state_check *check = context;
 
     (void)fault;
-    (void)examine_path(check, &log_file_kind, NULL,
-                       SHARED_LOG_PATH(check->state, file));
+    (void)examine_path(check, NULL, SHARED_LOG_PATH(check->state, file));
     return QRES_OK;
 }
 
@@ -371,12 +401,12 @@ int state_check_run(struct state_check *check) {
         examine_logs(check);
     }
     examine_streams(check);
-    (void)examine_path(check, &catalog_file_kind, NULL,
-                       STATE_PATH(DATABASES_PATH, check->state));
-    (void)examine_path(check, &continuous_file_kind, NULL,
-                       STATE_PATH(CONTINUOUS_QUERIES_PATH, check->state));
-    (void)examine_path(check, &pins_file_kind, NULL,
-                       STATE_PATH(PINS_PATH, check->state));
+    for (const struct state_entry *entry = state_table; entry->path != NULL;
+         entry++) {
+        if (entry->kind != NULL && !entry->kind->is_listed) {
+            examine_matches(check, entry, check->state, entry->path);
+        }
+    }
     (void)backup_verify(check->state, &check->problems, &check->fault);
     settle_reports(check);
     return check->fault.result;

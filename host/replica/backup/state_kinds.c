@@ -3,13 +3,19 @@
  *
  * Module: replica/backup. Spec: spec/damage.md 6.
  */
+#include <errno.h>
+#include <regex.h>
 #include <unistd.h>
 
 #include "continuous_list.h"
 #include "databases.h"
 #include "file_wal.h"
 #include "pin_list.h"
+#include "qres/hash.h"
+#include "query_time.h"
 #include "replica_backup_private.h"
+#include "row_batch.h"
+#include "row_time.h"
 #include "segment_list.h"
 
 /* A file that its reader rejects is not damaged if its checksum is correct. */
@@ -27,6 +33,129 @@ static int recognise_newer_file(const struct examined_file *file,
     qres_buffer_free(&bytes);
     return damage->result;
 }
+
+/* A recorder that replaces the file meanwhile writes it again later. */
+static int repair_by_removal(struct examined_file *file, struct fault *fault) {
+    const struct state_entry *entry =
+        state_entry_find(examined_name(file), false);
+
+    if (entry->removal == NULL) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(
+        examined_set_aside(file, entry->is_loss, entry->removal, fault));
+    return examined_remove(file, fault);
+}
+
+/* ---- files of higher modules -------------------------------------------- */
+
+/* Other users may check a directory, although some of its files are private. */
+static bool is_private_to_owner(const struct examined_file *file) {
+    struct stat facts;
+
+    return access(file->path, R_OK) != 0 && errno == EACCES &&
+           stat(file->state, &facts) == 0 && facts.st_uid != geteuid();
+}
+
+static int verify_content(const struct examined_file *file,
+                          struct fault *damage) {
+    const struct state_entry *entry =
+        state_entry_find(examined_name(file), false);
+    struct qres_buffer bytes = {0};
+
+    if (!is_private_to_owner(file) &&
+        state_file_read(file->path, &bytes, damage) == QRES_OK &&
+        bytes.data != NULL && !(entry->may_be_blank && bytes.data[0] == 0) &&
+        !entry->kind->accepts(entry, qres_buffer_view(&bytes))) {
+        (void)fault_set(damage, QRES_E_DATA, "%s",
+                        bytes.size == 0 ? "the file is empty"
+                                        : "its content is not valid");
+    }
+    qres_buffer_free(&bytes);
+    return damage->result;
+}
+
+/* A lack of memory must not count as damage. */
+static bool has_entry_shape(const struct state_entry *entry,
+                            struct qres_cell bytes) {
+    regex_t shape;
+    int result = regcomp(&shape, entry->shape, REG_EXTENDED | REG_NOSUB);
+
+    QRES_ASSERT(result == 0 || result == REG_ESPACE);
+    if (result == 0) {
+        result = regexec(&shape, (const char *)bytes.text, 0, NULL, 0);
+        regfree(&shape);
+    }
+    return result != REG_NOMATCH && (bytes.size == 0 || bytes.text[0] != 0);
+}
+
+static bool has_checksum_line(const struct state_entry *entry,
+                              struct qres_cell bytes) {
+    (void)entry;
+    return checked_file_unseal(&bytes);
+}
+
+static bool has_final_checksum(const struct state_entry *entry,
+                               struct qres_cell bytes) {
+    (void)entry;
+    return bytes.size > 4 && qres_load32(bytes.text + bytes.size - 4) ==
+                                 qres_crc32c(0, bytes.text, bytes.size - 4);
+}
+
+static int skip_batch_row(void *context, const struct series_row *row,
+                          struct fault *fault) {
+    (void)context;
+    (void)row;
+    (void)fault;
+    return QRES_OK;
+}
+
+static bool is_row_batch(const struct state_entry *entry,
+                         struct qres_cell bytes) {
+    (void)entry;
+    return row_batch_decode(bytes, skip_batch_row, NULL, &(struct fault){0}) !=
+           QRES_E_DATA;
+}
+
+/* Any record may be torn, but its sequence is below 2^32 (spec/store.md 6). */
+static bool begins_with_sequence(const struct state_entry *entry,
+                                 struct qres_cell bytes) {
+    bool is_small = true;
+
+    (void)entry;
+    for (size_t i = 4; i < 8; i++) {
+        is_small &= qres_cell_byte(bytes, i) == 0;
+    }
+    return is_small;
+}
+
+const struct file_kind patterned_file_kind = {verify_content, repair_by_removal,
+                                              .accepts = has_entry_shape};
+const struct file_kind sealed_file_kind = {verify_content, repair_by_removal,
+                                           .accepts = has_checksum_line};
+const struct file_kind summed_file_kind = {verify_content, repair_by_removal,
+                                           .accepts = has_final_checksum};
+const struct file_kind batch_file_kind = {verify_content, repair_by_removal,
+                                          .accepts = is_row_batch};
+const struct file_kind updates_file_kind = {verify_content, repair_by_removal,
+                                            .accepts = begins_with_sequence};
+
+/* ---- time zones --------------------------------------------------------- */
+
+static int verify_zone_file(const struct examined_file *file,
+                            struct fault *damage) {
+    struct time_zone *zone;
+
+    if (query_time_zone(&zone, file->state, file->stream, damage) == QRES_OK &&
+        zone == NULL && access(file->path, F_OK) == 0) {
+        (void)fault_set(damage, QRES_E_DATA, "it names no time zone");
+    }
+    time_zone_close(zone);
+    return damage->result;
+}
+
+const struct file_kind zone_file_kind = {verify_zone_file, repair_by_removal,
+                                         .is_listed = true};
 
 /* ---- logs --------------------------------------------------------------- */
 
@@ -82,7 +211,7 @@ static int repair_log_file(struct examined_file *file, struct fault *fault) {
 }
 
 const struct file_kind log_file_kind = {verify_log_file, repair_log_file,
-                                        false};
+                                        .is_listed = true};
 
 /* ---- databases ---------------------------------------------------------- */
 
@@ -121,10 +250,10 @@ static int repair_owner_file(struct examined_file *file, struct fault *fault) {
     return stream_owner_release(file->state, file->stream, fault);
 }
 
-const struct file_kind catalog_file_kind = {verify_catalog_file,
-                                            repair_catalog_file, false};
+const struct file_kind catalog_file_kind = {.verify = verify_catalog_file,
+                                            .repair = repair_catalog_file};
 const struct file_kind owner_file_kind = {verify_owner_file, repair_owner_file,
-                                          false};
+                                          .is_listed = true};
 
 /* ---- deletes ------------------------------------------------------------ */
 
@@ -155,8 +284,8 @@ static int repair_tombstone_file(struct examined_file *file,
     return fault->result;
 }
 
-const struct file_kind tombstone_file_kind = {verify_tombstone_file,
-                                              repair_tombstone_file, false};
+const struct file_kind tombstone_file_kind = {
+    verify_tombstone_file, repair_tombstone_file, .is_listed = true};
 
 /* ---- pinned charts ------------------------------------------------------ */
 
@@ -169,16 +298,8 @@ static int verify_pins_file(const struct examined_file *file,
     return recognise_newer_file(file, damage);
 }
 
-/* No request replaces the damaged file, so this needs no lock. */
-static int repair_pins_file(struct examined_file *file, struct fault *fault) {
-    RETURN_IF_ERROR(examined_set_aside(
-        file, false, "pin the charts again; their views are in damage/files",
-        fault));
-    return examined_remove(file, fault);
-}
-
-const struct file_kind pins_file_kind = {verify_pins_file, repair_pins_file,
-                                         false};
+const struct file_kind pins_file_kind = {.verify = verify_pins_file,
+                                         .repair = repair_by_removal};
 
 /* ---- continuous queries ------------------------------------------------- */
 
@@ -191,15 +312,5 @@ static int verify_continuous_file(const struct examined_file *file,
     return recognise_newer_file(file, damage);
 }
 
-/* No statement replaces the damaged file, so this needs no lock. */
-static int repair_continuous_file(struct examined_file *file,
-                                  struct fault *fault) {
-    RETURN_IF_ERROR(examined_set_aside(
-        file, true,
-        "create the continuous queries again; their text is in damage/files",
-        fault));
-    return examined_remove(file, fault);
-}
-
-const struct file_kind continuous_file_kind = {verify_continuous_file,
-                                               repair_continuous_file, false};
+const struct file_kind continuous_file_kind = {.verify = verify_continuous_file,
+                                               .repair = repair_by_removal};

@@ -160,12 +160,15 @@ static int repair_rollup_file(struct examined_file *file, struct fault *fault) {
     return examined_remove(file, fault);
 }
 
-const struct file_kind segment_file_kind = {verify_segment_file,
-                                            repair_segment_file, true};
-const struct file_kind retained_file_kind = {verify_segment_file,
-                                             repair_retained_file, true};
+const struct file_kind segment_file_kind = {
+    verify_segment_file, repair_segment_file, .is_table = true,
+    .is_listed = true};
+const struct file_kind retained_file_kind = {
+    verify_segment_file, repair_retained_file, .is_table = true,
+    .is_listed = true};
 const struct file_kind rollup_file_kind = {verify_segment_file,
-                                           repair_rollup_file, true};
+                                           repair_rollup_file, .is_table = true,
+                                           .is_listed = true};
 
 /* ---- day files and tails ------------------------------------------------ */
 
@@ -226,6 +229,6 @@ static int repair_day_file(struct examined_file *file, struct fault *fault) {
 }
 
 const struct file_kind tail_file_kind = {verify_tail_file, repair_tail_file,
-                                         false};
+                                         .is_listed = true};
 const struct file_kind day_file_kind = {verify_table_file, repair_day_file,
-                                        true};
+                                        .is_table = true, .is_listed = true};
