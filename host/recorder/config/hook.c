@@ -13,6 +13,7 @@
 
 #include "base_cli.h"
 #include "base_os.h"
+#include "stream_case.h"
 #include "visible.h"
 #include "wall_clock.h"
 
@@ -144,11 +145,24 @@ static bool is_omitted(const struct hook *hook, const char *kind) {
            (strcmp(kind, "incident") == 0 || strcmp(kind, "resolved") == 0);
 }
 
+/* The name in an event does not depend on the file system. */
+static const char *name_event_stream(const char *stream,
+                                     char usual[STREAM_NAME_SIZE]) {
+    if (!stream_name_is_stored(stream)) {
+        return stream;
+    }
+    stream_case_usual(stream, usual);
+    return usual;
+}
+
 void hook_pass(struct hook *hook, const char *kind, const char *stream,
                const char *text) {
+    char usual[STREAM_NAME_SIZE];
+
     if (hook == NULL || is_omitted(hook, kind)) {
         return;
     }
+    stream = name_event_stream(stream, usual);
     for (size_t i = 0; i < HOOK_LISTENER_MAX; i++) {
         const struct hook_listener *listener = &hook->listeners[i];
 
@@ -167,13 +181,14 @@ void hook_pass(struct hook *hook, const char *kind, const char *stream,
 
 void hook_tell(struct hook *hook, const char *kind, const char *stream,
                const char *format, ...) {
+    char usual[STREAM_NAME_SIZE];
     char text[HOOK_TEXT_SIZE];
     va_list arguments;
 
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    news("%s: %s", stream, text);
+    news("%s: %s", name_event_stream(stream, usual), text);
     hook_pass(hook, kind, stream, text);
 }
 

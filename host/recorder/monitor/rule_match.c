@@ -67,11 +67,9 @@ static const char *find_field(const char *state, const char *target,
     for (size_t at = 1; at < STREAM_NAME_SIZE && target[at] != '\0'; at++) {
         if (target[at] == ':' || target[at] == '.') {
             char typed[STREAM_NAME_SIZE] = "";
-            char stored[STREAM_NAME_SIZE];
 
             memcpy(typed, target, at);
-            if (database_resolve_stream(state, typed, stored) &&
-                strcmp(stored, stream) == 0) {
+            if (database_names_stream(state, typed, stream)) {
                 return target + at + 1 + strspn(target + at + 1, " ");
             }
         }

@@ -16,6 +16,7 @@
 #include "replica_forward.h"
 #include "settings.h"
 #include "store_row.h"
+#include "stream_case.h"
 
 struct uplink_receiver;
 
@@ -240,8 +241,15 @@ struct source_set {
         dormant_count; /* of those, and dropped ones; exempt from max-streams */
     struct series_budget budget;
     struct name_table names; /* of the streams, numbered like the sources */
+    struct stream_locator locator;
     int64_t swept_s;
 };
+
+/*
+ * Reserves the streams that the settings name; see stream_case_reserve(). Logs
+ * the reason and returns false if a configured stream cannot have its name.
+ */
+bool source_set_reserve(const struct settings *settings, const char *state);
 
 /*
  * Initialises the configured sources. Returns 0 or QRES_E_MEMORY; close and

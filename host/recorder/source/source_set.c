@@ -46,10 +46,55 @@ static int add_source(struct source_set *set,
     return init_source_in_set(set, &set->sources[set->count++], setting);
 }
 
+/* A full disk is no conflict: the stream reports that when it has rows. */
+static bool has_case_conflict(struct stream_locator *locator,
+                              const char *name) {
+    char *stored = STATE_PATH("%s", name);
+    struct fault fault = {0};
+
+    return stream_case_locate(locator, stored, &fault) == QRES_E_LIMIT ||
+           strcmp(stored, name) != 0 ||
+           stream_case_reserve(locator, name, &fault) == QRES_E_STATE;
+}
+
+/* Learners resolve their stream once, possibly before it has rows. */
+static void reserve_learned_stream(struct stream_locator *locator,
+                                   const struct settings *settings,
+                                   const char *target) {
+    char name[STREAM_NAME_SIZE];
+
+    if (target != NULL && settings_target_stream(settings, target, name)) {
+        (void)stream_case_reserve(locator, name, &(struct fault){0});
+    }
+}
+
+bool source_set_reserve(const struct settings *settings, const char *state) {
+    struct stream_locator locator = {.state = state};
+
+    for (size_t i = 0; i < settings->count; i++) {
+        if (has_case_conflict(&locator, settings->streams[i].name)) {
+            news("%s: a file system that ignores case cannot keep this "
+                 "configured stream apart from another in %s/archive; rename "
+                 "it, or use the existing spelling to continue that stream",
+                 settings->streams[i].name, state);
+            stream_locator_free(&locator);
+            return false;
+        }
+    }
+    reserve_learned_stream(&locator, settings, settings->speaks);
+    for (size_t i = 0; i < settings->predictor_count; i++) {
+        reserve_learned_stream(&locator, settings,
+                               settings->predictors[i].target);
+    }
+    stream_locator_free(&locator);
+    return true;
+}
+
 int source_set_init(struct source_set *set) {
     const struct settings *settings = set->settings;
     int result = QRES_OK;
 
+    set->locator.state = set->config.state;
     set->budget.max = settings->max_series;
     set->swept_s = wall_clock_s();
     /* Pages of sources that are never used take no memory. */
@@ -167,6 +212,10 @@ static struct source *add_measurement(struct source_set *set, const char *name,
     struct source *source;
     int result;
 
+    if (!set->config.is_test &&
+        stream_case_reserve(&set->locator, name, fault) != QRES_OK) {
+        return NULL;
+    }
     if (has_day_files(set->config.state, name)) {
         (void)refuse_foreign(name, fault);
         return NULL;
@@ -270,22 +319,25 @@ static bool has_qualified_setting(const struct settings *settings,
     return is_named;
 }
 
-static int choose_stream(const struct source_set *set,
+static int choose_stream(struct source_set *set,
                          const struct stream_owner *owner,
                          struct qres_cell measurement,
                          char name[STREAM_NAME_SIZE], struct fault *fault) {
     const char *state = set->config.state;
     char plain[STREAM_NAME_SIZE];
-    struct source *holder = stream_name_escape(measurement, plain)
-                                ? source_set_find(set, plain)
-                                : NULL;
+    struct source *holder =
+        stream_name_escape(measurement, plain) &&
+                stream_case_locate(&set->locator, plain, &(struct fault){0}) ==
+                    QRES_OK
+            ? source_set_find(set, plain)
+            : NULL;
     bool may_reserve =
         holder == NULL && !set->is_closed &&
         !has_qualified_setting(set->settings, owner, measurement) &&
         check_stream_limit(set, &(struct fault){0}) == QRES_OK;
 
-    RETURN_IF_ERROR(stream_owner_route(state, owner, measurement, may_reserve,
-                                       name, fault));
+    RETURN_IF_ERROR(stream_owner_route(&set->locator, owner, measurement,
+                                       may_reserve, name, fault));
     if (strcmp(name, plain) == 0) {
         return QRES_OK;
     }
@@ -385,5 +437,6 @@ void source_set_free(struct source_set *set, bool has_time) {
         source_free(&set->sources[i], has_time);
     }
     free(set->sources);
+    stream_locator_free(&set->locator);
     name_table_free(&set->names);
 }

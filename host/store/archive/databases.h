@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "fault.h"
-#include "state_paths.h"
+#include "stream_case.h"
 
 #define DATABASES_PATH     "%s/databases/catalog"
 #define STREAM_OWNER_PATH  "%s/archive/%s/owner"
@@ -131,10 +131,11 @@ int database_begin_write(struct database_catalog *catalog, const char *database,
                          struct fault *fault);
 /*
  * Chooses the stream for rows of `owner`, and reserves the plain name if that
- * is free and `may_reserve`. Call stream_owner_sync() before storing rows.
- * Returns 0, QRES_E_LIMIT for a name that is too long, or QRES_E_IO.
+ * is free and `may_reserve`. Call stream_case_reserve() and
+ * stream_owner_sync() before storing rows. Returns as stream_case_locate().
  */
-int stream_owner_route(const char *state, const struct stream_owner *owner,
+int stream_owner_route(struct stream_locator *locator,
+                       const struct stream_owner *owner,
                        struct qres_cell measurement, bool may_reserve,
                        char stream[STREAM_NAME_SIZE], struct fault *fault);
 /* Makes the reservation of a stream durable, if it has one. */
@@ -152,6 +153,9 @@ int database_stream_for_write(const char *state, const char *database,
 /* As stream_name_resolve(), but cpu@db@policy finds cpu if that owns it. */
 bool database_resolve_stream(const char *state, const char *typed,
                              char stream[STREAM_NAME_SIZE]);
+/* Whether `typed` resolves to this stored name. */
+bool database_names_stream(const char *state, const char *typed,
+                           const char *stream);
 
 /* ---- durations ---------------------------------------------------------- */
 

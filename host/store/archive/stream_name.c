@@ -11,6 +11,7 @@
 
 #include "state_file.h"
 #include "state_paths.h"
+#include "stream_case.h"
 #include "utf8.h"
 
 static const char hex_digits[] = "0123456789ABCDEF";
@@ -104,7 +105,7 @@ bool stream_name_resolve(const char *typed, char out[STREAM_NAME_SIZE]) {
     const char *suffix = strrchr(typed, '.');
 
     if (stream_name_is_stored(typed)) {
-        memcpy(out, typed, name.size + 1);
+        stream_case_usual(typed, out);
         return true;
     }
     if (suffix == NULL || suffix == typed ||
@@ -161,16 +162,19 @@ size_t stream_name_measurement(const char *stored, char out[STREAM_NAME_SIZE]) {
 
 void stream_name_show(const char *stored, char out[STREAM_NAME_SIZE]) {
     char resolved[STREAM_NAME_SIZE];
+    char usual[STREAM_NAME_SIZE];
     size_t size = stream_name_unescape(stored, out);
 
+    stream_case_usual(stored, usual);
     if (!is_printable((const uint8_t *)out, size) ||
-        !stream_name_resolve(out, resolved) || strcmp(resolved, stored) != 0) {
-        (void)snprintf(out, STREAM_NAME_SIZE, "%s", stored);
+        !stream_name_resolve(out, resolved) || strcmp(resolved, usual) != 0) {
+        (void)snprintf(out, STREAM_NAME_SIZE, "%s", usual);
     }
 }
 
 void stream_name_list(const char *state, const char *stored,
                       char out[STREAM_NAME_SIZE]) {
+    struct stream_locator locator = {.state = state};
     char qualified[STREAM_NAME_SIZE];
     size_t size = stream_name_unescape(stored, out);
 
@@ -178,7 +182,10 @@ void stream_name_list(const char *state, const char *stored,
         !is_printable((const uint8_t *)out, size) ||
         stream_name_is_internal(out) != stream_name_is_internal(stored) ||
         !stream_name_resolve(out, qualified) ||
+        stream_case_locate(&locator, qualified, &(struct fault){0}) !=
+            QRES_OK ||
         access(STATE_PATH("%s/archive/%s", state, qualified), F_OK) == 0) {
         stream_name_show(stored, out);
     }
+    stream_locator_free(&locator);
 }

@@ -82,13 +82,15 @@ bool stream_owner_parse(struct qres_cell text, struct stream_owner *owner) {
 
 int stream_owner_read(const char *state, const char *stream,
                       struct stream_owner *owner, struct fault *fault) {
-    const char *separator = strchr(stream, '@');
     struct qres_buffer text = {0};
     bool is_intact;
 
     owner->database[0] = owner->policy[0] = '\0';
-    if (separator != NULL) {
-        (void)parse_qualifier(separator + 1, owner);
+    if (strchr(stream, '@') != NULL) {
+        char usual[STREAM_NAME_SIZE];
+
+        stream_case_usual(stream, usual);
+        (void)parse_qualifier(strchr(usual, '@') + 1, owner);
         return QRES_OK;
     }
     RETURN_IF_ERROR(state_file_read(
@@ -149,6 +151,25 @@ static bool is_stream_present(const char *state, const char *stream) {
     return access(OWNED_DIRECTORY(state, stream), F_OK) == 0;
 }
 
+/* Returns 0 and the stored name, QRES_E_FOUND if there is none, or an error. */
+static int find_stored_stream(struct stream_locator *locator, const char *usual,
+                              char stored[STREAM_NAME_SIZE],
+                              struct fault *fault) {
+    struct fault cause = {0};
+
+    if (strlen(usual) > STREAM_NAME_MAX) {
+        return QRES_E_FOUND;
+    }
+    memcpy(stored, usual, strlen(usual) + 1);
+    if (stream_case_locate(locator, stored, &cause) == QRES_OK) {
+        return is_stream_present(locator->state, stored) ? QRES_OK
+                                                         : QRES_E_FOUND;
+    }
+    return cause.result == QRES_E_LIMIT
+               ? QRES_E_FOUND
+               : fault_set(fault, cause.result, "%s", cause.reason);
+}
+
 static int write_owner(const char *state, const char *stream,
                        const struct stream_owner *owner, struct fault *fault) {
     char qualifier[2 * STREAM_NAME_SIZE];
@@ -167,13 +188,16 @@ static int write_owner(const char *state, const char *stream,
 }
 
 /* It does not sync, because a recorder calls it on its event loop. */
-static int reserve_plain_name(const char *state, const char *stream,
+static int reserve_plain_name(struct stream_locator *locator,
+                              const char *stream,
                               const struct stream_owner *owner,
                               struct fault *fault) {
+    const char *state = locator->state;
     struct stream_owner current;
     int result;
     int lock;
 
+    RETURN_IF_ERROR(stream_case_reserve(locator, stream, fault));
     if (!is_stream_vacant(state, stream)) {
         return QRES_OK;
     }
@@ -193,13 +217,16 @@ static int reserve_plain_name(const char *state, const char *stream,
     return result;
 }
 
-int stream_owner_route(const char *state, const struct stream_owner *owner,
+int stream_owner_route(struct stream_locator *locator,
+                       const struct stream_owner *owner,
                        struct qres_cell measurement, bool may_reserve,
                        char stream[STREAM_NAME_SIZE], struct fault *fault) {
     char qualifier[2 * STREAM_NAME_SIZE];
     char qualified[STATE_PATH_SIZE];
     struct stream_owner current;
     struct fault cause = {0};
+    char stored[STREAM_NAME_SIZE];
+    int result;
 
     if (!stream_name_escape(measurement, stream)) {
         return fault_set(fault, QRES_E_LIMIT,
@@ -209,11 +236,16 @@ int stream_owner_route(const char *state, const struct stream_owner *owner,
     }
     print_qualifier(owner, qualifier);
     (void)state_path(qualified, "%s@%s", stream, qualifier);
-    if (!is_stream_present(state, qualified)) {
+    result = find_stored_stream(locator, qualified, stored, fault);
+    if (result != QRES_E_FOUND) {
+        RETURN_IF_ERROR(result);
+    } else {
+        RETURN_IF_ERROR(stream_case_locate(locator, stream, fault));
         if (may_reserve && owner->database[0] != '\0') {
-            (void)reserve_plain_name(state, stream, owner, &cause);
+            (void)reserve_plain_name(locator, stream, owner, &cause);
         }
-        if (stream_owner_read(state, stream, &current, &cause) == QRES_OK &&
+        if (stream_owner_read(locator->state, stream, &current, &cause) ==
+                QRES_OK &&
             is_same_owner(&current, owner)) {
             return QRES_OK;
         }
@@ -229,7 +261,7 @@ int stream_owner_route(const char *state, const struct stream_owner *owner,
                          QUALIFIED_NAME_MAX);
     }
     memcpy(stream, qualified, strlen(qualified) + 1);
-    return QRES_OK;
+    return stream_case_locate(locator, stream, fault);
 }
 
 int database_stream_for_write(const char *state, const char *database,
@@ -237,6 +269,7 @@ int database_stream_for_write(const char *state, const char *database,
                               char stream[STREAM_NAME_SIZE],
                               struct fault *fault) {
     struct database_catalog catalog;
+    struct stream_locator locator = {.state = state};
     struct stream_owner owner;
     int result = database_catalog_read(&catalog, state, fault);
 
@@ -246,8 +279,13 @@ int database_stream_for_write(const char *state, const char *database,
     }
     database_catalog_free(&catalog);
     RETURN_IF_ERROR(result);
-    RETURN_IF_ERROR(
-        stream_owner_route(state, &owner, measurement, true, stream, fault));
+    result =
+        stream_owner_route(&locator, &owner, measurement, true, stream, fault);
+    if (result == QRES_OK) {
+        result = stream_case_reserve(&locator, stream, fault);
+    }
+    stream_locator_free(&locator);
+    RETURN_IF_ERROR(result);
     return stream_owner_sync(state, stream, fault);
 }
 
@@ -270,26 +308,40 @@ static bool is_stream_visible(const char *state, const char *stream,
 /* The only names that a query in one policy or a single namespace can see. */
 static int list_candidates(const char *state, const char *plain,
                            const struct database *database, const char *policy,
-                           struct string_array *names) {
+                           struct string_array *names, struct fault *fault) {
+    struct stream_locator locator = {.state = state};
     struct stream_owner owner = {"", ""};
-    char qualifier[2 * STREAM_NAME_SIZE];
+    char qualifier[1 + 2 * STREAM_NAME_SIZE] = "@";
+    const char *const endings[] = {"", "@@",
+                                   database != NULL ? qualifier : NULL, NULL};
+    int result = QRES_OK;
 
-    if (is_stream_present(state, plain)) {
-        RETURN_IF_ERROR(string_array_add(names, plain));
+    if (database != NULL) {
+        database_name_copy(owner.database, database->name);
+        database_name_copy(owner.policy, policy[0] != '\0'
+                                             ? policy
+                                             : database->default_policy);
+        print_qualifier(&owner, qualifier + 1);
     }
-    if (is_stream_present(state, STATE_PATH("%s@@", plain))) {
-        RETURN_IF_ERROR(string_array_add(names, STATE_PATH("%s@@", plain)));
+    for (size_t i = 0; endings[i] != NULL && result == QRES_OK; i++) {
+        char stored[STREAM_NAME_SIZE];
+        int found = find_stored_stream(
+            &locator, STATE_PATH("%s%s", plain, endings[i]), stored, fault);
+
+        if (found != QRES_E_FOUND) {
+            result = found == QRES_OK ? string_array_add(names, stored) : found;
+        }
     }
-    if (database == NULL) {
-        return QRES_OK;
-    }
-    database_name_copy(owner.database, database->name);
-    database_name_copy(owner.policy,
-                       policy[0] != '\0' ? policy : database->default_policy);
-    print_qualifier(&owner, qualifier);
-    return is_stream_present(state, STATE_PATH("%s@%s", plain, qualifier))
-               ? string_array_add(names, STATE_PATH("%s@%s", plain, qualifier))
-               : QRES_OK;
+    stream_locator_free(&locator);
+    return result;
+}
+
+static bool is_of_measurement(const char *stream, const char *plain) {
+    char usual[STREAM_NAME_SIZE];
+
+    stream_case_usual(stream, usual);
+    usual[strcspn(usual, "@")] = '\0';
+    return strcmp(usual, plain) == 0;
 }
 
 int database_list_streams(const struct database_catalog *catalog,
@@ -309,13 +361,13 @@ int database_list_streams(const struct database_catalog *catalog,
         return QRES_OK;
     }
     size = strlen(plain);
-    result = size != 0 && (!catalog->is_separate ||
-                           (entry != NULL && policy != NULL))
-                 ? list_candidates(state, plain, entry, policy, &all.names)
-                 : archive_open_streams(&all, state, fault);
+    result =
+        size != 0 &&
+                (!catalog->is_separate || (entry != NULL && policy != NULL))
+            ? list_candidates(state, plain, entry, policy, &all.names, fault)
+            : archive_open_streams(&all, state, fault);
     while (result == QRES_OK && (name = dir_list_next(&all)) != NULL) {
-        if ((size == 0 ||
-             (strcspn(name, "@") == size && memcmp(name, plain, size) == 0)) &&
+        if ((size == 0 || is_of_measurement(name, plain)) &&
             stream_name_is_stored(name) && !stream_name_is_internal(name) &&
             (entry == NULL || is_stream_visible(state, name, entry, policy))) {
             result = string_array_add(streams, name);
@@ -333,20 +385,27 @@ static bool is_shared_namespace(const char *state) {
     return !catalog.is_separate;
 }
 
-static bool has_plain_name(const char *state, const char *qualified) {
-    const char *plain =
-        STATE_PATH("%.*s", (int)strcspn(qualified, "@"), qualified);
+static bool has_plain_name(struct stream_locator *locator,
+                           const char *qualified) {
+    const char *state = locator->state;
+    char *plain = STATE_PATH("%.*s", (int)strcspn(qualified, "@"), qualified);
     struct stream_owner named;
     struct stream_owner actual;
 
+    if (stream_case_locate(locator, plain, &(struct fault){0}) != QRES_OK) {
+        return false;
+    }
     (void)stream_owner_read(state, qualified, &named, &(struct fault){0});
     (void)stream_owner_read(state, plain, &actual, &(struct fault){0});
     return is_same_owner(&named, &actual) ||
            (actual.database[0] == '\0' && is_shared_namespace(state));
 }
 
-bool database_resolve_stream(const char *state, const char *typed,
-                             char stream[STREAM_NAME_SIZE]) {
+static bool resolve_usual_name(struct stream_locator *locator,
+                               const char *typed,
+                               char stream[STREAM_NAME_SIZE]) {
+    struct fault ignored = {0};
+    char stored[STREAM_NAME_SIZE];
     char other[STREAM_NAME_SIZE];
     char suffix[sizeof ".hours"] = "";
 
@@ -361,20 +420,43 @@ bool database_resolve_stream(const char *state, const char *typed,
                        strrchr(stream, '.'));
         stream[strlen(stream) - strlen(suffix)] = '\0';
     }
-    if (!is_stream_present(state, stream)) {
+    if (find_stored_stream(locator, stream, stored, &ignored) == QRES_E_FOUND) {
         const struct qres_cell literal = {(const uint8_t *)typed,
                                           strlen(typed) - strlen(suffix)};
 
         /* A measurement may have @ signs in its own name. */
         if (stream_name_escape(literal, other) &&
-            is_stream_present(state, other)) {
+            find_stored_stream(locator, other, stored, &ignored) == QRES_OK) {
             memcpy(stream, other, strlen(other) + 1);
-        } else if (has_plain_name(state, stream)) {
+        } else if (has_plain_name(locator, stream)) {
             stream[strcspn(stream, "@")] = '\0';
         }
     }
     memcpy(stream + strlen(stream), suffix, strlen(suffix) + 1);
     return true;
+}
+
+bool database_resolve_stream(const char *state, const char *typed,
+                             char stream[STREAM_NAME_SIZE]) {
+    struct stream_locator locator = {.state = state};
+    bool is_valid =
+        resolve_usual_name(&locator, typed, stream) &&
+        stream_case_locate(&locator, stream, &(struct fault){0}) == QRES_OK;
+
+    stream_locator_free(&locator);
+    return is_valid;
+}
+
+bool database_names_stream(const char *state, const char *typed,
+                           const char *stream) {
+    struct stream_locator locator = {.state = state};
+    char resolved[STREAM_NAME_SIZE];
+    char usual[STREAM_NAME_SIZE];
+    bool is_valid = resolve_usual_name(&locator, typed, resolved);
+
+    stream_locator_free(&locator);
+    stream_case_usual(stream, usual);
+    return is_valid && strcmp(resolved, usual) == 0;
 }
 
 /* ---- durations ---------------------------------------------------------- */
